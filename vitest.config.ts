@@ -6,7 +6,9 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const alone = ['first-minute', 'hostile-load', 'lab/lab', 'mesh-11', 'phys-02', 'phys-04', 'start'].map((name) => `test/lan/${name}.test.ts`);
+const alone = ['first-minute', 'hostile-load', 'lab/lab', 'mesh-11', 'phys-02', 'phys-04', 'start'].map(
+  (name) => `test/lan/${name}.test.ts`,
+);
 const journeys = 'test/lan/journeys/*.test.ts';
 const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 
@@ -15,7 +17,8 @@ const SLOW = /\/test\/(?:sim\/)?[^/]+$|\/mishaps\b|\/journeys\/(?:installation|p
 /** Without a cache, vitest starts the largest files first, and a slow one that starts last leaves a processor idle. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId, project }: TestSpecification): number => 2 * project.config.sequence.groupOrder + Number(!SLOW.test(moduleId));
+    const rank = ({ moduleId, project }: TestSpecification): number =>
+      2 * project.config.sequence.groupOrder + Number(!SLOW.test(moduleId));
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -29,7 +32,11 @@ export default defineConfig({
           name: 'unit',
           // Tests of `provision --found` must not touch the developer's own operator key.
           env: { ROBONET_OPERATOR_KEY: 'node_modules/.cache/test-operator.key' },
-          include: ['{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts', 'test/*.test.ts', 'test/sim/**/*.test.ts'],
+          include: [
+            '{core,mesh,provisioner,agent,scripts,bench}/**/*.test.ts',
+            'test/*.test.ts',
+            'test/sim/**/*.test.ts',
+          ],
           testTimeout: 60_000,
           hookTimeout: 60_000,
           expect: { poll: { timeout: 30_000 } },
@@ -48,13 +55,26 @@ export default defineConfig({
         },
       },
       {
-        test: { ...lan, name: 'lan', include: ['test/lan/**/*.test.ts'], exclude: [...alone, journeys], maxWorkers: 2, sequence: { groupOrder: 1 } },
+        test: {
+          ...lan,
+          name: 'lan',
+          include: ['test/lan/**/*.test.ts'],
+          exclude: [...alone, journeys],
+          maxWorkers: 2,
+          sequence: { groupOrder: 1 },
+        },
       },
       {
         test: { ...lan, name: 'lan-journeys', include: [journeys], maxWorkers: 2, sequence: { groupOrder: 1 } },
       },
       {
-        test: { ...lan, name: 'images', include: ['test/images/**/*.test.ts'], fileParallelism: false, sequence: { groupOrder: 3 } },
+        test: {
+          ...lan,
+          name: 'images',
+          include: ['test/images/**/*.test.ts'],
+          fileParallelism: false,
+          sequence: { groupOrder: 3 },
+        },
       },
       {
         test: { ...lan, name: 'lan-alone', include: alone, fileParallelism: false, sequence: { groupOrder: 2 } },

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { FREQUENT_COMMANDS, loadProgram } from './load-program.ts';
 import { robonetProgram } from './program.ts';
 
-const declared = (program, name) => JSON.stringify({ ...program, verbs: program.verbs.filter((verb) => verb.name === name) });
+const declared = (program, name) =>
+  JSON.stringify({ ...program, verbs: program.verbs.filter((verb) => verb.name === name) });
 
 test.each([...FREQUENT_COMMANDS.keys()])('%s is the same command when it is loaded alone', async (name) => {
   const alone = await loadProgram(name);

@@ -12,7 +12,14 @@ export const FREQUENT_COMMANDS = new Map<string, readonly Declarations[]>([
   ['pool', [() => import('./features/pools/commands.ts')]],
   ['run', [() => import('./features/tasks/commands.ts')]],
   ['status', [() => import('./features/status/commands.ts')]],
-  ['store', [() => import('./features/objects/commands.ts'), () => import('./features/s3/commands.ts'), () => import('./features/backups/commands.ts')]],
+  [
+    'store',
+    [
+      () => import('./features/objects/commands.ts'),
+      () => import('./features/s3/commands.ts'),
+      () => import('./features/backups/commands.ts'),
+    ],
+  ],
 ]);
 
 export async function loadProgram(command = ''): Promise<ProgramSpec> {

@@ -117,11 +117,26 @@ const answer = (): StatusAnswer => ({
   ...view,
   raft: raftOf(view),
   sandbox: SANDBOX,
-  agent: { version: '1', build: 'b', pid: 1, uptimeMs: 1, port: 7_411, stateDirectory: '/x', configuration: null, interfaces: [], rssBytes: 1 },
+  agent: {
+    version: '1',
+    build: 'b',
+    pid: 1,
+    uptimeMs: 1,
+    port: 7_411,
+    stateDirectory: '/x',
+    configuration: null,
+    interfaces: [],
+    rssBytes: 1,
+  },
   pending: [board],
   ...verdictOf(
     view,
-    new Map([view.self, ...view.nodes].map(({ aid, self }) => [aid, { report: { problems: self ? ownProblems(view, 1) : [], omitted: 0, wall: null } }])),
+    new Map(
+      [view.self, ...view.nodes].map(({ aid, self }) => [
+        aid,
+        { report: { problems: self ? ownProblems(view, 1) : [], omitted: 0, wall: null } },
+      ]),
+    ),
     1_000_000,
   ),
 });
@@ -129,7 +144,15 @@ const note = <Value>(method: ApiMethod, request: unknown, value: Value): Value =
   calls.push([method, request]);
   return value;
 };
-const waiting = { fingerprint: 'CCCC-CCCC-CCCC-CCCC', aid: 'rn1c', name: 'new', address: '10.0.0.9:1', since: 0, expiresAt: 1, capabilities: null };
+const waiting = {
+  fingerprint: 'CCCC-CCCC-CCCC-CCCC',
+  aid: 'rn1c',
+  name: 'new',
+  address: '10.0.0.9:1',
+  since: 0,
+  expiresAt: 1,
+  capabilities: null,
+};
 let command = commandOf({ phase: 'done' });
 let invitations = [];
 const closed: ClosedView = {
@@ -156,7 +179,15 @@ const named = { aid: cellar.aid, name: cellar.name, fingerprint: cellar.fingerpr
 const elsewhere = (): never => {
   throw new Error('nobody asks this here');
 };
-const otherMesh = { aid: 'rn1bbbb', fingerprint: 'BBBB-BBBB-BBBB-BBBB', name: 'workshop', doors: [], exports: ['drill'], waiting: 0, live: null };
+const otherMesh = {
+  aid: 'rn1bbbb',
+  fingerprint: 'BBBB-BBBB-BBBB-BBBB',
+  name: 'workshop',
+  doors: [],
+  exports: ['drill'],
+  waiting: 0,
+  live: null,
+};
 const errand = {
   id: '5a17c0de',
   to: { aid: otherMesh.aid, name: otherMesh.name },
@@ -169,8 +200,20 @@ const errand = {
   result: 'a drill, 3 ms',
   command: null,
 } as const;
-const inService: DrainView = { aid: 'rn1bbbb', name: 'cellar', fingerprint: 'BBBB-BBBB-BBBB-BBBB', stage: 'in-service', account: null };
-const held = { since: 1, vote: 'held', running: [{ id: '3fa9c2d10b6e77a4', command: 'make -j4', by: 'attic' }], results: [], more: 0 } as const;
+const inService: DrainView = {
+  aid: 'rn1bbbb',
+  name: 'cellar',
+  fingerprint: 'BBBB-BBBB-BBBB-BBBB',
+  stage: 'in-service',
+  account: null,
+};
+const held = {
+  since: 1,
+  vote: 'held',
+  running: [{ id: '3fa9c2d10b6e77a4', command: 'make -j4', by: 'attic' }],
+  results: [],
+  more: 0,
+} as const;
 /** What the node is, each time somebody looks. */
 let drained: DrainView[] = [];
 const handlers: Partial<ApiHandlers> = {
@@ -257,7 +300,8 @@ const handlers: Partial<ApiHandlers> = {
   }),
   log: () => [],
   federation: () => ({ self: null, gateway: null, sites: [otherMesh], applicants: [], asked: [] }),
-  'federation-card': (request) => note('federation-card', request, { card: 'rnsite1-abc', fingerprint: otherMesh.fingerprint }),
+  'federation-card': (request) =>
+    note('federation-card', request, { card: 'rnsite1-abc', fingerprint: otherMesh.fingerprint }),
   'federation-read': () => otherMesh,
   'federation-add': (request) => note('federation-add', request, { request: command.id, value: null }),
   'federation-remove': (request) => note('federation-remove', request, { request: command.id, value: null }),
@@ -311,7 +355,10 @@ const handlers: Partial<ApiHandlers> = {
   'task-cancel': elsewhere,
   tasks: elsewhere,
   'heal-report': () => ({ report: split }),
-  doctor: ({ peers }) => ({ findings: [{ check: 'unicast', subject: peers[0] ?? '-', level: 'critical', text: 'blocked', next: 'open it' }], tookMs: 1 }),
+  doctor: ({ peers }) => ({
+    findings: [{ check: 'unicast', subject: peers[0] ?? '-', level: 'critical', text: 'blocked', next: 'open it' }],
+    tookMs: 1,
+  }),
 };
 
 const split: HealReport = {
@@ -388,13 +435,18 @@ async function robonet(...argv: readonly string[]): Promise<{ code: number; out:
     stderr: { write: (text) => (err += String(text)) },
     signal: new AbortController().signal,
   });
-  if (argv.includes('--json')) for (const line of out.split('\n').filter((text) => text !== '')) expect(documentFault(JSON.parse(line)), line).toBeUndefined();
+  if (argv.includes('--json'))
+    for (const line of out.split('\n').filter((text) => text !== ''))
+      expect(documentFault(JSON.parse(line)), line).toBeUndefined();
   return { code, out, err };
 }
 
 describe('every verb', () => {
   const leaves = (verbs: readonly VerbSpec[]): readonly VerbSpec[] =>
-    verbs.flatMap((verb) => [...(verb.run === undefined || verb.hidden === true ? [] : [verb]), ...leaves(verb.verbs ?? [])]);
+    verbs.flatMap((verb) => [
+      ...(verb.run === undefined || verb.hidden === true ? [] : [verb]),
+      ...leaves(verb.verbs ?? []),
+    ]);
   const all = leaves(robonetProgram.verbs ?? []);
 
   it('shows at least one example in its help', () => {
@@ -501,7 +553,9 @@ describe('a dry run', () => {
 describe('boards', () => {
   it('that cannot ask are listed with reason, machine and phrase beside those that do', async () => {
     const { out } = await robonet('requests');
-    expect(out).toContain('EEEE-EEEE-EEEE-EEEE  shed  10.0.0.8  Raspberry Pi 4 Model B, 4 GiB, dc:a6:32:01:02:03  seed error, line 7: a tab');
+    expect(out).toContain(
+      'EEEE-EEEE-EEEE-EEEE  shed  10.0.0.8  Raspberry Pi 4 Model B, 4 GiB, dc:a6:32:01:02:03  seed error, line 7: a tab',
+    );
     expect(JSON.parse((await robonet('requests', '--json')).out)).toMatchObject({ pending: [board] });
   });
 
@@ -516,8 +570,13 @@ describe('boards', () => {
     expect((await robonet('seed', 'check', seed)).out).toContain('ask the mesh home for admission');
     await robonet('seed', 'check', seed, '--json');
     expect((await robonet('seed', 'check', seed)).out).toContain('ssh.service');
-    const onRaspberryPiOs = join(writeBootFolder(join(folder, 'bootfs'), { ...STOCK_CARD, 'robonet.yaml': 'mesh: home\n' }), 'robonet.yaml');
-    expect((await robonet('seed', 'check', onRaspberryPiOs)).out).toBe('The seed is valid. A board would:\n  ask the mesh home for admission\n');
+    const onRaspberryPiOs = join(
+      writeBootFolder(join(folder, 'bootfs'), { ...STOCK_CARD, 'robonet.yaml': 'mesh: home\n' }),
+      'robonet.yaml',
+    );
+    expect((await robonet('seed', 'check', onRaspberryPiOs)).out).toBe(
+      'The seed is valid. A board would:\n  ask the mesh home for admission\n',
+    );
     writeFileSync(seed, 'name: shed\nmehs: home\n');
     expect(await robonet('seed', 'check', seed)).toMatchObject({
       code: 65,
@@ -531,7 +590,9 @@ describe('status', () => {
   it('says who is here and how many voters may be lost, and lets no name rewrite the screen', async () => {
     const { code, out } = await robonet('status');
     expect(code).toBe(0);
-    expect(out).toContain('mesh home: 2 nodes, 2 online; leader attic, term 1; 1 voter (attic). The mesh is read-only while it is offline.');
+    expect(out).toContain(
+      'mesh home: 2 nodes, 2 online; leader attic, term 1; 1 voter (attic). The mesh is read-only while it is offline.',
+    );
     expect(out).toContain('no problems');
     expect(out).toMatch(/attic +online \(this node\) +voter, leader/);
     expect(out).not.toContain('\u001b');
@@ -545,7 +606,13 @@ describe('status', () => {
   });
 
   it('is one document with problems for scripts', async () => {
-    expect(JSON.parse((await robonet('status', '--json')).out)).toMatchObject({ v: 1, type: 'status', state: 'member', problems: [], mesh: { name: 'home' } });
+    expect(JSON.parse((await robonet('status', '--json')).out)).toMatchObject({
+      v: 1,
+      type: 'status',
+      state: 'member',
+      problems: [],
+      mesh: { name: 'home' },
+    });
   });
 
   it('exits 69 and says what to do when no agent runs', async () => {
@@ -567,7 +634,10 @@ describe('identity', () => {
     expect(shown.out).toContain('rotation 1');
     expect(shown.out).toMatch(/next key +on this device/);
     expect(shown.err).toContain('provision escrow pull');
-    expect(JSON.parse((await robonet('identity', 'show', '--json')).out)).toMatchObject({ rotation: 1, nextKey: { where: 'device', rotation: 2 } });
+    expect(JSON.parse((await robonet('identity', 'show', '--json')).out)).toMatchObject({
+      rotation: 1,
+      nextKey: { where: 'device', rotation: 2 },
+    });
   });
 
   it('rotate asks the agent; --dry-run asks it whether it could, and changes nothing', async () => {
@@ -576,7 +646,10 @@ describe('identity', () => {
     expect(calls.at(-1)).toEqual(['rotate', { nextKey: null, recovery: false, document: null, dryRun: true }]);
     const done = await robonet('identity', 'rotate', '--next-key', file('# note\nrnk1.AAAA\n'));
     expect(done.out).toContain('a new key (rotation 2)');
-    expect(calls.at(-1)).toEqual(['rotate', { nextKey: '# note\nrnk1.AAAA\n', recovery: false, document: null, dryRun: false }]);
+    expect(calls.at(-1)).toEqual([
+      'rotate',
+      { nextKey: '# note\nrnk1.AAAA\n', recovery: false, document: null, dryRun: false },
+    ]);
   });
 
   it('a next key on the command line is refused and never sent', async () => {
@@ -590,7 +663,12 @@ describe('identity', () => {
   });
 
   it('recover on another device needs what a member knows, or --alone', async () => {
-    const escrow = JSON.stringify({ ...publicDocument, aid: 'rn1other', fingerprint: 'EEEE-EEEE-EEEE-EEEE', nextKey: 'rnk1.AAAA' });
+    const escrow = JSON.stringify({
+      ...publicDocument,
+      aid: 'rn1other',
+      fingerprint: 'EEEE-EEEE-EEEE-EEEE',
+      nextKey: 'rnk1.AAAA',
+    });
     const path = file(escrow);
     const refused = await robonet('identity', 'recover', '--next-key', path);
     expect([refused.code, refused.err]).toEqual([64, expect.stringContaining('robonet identity document NAME')]);
@@ -598,9 +676,17 @@ describe('identity', () => {
     expect(calls.at(-1)).toEqual(['rotate', { nextKey: 'rnk1.AAAA', recovery: true, document: escrow, dryRun: false }]);
     const told = file(JSON.stringify(publicDocument));
     await robonet('identity', 'recover', '--next-key', path, '--identity', told);
-    expect(calls.at(-1)).toEqual(['rotate', { nextKey: 'rnk1.AAAA', recovery: true, document: JSON.stringify(publicDocument), dryRun: false }]);
+    expect(calls.at(-1)).toEqual([
+      'rotate',
+      { nextKey: 'rnk1.AAAA', recovery: true, document: JSON.stringify(publicDocument), dryRun: false },
+    ]);
     // The escrow of this very device needs no document.
-    await robonet('identity', 'recover', '--next-key', file(JSON.stringify({ ...publicDocument, nextKey: 'rnk1.BBBB' })));
+    await robonet(
+      'identity',
+      'recover',
+      '--next-key',
+      file(JSON.stringify({ ...publicDocument, nextKey: 'rnk1.BBBB' })),
+    );
     expect(calls.at(-1)).toEqual(['rotate', { nextKey: 'rnk1.BBBB', recovery: true, document: null, dryRun: false }]);
     expect((await robonet('identity', 'recover')).code).toBe(64);
   });
@@ -619,9 +705,15 @@ describe('identity', () => {
     expect((await robonet('identity', 'export-next', join(folder, 'no', 'where'))).code).toBe(65);
     expect((await robonet('identity', 'export-next', join(folder, 'kept.key'), '--keep')).code).toBe(0);
     const piped = await robonet('identity', 'export-next', '-');
-    expect([piped.out, piped.err]).toEqual(['rnk1.SECR-ET\n', expect.stringContaining(`forget-next ${'d'.repeat(64)}`)]);
+    expect([piped.out, piped.err]).toEqual([
+      'rnk1.SECR-ET\n',
+      expect.stringContaining(`forget-next ${'d'.repeat(64)}`),
+    ]);
     expect(calls.filter(([method]) => method === 'forget-next-key').length).toBe(before);
-    expect(JSON.parse((await robonet('identity', 'export-next', '-', '--json')).out)).toMatchObject({ type: 'robonet-identity', nextKey: 'rnk1.SECR-ET' });
+    expect(JSON.parse((await robonet('identity', 'export-next', '-', '--json')).out)).toMatchObject({
+      type: 'robonet-identity',
+      nextKey: 'rnk1.SECR-ET',
+    });
     await robonet('identity', 'export-next', '-', '--delete');
     expect(calls.filter(([method]) => method === 'forget-next-key').length).toBe(before + 1);
   });
@@ -638,7 +730,9 @@ describe('closed identities', () => {
     view = { ...member, closed: [closed] };
     try {
       const nodes = await robonet('nodes');
-      expect(nodes.out).toContain('old-cellar (DDDD-DDDD-DDDD-DDDD), closed 1970-01-01 00:00:00Z; replaced by cellar (BBBB-BBBB-BBBB-BBBB)');
+      expect(nodes.out).toContain(
+        'old-cellar (DDDD-DDDD-DDDD-DDDD), closed 1970-01-01 00:00:00Z; replaced by cellar (BBBB-BBBB-BBBB-BBBB)',
+      );
       expect((await robonet('node', 'OLD-cellar')).out).toContain('closed 1970-01-01');
       expect((await robonet('node', 'BBBB-BBBB-BBBB-BBBB')).out).toMatch(/replaces +old-cellar/);
       expect(JSON.parse((await robonet('nodes', '--json')).out)).toMatchObject({ closed: [{ name: 'old-cellar' }] });
@@ -661,7 +755,15 @@ describe('closed identities', () => {
   });
 
   it('where several vote, a machine takes the place of a voter once the others agree, however its fingerprint is typed', async () => {
-    const machine = { fingerprint: 'CCCC-CCCC-CCCC-CCCC', aid: 'rn1cccc', name: 'cellar', address: '10.0.0.3', since: 0, expiresAt: 0, capabilities: null };
+    const machine = {
+      fingerprint: 'CCCC-CCCC-CCCC-CCCC',
+      aid: 'rn1cccc',
+      name: 'cellar',
+      address: '10.0.0.3',
+      since: 0,
+      expiresAt: 0,
+      capabilities: null,
+    };
     view = { ...member, nodes: [self, { ...cellar, voter: true }], requests: [machine] };
     await robonet('approve', 'cccc cccc cccc cccc', '--replaces', cellar.fingerprint);
     expect(calls.slice(-3)).toEqual([
@@ -694,7 +796,13 @@ describe('node drain', () => {
   });
 
   it('lists what was put at risk where it went off too early, with exit 1', async () => {
-    drained = [{ ...inService, stage: 'cut-short', account: { ...held, results: [{ id: '0123456789abcdef', command: 'date', by: 'cellar' }] } }];
+    drained = [
+      {
+        ...inService,
+        stage: 'cut-short',
+        account: { ...held, results: [{ id: '0123456789abcdef', command: 'date', by: 'cellar' }] },
+      },
+    ];
     const { code, out } = await robonet('node', 'drain', 'cellar');
     expect(code).toBe(1);
     expect(out.split('\n')).toEqual([
@@ -756,7 +864,10 @@ describe('other verbs', () => {
   });
 
   it('node suggests the name that was meant', async () => {
-    expect(await robonet('node', 'atic')).toMatchObject({ code: 65, err: expect.stringContaining('did you mean attic?') });
+    expect(await robonet('node', 'atic')).toMatchObject({
+      code: 65,
+      err: expect.stringContaining('did you mean attic?'),
+    });
     expect(JSON.parse((await robonet('node', 'attic', '--ping', '3', '--json')).out)).toMatchObject({
       type: 'node',
       name: 'attic',
@@ -779,12 +890,17 @@ describe('other verbs', () => {
   });
 
   it('doctor exits 1 for something critical and passes typed peers on', async () => {
-    expect(await robonet('doctor', '--peer', '10.0.0.2:1')).toMatchObject({ code: 1, out: expect.stringContaining('10.0.0.2:1: blocked') });
+    expect(await robonet('doctor', '--peer', '10.0.0.2:1')).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('10.0.0.2:1: blocked'),
+    });
   });
 
   it('trust --verify refuses what is not an export, without any agent', async () => {
     writeFileSync(join(folder, 'export.json'), '{"v":1}');
-    expect(await robonet('--socket', '/nonexistent', 'trust', '--verify', join(folder, 'export.json'), '--json')).toMatchObject({
+    expect(
+      await robonet('--socket', '/nonexistent', 'trust', '--verify', join(folder, 'export.json'), '--json'),
+    ).toMatchObject({
       code: 65,
       out: expect.stringContaining('RN-AGENT-014'),
     });
@@ -795,8 +911,13 @@ describe('other verbs', () => {
   it('trust --verify recomputes an export without any agent, and says what it verified', async () => {
     const good = await robonet('--socket', '/nonexistent', 'trust', '--verify', frozenExport);
     expect(good).toMatchObject({ code: 0, out: expect.stringContaining('Valid: rn1') });
-    expect(good.out).toContain('1 rotation, 2 boot events, 2 statements and 4 checkpoints of both, 0 proofs against the peer');
-    const document = JSON.parse((await robonet('trust', '--verify', frozenExport, '--json')).out) as { valid: boolean; score: number };
+    expect(good.out).toContain(
+      '1 rotation, 2 boot events, 2 statements and 4 checkpoints of both, 0 proofs against the peer',
+    );
+    const document = JSON.parse((await robonet('trust', '--verify', frozenExport, '--json')).out) as {
+      valid: boolean;
+      score: number;
+    };
     expect(document).toMatchObject({ valid: true, level: 2, verified: { checkpoints: 4 } });
   });
 
@@ -819,8 +940,12 @@ describe('other verbs', () => {
   });
 
   it('explain knows faults, refusals and events', async () => {
-    for (const code of ['RN-AGENT-001', 'token_used', 'HARDWARE_CHANGED']) expect((await robonet('explain', code)).code).toBe(0);
-    expect(await robonet('explain', 'TOKEN_USE')).toMatchObject({ code: 65, err: expect.stringContaining('did you mean TOKEN_USED?') });
+    for (const code of ['RN-AGENT-001', 'token_used', 'HARDWARE_CHANGED'])
+      expect((await robonet('explain', code)).code).toBe(0);
+    expect(await robonet('explain', 'TOKEN_USE')).toMatchObject({
+      code: 65,
+      err: expect.stringContaining('did you mean TOKEN_USED?'),
+    });
   });
 
   it('node bar and unbar say what they do, with the reason', async () => {
@@ -853,7 +978,9 @@ describe('other verbs', () => {
     const { out } = await robonet('heal-report');
     expect(out).toMatch(/partitioned for 61 s/);
     expect(out).toMatch(/one, two, three \(leader one, term 5\)\n {2}decided:\n.*#7 an invitation was created/);
-    expect(out).toMatch(/four, five \(read-only: 2 of 5, need 3\)\n {2}decided: nothing\n {2}refused:\n.*invite, requested on four/);
+    expect(out).toMatch(
+      /four, five \(read-only: 2 of 5, need 3\)\n {2}decided: nothing\n {2}refused:\n.*invite, requested on four/,
+    );
     expect(out).toMatch(/#7 a machine was admitted \(never committed\)/);
     expect(out).toContain('no report from six');
   });
@@ -866,7 +993,9 @@ describe('other verbs', () => {
     expect((await robonet('voters', ...words)).err).toContain('--confirm 0a0b0c0d');
     expect((await robonet('voters', ...words, '--confirm', 'ffffffff')).err).toContain('RN-ACT-005');
     expect((await robonet('voters', ...words, '--confirm', '0a0b0c0d', '--json')).code).toBe(0);
-    expect(calls.map(([, request]) => request)).toMatchObject([null, null, null, null, '0a0b0c0d'].map((plan) => ({ plan })));
+    expect(calls.map(([, request]) => request)).toMatchObject(
+      [null, null, null, null, '0a0b0c0d'].map((plan) => ({ plan })),
+    );
   });
 
   it('voters follow knows who was meant, and asks nobody else', async () => {
@@ -875,7 +1004,9 @@ describe('other verbs', () => {
   });
 
   it('voters add --witness says what comes of it', async () => {
-    expect((await robonet('voters', 'add', 'BBBB-BBBB-BBBB-BBBB', '--witness')).out).toContain('leads only if no other voter can');
+    expect((await robonet('voters', 'add', 'BBBB-BBBB-BBBB-BBBB', '--witness')).out).toContain(
+      'leads only if no other voter can',
+    );
     expect(calls).toEqual([['add-voter', { node: 'rn1bbbb', witness: true }]]);
   });
 
@@ -883,7 +1014,9 @@ describe('other verbs', () => {
     for (const wrong of [[], ['--copy', '4-ab12cd34', '--restored']])
       expect((await robonet('identity', 'settle', 'BBBB-BBBB-BBBB-BBBB', ...wrong)).code).toBe(64);
     expect(calls).toEqual([]);
-    expect((await robonet('identity', 'settle', 'BBBB-BBBB-BBBB-BBBB', '--copy', '4-ab12cd34')).out).toContain('4-ab12cd34 is the copy of ');
+    expect((await robonet('identity', 'settle', 'BBBB-BBBB-BBBB-BBBB', '--copy', '4-ab12cd34')).out).toContain(
+      '4-ab12cd34 is the copy of ',
+    );
     await robonet('identity', 'settle', 'BBBB-BBBB-BBBB-BBBB', '--restored', '--json');
     expect(calls).toEqual([
       ['settle', { node: 'rn1bbbb', copy: '4-ab12cd34' }],
@@ -896,7 +1029,15 @@ describe('other verbs', () => {
       { boot: '3-aaaaaaaa', incarnation: 3, address: '10.0.0.2', macs: ['02:00:00:00:00:02'] },
       { boot: '4-bbbbbbbb', incarnation: 4, address: '10.0.0.9', macs: ['02:00:00:00:00:09'] },
     ];
-    const contest = { aid: 'rn1bbbb', name: 'cellar', since: 0, believed: true, observers: ['attic'], holders, text: 'cellar is one identity on two machines' };
+    const contest = {
+      aid: 'rn1bbbb',
+      name: 'cellar',
+      since: 0,
+      believed: true,
+      observers: ['attic'],
+      holders,
+      text: 'cellar is one identity on two machines',
+    };
     view = { ...member, nodes: [self, { ...cellar, contest, trust: { ...cellar.trust!, standing: 'contested' } }] };
     const { code, out } = await robonet('status');
     expect(code).toBe(1);
@@ -907,7 +1048,18 @@ describe('other verbs', () => {
     expect((await robonet('node', 'BBBB-BBBB-BBBB-BBBB', '--json')).out).toContain('02:00:00:00:00:09');
     view = {
       ...member,
-      barred: [{ aid: 'rn1cccc', fingerprint: 'CCCC-CCCC-CCCC-CCCC', name: 'old', cause: 'owner', reason: 'stolen', evidence: null, hardware: 'tpm', at: 0 }],
+      barred: [
+        {
+          aid: 'rn1cccc',
+          fingerprint: 'CCCC-CCCC-CCCC-CCCC',
+          name: 'old',
+          cause: 'owner',
+          reason: 'stolen',
+          evidence: null,
+          hardware: 'tpm',
+          at: 0,
+        },
+      ],
     };
     expect((await robonet('nodes')).out).toContain('old (CCCC-CCCC-CCCC-CCCC): stolen; hardware also banned (tpm)');
     expect((await robonet('nodes', '--json')).out).toContain('"hardware":"tpm"');
@@ -915,14 +1067,25 @@ describe('other verbs', () => {
   });
 
   it('two histories of the mesh are on top of the status, with the command that decides, and that says what goes with the other one', async () => {
-    const parting = { with: 'cellar', entry: 9, theirs: 2, ours: 3, differences: ['eve is a member'], text: 'cellar holds another history', next: 'settle it' };
+    const parting = {
+      with: 'cellar',
+      entry: 9,
+      theirs: 2,
+      ours: 3,
+      differences: ['eve is a member'],
+      text: 'cellar holds another history',
+      next: 'settle it',
+    };
     view = { ...member, mesh: { ...member.mesh!, parting }, nodes: [{ ...self, voter: true }, cellar] };
     const { code, out } = await robonet('status');
     expect([code, out.split('\n')[1]]).toEqual([1, expect.stringContaining('critical cellar holds another history')]);
     expect(out).toContain('settle it');
-    const effect = 'discard the other mesh log, held by cellar, on all nodes: 2 entries starting at entry 9 (in that log, eve is a member)';
+    const effect =
+      'discard the other mesh log, held by cellar, on all nodes: 2 entries starting at entry 9 (in that log, eve is a member)';
     expect((await robonet('identity', 'settle', self.fingerprint, '--restored', '--dry-run')).out).toContain(effect);
-    expect((await robonet('identity', 'settle', cellar.fingerprint, '--restored', '--dry-run')).out).not.toContain(effect);
+    expect((await robonet('identity', 'settle', cellar.fingerprint, '--restored', '--dry-run')).out).not.toContain(
+      effect,
+    );
     view = member;
   });
 

@@ -6,4 +6,7 @@ import { features } from './features.ts';
 import './option-names.ts';
 
 /** The whole program. */
-export const robonetProgram: ProgramSpec = programWith([...features.flatMap((feature) => feature.commands?.(features) ?? []), ...generalCommands(features)]);
+export const robonetProgram: ProgramSpec = programWith([
+  ...features.flatMap((feature) => feature.commands?.(features) ?? []),
+  ...generalCommands(features),
+]);

@@ -34,10 +34,20 @@ export class LoopbackMesh {
     await this.robonet(0, ['init', 'bench']);
     for (const node of [1, 2]) {
       const { token } = JSON.parse(await this.robonet(0, ['invite', '--json'])) as { readonly token: string };
-      await this.robonet(node, ['join', '--token-file', '-', '--wait', '30', '--peer', `127.0.0.1:${String(FIRST_PORT)}`], token);
-      await waitFor('the member is verified', WAIT, () => this.robonet(0, ['node', 'verify', NODES[node] ?? '']).then(() => true));
+      await this.robonet(
+        node,
+        ['join', '--token-file', '-', '--wait', '30', '--peer', `127.0.0.1:${String(FIRST_PORT)}`],
+        token,
+      );
+      await waitFor('the member is verified', WAIT, () =>
+        this.robonet(0, ['node', 'verify', NODES[node] ?? '']).then(() => true),
+      );
     }
-    await waitFor('there are three voters', WAIT, async () => (await this.client(0).call('status', {})).mesh?.voters === NODES.length);
+    await waitFor(
+      'there are three voters',
+      WAIT,
+      async () => (await this.client(0).call('status', {})).mesh?.voters === NODES.length,
+    );
   }
 
   client(node: number): AgentClient {
@@ -50,9 +60,19 @@ export class LoopbackMesh {
 
   async startAgent(node: number): Promise<void> {
     const name = NODES[node] ?? '';
-    const folders = ['--config', join(this.#folder, 'config.yaml'), '--state-dir', this.stateDirectory(node), '--run-dir', join(this.#folder, name)];
+    const folders = [
+      '--config',
+      join(this.#folder, 'config.yaml'),
+      '--state-dir',
+      this.stateDirectory(node),
+      '--run-dir',
+      join(this.#folder, name),
+    ];
     const words = ['agent', ...folders, '--name', name, '--port', String(FIRST_PORT + node)];
-    this.#agents[node] = spawn(robonetProgram(), words, { stdio: 'ignore', env: { ...process.env, ...MALLOC_ENVIRONMENT } });
+    this.#agents[node] = spawn(robonetProgram(), words, {
+      stdio: 'ignore',
+      env: { ...process.env, ...MALLOC_ENVIRONMENT },
+    });
     await waitFor(`${name} answers`, WAIT, () => this.client(node).call('status', {}));
   }
 
@@ -62,19 +82,29 @@ export class LoopbackMesh {
 
   /** Starts a command that keeps running. Returns a function that kills it. */
   startCommand(node: number, words: readonly string[]): () => void {
-    const child = spawn(robonetProgram(), ['--socket', this.client(node).path, ...words], { detached: true, stdio: 'ignore' });
+    const child = spawn(robonetProgram(), ['--socket', this.client(node).path, ...words], {
+      detached: true,
+      stdio: 'ignore',
+    });
     this.#commands.push(child);
     return () => killGroup(child);
   }
 
   async robonet(node: number, words: readonly string[], stdin = ''): Promise<string> {
-    return (await runChecked([robonetProgram(), '--socket', this.client(node).path, ...words], { stdin, timeoutMs: COMMAND_MS_MAX })).stdout;
+    return (
+      await runChecked([robonetProgram(), '--socket', this.client(node).path, ...words], {
+        stdin,
+        timeoutMs: COMMAND_MS_MAX,
+      })
+    ).stdout;
   }
 
   async stop(): Promise<void> {
     for (const command of this.#commands) killGroup(command);
     for (const agent of this.#agents) agent.kill('SIGKILL');
-    await waitFor('all have exited', WAIT, () => [...this.#agents, ...this.#commands].every(({ exitCode, signalCode }) => (exitCode ?? signalCode) !== null));
+    await waitFor('all have exited', WAIT, () =>
+      [...this.#agents, ...this.#commands].every(({ exitCode, signalCode }) => (exitCode ?? signalCode) !== null),
+    );
   }
 }
 
@@ -88,5 +118,6 @@ export async function addAddress(): Promise<void> {
 }
 
 function killGroup(child: ChildProcess): void {
-  if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) signalGroup(child.pid, 'SIGKILL');
+  if (child.pid !== undefined && child.exitCode === null && child.signalCode === null)
+    signalGroup(child.pid, 'SIGKILL');
 }

@@ -37,7 +37,12 @@ if (unknown.length > 0) {
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 const results: Record<string, unknown> = {
   at: new Date().toISOString(),
-  machine: { cpu: cpus()[0]?.model ?? 'unknown', cores: cpus().length, memoryGb: Math.round(totalmem() / 1e9), node: process.version },
+  machine: {
+    cpu: cpus()[0]?.model ?? 'unknown',
+    cores: cpus().length,
+    memoryGb: Math.round(totalmem() / 1e9),
+    node: process.version,
+  },
 };
 
 const numbers = (list: string): readonly number[] => list.split(',').map(Number);

@@ -5,7 +5,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 /** CPU time of these processes together, from the scheduler's nanosecond count of each running thread. */
 export function processorMs(pids: readonly (number | string)[]): number {
   return pids
-    .flatMap((pid) => readdirSync(`/proc/${String(pid)}/task`).map((thread) => `/proc/${String(pid)}/task/${thread}/schedstat`))
+    .flatMap((pid) =>
+      readdirSync(`/proc/${String(pid)}/task`).map((thread) => `/proc/${String(pid)}/task/${thread}/schedstat`),
+    )
     .reduce((sum, path) => sum + Number.parseInt(readFileSync(path, 'utf8'), 10) / 1e6, 0);
 }
 

@@ -10,24 +10,48 @@ import { runDispatch } from '#bench/work/dispatch.ts';
 import { runWork } from '#bench/work/run.ts';
 import { runFanOut, runScatter } from '#bench/work/scatter.ts';
 import type { Suite, SuiteResult } from './suite.ts';
-import { colonizeTable, dispatchTable, footprintTable, membershipTable, scatterTable, storageTable, wireTable, workTable } from './tables.ts';
+import {
+  colonizeTable,
+  dispatchTable,
+  footprintTable,
+  membershipTable,
+  scatterTable,
+  storageTable,
+  wireTable,
+  workTable,
+} from './tables.ts';
 import { runUseCases, useCaseTable } from './use-cases.ts';
 
 export const suites: Readonly<Record<string, Suite>> = {
   'use-cases': ({ files }) => tabulate(runUseCases(files), useCaseTable),
-  wire: async ({ brief, rounds, say }) => tabulate(await runWire({ isBrief: brief, rounds, warmUpMs: 3_000, measureMs: 1_000, say }), wireTable),
+  wire: async ({ brief, rounds, say }) =>
+    tabulate(await runWire({ isBrief: brief, rounds, warmUpMs: 3_000, measureMs: 1_000, say }), wireTable),
   colonize: async ({ hosts, say }) => tabulate(await runColonize({ hostCounts: hosts, say }), colonizeTable),
   footprint: async ({ idleSeconds = 60, say }) =>
     tabulate(
-      await runFootprint({ robonet: 'dist/robonet-linux-x64', arm64: 'dist/robonet-linux-arm64', node: process.execPath, starts: 15, idleSeconds, say }),
+      await runFootprint({
+        robonet: 'dist/robonet-linux-x64',
+        arm64: 'dist/robonet-linux-arm64',
+        node: process.execPath,
+        starts: 15,
+        idleSeconds,
+        say,
+      }),
       footprintTable,
     ),
   memory: async (options) => (await import('./memory/run.ts')).run(options),
-  storage: ({ say }) => tabulate(runStorage({ nodes: [{ peers: 1 }, { peers: 5 }, { peers: 20 }, { peers: 20, voters: 3 }], say }), storageTable),
+  storage: ({ say }) =>
+    tabulate(
+      runStorage({ nodes: [{ peers: 1 }, { peers: 5 }, { peers: 20 }, { peers: 20, voters: 3 }], say }),
+      storageTable,
+    ),
   work: async ({ nodes = 50, rounds, say }) => {
     const [rows, dispatch] = [runWork(), await runDispatch({ hosts: 5, rounds, say })];
     const { rows: scatter } = await runScatter({ nodes, rounds, say });
-    return { figures: { rows, dispatch, scatter }, table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter) };
+    return {
+      figures: { rows, dispatch, scatter },
+      table: workTable(rows) + dispatchTable(dispatch) + scatterTable(scatter),
+    };
   },
   'fan-out': runFanOut,
   sentinel: async (options) => (await import('./sentinel/run.ts')).run(options),
@@ -62,7 +86,8 @@ export const suites: Readonly<Record<string, Suite>> = {
   'map-files': ({ rounds, brief }) => runMapFiles(rounds, brief),
   'run-all': ({ rounds }) => runOnAll(rounds),
   'task-cpu': ({ rounds }) => runTaskCpu(rounds),
-  membership: async ({ agents, rounds, idleSeconds = 30, say }) => tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),
+  membership: async ({ agents, rounds, idleSeconds = 30, say }) =>
+    tabulate(await runMembership({ agents, rounds, idleSeconds, say }), membershipTable),
   joins: async ({ joiners, say }) => tabulate(await runJoins(joiners, say), (rows) => rows.map(joinLine).join('\n')),
   kv: async (options) => (await import('./decisions/run.ts')).runWrites(options),
   decisions: async (options) => (await import('./decisions/run.ts')).runFailover(options),

@@ -64,9 +64,16 @@ export function wireTable(rows: readonly WireRow[]): string {
     [
       ...['bytes', 'in flight'].map((heading) => ({ heading, align: RIGHT }) as const),
       { heading: 'system' },
-      ...['per second', 'CPU µs each', 'p50 ms', 'p99 ms', '× HTTP rate', '× HTTP CPU', '× NATS rate', '× NATS CPU'].map(
-        (heading) => ({ heading, align: RIGHT }) as const,
-      ),
+      ...[
+        'per second',
+        'CPU µs each',
+        'p50 ms',
+        'p99 ms',
+        '× HTTP rate',
+        '× HTTP CPU',
+        '× NATS rate',
+        '× NATS CPU',
+      ].map((heading) => ({ heading, align: RIGHT }) as const),
     ],
     cells,
   );
@@ -97,7 +104,9 @@ export function colonizeTable(rows: readonly ColonizeRow[]): string {
 export function storageTable(rows: readonly StorageRow[]): string {
   return text(
     'Storage: what an idle node writes in a day',
-    ['peers', 'voters', 'MB written', 'confirmations', 'MB at the device', 'budget, MB'].map((heading) => ({ heading, align: RIGHT }) as const),
+    ['peers', 'voters', 'MB written', 'confirmations', 'MB at the device', 'budget, MB'].map(
+      (heading) => ({ heading, align: RIGHT }) as const,
+    ),
     rows.map((row) => [
       String(row.peers),
       String(row.voters),
@@ -120,27 +129,59 @@ export function workTable(rows: readonly WorkRow[]): string {
 export function dispatchTable(rows: readonly DispatchRow[]): string {
   return text(
     'Dispatch: `true` on hosts of one LAN, start to end of everything',
-    [{ heading: 'where' }, { heading: 'how' }, { heading: 'commands', align: RIGHT }, { heading: 'ms', align: RIGHT }, { heading: 'commands/s', align: RIGHT }],
-    rows.map(({ what, how, commands, ms }) => [what, how, String(commands), ms.toFixed(0), ((1_000 * commands) / ms).toFixed(1)]),
+    [
+      { heading: 'where' },
+      { heading: 'how' },
+      { heading: 'commands', align: RIGHT },
+      { heading: 'ms', align: RIGHT },
+      { heading: 'commands/s', align: RIGHT },
+    ],
+    rows.map(({ what, how, commands, ms }) => [
+      what,
+      how,
+      String(commands),
+      ms.toFixed(0),
+      ((1_000 * commands) / ms).toFixed(1),
+    ]),
   );
 }
 
 export function scatterTable(rows: readonly ScatterRow[]): string {
   return text(
     'Scatter: every node of one mesh asked at one time, until the last answer',
-    ['what', 'nodes', 'answered', 'ms', 'slowest', 'CPU ms, all nodes'].map((heading, at) => ({ heading, ...(at === 0 ? {} : { align: RIGHT }) })),
-    rows.map(({ what, nodes, answered, ms, worstMs, cpuMs }) => [what, ...[nodes, answered, ms, worstMs, cpuMs].map((value) => value.toFixed(0))]),
+    ['what', 'nodes', 'answered', 'ms', 'slowest', 'CPU ms, all nodes'].map((heading, at) => ({
+      heading,
+      ...(at === 0 ? {} : { align: RIGHT }),
+    })),
+    rows.map(({ what, nodes, answered, ms, worstMs, cpuMs }) => [
+      what,
+      ...[nodes, answered, ms, worstMs, cpuMs].map((value) => value.toFixed(0)),
+    ]),
   );
 }
 
 export function footprintTable(rows: readonly FootprintRow[]): string {
   return text(
     'Footprint, beside bare Node of the same version',
-    [{ heading: 'what' }, { heading: 'value', align: RIGHT }, { heading: 'unit' }, { heading: 'bare Node', align: RIGHT }],
-    rows.map((row) => [row.what, row.value.toFixed(row.value < 10 ? 2 : 1), row.unit, row.bareNode === null ? '' : row.bareNode.toFixed(1)]),
+    [
+      { heading: 'what' },
+      { heading: 'value', align: RIGHT },
+      { heading: 'unit' },
+      { heading: 'bare Node', align: RIGHT },
+    ],
+    rows.map((row) => [
+      row.what,
+      row.value.toFixed(row.value < 10 ? 2 : 1),
+      row.unit,
+      row.bareNode === null ? '' : row.bareNode.toFixed(1),
+    ]),
   );
 }
 
-function text(title: string, columns: Parameters<typeof renderTable>[0], cells: readonly (readonly string[])[]): string {
+function text(
+  title: string,
+  columns: Parameters<typeof renderTable>[0],
+  cells: readonly (readonly string[])[],
+): string {
   return `\n${title}\n\n${renderTable(columns, cells).join('\n')}\n`;
 }

@@ -5,15 +5,31 @@ import { type Measurement, readReport } from '#test/lan/lab/report.ts';
 
 /** `files` filters the test files by name; an empty list runs all of them. */
 export function runUseCases(files: readonly string[]): readonly Measurement[] {
-  const vitest = [process.execPath, 'node_modules/vitest/vitest.mjs', 'run', '--project', 'lan*', '--no-file-parallelism', ...files];
-  const { status } = spawnSync(process.execPath, ['scripts/lab-shell.ts', '--', ...vitest], { stdio: ['ignore', 2, 2] });
+  const vitest = [
+    process.execPath,
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--project',
+    'lan*',
+    '--no-file-parallelism',
+    ...files,
+  ];
+  const { status } = spawnSync(process.execPath, ['scripts/lab-shell.ts', '--', ...vitest], {
+    stdio: ['ignore', 2, 2],
+  });
   if (status !== 0) throw new Error('a use case failed; its output is above');
   return readReport();
 }
 
 export function useCaseTable(rows: readonly Measurement[]): string {
   const lines = renderTable(
-    [{ heading: 'use case' }, { heading: 'what' }, { heading: 'measured', align: 'right' }, { heading: 'target', align: 'right' }, { heading: '' }],
+    [
+      { heading: 'use case' },
+      { heading: 'what' },
+      { heading: 'measured', align: 'right' },
+      { heading: 'target', align: 'right' },
+      { heading: '' },
+    ],
     rows.map(({ useCase, what, measuredMs, promisedMs }) => [
       useCase,
       what,

@@ -57,10 +57,15 @@ function prepareSystem() {
     };
   }
   if (!isRoot && (missing.length > 0 || needsRoot({ needs, verb, words }))) {
-    const why = needsRoot({ needs, verb, words }) ? 'it builds a virtual LAN out of network namespaces' : 'packages have to be installed';
+    const why = needsRoot({ needs, verb, words })
+      ? 'it builds a virtual LAN out of network namespaces'
+      : 'packages have to be installed';
     const what = missing.length > 0 ? ` Missing Debian packages: ${names}; the same line installs them.` : '';
     const line = `sudo env "PATH=$PATH" npm ${verb === 'start' || verb === 'test' ? verb : `run ${verb}`}${words.length > 0 ? ` -- ${words.join(' ')}` : ''}`;
-    return { exit: exitUnavailable, text: `this needs root, because ${why}.${what} Nothing was changed. Run:\n\n  ${line}\n` };
+    return {
+      exit: exitUnavailable,
+      text: `this needs root, because ${why}.${what} Nothing was changed. Run:\n\n  ${line}\n`,
+    };
   }
   if (missing.length === 0) return undefined;
   const failure = installDebianPackages(missing, say);

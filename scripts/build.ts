@@ -50,7 +50,13 @@ async function main(words: readonly string[]): Promise<number> {
     if (!values.quiet) process.stderr.write(`build: ${line}\n`);
   };
   const startedAt = performance.now();
-  const options = { root, output, agentEntry: values['agent-entry'], provisionEntry: values['provision-entry'], progress };
+  const options = {
+    root,
+    output,
+    agentEntry: values['agent-entry'],
+    provisionEntry: values['provision-entry'],
+    progress,
+  };
   const made = await buildRelease({ ...options, units: asked.filter(isUnit), release: values.release });
   const laptop = values.laptop ? await buildLaptop(options) : [];
   if (values.only === undefined || values.packages) await writeMaterials(options);
@@ -59,13 +65,18 @@ async function main(words: readonly string[]): Promise<number> {
   await writeSums(output, all);
   for (const file of all) {
     const size = `${(file.bytes / 1e6).toFixed(1)} MB`.padStart(9);
-    progress(`${size}  ${file.sha256.slice(0, 12)}  ${file.path.slice(root.length + 1)}${file.fresh ? '' : '  (unchanged)'}`);
+    progress(
+      `${size}  ${file.sha256.slice(0, 12)}  ${file.path.slice(root.length + 1)}${file.fresh ? '' : '  (unchanged)'}`,
+    );
   }
   progress(`done in ${((performance.now() - startedAt) / 1000).toFixed(1)} s`);
   return 0;
 }
 
-async function packagesOf(made: readonly Made[], options: Pick<PackagesOptions, 'root' | 'output' | 'progress'>): Promise<readonly Made[]> {
+async function packagesOf(
+  made: readonly Made[],
+  options: Pick<PackagesOptions, 'root' | 'output' | 'progress'>,
+): Promise<readonly Made[]> {
   const executables = made.map(({ path }) => basename(path));
   return await buildPackages({ ...options, version: await packageVersion(options.root), executables });
 }

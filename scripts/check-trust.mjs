@@ -52,7 +52,10 @@ function unhex(text, byteCount, at) {
 }
 
 function signed(key, signature, name, body) {
-  const publicKey = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x: key.toString('base64url') }, format: 'jwk' });
+  const publicKey = createPublicKey({
+    key: { kty: 'OKP', crv: 'Ed25519', x: key.toString('base64url') },
+    format: 'jwk',
+  });
   return verify(null, Buffer.concat([label(name), body]), publicKey, signature);
 }
 
@@ -73,15 +76,21 @@ function rmp(value) {
     const text = Buffer.from(value);
     return Buffer.concat([length(text.length, [0xa0, 31], 0xd9, 0xda, 0xdb), text]);
   }
-  if (Array.isArray(value)) return Buffer.concat([length(value.length, [0x90, 15], undefined, 0xdc, 0xdd), ...value.map(rmp)]);
+  if (Array.isArray(value))
+    return Buffer.concat([length(value.length, [0x90, 15], undefined, 0xdc, 0xdd), ...value.map(rmp)]);
   const keys = Object.keys(value).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
-  return Buffer.concat([length(keys.length, [0x80, 15], undefined, 0xde, 0xdf), ...keys.flatMap((key) => [rmp(key), rmp(value[key])])]);
+  return Buffer.concat([
+    length(keys.length, [0x80, 15], undefined, 0xde, 0xdf),
+    ...keys.flatMap((key) => [rmp(key), rmp(value[key])]),
+  ]);
 }
 
 function length(count, [fixed, fixedMax], one, two, four) {
   if (count <= fixedMax) return Buffer.from([fixed | count]);
   if (one !== undefined && count < 256) return Buffer.from([one, count]);
-  return count < 65_536 ? Buffer.from([two, count >>> 8, count & 255]) : Buffer.concat([Buffer.from([four]), u32(count)]);
+  return count < 65_536
+    ? Buffer.from([two, count >>> 8, count & 255])
+    : Buffer.concat([Buffer.from([four]), u32(count)]);
 }
 
 function integer(value) {
@@ -137,13 +146,16 @@ function objectAt(value, at) {
 }
 
 function identityOf(party, name) {
-  require(typeof party === 'object' && party !== null && Array.isArray(party.establishment), name, 'it is missing or malformed');
+  require(typeof party === 'object' &&
+    party !== null &&
+    Array.isArray(party.establishment), name, 'it is missing or malformed');
   const place = (index) => `${name}.establishment[${index}]`;
   const identity = identityOfEvents(
     party.establishment.map((value, index) => objectAt(value, place(index))),
     place,
   );
-  require(party.aid === `rn1${base32(identity.aid)}`, `${name}.aid`, 'it is not the identity that its establishment log proves');
+  require(party.aid ===
+    `rn1${base32(identity.aid)}`, `${name}.aid`, 'it is not the identity that its establishment log proves');
   const print = base32(identity.aid.subarray(0, 10)).toUpperCase().match(/.{4}/g).join('-');
   require(party.fingerprint === print, `${name}.fingerprint`, 'it is not that of the identity');
   return identity;
@@ -152,14 +164,19 @@ function identityOf(party, name) {
 function identityOfEvents([first, ...rotations], place) {
   require(first !== undefined, place(0), 'the establishment log is empty');
   const icp = bodyOf(first.body, ['v', 't', 'kt', 'k', 'x', 'n', 'hw', 'r'], place(0));
-  require(icp.t === 'icp' && signed(icp.k, first.sig, 'HCTH1:icp', first.body), place(0), 'the inception is not signed by its own key');
+  require(icp.t === 'icp' && signed(icp.k, first.sig, 'HCTH1:icp', first.body), place(
+    0,
+  ), 'the inception is not signed by its own key');
   const aid = sha256(label('HCTH1:icp'), first.body);
   const identity = { aid, keys: [icp.k], digests: [aid] };
   let next = icp.n;
   for (const [index, event] of rotations.entries()) {
     const at = place(index + 1);
     const rot = bodyOf(event.body, ['v', 't', 'a', 's', 'p', 'k', 'x', 'n', 'cause', 'o?'], at);
-    require(rot.t === 'rot' && rot.a.equals(aid) && rot.s === index + 1 && rot.p.equals(identity.digests.at(-1)), at, 'it does not continue the event before');
+    require(rot.t === 'rot' &&
+      rot.a.equals(aid) &&
+      rot.s === index + 1 &&
+      rot.p.equals(identity.digests.at(-1)), at, 'it does not continue the event before');
     require(sha256(rot.k).equals(next), at, 'it reveals a key that was not committed to');
     require(signed(rot.k, event.sig, 'HCTH1:rot', event.body), at, 'it is not signed by the revealed key');
     const statement = Buffer.concat([rot.a, u32(rot.s), rot.p, rot.k, rot.x, rot.n]);
@@ -180,7 +197,12 @@ function bootAt(party, name, identity) {
   const boot = bodyOf(object.body, ['v', 't', 'a', 'i', 'c', 'pe', 'pb', 'ps', 'why', 'sw'], at);
   const event = identity.digests.findIndex((digest) => digest.equals(boot.pe));
   require(boot.t === 'boot' && boot.a.equals(identity.aid) && event >= 0, at, `it is not of the ${name}`);
-  require(signed(identity.keys[event], object.sig, 'HCTH1:boot', object.body), at, 'it is not signed by the key that was in force');
+  require(signed(
+    identity.keys[event],
+    object.sig,
+    'HCTH1:boot',
+    object.body,
+  ), at, 'it is not signed by the key that was in force');
   return boot;
 }
 
@@ -195,16 +217,22 @@ function checkpointsAt(party, name, identity, other) {
     const object = objectAt(value, at);
     const mark = bodyOf(object.body, CHECKPOINT, at);
     require(mark.f.equals(identity.aid) && mark.o.equals(other.aid), at, 'it belongs to another link');
-    require(identity.keys.some((key) => signed(key, object.sig, 'HCTH1:ck', object.body)), at, `it is not signed by the ${name}`);
+    require(identity.keys.some((key) =>
+      signed(key, object.sig, 'HCTH1:ck', object.body),
+    ), at, `it is not signed by the ${name}`);
     return { ...mark, at };
   });
   opened.slice(1).forEach((now, index) => {
     const was = opened[index];
-    require(was.q === 0 || !samePlace(was.i, was.c, was.q, now) || was.h.equals(now.h), now.at, 'it contradicts the one before');
+    require(was.q === 0 ||
+      !samePlace(was.i, was.c, was.q, now) ||
+      was.h.equals(now.h), now.at, 'it contradicts the one before');
     require(now.i >= was.i, now.at, 'it is of an older incarnation than the one before');
     if (now.i > was.i) return;
     require(now.c.equals(was.c) && now.q >= was.q && now.sl >= was.sl, now.at, 'it does not continue the one before');
-    require(now.aq === 0 || now.ai > was.ai || (now.ai === was.ai && now.aq >= was.aq), now.at, 'it acknowledges less than the one before');
+    require(now.aq === 0 ||
+      now.ai > was.ai ||
+      (now.ai === was.ai && now.aq >= was.aq), now.at, 'it acknowledges less than the one before');
     const again = now.aq > 0 && now.ai === was.ai && now.aq === was.aq && now.ac.equals(was.ac);
     require(!again || now.ah.equals(was.ah), now.at, 'it acknowledges another head at the same place');
   });
@@ -227,11 +255,16 @@ function checkStatement(party, name, identity, boot) {
 function checkScope(party, name, boot, checkpoints) {
   const newest = checkpoints.at(-1);
   if (newest === undefined) return;
-  if (boot !== null) require(boot.i > newest.i || (boot.i === newest.i && boot.c.equals(newest.c)), `${name}.boot`, 'it does not fit the newest checkpoint');
+  if (boot !== null)
+    require(boot.i > newest.i ||
+      (boot.i === newest.i && boot.c.equals(newest.c)), `${name}.boot`, 'it does not fit the newest checkpoint');
   if (party.position === undefined || party.position.incarnation > newest.i) return;
   const { incarnation, nonce, sequence, head } = party.position;
   const fits = incarnation === newest.i && nonce === newest.c.toString('hex') && sequence >= newest.q;
-  require(fits && (sequence > newest.q || sequence === 0 || head === newest.h.toString('hex')), `${name}.position`, 'it does not fit the newest checkpoint');
+  require(fits &&
+    (sequence > newest.q ||
+      sequence === 0 ||
+      head === newest.h.toString('hex')), `${name}.position`, 'it does not fit the newest checkpoint');
 }
 
 function checkBraid(from, to, position) {
@@ -254,20 +287,32 @@ function checkProof(text, peer, at) {
   const name = { checkpoint: 'HCTH1:ck', statement: 'HCTH1:stm', rotation: 'HCTH1:rot' }[proof.k];
   const [one, two] = [proof.x, proof.y];
   require(name !== undefined && !one.b.equals(two.b), at, 'it proves nothing');
-  require(Buffer.compare(sha256(label(name), one.b), sha256(label(name), two.b)) <= 0, at, 'its objects are not in order');
+  require(Buffer.compare(sha256(label(name), one.b), sha256(label(name), two.b)) <=
+    0, at, 'its objects are not in order');
   if (proof.k === 'rotation') {
-    for (const { b, s } of [one, two]) identityOfEvents([...proof.e.map((event) => ({ body: event.b, sig: event.s })), { body: b, sig: s }], () => at);
+    for (const { b, s } of [one, two])
+      identityOfEvents([...proof.e.map((event) => ({ body: event.b, sig: event.s })), { body: b, sig: s }], () => at);
     return;
   }
   const key = identity.keys.at(-1);
-  require([one, two].every(({ b, s }) => signed(key, s, name, b)), at, 'its objects are not both signed by the key in force');
+  require([one, two].every(({ b, s }) =>
+    signed(key, s, name, b),
+  ), at, 'its objects are not both signed by the key in force');
   const names = proof.k === 'checkpoint' ? CHECKPOINT : STATEMENT;
   const [first, second] = [one, two].map(({ b }) => bodyOf(b, names, at));
   // A vote also fills its term, whatever its number (hcth.md H-38).
-  const votes = proof.k === 'statement' && first.s !== second.s && first.k === 'vote' && second.k === 'vote' && !first.b.equals(second.b);
+  const votes =
+    proof.k === 'statement' &&
+    first.s !== second.s &&
+    first.k === 'vote' &&
+    second.k === 'vote' &&
+    !first.b.equals(second.b);
   const number = (body) => (votes ? valueOf(body.b, at).slice(0, 2) : [body.s]);
-  const place = (body) => (proof.k === 'checkpoint' ? [body.f, body.o, body.c, body.i, body.q] : [body.a, body.c, body.i, ...number(body)]);
-  const same = place(first).every((part, index) => (Buffer.isBuffer(part) ? part.equals(place(second)[index]) : part === place(second)[index]));
+  const place = (body) =>
+    proof.k === 'checkpoint' ? [body.f, body.o, body.c, body.i, body.q] : [body.a, body.c, body.i, ...number(body)];
+  const same = place(first).every((part, index) =>
+    Buffer.isBuffer(part) ? part.equals(place(second)[index]) : part === place(second)[index],
+  );
   const whose = proof.k === 'checkpoint' ? first.f : first.a;
   const contradict = proof.k === 'statement' || (first.q > 0 && !first.h.equals(second.h));
   require(same && contradict && whose.equals(proof.a), at, 'its objects do not contradict each other');
@@ -296,7 +341,9 @@ function scoreOf(state, [lengthScale, timeScaleMs]) {
   if (state.standing === 'convicted') return 0;
   const a = creditNow(state, state.lengthMilli) / (lengthScale * 1_000);
   const b = creditNow(state, state.timeMs) / timeScaleMs;
-  const product = Math.floor((1 - expNegative(a)) * (1 - expNegative(b)) * expNegative((2 * debtNow(state)) / 1_000_000) * 10_000 * 10_000);
+  const product = Math.floor(
+    (1 - expNegative(a)) * (1 - expNegative(b)) * expNegative((2 * debtNow(state)) / 1_000_000) * 10_000 * 10_000,
+  );
   let root = Math.floor(Math.sqrt(product));
   while (root * root > product) root -= 1;
   while ((root + 1) * (root + 1) <= product) root += 1;
@@ -306,12 +353,15 @@ function scoreOf(state, [lengthScale, timeScaleMs]) {
 function levelOf(present, score, standing) {
   const bare = LEVELS.findLastIndex((threshold) => score >= threshold);
   if (bare >= present || standing !== 'clear') return bare;
-  for (let level = present; level > bare; level -= 1) if (score >= (level === 1 ? 250 : LEVELS[level] - 500)) return level;
+  for (let level = present; level > bare; level -= 1)
+    if (score >= (level === 1 ? 250 : LEVELS[level] - 500)) return level;
   return bare;
 }
 
 function counted(window, elapsedMs) {
-  return window.count > 0 && elapsedMs - window.openedAt < DAY ? { ...window, count: window.count + 1 } : { openedAt: elapsedMs, count: 1 };
+  return window.count > 0 && elapsedMs - window.openedAt < DAY
+    ? { ...window, count: window.count + 1 }
+    : { openedAt: elapsedMs, count: 1 };
 }
 
 function applied(state, line, [lengthScale, timeScaleMs], at) {
@@ -323,7 +373,11 @@ function applied(state, line, [lengthScale, timeScaleMs], at) {
   switch (letter) {
     case 'c': {
       const [slots, frames, slotMs] = [number(0), number(1), words.length === 3 ? number(2) : SLOT_MS];
-      require(slots >= 1 && frames <= 8 && slotMs >= 1 && slotMs <= 90_000 && words.length <= 3, at, 'it is not an event');
+      require(slots >= 1 &&
+        frames <= 8 &&
+        slotMs >= 1 &&
+        slotMs <= 90_000 &&
+        words.length <= 3, at, 'it is not an event');
       const elapsedMs = state.elapsedMs + slots * slotMs;
       if (state.standing === 'frozen' || state.standing === 'convicted') return { ...state, elapsedMs };
       return {
@@ -376,12 +430,15 @@ function broken(state, breakClass, at) {
 // --- all of it -------------------------------------------------------------------------------------------------------
 
 function checkAll(document) {
-  require(typeof document === 'object' && document !== null && document.type === 'robonet-trust', 'type', 'it is not a trust export');
+  require(typeof document === 'object' &&
+    document !== null &&
+    document.type === 'robonet-trust', 'type', 'it is not a trust export');
   require(document.v === 2, 'v', 'its version is not 2');
   const { signature, ...rest } = document;
   const [observer, peer] = [identityOf(document.observer, 'observer'), identityOf(document.peer, 'peer')];
   const scales = PROFILES[document.profile?.name];
-  require(scales?.[0] === document.profile?.lengthScale && scales?.[1] === document.profile?.timeScaleMs, 'profile', 'its scales are not those of the profile');
+  require(scales?.[0] === document.profile?.lengthScale &&
+    scales?.[1] === document.profile?.timeScaleMs, 'profile', 'its scales are not those of the profile');
   require(Array.isArray(document.events) && STANDINGS.includes(document.base?.standing), 'base', 'it is malformed');
   let state = document.base;
   let head = sha256(label('HCTH1:hist'), observer.aid, peer.aid, rmp(document.base));
@@ -411,7 +468,12 @@ function checkAll(document) {
   checkBraid(parties[1].checkpoints, parties[0].checkpoints, document.observer.position);
   require(Array.isArray(document.proofs), 'proofs', 'it is not a list');
   document.proofs.forEach((proof, index) => checkProof(proof, peer, `proofs[${index}]`));
-  require(signed(observer.keys.at(-1), unhex(signature, 64, 'signature'), 'HCTH1:exp', rmp(rest)), 'signature', 'the document is not signed by its observer');
+  require(signed(
+    observer.keys.at(-1),
+    unhex(signature, 64, 'signature'),
+    'HCTH1:exp',
+    rmp(rest),
+  ), 'signature', 'the document is not signed by its observer');
   const score = scoreOf(state, scales);
   const { result } = document;
   const same = result.score === score && result.level === state.level && result.standing === state.standing;
@@ -424,7 +486,11 @@ export function checkTrustDocument(document) {
   try {
     return checkAll(document);
   } catch (error) {
-    return { holds: false, at: error instanceof Refusal ? error.at : '', why: error instanceof Refusal ? error.message : `it is malformed: ${String(error)}` };
+    return {
+      holds: false,
+      at: error instanceof Refusal ? error.at : '',
+      why: error instanceof Refusal ? error.message : `it is malformed: ${String(error)}`,
+    };
   }
 }
 
@@ -452,4 +518,5 @@ function main(file) {
   return 0;
 }
 
-if (process.argv[1] !== undefined && resolve(process.argv[1]) === fileURLToPath(import.meta.url)) process.exitCode = main(process.argv[2]);
+if (process.argv[1] !== undefined && resolve(process.argv[1]) === fileURLToPath(import.meta.url))
+  process.exitCode = main(process.argv[2]);

@@ -24,9 +24,21 @@ const script = resolve(import.meta.dirname, 'check-trust.mjs');
 const story = exportStory();
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 
-function exportOf(lines: readonly string[], profile: keyof typeof TRUST_PROFILES = 'home', peer: Partial<TrustExportSource['peer']> = {}): unknown {
+function exportOf(
+  lines: readonly string[],
+  profile: keyof typeof TRUST_PROFILES = 'home',
+  peer: Partial<TrustExportSource['peer']> = {},
+): unknown {
   const history = { base: NEW_HISTORY.base, events: lines.map((line) => parseEventLine(line)!) };
-  return plain(exportTrust(crypto, { ...story, peer: { ...story.peer, ...peer }, profile: TRUST_PROFILES[profile], history, at: 7 }));
+  return plain(
+    exportTrust(crypto, {
+      ...story,
+      peer: { ...story.peer, ...peer },
+      profile: TRUST_PROFILES[profile],
+      history,
+      at: 7,
+    }),
+  );
 }
 
 /** What both say of a document, in the same words. */
@@ -52,14 +64,23 @@ describe('the checker for third parties', () => {
 
   test('T-26: one file, run by itself: exit 0 and the number, 65 and the place, 64 without a file', () => {
     const run = (...words: readonly string[]): { readonly code: number | null; readonly said: string } => {
-      const { status, stdout, stderr } = spawnSync(process.execPath, [script, ...words], { encoding: 'utf8', cwd: folder });
+      const { status, stdout, stderr } = spawnSync(process.execPath, [script, ...words], {
+        encoding: 'utf8',
+        cwd: folder,
+      });
       return { code: status, said: stdout + stderr };
     };
     writeFileSync(join(folder, 'good.json'), JSON.stringify(frozen));
     writeFileSync(join(folder, 'bad.json'), JSON.stringify({ ...frozen, events: frozen.events.toSpliced(2, 1) }));
     writeFileSync(join(folder, 'cut.json'), '{');
-    expect(run('good.json')).toEqual({ code: 0, said: expect.stringContaining(`with ${(frozen.result.score / 10_000).toFixed(4)} (T${frozen.result.level}`) });
-    expect(run('bad.json')).toEqual({ code: 65, said: expect.stringContaining('bad.json: events[2]: "n 60000" does not continue') });
+    expect(run('good.json')).toEqual({
+      code: 0,
+      said: expect.stringContaining(`with ${(frozen.result.score / 10_000).toFixed(4)} (T${frozen.result.level}`),
+    });
+    expect(run('bad.json')).toEqual({
+      code: 65,
+      said: expect.stringContaining('bad.json: events[2]: "n 60000" does not continue'),
+    });
     expect(run('cut.json').code).toBe(65);
     expect(run('none.json').code).toBe(65);
     expect(run().code).toBe(64);
@@ -77,18 +98,26 @@ describe('the checker for third parties', () => {
 
   test('T-26: for any history both compute the same number and level', () => {
     const line = fc.oneof(
-      fc.tuple(fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 8 }), fc.constantFrom('', ' 75000')).map(([slots, frames, ms]) => `c ${slots} ${frames}${ms}`),
+      fc
+        .tuple(fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 8 }), fc.constantFrom('', ' 75000'))
+        .map(([slots, frames, ms]) => `c ${slots} ${frames}${ms}`),
       fc.nat({ max: 5_000_000_000 }).map((ms) => `a ${ms}`),
       fc.nat({ max: 200_000_000 }).map((ms) => `n ${ms}`),
-      fc.constantFrom('B0', 'B1', 'B1', 'PV', 'PV', 'B2', 'B3', 'B4', 'SELF', 'SENT').map((breakClass) => `b ${breakClass} 17 weil – so`),
+      fc
+        .constantFrom('B0', 'B1', 'B1', 'PV', 'PV', 'B2', 'B3', 'B4', 'SELF', 'SENT')
+        .map((breakClass) => `b ${breakClass} 17 weil – so`),
       fc.constant('s 18'),
     );
     fc.assert(
-      fc.property(fc.array(line, { maxLength: 40 }), fc.constantFrom('lab' as const, 'home' as const, 'fleet' as const), (lines, profile) => {
-        const { agent, script: said } = bothSay(exportOf(lines, profile));
-        expect(agent).toMatch(/^holds/);
-        expect(said).toBe(agent);
-      }),
+      fc.property(
+        fc.array(line, { maxLength: 40 }),
+        fc.constantFrom('lab' as const, 'home' as const, 'fleet' as const),
+        (lines, profile) => {
+          const { agent, script: said } = bothSay(exportOf(lines, profile));
+          expect(agent).toMatch(/^holds/);
+          expect(said).toBe(agent);
+        },
+      ),
       { numRuns: 100 },
     );
   });
@@ -102,7 +131,9 @@ describe('the checker for third parties', () => {
           : { kind: 'credited', slots: 1 + (index % 2), frames: index % 9, slotMs: 60_000 },
       );
     expect(trust.history.base.elapsedMs).toBeGreaterThan(0);
-    const { agent, script: said } = bothSay(plain(exportTrust(crypto, { ...story, profile: TRUST_PROFILES.home, history: trust.history, at: 7 })));
+    const { agent, script: said } = bothSay(
+      plain(exportTrust(crypto, { ...story, profile: TRUST_PROFILES.home, history: trust.history, at: 7 })),
+    );
     expect(agent).toBe(`holds ${trust.score} T${trust.level}`);
     expect(said).toBe(agent);
   });
@@ -124,7 +155,9 @@ describe('the checker for third parties', () => {
       { boot: story.observer.boot },
     ]) {
       const { agent, script: said } = bothSay(exportOf(['c 10 8'], 'home', peer));
-      expect(agent, JSON.stringify(Object.keys(peer))).toMatch(/^refused at peer\.(checkpoints\[[01]\]|position|boot)$/);
+      expect(agent, JSON.stringify(Object.keys(peer))).toMatch(
+        /^refused at peer\.(checkpoints\[[01]\]|position|boot)$/,
+      );
       expect(said).toBe(agent);
     }
   });
@@ -138,9 +171,16 @@ describe('the checker for third parties', () => {
       for (const step of place.slice(0, -1)) at = at[step] as Record<string, unknown>;
       const key = place.at(-1)!;
       const value = at[key];
-      at[key] = typeof value === 'number' ? value + 1 : `${String(value).slice(0, -1)}${String(value).endsWith('1') ? '2' : '1'}`;
+      at[key] =
+        typeof value === 'number'
+          ? value + 1
+          : `${String(value).slice(0, -1)}${String(value).endsWith('1') ? '2' : '1'}`;
       const said = bothSay(changed);
-      expect([place.join('.'), said.agent.slice(0, 7), said.script.slice(0, 7)]).toEqual([place.join('.'), 'refused', 'refused']);
+      expect([place.join('.'), said.agent.slice(0, 7), said.script.slice(0, 7)]).toEqual([
+        place.join('.'),
+        'refused',
+        'refused',
+      ]);
     }
   });
 });

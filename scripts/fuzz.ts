@@ -15,7 +15,9 @@ const names = fuzzTargets.map(({ name }) => name);
 
 async function main(): Promise<number> {
   if (process.argv.includes('--help')) {
-    process.stdout.write('usage: npm run fuzz -- [--target NAME[,NAME]] [--seconds N] [--seed S] [--save] [--list]\nExample: npm run fuzz -- --seconds 60\n');
+    process.stdout.write(
+      'usage: npm run fuzz -- [--target NAME[,NAME]] [--seconds N] [--seed S] [--save] [--list]\nExample: npm run fuzz -- --seconds 60\n',
+    );
     return 0;
   }
   const options = readOptions();
@@ -62,7 +64,13 @@ function readOptions(): Options | Wrong {
   if (unknown !== undefined) return unknownWord('target', unknown, names);
   const seconds = Number(values.seconds);
   if (!(seconds > 0)) return { wrong: `--seconds ${values.seconds} is no number of seconds` };
-  return { targets, seconds, seed: values.seed ?? randomBytes(4).toString('hex'), save: values.save, list: values.list };
+  return {
+    targets,
+    seconds,
+    seed: values.seed ?? randomBytes(4).toString('hex'),
+    save: values.save,
+    list: values.list,
+  };
 }
 
 function describe({ target, runs, accepted, reached, kept, finding }: FuzzReport): string {
@@ -75,8 +83,13 @@ function describe({ target, runs, accepted, reached, kept, finding }: FuzzReport
 function save({ target, kept, finding }: FuzzReport): void {
   const stories = readCorpus(target).filter(({ story }) => story !== null);
   const fresh: CorpusEntry[] = finding === null ? [] : [{ input: finding.input, story: finding.what }];
-  const isStory = (input: Uint8Array): boolean => [...stories, ...fresh].some((entry) => hex(entry.input) === hex(input));
-  writeCorpus(target, [...stories, ...fresh, ...kept.filter((input) => !isStory(input)).map((input) => ({ input, story: null }))]);
+  const isStory = (input: Uint8Array): boolean =>
+    [...stories, ...fresh].some((entry) => hex(entry.input) === hex(input));
+  writeCorpus(target, [
+    ...stories,
+    ...fresh,
+    ...kept.filter((input) => !isStory(input)).map((input) => ({ input, story: null })),
+  ]);
 }
 
 process.exitCode = await main();

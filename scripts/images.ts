@@ -17,7 +17,11 @@ async function run(what: string, program: string, words: readonly string[]): Pro
   const startedAt = performance.now();
   process.stdout.write(`\n== ${what}\n`);
   const code = await new Promise<number>((settle, reject) => {
-    const child = spawn(program, words, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'], env: { ...process.env, ROBONET_IMAGES: output } });
+    const child = spawn(program, words, {
+      cwd: root,
+      stdio: ['ignore', 'inherit', 'inherit'],
+      env: { ...process.env, ROBONET_IMAGES: output },
+    });
     child.on('error', reject);
     child.on('exit', (exit) => {
       settle(exit ?? 1);
@@ -30,8 +34,10 @@ async function run(what: string, program: string, words: readonly string[]): Pro
 /** What systemd does at its start, for machines without one: the kernel is told of the emulators that are installed. */
 async function tellKernelOfEmulators(): Promise<void> {
   const registered = '/proc/sys/fs/binfmt_misc';
-  if (!existsSync(join(registered, 'status'))) await run('emulators', 'mount', ['-t', 'binfmt_misc', 'binfmt_misc', registered]);
-  if (!existsSync(join(registered, 'qemu-aarch64'))) await run('emulators', '/lib/systemd/systemd-binfmt', ['qemu-aarch64.conf']);
+  if (!existsSync(join(registered, 'status')))
+    await run('emulators', 'mount', ['-t', 'binfmt_misc', 'binfmt_misc', registered]);
+  if (!existsSync(join(registered, 'qemu-aarch64')))
+    await run('emulators', '/lib/systemd/systemd-binfmt', ['qemu-aarch64.conf']);
 }
 
 async function main(): Promise<void> {
@@ -45,11 +51,25 @@ async function main(): Promise<void> {
     ...(chosen.includes('arm64') ? ['raspberry-pi'] : []),
     ...(chosen.some((kind) => kind !== 'container' && kind !== 'debian') ? ['mini-pc'] : []),
   ];
-  for (const recipe of recipes) await run(`image ${recipe}`, provision, ['image', recipe, '--no-pack', '--out', output]);
-  if (chosen.includes('container')) for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
+  for (const recipe of recipes)
+    await run(`image ${recipe}`, provision, ['image', recipe, '--no-pack', '--out', output]);
+  if (chosen.includes('container'))
+    for (const [architecture] of CONTAINER_ARCHITECTURES) await containerBase(architecture);
   if (chosen.includes('debian')) await machineTree();
-  const lab = [join(root, 'scripts/lab-shell.ts'), '--', process.execPath, join(root, 'node_modules/vitest/vitest.mjs')];
-  await run('starting them', process.execPath, [...lab, 'run', '--project', 'images', '-t', chosen.map((kind) => `kind ${kind}`).join('|')]);
+  const lab = [
+    join(root, 'scripts/lab-shell.ts'),
+    '--',
+    process.execPath,
+    join(root, 'node_modules/vitest/vitest.mjs'),
+  ];
+  await run('starting them', process.execPath, [
+    ...lab,
+    'run',
+    '--project',
+    'images',
+    '-t',
+    chosen.map((kind) => `kind ${kind}`).join('|'),
+  ]);
 }
 
 try {

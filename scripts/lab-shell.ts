@@ -20,6 +20,7 @@ if (argv.length === 0) {
   process.stderr.write('usage: node scripts/lab-shell.ts -- COMMAND [ARGUMENT…]\n');
   process.exitCode = 64;
 } else {
-  if (process.getuid?.() === 0) for (const download of argv.flatMap((word) => DOWNLOADS.get(word) ?? [])) await download();
+  if (process.getuid?.() === 0)
+    for (const download of argv.flatMap((word) => DOWNLOADS.get(word) ?? [])) await download();
   process.exitCode = await runOuterNamespace(argv, spawn);
 }

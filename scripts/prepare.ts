@@ -20,6 +20,7 @@ await buildRelease({
 });
 await rm(folder, { recursive: true, force: true });
 await mkdir(folder);
-for (const name of ['robonet', 'provision']) await copyFile(join(output, `${name}-linux-${architecture}`), join(folder, name));
+for (const name of ['robonet', 'provision'])
+  await copyFile(join(output, `${name}-linux-${architecture}`), join(folder, name));
 await writeClient(root, folder);
 await writeNotices({ ...sources, output: folder });

@@ -124,7 +124,8 @@ function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'hel
   if (values.story !== undefined) {
     const other = words.find((word) => /^--(?!story|seed|verbose)/.test(word));
     if (other !== undefined) return { wrong: `${other} does not go with --story` };
-    if (statSync(values.story, { throwIfNoEntry: false })?.isFile() !== true) return { wrong: `there is no file ${values.story}` };
+    if (statSync(values.story, { throwIfNoEntry: false })?.isFile() !== true)
+      return { wrong: `there is no file ${values.story}` };
     return { story: values.story, seed: String(from), verbose: values.verbose };
   }
   if (values.world !== undefined) {
@@ -135,7 +136,8 @@ function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'hel
       return { wrong: `--nodes of this world is a number from 2 to ${nodesMax}` };
     return { world, seed: String(from), nodes, json: values.json };
   }
-  if (values.nodes !== undefined && (nodes === undefined || nodes < 2 || nodes > NODES_MAX)) return { wrong: `--nodes is a number from 2 to ${NODES_MAX}` };
+  if (values.nodes !== undefined && (nodes === undefined || nodes < 2 || nodes > NODES_MAX))
+    return { wrong: `--nodes is a number from 2 to ${NODES_MAX}` };
   if (values.profile !== undefined && profile === undefined) return unknownWord('class', values.profile, PROFILES);
   const steps = values.steps === undefined ? undefined : count(values.steps);
   if (values.steps !== undefined && steps === undefined) return { wrong: '--steps is a whole number from 1' };
@@ -143,24 +145,46 @@ function readWish(words: readonly string[]): Wish | WorldWish | StoryWish | 'hel
   const sum = values.sum?.split(',') ?? [];
   const absent = sum.find((path) => !existsSync(path));
   if (absent !== undefined) return { wrong: `there is no file ${absent}` };
-  return { from, traces, profile, nodes, steps, jitter, realCrypto: values['real-crypto'], twice, checkpoint, sum, verbose, json };
+  return {
+    from,
+    traces,
+    profile,
+    nodes,
+    steps,
+    jitter,
+    realCrypto: values['real-crypto'],
+    twice,
+    checkpoint,
+    sum,
+    verbose,
+    json,
+  };
 }
 
 /** What several runs amount to together. */
 function sumUp(wish: Wish): number {
   const report = new Report();
   for (const path of wish.sum) report.include(new Report(readCheckpoint(path).report));
-  if (wish.json) print(JSON.stringify({ traces: report.traces, violating: report.violating, classes: report.classes, failures: report.failures }, null, 2));
+  if (wish.json)
+    print(
+      JSON.stringify(
+        { traces: report.traces, violating: report.violating, classes: report.classes, failures: report.failures },
+        null,
+        2,
+      ),
+    );
   else {
     for (const line of report.lines()) print(line);
-    for (const failure of report.failures) print(`seed ${failure.seed}, ${failure.checker}: ${failure.text}\n  ${commandFor(failure, wish)}`);
+    for (const failure of report.failures)
+      print(`seed ${failure.seed}, ${failure.checker}: ${failure.text}\n  ${commandFor(failure, wish)}`);
     print(`\n${report.traces} traces, ${report.violating} in which something did not hold`);
   }
   return report.violating === 0 ? EXIT.ok : EXIT.failed;
 }
 
 function run(wish: Wish): number {
-  const stored = wish.checkpoint !== undefined && existsSync(wish.checkpoint) ? readCheckpoint(wish.checkpoint) : undefined;
+  const stored =
+    wish.checkpoint !== undefined && existsSync(wish.checkpoint) ? readCheckpoint(wish.checkpoint) : undefined;
   const report = new Report(stored?.report);
   const startedAt = performance.now();
   const done = stored === undefined ? 0 : Math.max(0, stored.next - wish.from);
@@ -176,19 +200,31 @@ function run(wish: Wish): number {
     if (wish.twice) {
       const again = trace();
       if (again.hash !== result.hash)
-        result = { ...result, violations: [{ checker: 'reproducible', text: `the second run ended with ${again.hash}, not ${result.hash}`, at: 0 }] };
+        result = {
+          ...result,
+          violations: [
+            { checker: 'reproducible', text: `the second run ended with ${again.hash}, not ${result.hash}`, at: 0 },
+          ],
+        };
     }
     report.add(result);
     if (wish.verbose && !wish.json) tell(result);
     if (result.violations.length > 0 && !wish.json) complain(result, wish);
-    if (wish.checkpoint !== undefined && (index + 1) % CHECKPOINT_EVERY === 0) writeCheckpoint(wish.checkpoint, wish.from + index + 1, report);
+    if (wish.checkpoint !== undefined && (index + 1) % CHECKPOINT_EVERY === 0)
+      writeCheckpoint(wish.checkpoint, wish.from + index + 1, report);
   }
   if (wish.checkpoint !== undefined) writeCheckpoint(wish.checkpoint, wish.from + wish.traces, report);
   const seconds = (performance.now() - startedAt) / 1_000;
   if (wish.json)
     print(
       JSON.stringify(
-        { from: wish.from, traces: report.traces, violating: report.violating, seconds, ...{ classes: report.classes, failures: report.failures } },
+        {
+          from: wish.from,
+          traces: report.traces,
+          violating: report.violating,
+          seconds,
+          ...{ classes: report.classes, failures: report.failures },
+        },
         null,
         2,
       ),
@@ -196,7 +232,9 @@ function run(wish: Wish): number {
   else {
     for (const line of report.lines()) print(line);
     const ran = wish.traces - done;
-    print(`\n${report.traces} traces, ${report.violating} in which something did not hold; ${ran} of them in ${seconds.toFixed(1)} s`);
+    print(
+      `\n${report.traces} traces, ${report.violating} in which something did not hold; ${ran} of them in ${seconds.toFixed(1)} s`,
+    );
   }
   return report.violating === 0 ? EXIT.ok : EXIT.failed;
 }
@@ -211,16 +249,23 @@ function tell({ options, story, hash, settleMs, outcomes }: TraceResult): void {
 }
 
 function complain({ options, violations }: TraceResult, wish: Wish): void {
-  for (const { checker, text, at } of violations.slice(0, 5)) print(`seed ${options.seed}, ${(at / 1_000).toFixed(3)} s, ${checker}: ${text}`);
+  for (const { checker, text, at } of violations.slice(0, 5))
+    print(`seed ${options.seed}, ${(at / 1_000).toFixed(3)} s, ${checker}: ${text}`);
   print(`  ${commandFor(options, wish)}${wish.realCrypto ? ' --real-crypto' : ''}`);
 }
 
-function readCheckpoint(path: string): { readonly next: number; readonly report: ConstructorParameters<typeof Report>[0] } {
+function readCheckpoint(path: string): {
+  readonly next: number;
+  readonly report: ConstructorParameters<typeof Report>[0];
+} {
   return JSON.parse(readFileSync(path, 'utf8')) as { next: number; report: ConstructorParameters<typeof Report>[0] };
 }
 
 function writeCheckpoint(path: string, next: number, report: Report): void {
-  writeFileSync(`${path}.new`, JSON.stringify({ next, report: { classes: report.classes, failures: report.failures } }));
+  writeFileSync(
+    `${path}.new`,
+    JSON.stringify({ next, report: { classes: report.classes, failures: report.failures } }),
+  );
   renameSync(`${path}.new`, path);
 }
 

@@ -30,7 +30,11 @@ const FLAGS = ['--keep', '--choose', '--help'];
 async function main(words: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...words],
-    options: { keep: { type: 'boolean', default: false }, choose: { type: 'boolean', default: false }, help: { type: 'boolean', default: false } },
+    options: {
+      keep: { type: 'boolean', default: false },
+      choose: { type: 'boolean', default: false },
+      help: { type: 'boolean', default: false },
+    },
   });
   if (values.help) {
     process.stdout.write(USAGE);
@@ -46,7 +50,8 @@ async function main(words: readonly string[]): Promise<number> {
   const page = values.keep ? await forwardPage() : undefined;
   const flags = [...(page === undefined ? [] : ['--keep', ...page.flags]), ...(values.choose ? ['--choose'] : [])];
   const code = await runOuterNamespace([process.execPath, demonstration, ...flags], spawn).finally(page?.close);
-  if (code === EXIT.interrupted) process.stdout.write('\nInterrupted. The virtual LAN is gone; nothing was left on this machine.\n');
+  if (code === EXIT.interrupted)
+    process.stdout.write('\nInterrupted. The virtual LAN is gone; nothing was left on this machine.\n');
   return code;
 }
 
@@ -57,7 +62,9 @@ async function buildExecutables(): Promise<number> {
   );
   const unit = `provision-${process.arch}`;
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [join(import.meta.dirname, 'build.ts'), '--quiet', '--only', unit], { stdio: ['ignore', 'inherit', 'inherit'] });
+    const child = spawn(process.execPath, [join(import.meta.dirname, 'build.ts'), '--quiet', '--only', unit], {
+      stdio: ['ignore', 'inherit', 'inherit'],
+    });
     process.once('SIGINT', () => child.kill('SIGINT'));
     child.once('error', reject);
     child.once('close', (code, signal) => resolve(signal === 'SIGINT' ? EXIT.interrupted : (code ?? EXIT.failed)));
@@ -71,7 +78,9 @@ try {
   const isUsage = error instanceof TypeError && 'code' in error;
   if (isUsage) {
     const meant = process.argv.slice(2).flatMap((word) => (FLAGS.includes(word) ? [] : (nearest(word, FLAGS) ?? [])));
-    process.stderr.write(`  ${meant.length === 0 ? '' : `did you mean ${meant.join(', ')}? `}nothing was started; try npm start -- --help\n`);
+    process.stderr.write(
+      `  ${meant.length === 0 ? '' : `did you mean ${meant.join(', ')}? `}nothing was started; try npm start -- --help\n`,
+    );
   }
   process.exitCode = isUsage ? EXIT.usage : EXIT.failed;
 }

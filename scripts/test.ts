@@ -30,15 +30,24 @@ interface StageResult {
   readonly failures: readonly string[];
 }
 
-const one = (name: string, ok: boolean): StageResult => ({ tally: { passed: ok ? 1 : 0, failed: ok ? 0 : 1, skipped: 0 }, failures: ok ? [] : [name] });
+const one = (name: string, ok: boolean): StageResult => ({
+  tally: { passed: ok ? 1 : 0, failed: ok ? 0 : 1, skipped: 0 },
+  failures: ok ? [] : [name],
+});
 
 const stages: Readonly<Record<StageName, (all: boolean) => Promise<StageResult>>> = {
   check: async () => {
-    const results = (await runChecks(root, (text) => process.stdout.write(text))).map(({ check, ok }) => one(`check: ${check.name}`, ok));
+    const results = (await runChecks(root, (text) => process.stdout.write(text))).map(({ check, ok }) =>
+      one(`check: ${check.name}`, ok),
+    );
     return { tally: sumOf(results.map(({ tally }) => tally)), failures: results.flatMap(({ failures }) => failures) };
   },
   unit: async (all) => await vitest('unit', all),
-  fuzz: async () => one('fuzz', (await run([join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()])) === 0),
+  fuzz: async () =>
+    one(
+      'fuzz',
+      (await run([join(root, 'scripts', 'fuzz.ts'), '--seconds', String(FUZZ_SECONDS), '--seed', commitSeed()])) === 0,
+    ),
   build: async () => one('build', (await run([join(root, 'scripts', 'build.ts')])) === 0),
   bin: async (all) => await vitest('bin', all),
   lan: async (all) => {
@@ -55,7 +64,12 @@ function commitSeed(): string {
   return status === 0 ? stdout.trim() : '00000000';
 }
 
-async function vitest(project: string, all: boolean, launcher: readonly string[] = [], env: NodeJS.ProcessEnv = {}): Promise<StageResult> {
+async function vitest(
+  project: string,
+  all: boolean,
+  launcher: readonly string[] = [],
+  env: NodeJS.ProcessEnv = {},
+): Promise<StageResult> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-test-'));
   const report = join(folder, 'report.json');
   try {
@@ -81,7 +95,11 @@ async function readReport(path: string): Promise<unknown> {
 
 async function run(words: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<number> {
   return await new Promise((settle, reject) => {
-    const child = spawn(process.execPath, words, { cwd: root, env: { ...process.env, ...env }, stdio: ['ignore', 'inherit', 'inherit'] });
+    const child = spawn(process.execPath, words, {
+      cwd: root,
+      env: { ...process.env, ...env },
+      stdio: ['ignore', 'inherit', 'inherit'],
+    });
     child.on('error', reject);
     child.on('exit', (code, signal) => {
       if (signal !== null) process.stdout.write(`  ended by ${signal}\n`);
@@ -102,7 +120,11 @@ function optionsOf(words: readonly string[]): Options {
   try {
     const { values } = parseArgs({
       args: [...words],
-      options: { all: { type: 'boolean' }, only: { type: 'string' }, help: { type: 'boolean', short: 'h', default: false } },
+      options: {
+        all: { type: 'boolean' },
+        only: { type: 'string' },
+        help: { type: 'boolean', short: 'h', default: false },
+      },
     });
     return { ...values, wrong: null };
   } catch (error) {
@@ -140,10 +162,15 @@ async function main(): Promise<number> {
     if (name === 'build') isBuilt = tally.failed === 0;
     tallies.push(tally);
     times.push(`${name} ${((performance.now() - startedAt) / 1000).toFixed(0)} s`);
-    process.stdout.write(`== ${name}: ${tallyLine(tally)} in ${((performance.now() - startedAt) / 1000).toFixed(1)} s\n`);
+    process.stdout.write(
+      `== ${name}: ${tallyLine(tally)} in ${((performance.now() - startedAt) / 1000).toFixed(1)} s\n`,
+    );
   }
   const sum = sumOf(tallies);
-  if (failures.length > 0) process.stdout.write(`\nFailed:\n\n${failures.map((failure) => failure.replaceAll(`${root}/`, '')).join('\n\n')}\n`);
+  if (failures.length > 0)
+    process.stdout.write(
+      `\nFailed:\n\n${failures.map((failure) => failure.replaceAll(`${root}/`, '')).join('\n\n')}\n`,
+    );
   process.stdout.write(`\n${times.join(' · ')}\n\n${tallyLine(sum)}\n`);
   return sum.failed === 0 ? 0 : 1;
 }

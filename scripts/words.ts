@@ -10,14 +10,19 @@ export interface Wrong {
 type Values<Flags extends ParseArgsOptionsConfig> = ReturnType<typeof parseArgs<{ options: Flags }>>['values'];
 
 /** The values of the options. */
-export function readFlags<const Flags extends ParseArgsOptionsConfig>(words: readonly string[], flags: Flags): Values<Flags> | Wrong {
+export function readFlags<const Flags extends ParseArgsOptionsConfig>(
+  words: readonly string[],
+  flags: Flags,
+): Values<Flags> | Wrong {
   try {
     return parseArgs({ args: [...words], options: flags }).values;
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     const flag = /'--([a-z-]+)/.exec(error.message)?.[1] ?? '';
     const meant = nearest(flag, Object.keys(flags));
-    return { wrong: `${error.message.split('. ')[0] ?? ''}${meant === undefined || meant === flag ? '' : `; did you mean --${meant}?`}` };
+    return {
+      wrong: `${error.message.split('. ')[0] ?? ''}${meant === undefined || meant === flag ? '' : `; did you mean --${meant}?`}`,
+    };
   }
 }
 
@@ -34,5 +39,7 @@ export function count(text: string): number | undefined {
 /** A word that is none of those there are. */
 export function unknownWord(what: string, word: string, known: readonly string[]): Wrong {
   const meant = nearest(word, known);
-  return { wrong: `there is no ${what} "${word}"; ${meant === undefined ? `there are ${known.join(', ')}` : `did you mean ${meant}?`}` };
+  return {
+    wrong: `there is no ${what} "${word}"; ${meant === undefined ? `there are ${known.join(', ')}` : `did you mean ${meant}?`}`,
+  };
 }

@@ -22,9 +22,19 @@ const codes = () =>
     .problems()
     .map(({ code }) => code);
 const events = () => mesh.agents[0].node.recentEvents(200).map(({ text }) => text);
-const ended = async (run: string) => (await Array.fromAsync(attic().api.stream('workflows.watch', { run, endOnly: true })))[0];
-const invites = (name: string, label: string) => ({ name, steps: { a: { call: 'invite', with: { role: 'member', uses: 1, expiresInMs: 60_000, label } } } });
-const settings = (receivers: object[], source = '') => ({ rules: [], disabled: [], receivers, repeatMs: 3_600_000, source });
+const ended = async (run: string) =>
+  (await Array.fromAsync(attic().api.stream('workflows.watch', { run, endOnly: true })))[0];
+const invites = (name: string, label: string) => ({
+  name,
+  steps: { a: { call: 'invite', with: { role: 'member', uses: 1, expiresInMs: 60_000, label } } },
+});
+const settings = (receivers: object[], source = '') => ({
+  rules: [],
+  disabled: [],
+  receivers,
+  repeatMs: 3_600_000,
+  source,
+});
 
 function file(name: string, content: object): string {
   writeFileSync(join(mesh.folder, name), JSON.stringify(content));
@@ -76,40 +86,76 @@ describe('authority', { timeout: 120_000 }, () => {
   });
 
   it("runs an admin's step after an approval only if an admin signed it", async () => {
-    const gated = (label: string) => ({ name: 'gated', steps: { ask: { approval: 'Go?' }, act: { ...invites('', label).steps.a, after: ['ask'] } } });
+    const gated = (label: string) => ({
+      name: 'gated',
+      steps: { ask: { approval: 'Go?' }, act: { ...invites('', label).steps.a, after: ['ask'] } },
+    });
     const waiting = async (label: string) => {
       const run = await keyless(0).call('workflows.run', { workflow: gated(label) });
-      await eventually(async () => expect(await keyless(1).call('workflows.approvals', {})).toMatchObject([{ run: run.id }]));
+      await eventually(async () =>
+        expect(await keyless(1).call('workflows.approvals', {})).toMatchObject([{ run: run.id }]),
+      );
       return run;
     };
     const { id, version } = await waiting('forged');
     const { store, rpc, authority } = mesh.agents[1].platform('workflows');
     const activity = invites('', 'forged').steps.a;
-    const request = { run: id, key: 'early', number: 1, version, step: 'act', role: 'main', activity, reason: '', timeoutMs: 60_000, waitMs: 10_000 };
-    expect((await rpc.call('attic', 'workflows.attempt', request, { timeoutMs: 30_000 })).outcome.error).toContain('no admin has signed');
+    const request = {
+      run: id,
+      key: 'early',
+      number: 1,
+      version,
+      step: 'act',
+      role: 'main',
+      activity,
+      reason: '',
+      timeoutMs: 60_000,
+      waitMs: 10_000,
+    };
+    expect((await rpc.call('attic', 'workflows.attempt', request, { timeoutMs: 30_000 })).outcome.error).toContain(
+      'no admin has signed',
+    );
     const author = authority.sign(authority.ofClient(undefined, undefined), approvalSubject(id, 'ask'));
     await store.put(`trusted/decisions/${id}/ask`, { approved: true, by: 'root', author });
-    expect((await ended(id)).steps[1]).toMatchObject({ state: 'failed', note: expect.stringContaining('no admin has signed') });
+    expect((await ended(id)).steps[1]).toMatchObject({
+      state: 'failed',
+      note: expect.stringContaining('no admin has signed'),
+    });
 
     const signed = await waiting('signed');
     expect(await mesh.agents[1].robonet(['workflow', 'approve', signed.id])).toMatchObject({ code: 0 });
     expect((await ended(signed.id)).state).toBe('succeeded');
-    expect((await ended((await keyless(0).call('workflows.retry', { run: signed.id, from: 'act' })).id)).state).toBe('succeeded');
+    expect((await ended((await keyless(0).call('workflows.retry', { run: signed.id, from: 'act' })).id)).state).toBe(
+      'succeeded',
+    );
     expect((await keyless(0).call('invitations', {})).map(({ label }) => label)).not.toContain('forged');
   });
 
   it("cancels a revoked operator's running task, and nobody else's", async () => {
     const lou = await addOperator(mesh, 'lou', 'user');
     const { api } = attic().as(await lou.signedOn(0));
-    const order = { command: ['sleep', '600'], environment: {}, on: 'shed', needs: '', prefers: '', owner: 'lou', timeoutMs: 600_000, memoryBytes: 2 ** 26 };
-    const start = async (client) => (await client.call('run', { ...order, priority: 'normal', repeatable: false, input: false, dryRun: false })).task.id;
+    const order = {
+      command: ['sleep', '600'],
+      environment: {},
+      on: 'shed',
+      needs: '',
+      prefers: '',
+      owner: 'lou',
+      timeoutMs: 600_000,
+      memoryBytes: 2 ** 26,
+    };
+    const start = async (client) =>
+      (await client.call('run', { ...order, priority: 'normal', repeatable: false, input: false, dryRun: false })).task
+        .id;
     const stateOf = async (task: string) => (await keyless(0).call('task-read', { task, offset: 0, waitMs: 0 })).task;
     const [id, others] = [await start(api), await start(keyless(0))];
     // Without a signature, as after a long wait in the queue, only the submitting node knows whose task it is.
     const unsigned = await start(attic().as(lou.principalOn(0)).api);
     await eventually(async () => expect(await stateOf(id)).toMatchObject({ state: 'running' }));
     await mesh.agents[0].robonet(['operator', 'revoke', 'lou']);
-    await eventually(async () => expect(await stateOf(id)).toMatchObject({ state: 'cancelled', reason: 'lou is no longer an operator' }));
+    await eventually(async () =>
+      expect(await stateOf(id)).toMatchObject({ state: 'cancelled', reason: 'lou is no longer an operator' }),
+    );
     await eventually(async () => expect(await stateOf(unsigned)).toMatchObject({ state: 'cancelled' }));
     expect(await stateOf(others)).toMatchObject({ state: 'running' });
     await keyless(0).call('task-cancel', { task: others });
@@ -117,17 +163,27 @@ describe('authority', { timeout: 120_000 }, () => {
 
   it("ends a revoked admin's triggers, receivers and keys, lists them, and lets another admin adopt them", async () => {
     const { api } = attic().as((await addOperator(mesh, 'kim', 'admin')).principalOn(0));
-    await api.call('workflows.apply', { definition: { ...invites('cards', 'by-kim'), triggers: [{ file_stored: 'cards/' }, { cron: '0 3 1 1 *' }] } });
-    await api.call('alerts.apply', { settings: settings([{ kind: 'command', command: ['true'], severity: 'critical' }]) });
-    const { urls, token } = await api.call('metrics.serve', { listen: { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] } });
-    const scrape = async (bearer: string) => (await fetch(new URL('/metrics', urls[0]), { headers: { authorization: `Bearer ${bearer}` } })).status;
+    await api.call('workflows.apply', {
+      definition: { ...invites('cards', 'by-kim'), triggers: [{ file_stored: 'cards/' }, { cron: '0 3 1 1 *' }] },
+    });
+    await api.call('alerts.apply', {
+      settings: settings([{ kind: 'command', command: ['true'], severity: 'critical' }]),
+    });
+    const { urls, token } = await api.call('metrics.serve', {
+      listen: { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] },
+    });
+    const scrape = async (bearer: string) =>
+      (await fetch(new URL('/metrics', urls[0]), { headers: { authorization: `Bearer ${bearer}` } })).status;
     expect(await scrape(token)).toBe(200);
     const s3 = await api.call('s3.enable', { listen: { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] } });
 
     const { err } = await mesh.agents[0].robonet(['operator', 'revoke', 'kim']);
-    for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint', 'S3 credentials']) expect(err).toContain(what);
+    for (const what of ['workflow cards', 'the delivery of alerts', 'endpoint', 'S3 credentials'])
+      expect(err).toContain(what);
     expect(codes()).toEqual(expect.arrayContaining(['WORKFLOW_SUSPENDED', 'ALERT_RECEIVERS_SUSPENDED']));
-    expect((await keyless(0).call('workflows.list', {})).workflows.find(({ name }) => name === 'cards').nextAt).toBeNull();
+    expect(
+      (await keyless(0).call('workflows.list', {})).workflows.find(({ name }) => name === 'cards').nextAt,
+    ).toBeNull();
     expect((await keyless(0).call('alerts.rules', {})).suspended).toContain('kim');
     expect(await scrape(token)).toBe(401);
     const client = new S3Client({ endpoint: s3.urls[0], region: 'us-east-1', credentials: { ...s3 } });
@@ -150,22 +206,33 @@ describe('authority', { timeout: 120_000 }, () => {
       expect(await mesh.agents[0].robonet(words)).toMatchObject({ code: 0 });
     expect(codes().filter((code) => code.endsWith('SUSPENDED'))).toEqual([]);
     await attic().api.call('objects.put', { name: 'cards/two' }, { body: Readable.from([Buffer.from('x')]) });
-    await eventually(async () => expect((await keyless(0).call('invitations', {})).map(({ label }) => label)).toContain('by-kim'));
+    await eventually(async () =>
+      expect((await keyless(0).call('invitations', {})).map(({ label }) => label)).toContain('by-kim'),
+    );
   });
 
   it("restores and reverts one node's changes, and names it in the timeline", async () => {
     const node = mesh.agents[1].node.status().self.aid;
     const sleeps = (name: string, seconds: number) => ({ name, steps: { a: { sleep: seconds } } });
-    const saved = async () => Object.fromEntries((await keyless(0).call('workflows.list', {})).workflows.map(({ name, version }) => [name, version]));
+    const saved = async () =>
+      Object.fromEntries(
+        (await keyless(0).call('workflows.list', {})).workflows.map(({ name, version }) => [name, version]),
+      );
     for (const name of ['edited', 'removed']) await keyless(0).call('workflows.apply', { definition: sleeps(name, 1) });
     await keyless(0).call('alerts.apply', { settings: settings([], 'mine') });
     const [before, since] = [await saved(), Date.now()];
-    for (let seconds = 2; seconds < 16; seconds += 1) await keyless(1).call('workflows.apply', { definition: sleeps('edited', seconds) });
+    for (let seconds = 2; seconds < 16; seconds += 1)
+      await keyless(1).call('workflows.apply', { definition: sleeps('edited', seconds) });
     await keyless(1).call('workflows.apply', { definition: sleeps('added', 1) });
     await keyless(1).call('workflows.remove', { name: 'removed' });
     await keyless(1).call('alerts.apply', { settings: settings([], 'theirs') });
     await eventually(() =>
-      expect(events()).toEqual(expect.arrayContaining(['workflow removed was removed by shed', 'the alert rules and receivers were replaced by shed'])),
+      expect(events()).toEqual(
+        expect.arrayContaining([
+          'workflow removed was removed by shed',
+          'the alert rules and receivers were replaced by shed',
+        ]),
+      ),
     );
 
     for (const [dryRun, workflows, rules] of [
@@ -173,8 +240,14 @@ describe('authority', { timeout: 120_000 }, () => {
       [false, 3, 1],
       [false, 0, 0],
     ]) {
-      expect(await keyless(0).call('workflows.revert-node', { node, since, dryRun })).toMatchObject({ reverted: workflows, skipped: 0 });
-      expect(await keyless(0).call('alerts.revert-node', { node, since, dryRun })).toMatchObject({ reverted: rules, skipped: 0 });
+      expect(await keyless(0).call('workflows.revert-node', { node, since, dryRun })).toMatchObject({
+        reverted: workflows,
+        skipped: 0,
+      });
+      expect(await keyless(0).call('alerts.revert-node', { node, since, dryRun })).toMatchObject({
+        reverted: rules,
+        skipped: 0,
+      });
     }
     expect(await saved()).toEqual(before);
     expect((await keyless(0).call('alerts.source', {})).source).toBe('mine');
@@ -191,7 +264,10 @@ describe('authority', { timeout: 120_000 }, () => {
     const silenced = { node, since: Date.now() };
     const { id } = await keyless(1).call('alerts.silence', { forMs: 300 * 86_400_000 });
     await eventually(() =>
-      expect([events(), codes()]).toEqual([expect.arrayContaining([`silence ${id} of alerts was started by shed`]), expect.arrayContaining(['ALERT_SILENCE'])]),
+      expect([events(), codes()]).toEqual([
+        expect.arrayContaining([`silence ${id} of alerts was started by shed`]),
+        expect.arrayContaining(['ALERT_SILENCE']),
+      ]),
     );
     expect(await keyless(0).call('alerts.revert-node', silenced)).toMatchObject({ reverted: 1, skipped: 0 });
     expect((await keyless(0).call('alerts.list', {})).silences).toEqual([]);
@@ -199,7 +275,8 @@ describe('authority', { timeout: 120_000 }, () => {
     const request = { node, since: Date.now() };
     await mesh.agents[1].platform('workflows').store.delete('trusted/saved/edited');
     await mesh.agents[1].platform('alerts').store.delete('trusted/settings/current');
-    for (const feature of ['workflows', 'alerts']) expect(await keyless(0).call(`${feature}.revert-node`, request)).toMatchObject({ reverted: 1, skipped: 0 });
+    for (const feature of ['workflows', 'alerts'])
+      expect(await keyless(0).call(`${feature}.revert-node`, request)).toMatchObject({ reverted: 1, skipped: 0 });
     expect(events()).toContain('workflow edited was removed by shed');
     expect([await saved(), (await keyless(0).call('alerts.source', {})).source]).toEqual([before, 'theirs']);
   });
@@ -246,7 +323,11 @@ describe('authority', { timeout: 120_000 }, () => {
     await mesh.agents[0].stop();
     await mesh.agents[0].start();
     await eventually(() => expect(attic().redactor.mask('db-password-4711 db-password-4712')).toBe('*** ***'));
-    const dependants = await keyless(1).call('approvals.all-dependants', { node: mesh.agents[0].node.status().self.aid });
-    expect(dependants).toContainEqual(expect.objectContaining({ what: expect.stringContaining('secret db'), ends: false }));
+    const dependants = await keyless(1).call('approvals.all-dependants', {
+      node: mesh.agents[0].node.status().self.aid,
+    });
+    expect(dependants).toContainEqual(
+      expect.objectContaining({ what: expect.stringContaining('secret db'), ends: false }),
+    );
   });
 });

@@ -32,7 +32,9 @@ function complaint(line: string): string | null {
     return null;
   } catch (error) {
     if (!(error instanceof ParseStop)) throw error;
-    return error.stop.exitCode === 0 || MENTIONED.includes(error.stop.code) || PLACEHOLDER.test(error.message) ? null : `${line}: ${error.message}`;
+    return error.stop.exitCode === 0 || MENTIONED.includes(error.stop.code) || PLACEHOLDER.test(error.message)
+      ? null
+      : `${line}: ${error.message}`;
   }
 }
 
@@ -53,7 +55,8 @@ function blocksIn(text: string): readonly string[] {
 }
 
 test('no option of a command shadows a global one', () => {
-  const flagsOf = ({ options = [] }: VerbSpec): readonly string[] => options.flatMap(({ flags }) => flags.match(/--[\w-]+/g) ?? []);
+  const flagsOf = ({ options = [] }: VerbSpec): readonly string[] =>
+    options.flatMap(({ flags }) => flags.match(/--[\w-]+/g) ?? []);
   const global = flagsOf(robonetProgram);
   const shadowing = (verb: VerbSpec): readonly string[] => [
     ...flagsOf(verb).flatMap((flag) => (global.includes(flag) ? `${verb.name} ${flag}` : [])),
@@ -63,10 +66,15 @@ test('no option of a command shadows a global one', () => {
 });
 
 test('every command in a document, an example or an advice is understood', () => {
-  const tree = [...readTree(resolve(import.meta.dirname, '..'))].filter(([path]) => !isTest(path) && !path.startsWith('docs/internals/decisions/'));
+  const tree = [...readTree(resolve(import.meta.dirname, '..'))].filter(
+    ([path]) => !isTest(path) && !path.startsWith('docs/internals/decisions/'),
+  );
   const lines = new Set([
     ...tree.flatMap(([path, text]) => [...quotedIn(text), ...(path.endsWith('.md') ? blocksIn(text) : [])]),
-    ...Object.values(programs).flatMap((program) => [...examplesOf(program), ...(program.everyday ?? []).map(([command]) => command)]),
+    ...Object.values(programs).flatMap((program) => [
+      ...examplesOf(program),
+      ...(program.everyday ?? []).map(([command]) => command),
+    ]),
   ]);
   expect(lines.size).toBeGreaterThan(200);
   expect([...lines].flatMap((line) => complaint(line) ?? [])).toEqual([]);

@@ -6,7 +6,17 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { cutAt, type Damage, flipBit, type Folder, judgeDamage, missing, readFolder, replacedBy, zeroBlock } from '#test/power-cut/damage.ts';
+import {
+  cutAt,
+  type Damage,
+  flipBit,
+  type Folder,
+  judgeDamage,
+  missing,
+  readFolder,
+  replacedBy,
+  zeroBlock,
+} from '#test/power-cut/damage.ts';
 import { type Owed, owedAfter } from '#test/power-cut/judge.ts';
 import { recordLives } from '#test/power-cut/workloads.ts';
 
@@ -35,16 +45,28 @@ afterAll(() => {
 /** `count` numbers from 0 to `end`, spread evenly; all of them in the long form of a small file. */
 function spread(end: number, count: number, isSmall: boolean): readonly number[] {
   if (isLong && isSmall) return Array.from({ length: end }, (_, index) => index);
-  return [...new Set(Array.from({ length: Math.min(end, count) }, (_, index) => Math.floor((index * end) / Math.min(end, count))))];
+  return [
+    ...new Set(
+      Array.from({ length: Math.min(end, count) }, (_, index) => Math.floor((index * end) / Math.min(end, count))),
+    ),
+  ];
 }
 
 const KINDS: Readonly<Record<string, (file: string, bytes: Uint8Array) => readonly Damage[]>> = {
-  'cut at any length': (file, bytes) => spread(bytes.length, 6, bytes.length <= SMALL_BYTES_MAX * 4).map((length) => cutAt(file, length)),
-  'with any bit flipped': (file, bytes) => spread(bytes.length * 8, 16, bytes.length <= SMALL_BYTES_MAX).map((bit) => flipBit(file, bit)),
-  'with zeros in it': (file, bytes) => [zeroBlock(file, 0, 512), zeroBlock(file, Math.floor(bytes.length / 2), 512), zeroBlock(file, 0, bytes.length)],
+  'cut at any length': (file, bytes) =>
+    spread(bytes.length, 6, bytes.length <= SMALL_BYTES_MAX * 4).map((length) => cutAt(file, length)),
+  'with any bit flipped': (file, bytes) =>
+    spread(bytes.length * 8, 16, bytes.length <= SMALL_BYTES_MAX).map((bit) => flipBit(file, bit)),
+  'with zeros in it': (file, bytes) => [
+    zeroBlock(file, 0, 512),
+    zeroBlock(file, Math.floor(bytes.length / 2), 512),
+    zeroBlock(file, 0, bytes.length),
+  ],
   missing: (file) => [missing(file)],
   'replaced by something else': (file) =>
-    (['a folder', 'a link to nowhere', 'a link to a foreign file'] as const).map((what) => replacedBy(file, what, foreign)),
+    (['a folder', 'a link to nowhere', 'a link to a foreign file'] as const).map((what) =>
+      replacedBy(file, what, foreign),
+    ),
 };
 
 describe.each(['founder', 'device'])('the folder of a %s', (name) => {

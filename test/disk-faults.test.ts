@@ -34,7 +34,9 @@ async function live(name: string, fault: DiskFault): Promise<Life> {
   const recording = new Recording(name, join(folder, name));
   const disk = new FaultyDisk(recording.disk.calls, fault);
   const fatal: unknown[] = [];
-  const node = createMeshNode(nodeOptions(recording.folder, { disk: disk.calls, crypto: recording.crypto, fatal: (error) => fatal.push(error) }));
+  const node = createMeshNode(
+    nodeOptions(recording.folder, { disk: disk.calls, crypto: recording.crypto, fatal: (error) => fatal.push(error) }),
+  );
   const codeOf = (error: unknown): string => {
     if (!isFault(error)) throw error;
     return error.code;
@@ -80,18 +82,25 @@ describe('a disk that fails', () => {
       const failures: string[] = [];
       let happened = 0;
       for (let nth = 1; nth < 200; nth += 1) {
-        const { recording, disk, ended } = await live(`${fault.call}-${fault.code}-${name.length}-${nth}`, { ...fault, nth });
+        const { recording, disk, ended } = await live(`${fault.call}-${fault.code}-${name.length}-${nth}`, {
+          ...fault,
+          nth,
+        });
         if (!disk.happened) break;
         happened += 1;
         const at = `${fault.call} ${nth}`;
-        if (ended === null || !CODES[fault.code].includes(ended)) failures.push(`${at}: ended with ${ended ?? 'no fault'}`);
+        if (ended === null || !CODES[fault.code].includes(ended))
+          failures.push(`${at}: ended with ${ended ?? 'no fault'}`);
         for (const call of disk.after) failures.push(`${at}: afterwards ${call}`);
         const states = new CrashStates();
         for (const operation of recording.disk.operations) states.advance(operation);
         // What could not be confirmed may be there, or not.
         for (const weather of ['all', 'none'] as const) {
           materialise(states.at(weather), recording.folder);
-          for (const what of await judgeRestart(recording.folder, owedAfter(recording.pledges.map(({ pledge }) => pledge))))
+          for (const what of await judgeRestart(
+            recording.folder,
+            owedAfter(recording.pledges.map(({ pledge }) => pledge)),
+          ))
             failures.push(`${at}, what was unconfirmed: ${weather}: ${what}`);
         }
         rmSync(recording.folder, { recursive: true, force: true });

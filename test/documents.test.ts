@@ -26,7 +26,11 @@ test('docs/internals/decisions/README.md lists every decision under its number a
     .filter(([path]) => /^docs\/internals\/decisions\/\d/.test(path))
     .map(([path, text]) => [basename(path), text])
     .sort(([a], [b]) => a.localeCompare(b));
-  const rows = pages.map(([name, text]) => `- [${name.slice(0, 4)}](${name}) · ${/^# \d{4} · (.+)/.exec(text)?.[1] ?? 'a title is missing'}`);
-  expect((tree.get('docs/internals/decisions/README.md') ?? '').split('\n').filter((line) => line.startsWith('- '))).toEqual(rows);
+  const rows = pages.map(
+    ([name, text]) => `- [${name.slice(0, 4)}](${name}) · ${/^# \d{4} · (.+)/.exec(text)?.[1] ?? 'a title is missing'}`,
+  );
+  expect(
+    (tree.get('docs/internals/decisions/README.md') ?? '').split('\n').filter((line) => line.startsWith('- ')),
+  ).toEqual(rows);
   expect(new Set(rows.map((row) => row.slice(0, 8))).size).toBe(rows.length);
 });

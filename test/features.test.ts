@@ -12,7 +12,9 @@ const sources = tree.filter(([path]) => path.startsWith('agent/features/') && !i
 const contracts = await Promise.all(features.map(contractOf));
 const names = features.map(({ name }) => name);
 const methodsOf = ({ api, rpc }) => Object.keys({ ...api, ...rpc });
-const owners = new Map(contracts.flatMap((contract, index) => methodsOf(contract).map((method) => [method, names[index]])));
+const owners = new Map(
+  contracts.flatMap((contract, index) => methodsOf(contract).map((method) => [method, names[index]])),
+);
 
 test('every folder is in the list, after the features it requires', () => {
   expect(new Set(sources.map(([path]) => path.split('/')[2]))).toEqual(new Set(names));
@@ -36,21 +38,30 @@ test('a feature uses only required features, through their contracts and exporte
       if (other !== name && module !== 'contract.ts' && !features[names.indexOf(other)].exports?.includes(module))
         problems.add(`${other} does not export ${module}`);
     }
-    for (const other of used) if (other !== undefined && other !== name && !requires.includes(other)) problems.add(`${name} does not require ${other}`);
+    for (const other of used)
+      if (other !== undefined && other !== name && !requires.includes(other))
+        problems.add(`${name} does not require ${other}`);
   }
   expect([...problems].join('\n')).toBe('');
 });
 
 test('methods, error codes and JSON documents are declared once', async () => {
-  const documents = await Promise.all(features.map(async (feature) => Object.keys((await feature.documents?.())?.documents ?? {})));
+  const documents = await Promise.all(
+    features.map(async (feature) => Object.keys((await feature.documents?.())?.documents ?? {})),
+  );
   const codes = [catalogue, ...contracts.map(({ errors = {} }) => errors)].flatMap(Object.keys);
-  for (const all of [contracts.flatMap(methodsOf), codes, documents.flat()]) expect(all.filter((name, index) => all.indexOf(name) !== index)).toEqual([]);
+  for (const all of [contracts.flatMap(methodsOf), codes, documents.flat()])
+    expect(all.filter((name, index) => all.indexOf(name) !== index)).toEqual([]);
 });
 
 test('an effect that says that nothing was done has the flag changedNothing', () => {
   const unflagged = /effect: (['"])(?:Nothing (?:was|has) |No \w+ was )(?:(?!\1).)*\1(?!,\s+changedNothing: true)/g;
-  const files = tree.filter(([path]) => /^(agent|core|mesh)\//.test(path) && !isTest(path) && !path.endsWith('/provision-faults.ts'));
-  expect(files.flatMap(([path, text]) => (text.match(unflagged) ?? []).map((effect) => `${path}: ${effect}`))).toEqual([]);
+  const files = tree.filter(
+    ([path]) => /^(agent|core|mesh)\//.test(path) && !isTest(path) && !path.endsWith('/provision-faults.ts'),
+  );
+  expect(files.flatMap(([path, text]) => (text.match(unflagged) ?? []).map((effect) => `${path}: ${effect}`))).toEqual(
+    [],
+  );
 });
 
 test('a prefixed method belongs to the feature it names', () => {
@@ -76,13 +87,19 @@ test('only the platform starts workloads', () => {
     'voice/setup-command.ts',
     'volumes/archive-command.ts',
   ];
-  const matching = (pattern) => sources.filter(([, text]) => pattern.test(text)).map(([path]) => path.slice('agent/features/'.length));
-  expect(matching(/child_process'|\b(?:spawnConfined|openSandbox|openStrictSandbox)\b/).filter((path) => !allowed.includes(path))).toEqual([]);
+  const matching = (pattern) =>
+    sources.filter(([, text]) => pattern.test(text)).map(([path]) => path.slice('agent/features/'.length));
+  expect(
+    matching(/child_process'|\b(?:spawnConfined|openSandbox|openStrictSandbox)\b/).filter(
+      (path) => !allowed.includes(path),
+    ),
+  ).toEqual([]);
   expect(matching(/['"]systemd-run\b/)).toEqual([]);
 });
 
 test('features open databases and saved JSON through platform.state', () => {
-  const ownWay = /new DatabaseSync\(|JSON\.parse\((?:textOf\(|Buffer\.from\()?read(?:FileSync|WholeFile)\(|replaceFile\([^\n]*JSON\.stringify/;
+  const ownWay =
+    /new DatabaseSync\(|JSON\.parse\((?:textOf\(|Buffer\.from\()?read(?:FileSync|WholeFile)\(|replaceFile\([^\n]*JSON\.stringify/;
   // The update files are shared with the start script and with other releases. A torn behaviour record only starts anew.
   const allowed = /-command\.ts$|^agent\/features\/(update\/|plugins\/runtime\/activity\.ts)/;
   expect(sources.filter(([path, text]) => ownWay.test(text) && !allowed.test(path)).map(([path]) => path)).toEqual([]);

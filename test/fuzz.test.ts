@@ -11,17 +11,20 @@ import { fuzzTargets } from './fuzz/targets.ts';
 const ENTRIES_MAX = 400;
 
 describe('the corpus of every fuzz target, replayed', () => {
-  test.each(fuzzTargets.map((target) => [target.name, target.promise, target] as const))('W-2 %s: %s', (name, _promise, target) => {
-    const entries = readCorpus(name);
-    const inputs = [...entries.map(({ input }) => input), ...target.seeds()];
-    const verdicts = inputs.map((input) => ({ input: hex(input).slice(0, 400), verdict: judge(target, input) }));
-    expect(verdicts.filter(({ verdict }) => verdict.kind === 'broken')).toEqual([]);
-    // A target that only ever refuses, or only ever accepts, would prove nothing.
-    expect(verdicts.some(({ verdict }) => verdict.kind === 'accepted')).toBe(true);
-    expect(verdicts.some(({ verdict }) => verdict.kind === 'refused')).toBe(true);
-    expect(entries.length).toBeGreaterThan(0);
-    expect(entries.length).toBeLessThan(ENTRIES_MAX);
-  });
+  test.each(fuzzTargets.map((target) => [target.name, target.promise, target] as const))(
+    'W-2 %s: %s',
+    (name, _promise, target) => {
+      const entries = readCorpus(name);
+      const inputs = [...entries.map(({ input }) => input), ...target.seeds()];
+      const verdicts = inputs.map((input) => ({ input: hex(input).slice(0, 400), verdict: judge(target, input) }));
+      expect(verdicts.filter(({ verdict }) => verdict.kind === 'broken')).toEqual([]);
+      // A target that only ever refuses, or only ever accepts, would prove nothing.
+      expect(verdicts.some(({ verdict }) => verdict.kind === 'accepted')).toBe(true);
+      expect(verdicts.some(({ verdict }) => verdict.kind === 'refused')).toBe(true);
+      expect(entries.length).toBeGreaterThan(0);
+      expect(entries.length).toBeLessThan(ENTRIES_MAX);
+    },
+  );
 
   test('has one file for each target, and no other', () => {
     const files = readdirSync(join(import.meta.dirname, 'fuzz', 'corpus')).toSorted();
@@ -37,7 +40,8 @@ describe('the judge of a run', () => {
     msMax: 2,
     run: (input) => {
       if (input[0] === 1) throw new TypeError('a bug');
-      if (input[0] === 2) for (const until = process.threadCpuUsage().user + 8_000; process.threadCpuUsage().user < until;);
+      if (input[0] === 2)
+        for (const until = process.threadCpuUsage().user + 8_000; process.threadCpuUsage().user < until;);
       return input[0] === 3;
     },
   };

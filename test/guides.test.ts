@@ -15,7 +15,10 @@ function section(page: string, heading: string): string {
 test('docs/reference/node.md lists exactly the settings that exist', async () => {
   const rows = [...section('docs/reference/node.md', 'Settings').matchAll(/^\| (`[^|]+) \|/gm)];
   const listed = rows.flatMap(([, names]) => names!.replaceAll('`', '').split(', '));
-  const existing = new Set([...Object.keys(settingsSchema.shape), ...(await loadCatalog(features)).map(({ name }) => name)]);
+  const existing = new Set([
+    ...Object.keys(settingsSchema.shape),
+    ...(await loadCatalog(features)).map(({ name }) => name),
+  ]);
   expect(listed.sort()).toEqual([...existing].sort());
 });
 
@@ -38,21 +41,30 @@ describe('the first example under a heading', { timeout: 90_000 }, () => {
     return printed;
   }
 
-  const members = async () => JSON.parse((await mesh.agents[0]!.robonet(['status', '--json'])).out).nodes.filter(({ liveness }) => liveness === 'up');
+  const members = async () =>
+    JSON.parse((await mesh.agents[0]!.robonet(['status', '--json'])).out).nodes.filter(
+      ({ liveness }) => liveness === 'up',
+    );
 
   test('retires a node', async () => {
-    expect(await follow(mesh.agents[0]!, 'docs/guides/managing-nodes.md', 'Retire a node')).toContain('shed is safe to unplug.');
+    expect(await follow(mesh.agents[0]!, 'docs/guides/managing-nodes.md', 'Retire a node')).toContain(
+      'shed is safe to unplug.',
+    );
     await eventually(async () => expect((await members()).map(({ name }) => name).sort()).toEqual(['attic', 'laptop']));
   });
 
   test('replaces a key', async () => {
     await follow(mesh.agents[1]!, 'docs/guides/backup-and-recovery.md', "Replace a node's key");
-    await eventually(async () => expect((await mesh.agents[0]!.robonet(['events', '--json'])).out).toContain('KEY_ROTATED'));
+    await eventually(async () =>
+      expect((await mesh.agents[0]!.robonet(['events', '--json'])).out).toContain('KEY_ROTATED'),
+    );
   });
 
   test('removes stolen and dead boards', async () => {
     await Promise.all(mesh.agents.slice(1).map((agent) => agent.stop()));
     await follow(mesh.agents[0]!, 'docs/guides/backup-and-recovery.md', 'A board is dead or stolen');
-    expect((await mesh.agents[0]!.robonet(['audit', '--json'])).out).toMatch(/member-bar[^]+member-unbar[^]+member-remove/);
+    expect((await mesh.agents[0]!.robonet(['audit', '--json'])).out).toMatch(
+      /member-bar[^]+member-unbar[^]+member-remove/,
+    );
   });
 });

@@ -20,7 +20,12 @@ test('P-15: an idle hour stays inside the budget of writes and confirmations, pe
     [3, 1],
     [3, 3],
   ] as const) {
-    const idle = measureIdleWrites(new KeyRegistry().port(), freshFolder(folder, `with-${peers}-${voters}`), { peers, voters }, HOUR);
+    const idle = measureIdleWrites(
+      new KeyRegistry().port(),
+      freshFolder(folder, `with-${peers}-${voters}`),
+      { peers, voters },
+      HOUR,
+    );
     expect(idle.bytes).toBeLessThanOrEqual(IDLE_BUDGET.bytesPerHour + peers * IDLE_BUDGET.bytesPerHourAndPeer);
     expect(idle.confirmations).toBeLessThanOrEqual(IDLE_BUDGET.confirmationsPerHour);
     // It does write: positions, trust and statements of an hour are not lost with the power.

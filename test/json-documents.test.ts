@@ -11,7 +11,17 @@ import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { World, type WorldNode } from '#test/kit/small-world.ts';
 
 const crypto = createNodeCrypto();
-const agent = { version: '1', build: 'b', pid: 1, uptimeMs: 1, port: 7_411, stateDirectory: '/x', configuration: null, interfaces: [], rssBytes: 1 };
+const agent = {
+  version: '1',
+  build: 'b',
+  pid: 1,
+  uptimeMs: 1,
+  port: 7_411,
+  stateDirectory: '/x',
+  configuration: null,
+  interfaces: [],
+  rssBytes: 1,
+};
 
 function answerTo(node: WorldNode, id: number): unknown {
   const reply = node.replies.get(id);
@@ -20,11 +30,22 @@ function answerTo(node: WorldNode, id: number): unknown {
 }
 
 /** Two members that have been linked for a few minutes, one restart included. */
-function mesh(): { readonly world: World; readonly founder: WorldNode; readonly device: WorldNode; readonly token: string } {
+function mesh(): {
+  readonly world: World;
+  readonly founder: WorldNode;
+  readonly device: WorldNode;
+  readonly token: string;
+} {
   const world = new World(crypto);
   const founder = world.add('founder');
-  answerTo(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
-  const invite = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+  answerTo(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }),
+  );
+  const invite = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+  });
   const { token } = answerTo(founder, invite) as Invitation;
   const device = world.add('device');
   world.command(device, { kind: 'join', options: { mode: 'token', token, peers: [] } });
@@ -39,16 +60,29 @@ function mesh(): { readonly world: World; readonly founder: WorldNode; readonly 
 
 function statusDocument(node: WorldNode): string {
   const status = node.swarm!.status();
-  return JSON.stringify({ v: 1, type: 'status', ...status, raft: raftOf(status), sandbox: SANDBOX, agent, pending: [], ...verdictOf(status, new Map(), 0) });
+  return JSON.stringify({
+    v: 1,
+    type: 'status',
+    ...status,
+    raft: raftOf(status),
+    sandbox: SANDBOX,
+    agent,
+    pending: [],
+    ...verdictOf(status, new Map(), 0),
+  });
 }
 
 describe('the documents of real nodes', () => {
   const { world, founder, device, token } = mesh();
-  const explained = answerTo(founder, world.command(founder, { kind: 'explain-trust', who: 'device' })) as Record<string, unknown>;
+  const explained = answerTo(founder, world.command(founder, { kind: 'explain-trust', who: 'device' })) as Record<
+    string,
+    unknown
+  >;
 
   test('status is as documented, before, in and after joining', () => {
     const stranger = world.add('stranger');
-    for (const node of [founder, device, stranger]) expect(documentFault(JSON.parse(statusDocument(node)))).toBeUndefined();
+    for (const node of [founder, device, stranger])
+      expect(documentFault(JSON.parse(statusDocument(node)))).toBeUndefined();
     const [leader, learner, none] = [founder, device, stranger].map((node) => raftOf(node.swarm!.status()));
     expect(leader).toMatchObject({ role: 'leader', term: 1, lease: null });
     expect(learner).toEqual({ ...leader, role: 'learner' });
@@ -62,7 +96,14 @@ describe('the documents of real nodes', () => {
     expect(device.swarm!.status().self.incarnation).toBe(2);
     const { trust } = nodes.find((node) => !node.self)!;
     expect(trust).toMatchObject({ breaks: { B1: 1 }, debt: 0, received: { incarnation: 2 }, sent: { incarnation: 1 } });
-    for (const number of [trust!.score, trust!.lengthCredit, trust!.timeCreditMs, trust!.received.sequence, trust!.sent.sequence, trust!.lastCheckpointAt])
+    for (const number of [
+      trust!.score,
+      trust!.lengthCredit,
+      trust!.timeCreditMs,
+      trust!.received.sequence,
+      trust!.sent.sequence,
+      trust!.lastCheckpointAt,
+    ])
       expect(number).toBeGreaterThan(0);
   });
 
@@ -71,11 +112,17 @@ describe('the documents of real nodes', () => {
   });
 
   test('invitations and requests are as documented', () => {
-    const invite = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 2, expiresInMs: 3_600_000, label: 'for the attic' } });
+    const invite = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 2, expiresInMs: 3_600_000, label: 'for the attic' },
+    });
     const { request, ...invitation } = answerTo(founder, invite) as Invitation;
     expect(request).toBeNull();
     expect(documentFault({ v: 1, type: 'invitation', ...invitation })).toBeUndefined();
-    const invitations = answerTo(founder, world.command(founder, { kind: 'invitations' })) as readonly InvitationShown[];
+    const invitations = answerTo(
+      founder,
+      world.command(founder, { kind: 'invitations' }),
+    ) as readonly InvitationShown[];
     expect(documentFault({ v: 1, type: 'invitations', invitations })).toBeUndefined();
     expect(invitations.map(({ standing, usedBy }) => [standing, usedBy.length])).toEqual([
       ['used', 1],
@@ -89,9 +136,15 @@ describe('the documents of real nodes', () => {
     expect(requests).toHaveLength(1);
     expect(documentFault({ v: 1, type: 'requests', requests, approvals, pending: [], cards: [] })).toBeUndefined();
     expect(documentFault(JSON.parse(statusDocument(guest)))).toBeUndefined();
-    const denied = answerTo(founder, world.command(founder, { kind: 'deny', fingerprint: requests[0]!.fingerprint, reason: 'no' }));
+    const denied = answerTo(
+      founder,
+      world.command(founder, { kind: 'deny', fingerprint: requests[0]!.fingerprint, reason: 'no' }),
+    );
     expect(documentFault({ v: 1, type: 'denied', request: denied })).toBeUndefined();
-    const { value: forgotten } = answerTo(founder, world.command(founder, { kind: 'forget', who: 'device' })) as Ordered<NodeView>;
+    const { value: forgotten } = answerTo(
+      founder,
+      world.command(founder, { kind: 'forget', who: 'device' }),
+    ) as Ordered<NodeView>;
     expect(documentFault(JSON.parse(JSON.stringify({ v: 1, type: 'node', ...forgotten })))).toBeUndefined();
   });
 
@@ -107,7 +160,12 @@ describe('the documents of real nodes', () => {
   });
 
   test('secrets never appear', () => {
-    const shown = [statusDocument(founder), statusDocument(device), JSON.stringify(explained), JSON.stringify(founder.events)].join('\n');
+    const shown = [
+      statusDocument(founder),
+      statusDocument(device),
+      JSON.stringify(explained),
+      JSON.stringify(founder.events),
+    ].join('\n');
     expect(token.length).toBeGreaterThan(40);
     expect(shown).not.toContain(token);
     expect(shown).not.toContain(token.slice(5, 40));

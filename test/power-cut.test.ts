@@ -24,7 +24,12 @@ let recordings: readonly Recording[] = [];
 beforeAll(async () => {
   // In memory where there is room: the states are thousands, and their fsyncs need no disk.
   folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'robonet-power-'));
-  recordings = [...(await recordLives(folder)), await recordDiary(folder), recordCompaction(folder), await recordRotations(folder)];
+  recordings = [
+    ...(await recordLives(folder)),
+    await recordDiary(folder),
+    recordCompaction(folder),
+    await recordRotations(folder),
+  ];
 }, 60_000);
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
@@ -50,7 +55,8 @@ describe('a power cut at any point', () => {
       const report = await run(name);
       expect(report.states).toBeGreaterThan(60);
       // The cuts did cut: what had been written was not there, or only in part.
-      for (const file of ['identity', 'incarnation', 'statements', 'events']) expect(torn(report).some((name) => name.startsWith(file))).toBe(true);
+      for (const file of ['identity', 'incarnation', 'statements', 'events'])
+        expect(torn(report).some((name) => name.startsWith(file))).toBe(true);
       expect(torn(report).length).toBeGreaterThan(8);
     },
     TIME_LIMIT_MS,
@@ -60,7 +66,10 @@ describe('a power cut at any point', () => {
     'H-61, H-64, P-1: of a device that is rotated: the identity before or after, never one that others do not know or a key that is away',
     async () => {
       const { disk, pledges } = recordings.find(({ name }) => name === 'rotations')!;
-      expect(pledges.filter(({ pledge }) => pledge.kind === 'rotation').map(({ pledge }) => pledge)).toMatchObject([{ number: 1 }, { number: 2 }]);
+      expect(pledges.filter(({ pledge }) => pledge.kind === 'rotation').map(({ pledge }) => pledge)).toMatchObject([
+        { number: 1 },
+        { number: 2 },
+      ]);
       const away = pledges.find(({ pledge }) => pledge.kind === 'key-away')!.at;
       expect(away).toBeLessThan(disk.operations.length);
       // From the file that loses the key on.

@@ -20,19 +20,33 @@ const declared = await Promise.all(
   builtIn.map(async (feature) => {
     const { api = {}, rpc, streams, topics, operations = {} } = await contractOf(feature);
     const rows = [
-      ...Object.entries(api).map(([name, { role, risk }]) => `api ${name} ${risk === 'high' && role !== 'local' ? 'admin' : role} ${risk}`),
-      ...[rpc, streams, topics].flatMap((specs = {}) => Object.entries(specs).map(([name, { access }]) => `peer ${name} ${access}`)),
+      ...Object.entries(api).map(
+        ([name, { role, risk }]) => `api ${name} ${risk === 'high' && role !== 'local' ? 'admin' : role} ${risk}`,
+      ),
+      ...[rpc, streams, topics].flatMap((specs = {}) =>
+        Object.entries(specs).map(([name, { access }]) => `peer ${name} ${access}`),
+      ),
       ...Object.entries(feature.wire ?? {}).map(([name, access]) => `peer ${name} ${access}`),
       ...Object.entries(operations).map(([name, { risk }]) => `operation ${name} ${risk}`),
     ];
     const path = join(import.meta.dirname, 'rights', `${feature.name}.txt`);
-    return { name: feature.name, api, rows, expected: existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [] };
+    return {
+      name: feature.name,
+      api,
+      rows,
+      expected: existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [],
+    };
   }),
 );
 const specs = new Map(declared.flatMap(({ api }) => Object.entries(api)));
-const needs = new Map(declared.flatMap(({ expected }) => expected.filter((row) => row.startsWith('api ')).map((row) => row.split(' ').slice(1, 3))));
+const needs = new Map(
+  declared.flatMap(({ expected }) =>
+    expected.filter((row) => row.startsWith('api ')).map((row) => row.split(' ').slice(1, 3)),
+  ),
+);
 const methods = [...specs.keys()].filter((method) => needs.has(method));
-const allowed = (role: string | null) => methods.filter((method) => ROLES.indexOf(role) >= ROLES.indexOf(needs.get(method)));
+const allowed = (role: string | null) =>
+  methods.filter((method) => ROLES.indexOf(role) >= ROLES.indexOf(needs.get(method)));
 
 it.each(declared)('test/rights/$name.txt has a row for each method', ({ rows, expected }) => {
   expect(rows.toSorted()).toEqual(expected.toSorted());
@@ -44,8 +58,12 @@ const sentenceOf = (method: string) => `probe number ${methods.indexOf(method)}`
 function probed(feature) {
   const { api } = declared.find(({ name }) => name === feature.name);
   if (Object.keys(api).length === 0) return feature;
-  const mapped = (change) => Object.fromEntries(Object.entries(api).map(([method, spec]) => [method, change(spec, method)]));
-  const inputs = mapped((spec) => ({ ...spec, input: z.union([z.strictObject({ probe: z.literal(true) }), spec.input]) }));
+  const mapped = (change) =>
+    Object.fromEntries(Object.entries(api).map(([method, spec]) => [method, change(spec, method)]));
+  const inputs = mapped((spec) => ({
+    ...spec,
+    input: z.union([z.strictObject({ probe: z.literal(true) }), spec.input]),
+  }));
   const start = async (platform) => {
     const service = await (await feature.service()).start(platform);
     const handlers = mapped((spec, method) => (input, context) => {
@@ -55,7 +73,11 @@ function probed(feature) {
     });
     return { ...service, api: handlers };
   };
-  return { ...feature, contract: async () => ({ contract: { ...(await contractOf(feature)), api: inputs } }), service: async () => ({ start }) };
+  return {
+    ...feature,
+    contract: async () => ({ contract: { ...(await contractOf(feature)), api: inputs } }),
+    service: async () => ({ start }),
+  };
 }
 
 /** Gives each method a phrase. */
@@ -63,7 +85,14 @@ const phrases = {
   name: 'probe',
   requires: [],
   vocabulary: async () => ({
-    vocabulary: { intents: methods.map((method) => ({ method, phrases: [sentenceOf(method)], input: () => PROBE, answer: () => ({ text: '' }) })) },
+    vocabulary: {
+      intents: methods.map((method) => ({
+        method,
+        phrases: [sentenceOf(method)],
+        input: () => PROBE,
+        answer: () => ({ text: '' }),
+      })),
+    },
   }),
 };
 
@@ -71,7 +100,8 @@ describe('with real agents', { timeout: 240_000 }, () => {
   let mesh: TestAgents;
   const principals = {};
   const platform = (index = 0) => mesh.agents[index].platform('workflows');
-  const attempt = (api, method: string) => (specs.get(method).streams === undefined ? api.call(method, PROBE) : Array.fromAsync(api.stream(method, PROBE)));
+  const attempt = (api, method: string) =>
+    specs.get(method).streams === undefined ? api.call(method, PROBE) : Array.fromAsync(api.stream(method, PROBE));
   const refusal = (error) => expect(['RN-MESH-131', 'RN-WORKFLOW-001']).toContain(error.code);
 
   async function reachedBy(action: () => Promise<unknown>) {
@@ -85,18 +115,26 @@ describe('with real agents', { timeout: 240_000 }, () => {
   async function acceptedSteps(api, stepOf) {
     const verdicts = methods.map((method, index) => {
       const steps = { [`s${index}`]: stepOf({ call: method, with: PROBE }) };
-      return api.call('workflows.apply', { definition: { name: 'one', steps }, dryRun: true }).then(() => steps, refusal);
+      return api
+        .call('workflows.apply', { definition: { name: 'one', steps }, dryRun: true })
+        .then(() => steps, refusal);
     });
     return Object.assign({}, ...(await Promise.all(verdicts)).filter((steps) => steps?.constructor === Object));
   }
   const ended = (run: string) => Array.fromAsync(platform().api.stream('workflows.watch', { run, endOnly: true }));
   const callable = (role: string) =>
-    allowed(role).filter((method) => specs.get(method).risk !== 'high' && specs.get(method).role !== 'local' && specs.get(method).streams !== 'bytes');
+    allowed(role).filter(
+      (method) =>
+        specs.get(method).risk !== 'high' &&
+        specs.get(method).role !== 'local' &&
+        specs.get(method).streams !== 'bytes',
+    );
 
   beforeAll(async () => {
     mesh = await startAgents(['attic', 'shed'], { features: [...builtIn.map(probed), phrases] });
     principals.local = platform().authority.ofClient(undefined, undefined);
-    for (const role of ['viewer', 'user', 'admin']) principals[role] = (await addOperator(mesh, role, role)).principalOn(0);
+    for (const role of ['viewer', 'user', 'admin'])
+      principals[role] = (await addOperator(mesh, role, role)).principalOn(0);
   }, 120_000);
   afterAll(() => mesh.stop());
 
@@ -109,7 +147,8 @@ describe('with real agents', { timeout: 240_000 }, () => {
 
     it('reaches no more through a sentence', async () => {
       const unary = methods.filter((method) => specs.get(method).streams === undefined);
-      const say = async (sentence: string) => api().call('language.run', { sentence, confirm: (await api().call('language.plan', { sentence })).id });
+      const say = async (sentence: string) =>
+        api().call('language.run', { sentence, confirm: (await api().call('language.plan', { sentence })).id });
       const found = await reachedBy(() => Promise.all(unary.map((method) => say(sentenceOf(method)).catch(refusal))));
       expect(found).toEqual(allowed(role).filter((method) => unary.includes(method)));
     });
@@ -117,11 +156,15 @@ describe('with real agents', { timeout: 240_000 }, () => {
     it("gives a stored definition (alert receiver, plugin, worker, key) at most a user's methods, on any node", async () => {
       const author = platform().authority.sign(principals[role], 'subject');
       for (const node of [platform(0), platform(1)])
-        expect(await tryAll(node.as(node.authority.ofAuthor(author, 'subject', 'probe')).api)).toEqual(allowed(role === 'viewer' ? role : 'user'));
+        expect(await tryAll(node.as(node.authority.ofAuthor(author, 'subject', 'probe')).api)).toEqual(
+          allowed(role === 'viewer' ? role : 'user'),
+        );
     });
 
     it.each(['step', 'compensation', 'trigger'])('reaches no more through a workflow %s', async (path) => {
-      const accepted = Object.entries(await acceptedSteps(api(), (step) => (path === 'compensation' ? { sleep: 0, compensate: step } : step)));
+      const accepted = Object.entries(
+        await acceptedSteps(api(), (step) => (path === 'compensation' ? { sleep: 0, compensate: step } : step)),
+      );
       const run = async (name: string, steps) => {
         if (path === 'compensation') steps.fail = { approval: 'never', timeout: 0.001, after: Object.keys(steps) };
         if (path !== 'trigger') return ended((await api().call('workflows.run', { workflow: { name, steps } })).id);
@@ -130,7 +173,8 @@ describe('with real agents', { timeout: 240_000 }, () => {
         return ended(await eventually(async () => (await api().call('workflows.list', { name })).runs[0].id));
       };
       const found = await reachedBy(async () => {
-        while (accepted.length > 0) await run(`${path}-${role}-${accepted.length}-`, Object.fromEntries(accepted.splice(0, STEPS_PER_RUN)));
+        while (accepted.length > 0)
+          await run(`${path}-${role}-${accepted.length}-`, Object.fromEntries(accepted.splice(0, STEPS_PER_RUN)));
       });
       expect(found).toEqual(role === 'viewer' ? [] : callable(role));
     });
@@ -138,9 +182,24 @@ describe('with real agents', { timeout: 240_000 }, () => {
 
   it("gives a member that sends steps itself a user's methods, whomever it names as their author", async () => {
     const author = platform().authority.sign(principals.admin, 'workflow version');
-    const request = { run: 'forged', number: 1, version: 'version', step: 's', role: 'main', author, reason: '', timeoutMs: 60_000, waitMs: 10_000 };
+    const request = {
+      run: 'forged',
+      number: 1,
+      version: 'version',
+      step: 's',
+      role: 'main',
+      author,
+      reason: '',
+      timeoutMs: 60_000,
+      waitMs: 10_000,
+    };
     const found = await reachedBy(async () => {
-      for (const call of methods) await platform(1).rpc.call('attic', 'workflows.attempt', { ...request, key: call, activity: { call, with: PROBE } });
+      for (const call of methods)
+        await platform(1).rpc.call('attic', 'workflows.attempt', {
+          ...request,
+          key: call,
+          activity: { call, with: PROBE },
+        });
     });
     expect(found).toEqual(callable('user'));
   });
@@ -150,6 +209,8 @@ describe('with real agents', { timeout: 240_000 }, () => {
       { kind: 'schedule', timing: { kind: 'interval', minutes: 60 } },
       { kind: 'call', method: 'invite', input: PROBE },
     ];
-    await expect(platform().api.call('schedule-add', { sentence: 'probe', steps })).rejects.toMatchObject({ code: 'RN-AGENT-008' });
+    await expect(platform().api.call('schedule-add', { sentence: 'probe', steps })).rejects.toMatchObject({
+      code: 'RN-AGENT-008',
+    });
   });
 });

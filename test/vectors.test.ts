@@ -59,9 +59,14 @@ const repeat = (byte: number, count: number): Uint8Array => new Uint8Array(count
 
 const kindOf = (kind: string): { readonly good: number; readonly bad: number } => {
   const of = signedObjects.vectors.filter((vector) => vector.kind === kind);
-  return { good: of.filter(({ error }) => error === undefined).length, bad: of.filter(({ error }) => error !== undefined).length };
+  return {
+    good: of.filter(({ error }) => error === undefined).length,
+    bad: of.filter(({ error }) => error !== undefined).length,
+  };
 };
-const rotations = signedObjects.vectors.filter(({ kind, name }) => kind === 'establishment' && name.includes('rotation'));
+const rotations = signedObjects.vectors.filter(
+  ({ kind, name }) => kind === 'establishment' && name.includes('rotation'),
+);
 
 const approvalsOf = (...kinds: readonly string[]): { readonly good: number; readonly bad: number } => ({
   good: approvals.entries.filter(({ kind }) => kinds.includes(kind)).length,
@@ -71,7 +76,10 @@ const approvalsOf = (...kinds: readonly string[]): { readonly good: number; read
 /** Frozen examples of everything that is signed, by label. */
 const SIGNED: Readonly<Record<string, { readonly good: number; readonly bad: number }>> = {
   [LABELS.inception]: kindOf('establishment'),
-  [LABELS.rotation]: { good: rotations.filter(({ error }) => error === undefined).length, bad: rotations.filter(({ error }) => error !== undefined).length },
+  [LABELS.rotation]: {
+    good: rotations.filter(({ error }) => error === undefined).length,
+    bad: rotations.filter(({ error }) => error !== undefined).length,
+  },
   [LABELS.boot]: kindOf('boot'),
   [LABELS.statement]: kindOf('statement'),
   [LABELS.checkpoint]: kindOf('checkpoint'),
@@ -88,9 +96,15 @@ const SIGNED: Readonly<Record<string, { readonly good: number; readonly bad: num
   'HCTH1:endorse': approvalsOf('endorsement'),
   [LABELS.seats]: { good: letters.seats.length, bad: letters.seatsRefused.length },
   [LABELS.backing]: { good: letters.backing.accepted.length, bad: letters.backing.refused.length },
-  [LABELS.report]: { good: byHand.objects.filter(({ label }) => label === LABELS.report).length, bad: byHand.objects.length },
+  [LABELS.report]: {
+    good: byHand.objects.filter(({ label }) => label === LABELS.report).length,
+    bad: byHand.objects.length,
+  },
   'HCTH1:log': { good: byHand.objects.filter(({ label }) => label === 'HCTH1:log').length, bad: byHand.objects.length },
-  'HCTH1:snap': { good: snapshots.accepted.length, bad: snapshots.refused.filter(({ gate }) => gate === 'signature').length },
+  'HCTH1:snap': {
+    good: snapshots.accepted.length,
+    bad: snapshots.refused.filter(({ gate }) => gate === 'signature').length,
+  },
 };
 
 /** Labels that only separate hashes and keys: known answers that travel or are compared, by label. */
@@ -128,7 +142,9 @@ const STAYS: ReadonlySet<string> = new Set([
 const LOCAL: readonly string[] = ['HCTH1:hw', 'HCTH1:identity-file'];
 
 const sources = [...tree].filter(([path]) => /^(core|mesh|agent|provisioner)\/.*\.ts$/.test(path) && !isTest(path));
-const inUse = new Set(sources.flatMap(([, text]) => [...text.matchAll(/['"`](HCTH1:[a-z-]+)/g)].map((match) => match[1]!)));
+const inUse = new Set(
+  sources.flatMap(([, text]) => [...text.matchAll(/['"`](HCTH1:[a-z-]+)/g)].map((match) => match[1]!)),
+);
 
 describe('vectors', () => {
   test('every label in the sources is signed, hashed or local, and each list names no other', () => {
@@ -137,10 +153,13 @@ describe('vectors', () => {
     for (const label of Object.values(LABELS)) expect(Object.keys(SIGNED)).toContain(label);
   });
 
-  test.each(Object.entries(SIGNED))('what is signed under %s has vectors that hold and vectors that do not', (_label, { good, bad }) => {
-    expect(good).toBeGreaterThan(0);
-    expect(bad).toBeGreaterThan(0);
-  });
+  test.each(Object.entries(SIGNED))(
+    'what is signed under %s has vectors that hold and vectors that do not',
+    (_label, { good, bad }) => {
+      expect(good).toBeGreaterThan(0);
+      expect(bad).toBeGreaterThan(0);
+    },
+  );
 
   test.each(Object.entries(HASHED))('what is hashed under %s has a known answer', (_label, count) => {
     expect(count).toBeGreaterThan(0);
@@ -160,8 +179,12 @@ describe('vectors', () => {
   test('every file of vectors is read by a test beside this one', () => {
     const files = [...tree.keys()].filter((path) => path.startsWith('test/vectors/') && path.endsWith('.json'));
     expect(files.length).toBeGreaterThan(12);
-    const tests = [...tree].filter(([path]) => path.endsWith('.test.ts') && path !== 'test/vectors.test.ts').map(([, text]) => text);
-    expect(files.filter((path) => path !== 'test/vectors/hcth/by-hand.json' && !tests.some((text) => text.includes(path)))).toEqual([]);
+    const tests = [...tree]
+      .filter(([path]) => path.endsWith('.test.ts') && path !== 'test/vectors.test.ts')
+      .map(([, text]) => text);
+    expect(
+      files.filter((path) => path !== 'test/vectors/hcth/by-hand.json' && !tests.some((text) => text.includes(path))),
+    ).toEqual([]);
   });
 
   test('the ledgers of the vectors have every kind of entry that there is, with its effect', () => {
@@ -176,12 +199,21 @@ describe('vectors', () => {
 
 // --- the objects written from the specification ----------------------------------------------------------------------
 
-const keys = Object.fromEntries(Object.entries(byHand.keys).map(([name, { seed }]) => [name, crypto.signKey(bytes(seed))]));
+const keys = Object.fromEntries(
+  Object.entries(byHand.keys).map(([name, { seed }]) => [name, crypto.signKey(bytes(seed))]),
+);
 const [seven, eight] = [keys['7']!, keys['8']!];
 const next = (key: typeof seven): Uint8Array => crypto.sha256(key.publicKey);
-const hand = (label: string): { readonly body: Uint8Array; readonly sig: Uint8Array; readonly digest: string; readonly signer: string } => {
+const hand = (
+  label: string,
+): { readonly body: Uint8Array; readonly sig: Uint8Array; readonly digest: string; readonly signer: string } => {
   const found = byHand.objects.find((object) => object.label === label)!;
-  return { body: concat(...found.parts.map(([part]) => bytes(part!))), sig: bytes(found.sig), digest: found.digest, signer: found.signer };
+  return {
+    body: concat(...found.parts.map(([part]) => bytes(part!))),
+    sig: bytes(found.sig),
+    digest: found.digest,
+    signer: found.signer,
+  };
 };
 
 const aid = bytes(byHand.aid);
@@ -223,18 +255,37 @@ function made(label: string): SignedObject {
         random: repeat(0x44, 16),
       }).event;
     case LABELS.rotation:
-      return makeRotation(crypto, eight, seven, { aid, number: 1, previous: bytes(icp.digest), staticKey: repeat(0x55, 32), nextDigest: next(keys['9']!) });
+      return makeRotation(crypto, eight, seven, {
+        aid,
+        number: 1,
+        previous: bytes(icp.digest),
+        staticKey: repeat(0x55, 32),
+        nextDigest: next(keys['9']!),
+      });
     case LABELS.boot:
       return makeBoot(crypto, seven, boot);
     case LABELS.statement:
-      return makeStatement(crypto, seven, boot, statementTipAtBoot(crypto, makeBoot(crypto, seven, boot)), { kind: 'bye', body: utf8('bye') }).object;
+      return makeStatement(crypto, seven, boot, statementTipAtBoot(crypto, makeBoot(crypto, seven, boot)), {
+        kind: 'bye',
+        body: utf8('bye'),
+      }).object;
     case LABELS.checkpoint: {
       const sending = new LinkChain(crypto, { incarnation: 300, nonce, sequence: 70_000, head: repeat(0x88, 32) });
       const received = { incarnation: 1, nonce: repeat(0x11, 16), sequence: 3, head: bytes(linkChain.frames[2]!.head) };
-      return makeCheckpoint(crypto, seven, { from: aid, to: other, sending, received, echo: repeat(0x77, 16), slot: 128 });
+      return makeCheckpoint(crypto, seven, {
+        from: aid,
+        to: other,
+        sending,
+        received,
+        echo: repeat(0x77, 16),
+        slot: 128,
+      });
     }
     case LABELS.binding:
-      return { body: concat(utf8('I'), repeat(0x99, 32)), sig: signBinding(crypto, seven, 'initiator', repeat(0x99, 32)) };
+      return {
+        body: concat(utf8('I'), repeat(0x99, 32)),
+        sig: signBinding(crypto, seven, 'initiator', repeat(0x99, 32)),
+      };
     case LABELS.genesis: {
       const established = identity(icp);
       const verdict = makeGenesis(
@@ -250,10 +301,21 @@ function made(label: string): SignedObject {
       return { body: outer.blob('b', 4_096), sig: signature.get('s')! };
     }
     case LABELS.report:
-      return signObject(crypto, seven, LABELS.report, pack({ target: 'rn1', incarnation: 3, release: 0, stage: 'normal', finding: null, at: 1 }));
+      return signObject(
+        crypto,
+        seven,
+        LABELS.report,
+        pack({ target: 'rn1', incarnation: 3, release: 0, stage: 'normal', finding: null, at: 1 }),
+      );
     case LABELS.scores:
       return readScoreReport(
-        makeScoreReport(crypto, seven, { meshId: bytes(byHand.meshId), by: aid, incarnation: 3, serial: 1, scores: [{ aid: other, score: 8_500 }] }),
+        makeScoreReport(crypto, seven, {
+          meshId: bytes(byHand.meshId),
+          by: aid,
+          incarnation: 3,
+          serial: 1,
+          scores: [{ aid: other, score: 8_500 }],
+        }),
       )!.object;
     case LABELS.admission: {
       const packed = readFields(
@@ -278,7 +340,10 @@ function made(label: string): SignedObject {
     case LABELS.backing: {
       const stand = { line: repeat(0x99, 32), to: other, challenge: repeat(0x77, 32) };
       const seats = seatsByHand();
-      return { body: concat(seats.site, seats.digest, stand.line, stand.to, stand.challenge), sig: signStand(crypto, seven, seats, stand) };
+      return {
+        body: concat(seats.site, seats.digest, stand.line, stand.to, stand.challenge),
+        sig: signStand(crypto, seven, seats, stand),
+      };
     }
     case 'HCTH1:log': {
       const key = { aid, incarnation: 300, request: 5 };
@@ -318,7 +383,10 @@ function taken(label: string, object: SignedObject): boolean {
       return crypto.verify(established.signKey, object.sig, labelled(LABELS.binding), object.body);
     case LABELS.genesis:
     case LABELS.admission: {
-      const founder = { e: [{ b: icp.body, s: icp.sig }], s: label === LABELS.genesis ? object.sig : hand(LABELS.genesis).sig };
+      const founder = {
+        e: [{ b: icp.body, s: icp.sig }],
+        s: label === LABELS.genesis ? object.sig : hand(LABELS.genesis).sig,
+      };
       const body = label === LABELS.genesis ? object.body : hand(LABELS.genesis).body;
       const verdict = verifyGenesis(crypto, encodeFields({ b: body, s: [founder] }), bytes(byHand.meshId));
       if (verdict.kind === 'bad' || label === LABELS.genesis) return verdict.kind === 'valid';
@@ -329,12 +397,19 @@ function taken(label: string, object: SignedObject): boolean {
       return takeSiteKeys(crypto, null, { body: object.body, words: [{ seat: 0, sig: object.sig }] }) !== undefined;
     case LABELS.backing: {
       const seats = seatsByHand();
-      const [line, to, challenge] = [64, 96, 128].map((at) => object.body.subarray(at, at + 32)) as [Uint8Array, Uint8Array, Uint8Array];
+      const [line, to, challenge] = [64, 96, 128].map((at) => object.body.subarray(at, at + 32)) as [
+        Uint8Array,
+        Uint8Array,
+        Uint8Array,
+      ];
       const isOurs = hex(object.body.subarray(0, 64)) === hex(concat(seats.site, seats.digest));
       return isOurs && isBacked(crypto, seats, { line, to, challenge }, [{ seat: 0, sig: object.sig }]);
     }
     case LABELS.report:
-      return verifyObject(crypto, established.signKey, LABELS.report, object) && reportSchema.safeParse(unpack(object.body)).success;
+      return (
+        verifyObject(crypto, established.signKey, LABELS.report, object) &&
+        reportSchema.safeParse(unpack(object.body)).success
+      );
     case LABELS.scores: {
       const read = readScoreReport(packObject(object));
       return read !== undefined && verifyObject(crypto, established.signKey, LABELS.scores, read.object);
@@ -364,14 +439,20 @@ describe('objects written byte by byte from the protocol pages', () => {
     expect(taken(label, { body, sig })).toBe(true);
   });
 
-  test.each(byHand.objects)('H-1, H-2: a $name with any byte changed, or signed under any other label, is not taken', ({ label }) => {
-    const { body, sig, signer } = hand(label);
-    for (let at = 0; at < body.length; at += 1)
-      expect(taken(label, { body: body.map((byte, index) => (index === at ? byte ^ 0x01 : byte)), sig }), `byte ${at}`).toBe(false);
-    expect(taken(label, { body: body.subarray(0, -1), sig })).toBe(false);
-    for (const foreign of Object.keys(SIGNED).filter((each) => each !== label))
-      expect(taken(label, { body, sig: crypto.sign(keys[signer]!, labelled(foreign), body) }), foreign).toBe(false);
-  });
+  test.each(byHand.objects)(
+    'H-1, H-2: a $name with any byte changed, or signed under any other label, is not taken',
+    ({ label }) => {
+      const { body, sig, signer } = hand(label);
+      for (let at = 0; at < body.length; at += 1)
+        expect(
+          taken(label, { body: body.map((byte, index) => (index === at ? byte ^ 0x01 : byte)), sig }),
+          `byte ${at}`,
+        ).toBe(false);
+      expect(taken(label, { body: body.subarray(0, -1), sig })).toBe(false);
+      for (const foreign of Object.keys(SIGNED).filter((each) => each !== label))
+        expect(taken(label, { body, sig: crypto.sign(keys[signer]!, labelled(foreign), body) }), foreign).toBe(false);
+    },
+  );
 
   test("an operator's login signs the label and the handshake hash", () => {
     const { handshakeHash, sig } = byHand.operatorLogin;
@@ -386,7 +467,10 @@ describe('objects written byte by byte from the protocol pages', () => {
   });
 
   test("a definition's author signs the label and the message", () => {
-    const { sign, verify } = createCredentials(crypto, () => ({ self: { signKey: seven }, signKeysOf: () => [seven.publicKey] }));
+    const { sign, verify } = createCredentials(crypto, () => ({
+      self: { signKey: seven },
+      signKeysOf: () => [seven.publicKey],
+    }));
     const message = Buffer.from(byHand.author.message);
     expect(hex(sign(message))).toBe(byHand.author.sig);
     expect([message, other].map((each) => verify('node', each, bytes(byHand.author.sig)))).toEqual([true, false]);

@@ -67,7 +67,9 @@ describe('the local API', () => {
     },
   };
   const serve = (path = join(folder, 'run', 'agent.sock')) =>
-    serveApi({ path, route: fakeRouter(handlers), authority: fakeAuthority, events, onProblem: () => undefined }).then((server) => ({ server, path }));
+    serveApi({ path, route: fakeRouter(handlers), authority: fakeAuthority, events, onProblem: () => undefined }).then(
+      (server) => ({ server, path }),
+    );
 
   it('answers over a socket that only its owner and group may use, and removes it when closed', async () => {
     const { server, path } = await serve();
@@ -91,7 +93,15 @@ describe('the local API', () => {
 
   it('lets curl notice an error in the middle of a stream', async () => {
     const { server, path } = await serve();
-    const curl = (...words) => promisify(execFile)('curl', ['--unix-socket', path, '-d', '{"name":"a"}', 'http://agent/v1/objects.get', ...words]);
+    const curl = (...words) =>
+      promisify(execFile)('curl', [
+        '--unix-socket',
+        path,
+        '-d',
+        '{"name":"a"}',
+        'http://agent/v1/objects.get',
+        ...words,
+      ]);
     await expect(curl('-H', 'robonet-stream-errors: abort')).rejects.toMatchObject({ code: 18, stdout: 'first half' });
     expect((await curl('-H', 'robonet-stream-errors: abrot')).stdout).toContain('can only be');
     expect((await curl('--dump-header', '-')).stdout).toContain('robonet-error: ');
@@ -100,7 +110,10 @@ describe('the local API', () => {
 
   it('answers 400 for input that a handler refuses, and 500 for a bug', async () => {
     const { server, path } = await serve();
-    expect(await post(path, '/v1/kv.put', '{"key":"a","value":"b"}')).toMatchObject({ status: 400, text: expect.stringContaining('RN-AGENT-019') });
+    expect(await post(path, '/v1/kv.put', '{"key":"a","value":"b"}')).toMatchObject({
+      status: 400,
+      text: expect.stringContaining('RN-AGENT-019'),
+    });
     expect((await post(path, '/v1/identity', '{}')).status).toBe(500);
     await server.close();
   });
@@ -115,8 +128,18 @@ describe('the local API', () => {
   it.each([
     ['an unknown method', '/v1/reboot', '{}', 'the running agent does not support this request'],
     ['a prototype name', '/v1/constructor', '{}', 'does not support this request'],
-    ['an unknown field', '/v1/init', '{"name":"x","admission":"open","trustProfile":"lab","force":true}', 'unknown field force'],
-    ['a wrong value', '/v1/invite', '{"role":"king","uses":1,"expiresInMs":1000,"label":null}', 'invalid role: expected one of member, voter, observer'],
+    [
+      'an unknown field',
+      '/v1/init',
+      '{"name":"x","admission":"open","trustProfile":"lab","force":true}',
+      'unknown field force',
+    ],
+    [
+      'a wrong value',
+      '/v1/invite',
+      '{"role":"king","uses":1,"expiresInMs":1000,"label":null}',
+      'invalid role: expected one of member, voter, observer',
+    ],
     ['a query string', '/v1/kv.put?dryRun=true', '{"key":"a","value":"b"}', 'no query string'],
     ['what is not JSON', '/v1/status', '{', 'not JSON'],
     ['what is not UTF-8', '/v1/kv.put', Buffer.from('{"key":"a","value":"\xe9"}', 'latin1'), 'not UTF-8'],
@@ -161,14 +184,20 @@ describe('the local API', () => {
 
 describe('a client', () => {
   it('says that the agent is not running, with exit 69', async () => {
-    await expect(createClient(join(folder, 'none.sock')).call('status', {})).rejects.toMatchObject({ code: 'RN-AGENT-001', exit: 69 });
+    await expect(createClient(join(folder, 'none.sock')).call('status', {})).rejects.toMatchObject({
+      code: 'RN-AGENT-001',
+      exit: 69,
+    });
   });
 
   it('does not wait for ever', async () => {
     const path = join(folder, 'mute.sock');
     const mute = createServer();
     await new Promise<void>((resolve) => mute.listen(path, resolve));
-    await expect(createClient(path).call('status', {}, { timeoutMs: 50 })).rejects.toMatchObject({ code: 'RN-AGENT-002', exit: 75 });
+    await expect(createClient(path).call('status', {}, { timeoutMs: 50 })).rejects.toMatchObject({
+      code: 'RN-AGENT-002',
+      exit: 75,
+    });
     mute.close();
   });
 

@@ -28,7 +28,10 @@ export class ChannelPool extends Agent {
     this.#dispatch();
   }
 
-  override createConnection(_options: unknown, created?: (error: Error | null, stream: Duplex) => void): Duplex | undefined {
+  override createConnection(
+    _options: unknown,
+    created?: (error: Error | null, stream: Duplex) => void,
+  ): Duplex | undefined {
     const first = this.#first;
     this.#first = undefined;
     if (first?.destroyed === false) return first;
@@ -52,7 +55,10 @@ export class ChannelPool extends Agent {
   }
 
   #dispatch(): void {
-    while (!this.#isOpening || Object.values(this.freeSockets).some((channels) => channels?.some(({ destroyed }) => !destroyed) === true)) {
+    while (
+      !this.#isOpening ||
+      Object.values(this.freeSockets).some((channels) => channels?.some(({ destroyed }) => !destroyed) === true)
+    ) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
       if (!next[0].destroyed) super.addRequest(...next);

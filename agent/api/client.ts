@@ -62,10 +62,15 @@ export interface AgentClient extends ApiCaller<ClientOptions> {
 }
 
 /** `connect` runs before the first call, and may choose a remote member instead of the socket. */
-export function createClient(path: string, connect?: () => Promise<Endpoint | undefined>, sessions?: SessionSource): AgentClient {
+export function createClient(
+  path: string,
+  connect?: () => Promise<Endpoint | undefined>,
+  sessions?: SessionSource,
+): AgentClient {
   let endpoint: Promise<Endpoint | undefined> | undefined;
   const remote = async (): Promise<Endpoint | undefined> => (endpoint ??= connect?.());
-  const nodeOf = async (): Promise<string> => String(await only(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })));
+  const nodeOf = async (): Promise<string> =>
+    String(await only(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })));
   const target = { path, remote, session: async () => sessions?.(nodeOf) };
   const origins = new Map<string, SentCall>();
   let hasChanged = false;
@@ -84,7 +89,9 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
     const result = await only(exchange(target, `/v1/${method}`, input, { timeoutMs, ...options }, onSuccess));
     const id = (result as { request?: unknown } | null)?.request;
     if (typeof id === 'string') origins.set(id, { method, input });
-    else hasChanged ||= isWrite && !Object.values(input ?? {}).some((value) => typeof value === 'string' && origins.has(value));
+    else
+      hasChanged ||=
+        isWrite && !Object.values(input ?? {}).some((value) => typeof value === 'string' && origins.has(value));
     return result;
   };
   const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> =>
@@ -96,7 +103,8 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
     remote,
     async checkRole(method, signal) {
       try {
-        if ((await remote()) !== undefined) await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
+        if ((await remote()) !== undefined)
+          await only(exchange(target, `/v1/allowed/${method}`, undefined, { signal, timeoutMs: ANSWER_MS_MAX }));
       } catch (error) {
         // An older agent cannot tell.
         if (!isFault(error, 'RN-AGENT-008')) throw error;
@@ -106,7 +114,8 @@ export function createClient(path: string, connect?: () => Promise<Endpoint | un
     hasChanged: () => hasChanged,
     noteChange,
     async follow(limit, onEvent, signal) {
-      for await (const line of exchange(target, `/v1/events?limit=${String(limit)}`, undefined, { signal })) onEvent(eventOf(line as Record<string, unknown>));
+      for await (const line of exchange(target, `/v1/events?limit=${String(limit)}`, undefined, { signal }))
+        onEvent(eventOf(line as Record<string, unknown>));
     },
   };
 }
@@ -130,13 +139,20 @@ async function* exchange(
   if (signal?.aborted === true && (remote !== undefined || !wasAborted)) throw new Fault('RN-CLI-003', 'interrupted');
   const via = remote === undefined ? { createConnection: () => connectLocal(target.path) } : { agent: remote.agent };
   // Keep-alive lets the agent refuse an upload half-way without resetting the connection.
-  const headers = body === undefined ? { 'content-type': 'application/json' } : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
+  const headers =
+    body === undefined
+      ? { 'content-type': 'application/json' }
+      : { [INPUT_HEADER]: encodeField(input), connection: 'keep-alive' };
   const sent = request({ ...via, path: url, method: input === undefined ? 'GET' : 'POST', headers });
   if (session !== undefined) sent.setHeader(SESSION_HEADER, session);
   let abandon: (error: unknown) => void;
   const responded = new Promise<IncomingMessage>((resolve, reject) => {
     abandon = reject;
-    sent.on('response', resolve).on('error', (error) => reject(remote === undefined ? connectionFault(error, target.path) : connectionLost(error, remote)));
+    sent
+      .on('response', resolve)
+      .on('error', (error) =>
+        reject(remote === undefined ? connectionFault(error, target.path) : connectionLost(error, remote)),
+      );
   });
   let failure: unknown;
   const fail = (error: unknown): void => {
@@ -146,7 +162,8 @@ async function* exchange(
     sent.destroy();
   };
   const interrupt = (): void => fail(new Fault('RN-CLI-003', 'interrupted'));
-  const expire = (): void => fail(new Fault('RN-AGENT-002', `the agent did not respond within ${formatDuration(timeoutMs)}`));
+  const expire = (): void =>
+    fail(new Fault('RN-AGENT-002', `the agent did not respond within ${formatDuration(timeoutMs)}`));
   const timer = timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX ? setTimeout(expire, timeoutMs) : undefined;
   signal?.addEventListener('abort', interrupt, { once: true });
   if (body === undefined) sent.end(JSON.stringify(input));
@@ -192,7 +209,8 @@ async function* readResponse(response: IncomingMessage): AsyncIterable<unknown> 
     let text = '';
     for await (const chunk of response.setEncoding('utf8')) {
       text += String(chunk);
-      if (text.length > ANSWER_BYTES_MAX) throw new Fault('RN-AGENT-009', `the agent's response is larger than ${String(ANSWER_BYTES_MAX)} bytes`);
+      if (text.length > ANSWER_BYTES_MAX)
+        throw new Fault('RN-AGENT-009', `the agent's response is larger than ${String(ANSWER_BYTES_MAX)} bytes`);
       if (type !== STREAM_TYPES.items || !String(chunk).includes('\n')) continue;
       const lines = text.split('\n');
       text = lines.pop() ?? '';
@@ -236,7 +254,9 @@ function connectionFault(error: NodeJS.ErrnoException, path: string): Fault {
       return localConnectionLost(error);
     case 'EACCES':
     case 'EPERM':
-      return new Fault('RN-AGENT-003', `user ${String(process.getuid?.() ?? 'unknown')} may not use ${path}`, { cause: error });
+      return new Fault('RN-AGENT-003', `user ${String(process.getuid?.() ?? 'unknown')} may not use ${path}`, {
+        cause: error,
+      });
     default:
       return new Fault('RN-AGENT-001', `the agent cannot be reached on ${path}: ${error.message}`, { cause: error });
   }
@@ -266,6 +286,9 @@ function parse(text: string): Readonly<Record<string, unknown>> {
 function eventOf(line: Readonly<Record<string, unknown>>): EventRecord {
   const { v, type, ...event } = line;
   if (v !== 1 || type !== 'event')
-    throw new Fault('RN-AGENT-009', `the event stream contains an unsupported document (type ${String(type)}, version ${String(v)})`);
+    throw new Fault(
+      'RN-AGENT-009',
+      `the event stream contains an unsupported document (type ${String(type)}, version ${String(v)})`,
+    );
   return event as unknown as EventRecord; // written by our own agent from the same type
 }

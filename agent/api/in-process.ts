@@ -7,12 +7,21 @@ import { Fault } from '#core/errors/fault.ts';
 import { authorize } from './roles.ts';
 
 export function inProcessCaller(router: ApiRouter, principalOf: () => Principal, stopping: AbortSignal): ApiCaller {
-  const call = async (method: string, input: unknown, { signal = stopping, body }: CallOptions = {}): Promise<unknown> => {
+  const call = async (
+    method: string,
+    input: unknown,
+    { signal = stopping, body }: CallOptions = {},
+  ): Promise<unknown> => {
     const route = await router(method);
     if (route === undefined) throw new Fault('RN-AGENT-008', `no method ${method.slice(0, 80)}`);
     const principal = principalOf();
     authorize(principal, route.spec);
-    return route.invoke(validate(route.spec.input, input), { principal, signal, body: body ?? Readable.from([]), hasBody: body !== undefined });
+    return route.invoke(validate(route.spec.input, input), {
+      principal,
+      signal,
+      body: body ?? Readable.from([]),
+      hasBody: body !== undefined,
+    });
   };
   async function* stream(method: string, input: unknown, options?: CallOptions): AsyncIterable<unknown> {
     yield* (await call(method, input, options)) as AsyncIterable<unknown>;

@@ -19,11 +19,18 @@ describe('what ended the agent', () => {
   it('is told by whoever finds nobody answering, with what helps, until the next start', async () => {
     const run = join(folder, 'run');
     rememberEnd(run, full, 1_000);
-    expect(lastEnd(run)).toEqual({ at: 1_000, code: full.code, message: full.message, next: full.next, retry: 'later' });
+    expect(lastEnd(run)).toEqual({
+      at: 1_000,
+      code: full.code,
+      message: full.message,
+      next: full.next,
+      retry: 'later',
+    });
     const asked = createClient(join(run, 'agent.sock')).call('status', {});
     await expect(asked).rejects.toMatchObject({
       code: 'RN-AGENT-001',
-      message: 'the agent is not running: it exited at 1970-01-01 00:00:01Z with RN-MESH-106: /var/lib/robonet/membership cannot be written: ENOSPC',
+      message:
+        'the agent is not running: it exited at 1970-01-01 00:00:01Z with RN-MESH-106: /var/lib/robonet/membership cannot be written: ENOSPC',
       next: full.next,
     });
     forgetEnd(run);

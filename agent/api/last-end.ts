@@ -27,7 +27,11 @@ export function rememberEnd(runDirectory: string, error: unknown, at: number): v
   if (code === 'RN-MESH-029') return;
   unlessBroken(() => {
     ensureDirectory(runDirectory, RUN_DIRECTORY_MODE);
-    replaceFile(pathIn(runDirectory), utf8(JSON.stringify({ at, code, message, next, retry } satisfies LastEnd)), END_MODE);
+    replaceFile(
+      pathIn(runDirectory),
+      utf8(JSON.stringify({ at, code, message, next, retry } satisfies LastEnd)),
+      END_MODE,
+    );
     // The unit's umask removes the group's permission.
     attempt('write', pathIn(runDirectory), () => chmodSync(pathIn(runDirectory), END_MODE));
   });
@@ -63,7 +67,13 @@ function parseEnd(text: string): LastEnd | undefined {
   }
   if (typeof value !== 'object' || value === null) return undefined;
   const { at, code, message, next, retry } = value as Readonly<Record<string, unknown>>;
-  if (typeof at !== 'number' || typeof code !== 'string' || typeof message !== 'string' || typeof next !== 'string' || typeof retry !== 'string')
+  if (
+    typeof at !== 'number' ||
+    typeof code !== 'string' ||
+    typeof message !== 'string' ||
+    typeof next !== 'string' ||
+    typeof retry !== 'string'
+  )
     return undefined;
   return { at, code, message, next, retry };
 }

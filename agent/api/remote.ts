@@ -26,27 +26,40 @@ export async function remoteEndpoint(context: MeshContext, env: Environment): Pr
   const first = await reachAny(context, signer);
   const members = membersSeen(first, context.members);
   try {
-    updateContexts(env, ({ contexts }) => ({ contexts: contexts.map((each) => (each.meshId === context.meshId ? { ...each, members } : each)) }));
+    updateContexts(env, ({ contexts }) => ({
+      contexts: contexts.map((each) => (each.meshId === context.meshId ? { ...each, members } : each)),
+    }));
   } catch (error) {
     // A read-only home folder must not stop the command.
     if (!isFault(error)) throw error;
   }
   const member = members[0]?.name ?? addressText(first.address);
   const options = { signer, accepts: isAmong(members.slice(0, 1)), signal: new AbortController().signal };
-  return { member, meshId: context.meshId, agent: new ChannelPool(first.channel, async () => (await loginPatiently(first.address, options)).channel) };
+  return {
+    member,
+    meshId: context.meshId,
+    agent: new ChannelPool(first.channel, async () => (await loginPatiently(first.address, options)).channel),
+  };
 }
 
 /** The member list to save after a login. The member that answered comes first, with the address that worked. */
 export function membersSeen({ members, aid, address }: Login, before: readonly KnownMember[] = []): KnownMember[] {
   return members.map((member) => ({
     ...member,
-    address: member.aid === aid ? addressText(address) : (member.address ?? before.find((old) => old.aid === member.aid)?.address ?? null),
+    address:
+      member.aid === aid
+        ? addressText(address)
+        : (member.address ?? before.find((old) => old.aid === member.aid)?.address ?? null),
   }));
 }
 
 function isAmong(members: readonly KnownMember[]): LoginOptions['accepts'] {
   return ({ aid, digests }) =>
-    members.some((member) => member.aid === aidText(aid) && (member.establishment === null || digests.map(hex).includes(member.establishment)));
+    members.some(
+      (member) =>
+        member.aid === aidText(aid) &&
+        (member.establishment === null || digests.map(hex).includes(member.establishment)),
+    );
 }
 
 async function reachAny({ name, meshId, members }: MeshContext, signer: Signer): Promise<Login> {
@@ -65,8 +78,10 @@ async function reachAny({ name, meshId, members }: MeshContext, signer: Signer):
       throw error;
     }
   };
-  const firstOf = (addresses: readonly Address[]): Promise<Login | undefined> => Promise.any(addresses.map(attempt)).catch(() => undefined);
-  const refusal = (): Fault | undefined => [...failures.values()].filter((error) => isFault(error)).find(({ code }) => code !== 'RN-MESH-132');
+  const firstOf = (addresses: readonly Address[]): Promise<Login | undefined> =>
+    Promise.any(addresses.map(attempt)).catch(() => undefined);
+  const refusal = (): Fault | undefined =>
+    [...failures.values()].filter((error) => isFault(error)).find(({ code }) => code !== 'RN-MESH-132');
   const preferred = members.toSorted((a, b) => Number(a.mayStartWork === false) - Number(b.mayStartWork === false));
   let reached = await firstOf(preferred.flatMap(({ address }) => parseAddress(address ?? '', MESH_PORT) ?? []));
   const isOnLan = members.some(({ address }) => address !== null && !address.startsWith('127.'));
@@ -102,7 +117,9 @@ async function discover(meshId: string): Promise<readonly Address[]> {
     await setTimeout(DISCOVERY_MS);
     return browser
       .services()
-      .flatMap(({ txt, from, port }) => (decodeTxt(txt)?.meshTag === meshId.slice(0, 16) ? [{ host: from, port: port ?? MESH_PORT }] : []));
+      .flatMap(({ txt, from, port }) =>
+        decodeTxt(txt)?.meshTag === meshId.slice(0, 16) ? [{ host: from, port: port ?? MESH_PORT }] : [],
+      );
   } finally {
     await browser.close();
   }

@@ -5,13 +5,23 @@ import { Fault } from '#core/errors/fault.ts';
 
 const RANK: Readonly<Record<Role, number>> = { viewer: 0, user: 1, admin: 2, local: 3 };
 
-export function authorize(principal: Pick<Principal, 'kind' | 'name' | 'role' | 'via'>, { role, risk }: ApiMethodSpec): void {
+export function authorize(
+  principal: Pick<Principal, 'kind' | 'name' | 'role' | 'via'>,
+  { role, risk }: ApiMethodSpec,
+): void {
   if (principal.role === 'local') return;
-  if (role === 'local') throw new Fault('RN-MESH-131', 'this command works only on the node itself', { next: 'Log in to the node and run the command there.' });
+  if (role === 'local')
+    throw new Fault('RN-MESH-131', 'this command works only on the node itself', {
+      next: 'Log in to the node and run the command there.',
+    });
   // A voter counts a request made through it as its own approval, so only an admin may make one.
   const needed = risk === 'high' ? 'admin' : role;
   if (RANK[principal.role] < RANK[needed])
-    throw new Fault('RN-MESH-131', `this command needs the role ${needed}; ${describePrincipal(principal)} is a ${principal.role}`, {
-      next: 'Ask an admin to run it, or to change your role.',
-    });
+    throw new Fault(
+      'RN-MESH-131',
+      `this command needs the role ${needed}; ${describePrincipal(principal)} is a ${principal.role}`,
+      {
+        next: 'Ask an admin to run it, or to change your role.',
+      },
+    );
 }

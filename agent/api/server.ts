@@ -17,7 +17,16 @@ import { errorReport, messageOf } from '#core/node/command-line/report.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { BODY_BYTES_MAX, EVENTS_MAX, STREAM_BACKLOG_BYTES_MAX, STREAMS_MAX } from './limits.ts';
-import { API_VERSION, encodeField, ERROR_TRAILER, INPUT_HEADER, SESSION_HEADER, STREAM_ERRORS_HEADER, STREAM_TYPES, WRITE_HEADER } from './protocol.ts';
+import {
+  API_VERSION,
+  encodeField,
+  ERROR_TRAILER,
+  INPUT_HEADER,
+  SESSION_HEADER,
+  STREAM_ERRORS_HEADER,
+  STREAM_TYPES,
+  WRITE_HEADER,
+} from './protocol.ts';
 import { authorize } from './roles.ts';
 import { somebodyListens } from './socket.ts';
 
@@ -109,7 +118,12 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
   };
 }
 
-async function serve(request: IncomingMessage, response: ServerResponse, options: ApiServerOptions, streams: Set<ServerResponse>): Promise<void> {
+async function serve(
+  request: IncomingMessage,
+  response: ServerResponse,
+  options: ApiServerOptions,
+  streams: Set<ServerResponse>,
+): Promise<void> {
   const target = request.url ?? '/';
   const path = PLAIN_PATH.test(target) ? target : new URL(target, ORIGIN).pathname;
   if (request.method === 'GET' && path === '/v1/events') {
@@ -132,25 +146,37 @@ async function serve(request: IncomingMessage, response: ServerResponse, options
     throw new Fault('RN-AGENT-008', 'the running agent does not support this request', {
       next: 'Compare the versions in `robonet version` and `robonet status -v`, and upgrade the older one. Programs: check the route in docs/reference/api.md.',
     });
-  if (isCall && /\?./.test(target)) throw new Fault('RN-AGENT-008', 'a method takes no query string', { next: 'Send every field in the JSON input.' });
+  if (isCall && /\?./.test(target))
+    throw new Fault('RN-AGENT-008', 'a method takes no query string', { next: 'Send every field in the JSON input.' });
   authorize(principal, route.spec);
   if (!isCall) return send(response, 200, { v: API_VERSION, result: null });
   if ((request.headers[STREAM_ERRORS_HEADER] ?? 'abort') !== 'abort')
-    throw new Fault('RN-AGENT-008', `the header ${STREAM_ERRORS_HEADER} can only be "abort"`, { next: 'Correct it, or leave it out.' });
+    throw new Fault('RN-AGENT-008', `the header ${STREAM_ERRORS_HEADER} can only be "abort"`, {
+      next: 'Correct it, or leave it out.',
+    });
   const input = validate(route.spec.input, await readInput(request, route.spec.upload === true));
   // A handler that stops reading early must still be able to answer.
   const body = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
-  if (route.spec.risk !== 'read' && (input as { readonly dryRun?: unknown }).dryRun !== true) response.setHeader(WRITE_HEADER, '1');
-  const hasBody = INPUT_HEADER in request.headers && ('content-length' in request.headers || 'transfer-encoding' in request.headers);
+  if (route.spec.risk !== 'read' && (input as { readonly dryRun?: unknown }).dryRun !== true)
+    response.setHeader(WRITE_HEADER, '1');
+  const hasBody =
+    INPUT_HEADER in request.headers && ('content-length' in request.headers || 'transfer-encoding' in request.headers);
   const result = await route.invoke(input, { principal, signal: disconnected.signal, body, hasBody });
   if (route.spec.streams === undefined) send(response, 200, { v: API_VERSION, result: result ?? null });
   else await sendStream(response, route.spec.streams, result as AsyncIterable<unknown>, disconnected.signal);
 }
 
 /** Headers go out with the first item, so an early error gets its HTTP status. A slow reader pauses the source. */
-async function sendStream(response: ServerResponse, kind: keyof typeof STREAM_TYPES, items: AsyncIterable<unknown>, signal: AbortSignal): Promise<void> {
+async function sendStream(
+  response: ServerResponse,
+  kind: keyof typeof STREAM_TYPES,
+  items: AsyncIterable<unknown>,
+  signal: AbortSignal,
+): Promise<void> {
   response.setHeader('content-type', STREAM_TYPES[kind]);
-  for await (const item of items) if (!response.write(kind === 'bytes' ? item : `${JSON.stringify(item)}\n`)) await once(response, 'drain', { signal });
+  for await (const item of items)
+    if (!response.write(kind === 'bytes' ? item : `${JSON.stringify(item)}\n`))
+      await once(response, 'drain', { signal });
   response.end();
 }
 
@@ -161,9 +187,13 @@ async function readInput(request: IncomingMessage, takesUpload: boolean): Promis
     return await readBody(request);
   } catch (error) {
     if (!takesUpload || !isFault(error)) throw error;
-    throw new Fault('RN-AGENT-008', `the header ${INPUT_HEADER} is missing, so the body was read as the input: ${error.message}`, {
-      next: `Send the input in ${INPUT_HEADER}, as JSON in base64url.`,
-    });
+    throw new Fault(
+      'RN-AGENT-008',
+      `the header ${INPUT_HEADER} is missing, so the body was read as the input: ${error.message}`,
+      {
+        next: `Send the input in ${INPUT_HEADER}, as JSON in base64url.`,
+      },
+    );
   }
 }
 
@@ -173,14 +203,16 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
   for await (const part of request.iterator({ destroyOnReturn: false })) {
     if (!Buffer.isBuffer(part)) continue;
     length += part.length;
-    if (length > BODY_BYTES_MAX) throw new Fault('RN-AGENT-008', `the request is larger than ${String(BODY_BYTES_MAX)} bytes`);
+    if (length > BODY_BYTES_MAX)
+      throw new Fault('RN-AGENT-008', `the request is larger than ${String(BODY_BYTES_MAX)} bytes`);
     parts.push(part);
   }
   return length === 0 ? {} : parseInput(Buffer.concat(parts));
 }
 
 function parseInput(bytes: Buffer): unknown {
-  if (!isUtf8(bytes)) throw new Fault('RN-AGENT-008', 'the request is not UTF-8', { next: 'Encode the JSON as UTF-8.' });
+  if (!isUtf8(bytes))
+    throw new Fault('RN-AGENT-008', 'the request is not UTF-8', { next: 'Encode the JSON as UTF-8.' });
   try {
     return JSON.parse(bytes.toString('utf8'));
   } catch (error) {
@@ -190,7 +222,8 @@ function parseInput(bytes: Buffer): unknown {
 }
 
 function stream(url: URL, response: ServerResponse, events: EventSource, streams: Set<ServerResponse>): void {
-  if (streams.size >= STREAMS_MAX) throw new Fault('RN-AGENT-002', `${String(STREAMS_MAX)} event streams are already open`);
+  if (streams.size >= STREAMS_MAX)
+    throw new Fault('RN-AGENT-002', `${String(STREAMS_MAX)} event streams are already open`);
   const limit = Math.min(EVENTS_MAX, Math.max(0, Number(url.searchParams.get('limit') ?? '0') || 0));
   response.writeHead(200, { 'content-type': 'application/x-ndjson' });
   const write = (event: EventRecord): void => {
@@ -228,7 +261,10 @@ function listen(server: Server, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const failed = (error: Error): void => {
       reject(
-        new Fault('RN-AGENT-007', `cannot listen on ${path}: ${error.message}`, { cause: error, next: 'Choose a shorter or writable place with --run-dir.' }),
+        new Fault('RN-AGENT-007', `cannot listen on ${path}: ${error.message}`, {
+          cause: error,
+          next: 'Choose a shorter or writable place with --run-dir.',
+        }),
       );
     };
     server.once('error', failed);

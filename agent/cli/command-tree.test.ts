@@ -43,13 +43,20 @@ test('every command is listed under exactly one topic, and under all', async () 
 });
 
 test('no command hides a topic', () => {
-  expect(commands.map(({ name }) => name).filter((name) => name === 'all' || helpTopics.some((topic) => topic.name === name))).toEqual([]);
+  expect(
+    commands
+      .map(({ name }) => name)
+      .filter((name) => name === 'all' || helpTopics.some((topic) => topic.name === name)),
+  ).toEqual([]);
 });
 
 test('help takes a command or a subcommand, and corrects a misspelling', async () => {
   expect(await robonet('help', 'node', 'forget')).toEqual(await robonet('node', 'forget', '--help'));
   expect((await robonet('help', 'status')).out).toMatch(/^Usage: robonet status[^]*Exit codes:/);
-  expect(await robonet('help', 'securty')).toMatchObject({ code: 64, err: expect.stringContaining('did you mean security?') });
+  expect(await robonet('help', 'securty')).toMatchObject({
+    code: 64,
+    err: expect.stringContaining('did you mean security?'),
+  });
 });
 
 test.each([
@@ -62,16 +69,27 @@ test.each([
   expect(await robonet(...line.split(' '))).toMatchObject({ code: 64, out: '', err: expect.stringContaining(message) });
 });
 
-test.each(['node attic --help', 'kv put garden/pump --help', 'kv --help put', '--help status', 'help --help'])('%s shows help', async (line) => {
-  expect(await robonet(...line.split(' '))).toMatchObject({ code: 0, out: expect.stringContaining('Usage: robonet') });
-});
-
-test.each(['approve 1234', 'node forget attic', 'store disk /mnt', 'reboot --all', 'file put a /b --all', 'drill kill-leader', 'do reboot'])(
-  '%s accepts --yes',
-  (line) => {
-    expect(parse(`${line} --yes`).flag('yes')).toBe(true);
+test.each(['node attic --help', 'kv put garden/pump --help', 'kv --help put', '--help status', 'help --help'])(
+  '%s shows help',
+  async (line) => {
+    expect(await robonet(...line.split(' '))).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('Usage: robonet'),
+    });
   },
 );
+
+test.each([
+  'approve 1234',
+  'node forget attic',
+  'store disk /mnt',
+  'reboot --all',
+  'file put a /b --all',
+  'drill kill-leader',
+  'do reboot',
+])('%s accepts --yes', (line) => {
+  expect(parse(`${line} --yes`).flag('yes')).toBe(true);
+});
 
 test.each(['voters repair', 'voters follow attic', 'map apt install'])('%s refuses --yes', (line) => {
   expect(() => parse(`${line} --yes`)).toThrow("unknown option '--yes'");
@@ -79,5 +97,7 @@ test.each(['voters repair', 'voters follow attic', 'map apt install'])('%s refus
 
 test('--yes confirms a sentence, but does not override a wrong plan ID', async () => {
   await expect(confirmed('reboot', '0a0b', parse('do reboot --yes'), { signal })).resolves.toBeUndefined();
-  await expect(confirmed('reboot', '0a0b', parse('do reboot --yes --confirm ffff'), { signal })).rejects.toThrow('the plan ID is 0a0b');
+  await expect(confirmed('reboot', '0a0b', parse('do reboot --yes --confirm ffff'), { signal })).rejects.toThrow(
+    'the plan ID is 0a0b',
+  );
 });

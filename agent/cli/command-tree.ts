@@ -4,11 +4,16 @@ import { assert } from '#core/errors/assert.ts';
 import type { HelpTopic, VerbSpec } from '#core/node/command-line/verb.ts';
 import { checkingRights } from './dry-run-rights.ts';
 
-export const helpTopics: readonly HelpTopic[] = Object.entries(HELP_TOPICS).map(([heading, name]) => ({ name, heading }));
+export const helpTopics: readonly HelpTopic[] = Object.entries(HELP_TOPICS).map(([heading, name]) => ({
+  name,
+  heading,
+}));
 
 export function commandTree(groups: readonly CommandGroup[]): readonly VerbSpec[] {
   const commands = helpTopics.flatMap(({ heading: topic }) =>
-    groups.flatMap((group) => ('topic' in group && group.topic === topic ? group.commands.map((command) => ({ ...command, topic })) : [])),
+    groups.flatMap((group) =>
+      'topic' in group && group.topic === topic ? group.commands.map((command) => ({ ...command, topic })) : [],
+    ),
   );
   for (const group of groups) {
     if (!('parent' in group)) continue;
@@ -28,7 +33,11 @@ function reportingEarlierSteps(verb: VerbSpec): VerbSpec {
       throw (await import('./connection.ts')).withEarlierSteps(error, invocation);
     }
   };
-  return { ...verb, ...(run !== undefined && { run: guarded }), ...(verbs !== undefined && { verbs: verbs.map(reportingEarlierSteps) }) };
+  return {
+    ...verb,
+    ...(run !== undefined && { run: guarded }),
+    ...(verbs !== undefined && { verbs: verbs.map(reportingEarlierSteps) }),
+  };
 }
 
 /**
@@ -38,10 +47,19 @@ function reportingEarlierSteps(verb: VerbSpec): VerbSpec {
 function acceptingYes(verb: VerbSpec): VerbSpec {
   const { options = [], verbs } = verb;
   const has = (flag: string): boolean => options.some(({ flags }) => flags.includes(flag));
-  const isAdded = has('--dry-run') && !has('--yes') && !has('--confirm') && verb.arguments?.some(({ isForeign }) => isForeign === true) !== true;
+  const isAdded =
+    has('--dry-run') &&
+    !has('--yes') &&
+    !has('--confirm') &&
+    verb.arguments?.some(({ isForeign }) => isForeign === true) !== true;
   return {
     ...verb,
-    ...(isAdded && { options: [...options, { flags: '--yes', text: 'has no effect: this command never asks for confirmation', hidden: true }] }),
+    ...(isAdded && {
+      options: [
+        ...options,
+        { flags: '--yes', text: 'has no effect: this command never asks for confirmation', hidden: true },
+      ],
+    }),
     ...(verbs !== undefined && { verbs: verbs.map(acceptingYes) }),
   };
 }

@@ -5,16 +5,25 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
 /** A user types the action's name. A script passes the plan ID, or `--yes` if the command declares it. A wrong ID always fails. */
-export async function confirmed(action: string, id: string, invocation: Invocation, { signal }: Pick<VerbContext, 'signal'>): Promise<void> {
+export async function confirmed(
+  action: string,
+  id: string,
+  invocation: Invocation,
+  { signal }: Pick<VerbContext, 'signal'>,
+): Promise<void> {
   const given = invocation.text('confirm');
   if (given === id) return;
   if (given !== undefined) throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${given}`);
   if (invocation.flag('yes')) return;
-  if (!process.stdin.isTTY || !process.stderr.isTTY) throw new Fault('RN-ACT-005', `there is no terminal to confirm on; add --confirm ${id}`);
+  if (!process.stdin.isTTY || !process.stderr.isTTY)
+    throw new Fault('RN-ACT-005', `there is no terminal to confirm on; add --confirm ${id}`);
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
     const typed = await lines.question(`Type "${action}" to continue, or anything else to cancel: `, { signal });
-    if (typed.trim() !== action) throw new Fault('RN-ACT-005', 'cancelled at the prompt', { next: `To go ahead, run it again and type "${action}".` });
+    if (typed.trim() !== action)
+      throw new Fault('RN-ACT-005', 'cancelled at the prompt', {
+        next: `To go ahead, run it again and type "${action}".`,
+      });
   } finally {
     lines.close();
   }

@@ -11,9 +11,17 @@ import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder
 import { sessionSource } from './session.ts';
 
 /** The global `--socket` option. */
-export const socketOption: OptionSpec = { flags: '--socket <path>', text: `the agent's socket (default: ${SOCKET_PATH})`, env: 'ROBONET_SOCKET' };
+export const socketOption: OptionSpec = {
+  flags: '--socket <path>',
+  text: `the agent's socket (default: ${SOCKET_PATH})`,
+  env: 'ROBONET_SOCKET',
+};
 
-export const contextOption: OptionSpec = { flags: '--context <name>', text: 'a mesh saved with `robonet context add`, or `local`', env: 'ROBONET_CONTEXT' };
+export const contextOption: OptionSpec = {
+  flags: '--context <name>',
+  text: 'a mesh saved with `robonet context add`, or `local`',
+  env: 'ROBONET_CONTEXT',
+};
 
 const clients = new WeakMap<Invocation, AgentClient>();
 const localClients = new WeakMap<Invocation, AgentClient>();
@@ -27,7 +35,8 @@ export function socketPath(invocation: Invocation): string {
 
 /** The local agent, or a member of the selected context. */
 export function clientFor(invocation: Invocation): AgentClient {
-  const client = clients.get(invocation) ?? selectClient(invocation.text('socket'), invocation.text('context'), invocation.env);
+  const client =
+    clients.get(invocation) ?? selectClient(invocation.text('socket'), invocation.text('context'), invocation.env);
   clients.set(invocation, client);
   return client;
 }
@@ -42,8 +51,11 @@ export function reconnectAvoiding(invocation: Invocation, aid: string): AgentCli
 /** For commands that concern this computer itself. */
 export function localClient(invocation: Invocation): AgentClient {
   if ((invocation.text('context') || 'local') !== 'local')
-    throw new Fault('RN-CLI-001', 'this command works only on the node itself', { next: 'Run it there, without --context.' });
-  const client = localClients.get(invocation) ?? createClient(socketPath(invocation), undefined, sessionSource(invocation.env));
+    throw new Fault('RN-CLI-001', 'this command works only on the node itself', {
+      next: 'Run it there, without --context.',
+    });
+  const client =
+    localClients.get(invocation) ?? createClient(socketPath(invocation), undefined, sessionSource(invocation.env));
   localClients.set(invocation, client);
   return client;
 }
@@ -54,7 +66,12 @@ export function withEarlierSteps(error: unknown, invocation: Invocation): unknow
   return hasChanged && isFault(error) && error.changedNothing ? afterEarlierSteps(error) : error;
 }
 
-function selectClient(socket: string | undefined, name: string | undefined, env: Environment, avoided?: string): AgentClient {
+function selectClient(
+  socket: string | undefined,
+  name: string | undefined,
+  env: Environment,
+  avoided?: string,
+): AgentClient {
   const connect = async (): Promise<Endpoint | undefined> => {
     if (!name && (socket !== undefined || !hasContexts(env))) return undefined;
     const context = await (await import('./select-context.ts')).selectContext(name || undefined, env);
@@ -74,7 +91,8 @@ export async function answering(client: AgentClient, signal: AbortSignal): Promi
     } catch (error) {
       if (!isFault(error, 'RN-AGENT-001')) throw error;
       const end = lastEnd(dirname(client.path));
-      if (end?.retry === 'never') throw new Fault('RN-AGENT-017', `the agent did not start: ${endWords(end)}`, { cause: error, next: end.next });
+      if (end?.retry === 'never')
+        throw new Fault('RN-AGENT-017', `the agent did not start: ${endWords(end)}`, { cause: error, next: end.next });
       if (performance.now() > deadline) {
         const silence = `the agent did not respond on ${client.path} within ${String(START_MS_MAX / 1_000)} s`;
         if (end === undefined) throw new Fault('RN-AGENT-017', silence, { cause: error });
@@ -101,4 +119,6 @@ export function completer(list: (client: AgentClient) => Promise<readonly string
   };
 }
 
-export const nodeNames = completer(async (client) => (await client.call('status', {}, COMPLETION)).nodes.map(({ name }) => name));
+export const nodeNames = completer(async (client) =>
+  (await client.call('status', {}, COMPLETION)).nodes.map(({ name }) => name),
+);

@@ -4,7 +4,9 @@ import { COMMANDS_BY_METHOD } from './dry-run-rights.ts';
 
 test('each listed command exists and has a dry run', () => {
   for (const command of Object.values(COMMANDS_BY_METHOD).flatMap((commands) => commands.split(', '))) {
-    const verb = command.split(' ').reduce((parent, name) => parent?.verbs?.find((each) => each.name === name), robonetProgram);
+    const verb = command
+      .split(' ')
+      .reduce((parent, name) => parent?.verbs?.find((each) => each.name === name), robonetProgram);
     expect(
       verb?.options?.map(({ flags }) => flags),
       command,
@@ -31,6 +33,8 @@ test('each dry run checks the role, or is listed with the reason why it need not
     ...(run !== undefined && options.some(({ flags }) => flags === '--dry-run') ? [path.join(' ')] : []),
     ...verbs.flatMap((verb) => dryRuns(verb, [...path, verb.name])),
   ];
-  const listed = Object.values({ ...COMMANDS_BY_METHOD, ...WITHOUT_ENTRY }).flatMap((commands) => commands.split(/,\s+/));
+  const listed = Object.values({ ...COMMANDS_BY_METHOD, ...WITHOUT_ENTRY }).flatMap((commands) =>
+    commands.split(/,\s+/),
+  );
   expect(dryRuns(robonetProgram, []).sort()).toEqual(listed.sort());
 });

@@ -60,12 +60,17 @@ export const COMMANDS_BY_METHOD: Readonly<Partial<Record<ApiMethod, string>>> = 
   'workflows.run': 'workflow run',
 };
 
-const methods = new Map(Object.entries(COMMANDS_BY_METHOD).flatMap(([method, commands]) => commands.split(', ').map((command) => [command, method] as const)));
+const methods = new Map(
+  Object.entries(COMMANDS_BY_METHOD).flatMap(([method, commands]) =>
+    commands.split(', ').map((command) => [command, method] as const),
+  ),
+);
 
 export function checkingRights(verb: VerbSpec, path: string = verb.name): VerbSpec {
   const { run, verbs } = verb;
   const method = methods.get(path);
-  const checked = verbs === undefined ? verb : { ...verb, verbs: verbs.map((each) => checkingRights(each, `${path} ${each.name}`)) };
+  const checked =
+    verbs === undefined ? verb : { ...verb, verbs: verbs.map((each) => checkingRights(each, `${path} ${each.name}`)) };
   if (method === undefined || run === undefined) return checked;
   return {
     ...checked,

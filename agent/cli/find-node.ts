@@ -6,7 +6,9 @@ import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 /** The node meant by a name, identity or fingerprint. */
 export function findNode(status: StatusView, text: string): NodeView {
   const wanted = text.toLowerCase();
-  const found = status.nodes.filter((node) => node.name.toLowerCase() === wanted || node.aid === wanted || node.fingerprint.toLowerCase() === wanted);
+  const found = status.nodes.filter(
+    (node) => node.name.toLowerCase() === wanted || node.aid === wanted || node.fingerprint.toLowerCase() === wanted,
+  );
   const [node] = found;
   if (node !== undefined && found.length === 1) return node;
   if (node !== undefined)
@@ -17,5 +19,8 @@ export function findNode(status: StatusView, text: string): NodeView {
     text,
     status.nodes.map((other) => other.name),
   );
-  throw new Fault('RN-AGENT-019', `no node is called '${text}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
+  throw new Fault(
+    'RN-AGENT-019',
+    `no node is called '${text}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
+  );
 }

@@ -10,7 +10,12 @@ export interface Missing {
 }
 
 /** Lists the failed and silent nodes. Exit code: 0 all succeeded, 2 some failed, 1 all failed, 75 some were silent and none failed. */
-export function reportMissing(output: Output, well: number, failed: readonly Missing[], silent: readonly Missing[]): ExitCode {
+export function reportMissing(
+  output: Output,
+  well: number,
+  failed: readonly Missing[],
+  silent: readonly Missing[],
+): ExitCode {
   const paint = output.notePalette;
   for (const { name, why } of failed) output.note(`${paint.bad('failed')} ${printable(`${name}: ${why}`)}`);
   for (const { name, why } of silent) output.note(`${paint.warn('silent')} ${printable(`${name}: ${why}`)}`);

@@ -7,13 +7,16 @@ import { MINUTE } from '#core/time/time.ts';
 export function parseMoment(typed: string, now: number = Date.now()): Parsed<number> {
   const text = typed.trim();
   const invalid = problem(`'${typed}' is not a time; write 2h, 03:12 or "2026-03-01 03:12"`);
-  const [, day, clock, zone = ''] = /^(\d{4}-\d\d-\d\d)?[T ]?(?:(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text) ?? [];
+  const [, day, clock, zone = ''] =
+    /^(\d{4}-\d\d-\d\d)?[T ]?(?:(\d\d?:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text) ?? [];
   if (day === undefined && clock === undefined) {
     const ago = parseDuration(text.replace(/ ago$/, ''));
     return ago.kind === 'value' ? parsed(now - ago.value) : invalid;
   }
   const on = (date: string): number => Date.parse(`${date}T${(clock ?? '00:00').replace(/^\d:/, '0$&')}${zone}`);
-  const nearbyDays = [1, 0, -1, -2].map((days) => formatLocal(new Date(now).setDate(new Date(now).getDate() + days)).slice(0, 10));
+  const nearbyDays = [1, 0, -1, -2].map((days) =>
+    formatLocal(new Date(now).setDate(new Date(now).getDate() + days)).slice(0, 10),
+  );
   const at = day === undefined ? nearbyDays.map(on).find((each) => each <= now) : on(day);
   return at === undefined || Number.isNaN(at) ? invalid : parsed(at);
 }

@@ -40,7 +40,8 @@ export function roleWords(node: NodeView): string {
 /** "T2 0.41", or "new (T0 0.00)" for a healthy newcomer; a dash for this node. */
 export function trustWords(node: NodeView): string {
   if (node.trust === null) return '-';
-  const standing = node.trust.standing === 'clear' ? (node.access?.suspended == null ? '' : ' suspended') : ` ${node.trust.standing}`;
+  const standing =
+    node.trust.standing === 'clear' ? (node.access?.suspended == null ? '' : ' suspended') : ` ${node.trust.standing}`;
   const trust = `T${String(node.trust.level)} ${node.trust.score.toFixed(2)}`;
   return node.access?.isNew === true ? `new (${trust})` : `${trust}${standing}`;
 }
@@ -62,7 +63,10 @@ export function machineWords(node: NodeView): string {
 
 /** "attic (ABCD-…), closed 2026-01-01 10:00:00Z; replaced by new-attic (EFGH-…)". */
 export function closedWords({ name, fingerprint, closedAt, successor }: ClosedView): string {
-  const after = successor === null ? '' : `; replaced by ${printable(successor.name ?? 'another identity')} (${successor.fingerprint})`;
+  const after =
+    successor === null
+      ? ''
+      : `; replaced by ${printable(successor.name ?? 'another identity')} (${successor.fingerprint})`;
   return `${printable(name)} (${fingerprint}), closed ${formatTimestamp(closedAt)}${after}`;
 }
 

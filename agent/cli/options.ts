@@ -5,11 +5,23 @@ import { type ArgumentSpec, dryRunOption, type OptionSpec } from '#core/node/com
 import { parseHostPort } from '#core/terminal/address.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 
-export const nodeArgument: ArgumentSpec = { form: '<node>', text: 'name, fingerprint or identity of a node', complete: nodeNames };
+export const nodeArgument: ArgumentSpec = {
+  form: '<node>',
+  text: 'name, fingerprint or identity of a node',
+  complete: nodeNames,
+};
 
-export const peerOption: OptionSpec = { flags: '--peer <host[:port]>', text: 'also try this address (repeatable)', repeatable: true, parse: addressText };
+export const peerOption: OptionSpec = {
+  flags: '--peer <host[:port]>',
+  text: 'also try this address (repeatable)',
+  repeatable: true,
+  parse: addressText,
+};
 
-export const noStartOption: OptionSpec = { flags: '--no-start', text: 'do not start the agent; init and join then install nothing' };
+export const noStartOption: OptionSpec = {
+  flags: '--no-start',
+  text: 'do not start the agent; init and join then install nothing',
+};
 
 /** Exit code 69 of commands that need the agent. */
 export const agentSilent = [EXIT.unavailable, 'the agent is not running'] as const;
@@ -27,12 +39,20 @@ export const machineFailed = [EXIT.failed, 'a node failed, and the remaining nod
 export const reasonOption: OptionSpec = { flags: '--reason <text>', text: 'recorded in the audit log' };
 
 /** The options of a command that calls `runOperation`. */
-export const operationOptions: readonly OptionSpec[] = [{ flags: '--yes', text: 'do not ask for confirmation' }, reasonOption, dryRunOption];
+export const operationOptions: readonly OptionSpec[] = [
+  { flags: '--yes', text: 'do not ask for confirmation' },
+  reasonOption,
+  dryRunOption,
+];
 
 /** The node selection and reason, for every command that changes machines. */
 export const machineOptions: readonly OptionSpec[] = [
   { flags: '--on <node>', text: 'select this node (repeatable)', repeatable: true, complete: nodeNames },
-  { flags: '--needs <list>', text: 'select all nodes that meet these requirements, as in `run` (repeatable)', repeatable: true },
+  {
+    flags: '--needs <list>',
+    text: 'select all nodes that meet these requirements, as in `run` (repeatable)',
+    repeatable: true,
+  },
   { flags: '--all', text: 'all nodes', conflicts: ['on'] },
   reasonOption,
   dryRunOption,
@@ -41,7 +61,9 @@ export const machineOptions: readonly OptionSpec[] = [
 /** A count from 1 to 1000. */
 export function parseCount(text: string): Parsed<number> {
   const count = Number(text);
-  return /^\d{1,4}$/.test(text) && count >= 1 && count <= 1_000 ? parsed(count) : problem(`'${text}' is not a number from 1 to 1000`);
+  return /^\d{1,4}$/.test(text) && count >= 1 && count <= 1_000
+    ? parsed(count)
+    : problem(`'${text}' is not a number from 1 to 1000`);
 }
 
 function addressText(text: string): Parsed<string> {
@@ -49,4 +71,7 @@ function addressText(text: string): Parsed<string> {
   return place.kind === 'value' ? parsed(text) : place;
 }
 
-export const noSuitableNode = [EXIT.unavailable, 'no node meets the requirements, or the agent is not running'] as const;
+export const noSuitableNode = [
+  EXIT.unavailable,
+  'no node meets the requirements, or the agent is not running',
+] as const;

@@ -10,7 +10,11 @@ export const grantOptions: readonly OptionSpec[] = under('Grants (high-risk: an 
   { flags: '--device <path>', text: 'allow a device, such as /dev/video0 (repeatable)', repeatable: true },
   { flags: '--write <folder>', text: 'allow writing to a folder (repeatable)', repeatable: true },
   { flags: '--workdir <folder>', text: 'start in this folder' },
-  { flags: '--secret <variable=name>', text: 'put a secret into an environment variable (repeatable)', repeatable: true },
+  {
+    flags: '--secret <variable=name>',
+    text: 'put a secret into an environment variable (repeatable)',
+    repeatable: true,
+  },
   { flags: '--yes', text: 'do not ask for confirmation' },
   reasonOption,
 ]);
@@ -30,7 +34,11 @@ export function variablesOf(invocation: Invocation, option: 'env' | 'secret'): R
   return Object.fromEntries(
     invocation.texts(option).map((text) => {
       const at = text.indexOf('=');
-      if (at < 1) throw new Fault('RN-TASK-003', `'${text}' is not a variable; write ${option === 'env' ? '--env NAME=value' : '--secret VARIABLE=NAME'}`);
+      if (at < 1)
+        throw new Fault(
+          'RN-TASK-003',
+          `'${text}' is not a variable; write ${option === 'env' ? '--env NAME=value' : '--secret VARIABLE=NAME'}`,
+        );
       return [text.slice(0, at), text.slice(at + 1)];
     }),
   );

@@ -29,9 +29,12 @@ test('the examples of the guide work outside the checkout', { timeout: 240_000 }
   await writeClient(root, join(installed, 'dist/npm'));
   await followApiGuide(project, agent);
   expect(readFileSync(join(installed, 'dist/npm/client.js'), 'utf8').match(NEWER_THAN_NODE_20)).toBeNull();
-  const upload = "await (await import('robonet')).connect().call('objects.put', { name: 'large' }, { body: Buffer.alloc(100_000) })";
+  const upload =
+    "await (await import('robonet')).connect().call('objects.put', { name: 'large' }, { body: Buffer.alloc(100_000) })";
   writeFileSync(join(project, 'node-20.mjs'), `delete ArrayBuffer.prototype.transfer; console.log((${upload}).size)`);
-  expect((await promisify(execFile)(process.execPath, ['node-20.mjs'], { cwd: project, env: agent.operator })).stdout).toBe('100000\n');
+  expect(
+    (await promisify(execFile)(process.execPath, ['node-20.mjs'], { cwd: project, env: agent.operator })).stdout,
+  ).toBe('100000\n');
 });
 
 test('an operator uploads, downloads and makes calls in parallel', async () => {
@@ -39,7 +42,11 @@ test('an operator uploads, downloads and makes calls in parallel', async () => {
   await mesh.call('objects.put', { name: 'a' }, { body: 'grüß' });
   expect(Buffer.concat(await Array.fromAsync(mesh.stream('objects.get', { name: 'a' }))).toString()).toBe('grüß');
   await expect(mesh.call('objects.get', { name: 'a' })).rejects.toThrow('objects.get is a streaming method');
-  expect(await Promise.all([1, 2, 3].map(async () => (await mesh.call('status')).self.name))).toEqual(['attic', 'attic', 'attic']);
+  expect(await Promise.all([1, 2, 3].map(async () => (await mesh.call('status')).self.name))).toEqual([
+    'attic',
+    'attic',
+    'attic',
+  ]);
   await expect(mesh.call('leave')).rejects.toMatchObject({ code: 'RN-MESH-131' });
 });
 
@@ -68,7 +75,9 @@ test('a refused input changes nothing, and does not block the next call', async 
     ['objects.put', { name: 'kept' }, new Blob(['a']), 'must be a string'],
   ]) {
     await expect(mesh.call(method, input, { body })).rejects.toThrow(cause);
-    expect(Buffer.concat(await Array.fromAsync(mesh.stream('objects.get', { name: 'kept' }))).toString()).toBe('content');
+    expect(Buffer.concat(await Array.fromAsync(mesh.stream('objects.get', { name: 'kept' }))).toString()).toBe(
+      'content',
+    );
   }
   const input = `robonet-input: ${Buffer.from('{"name":"kept"}').toString('base64url')}`;
   const curl = ['-X', 'POST', '--unix-socket', agent.local.ROBONET_SOCKET, '-H', input, 'http://agent/v1/objects.put'];
@@ -76,34 +85,48 @@ test('a refused input changes nothing, and does not block the next call', async 
   expect(await mesh.call('objects.put', { name: 'kept' }, { body: '' })).toMatchObject({ size: 0 });
 });
 
-test.each(['local', 'operator'])('a first call from a %s client uploads all of a stream that is already flowing', async (who) => {
-  const put = (body) => connect({ env: agent[who] }).call('objects.put', { name: who }, { body });
-  const stored = async () => Buffer.concat(await Array.fromAsync(connect({ env: agent[who] }).stream('objects.get', { name: who })));
-  await put(Readable.from([Buffer.from('first'), Buffer.from(' second')]).on('data', () => undefined));
-  expect(String(await stored())).toBe('first second');
-  await expect(put(createReadStream('/nowhere'))).rejects.toMatchObject({ code: 'ENOENT' });
-  expect(String(await stored())).toBe('first second');
-  const buffer = Buffer.alloc(1_000);
-  async function* refilled() {
-    for (const letter of 'abc') yield buffer.fill(letter);
-  }
-  await put(refilled());
-  expect(String(await stored())).toMatch(/^a{1000}b{1000}c{1000}$/);
-});
+test.each(['local', 'operator'])(
+  'a first call from a %s client uploads all of a stream that is already flowing',
+  async (who) => {
+    const put = (body) => connect({ env: agent[who] }).call('objects.put', { name: who }, { body });
+    const stored = async () =>
+      Buffer.concat(await Array.fromAsync(connect({ env: agent[who] }).stream('objects.get', { name: who })));
+    await put(Readable.from([Buffer.from('first'), Buffer.from(' second')]).on('data', () => undefined));
+    expect(String(await stored())).toBe('first second');
+    await expect(put(createReadStream('/nowhere'))).rejects.toMatchObject({ code: 'ENOENT' });
+    expect(String(await stored())).toBe('first second');
+    const buffer = Buffer.alloc(1_000);
+    async function* refilled() {
+      for (const letter of 'abc') yield buffer.fill(letter);
+    }
+    await put(refilled());
+    expect(String(await stored())).toMatch(/^a{1000}b{1000}c{1000}$/);
+  },
+);
 
 test('unknown options are refused instead of ignored', async () => {
-  for (const options of ['home', { contex: 'home' }]) expect(() => connect(options)).toThrow('only context, socket, env');
-  await expect(connect({ env: agent.local }).call('kv.put', { key: 'a', value: 'b' }, { dryRun: true })).rejects.toThrow('only signal, timeoutMs, body');
+  for (const options of ['home', { contex: 'home' }])
+    expect(() => connect(options)).toThrow('only context, socket, env');
+  await expect(
+    connect({ env: agent.local }).call('kv.put', { key: 'a', value: 'b' }, { dryRun: true }),
+  ).rejects.toThrow('only signal, timeoutMs, body');
 });
 
 test('tasks.result separates the two streams, and waits no longer than asked', async () => {
   const mesh = connect({ env: agent.local });
   const start = async (script) => ({ task: (await mesh.call('run', { command: ['sh', '-c', script] })).task.id });
   const failed = await mesh.call('tasks.result', await start('echo a; echo b >&2; echo c; exit 3'));
-  expect(failed).toMatchObject({ task: { state: 'done', exitCode: 3 }, stdout: 'a\nc\n', stderr: 'b\n', truncated: false });
+  expect(failed).toMatchObject({
+    task: { state: 'done', exitCode: 3 },
+    stdout: 'a\nc\n',
+    stderr: 'b\n',
+    truncated: false,
+  });
   const slow = await start('sleep 600');
   await expect(mesh.call('tasks.result', slow, { timeoutMs: 50 })).rejects.toMatchObject({ code: 'RN-AGENT-002' });
-  await expect(mesh.call('task-cancel', slow, { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'RN-CLI-003' });
+  await expect(mesh.call('task-cancel', slow, { signal: AbortSignal.abort() })).rejects.toMatchObject({
+    code: 'RN-CLI-003',
+  });
   await mesh.call('task-cancel', slow);
   expect((await mesh.call('tasks.result', slow)).task.state).toBe('cancelled');
 });

@@ -65,7 +65,10 @@ export class Connections {
         throw error;
       }
     };
-    const connection: Connection = { client: createClient(this.#socket ?? SOCKET_PATH, reach, sessionSource(this.#env)), leases: 0 };
+    const connection: Connection = {
+      client: createClient(this.#socket ?? SOCKET_PATH, reach, sessionSource(this.#env)),
+      leases: 0,
+    };
     return connection;
   }
 

@@ -39,13 +39,16 @@ export const connect: Connect = (options = {}) => {
 /** Plain JavaScript has no type check, and an ignored `dryRun` or a misspelt `context` would change the wrong data. */
 function checkKeys(options: unknown, known: readonly string[], what: string): void {
   if (typeof options !== 'object' || options === null || Object.keys(options).some((key) => !known.includes(key)))
-    throw new Fault('RN-AGENT-008', `${what} must be an object with only ${known.join(', ')}`, { next: "A method's fields belong in its input." });
+    throw new Fault('RN-AGENT-008', `${what} must be an object with only ${known.join(', ')}`, {
+      next: "A method's fields belong in its input.",
+    });
 }
 
 function clientOptions(options: CallOptions = {}): ClientOptions {
   checkKeys(options, ['signal', 'timeoutMs', 'body'], "a call's options");
   const { signal, timeoutMs = 0, body } = options;
-  if (signal?.aborted === true) throw new Fault('RN-CLI-003', 'interrupted', { effect: 'Nothing was sent.', changedNothing: true });
+  if (signal?.aborted === true)
+    throw new Fault('RN-CLI-003', 'interrupted', { effect: 'Nothing was sent.', changedNothing: true });
   return { timeoutMs, ...(signal && { signal }), ...(body !== undefined && { body: chunksOf(body) }) };
 }
 
@@ -53,12 +56,18 @@ function clientOptions(options: CallOptions = {}): ClientOptions {
 function chunksOf(body: NonNullable<CallOptions['body']>): AsyncIterable<Uint8Array> {
   if (typeof body === 'string' || body instanceof Uint8Array) return Readable.from([Buffer.from(body)]);
   if (!(Symbol.asyncIterator in Object(body)))
-    throw new Fault('RN-AGENT-008', 'a body must be a string, a Uint8Array or a stream of bytes', { next: 'Convert it, for example with `blob.stream()`.' });
+    throw new Fault('RN-AGENT-008', 'a body must be a string, a Uint8Array or a stream of bytes', {
+      next: 'Convert it, for example with `blob.stream()`.',
+    });
   if (usedBodies.has(body) || Readable.isDisturbed(body as Readable))
-    throw new Fault('RN-AGENT-008', 'this body was already read, or passed to another call', { next: 'Open the stream again for each attempt.' });
+    throw new Fault('RN-AGENT-008', 'this body was already read, or passed to another call', {
+      next: 'Open the stream again for each attempt.',
+    });
   usedBodies.add(body);
   // A stream with another listener flows, and may fail, while the connection is still being made.
-  return body instanceof Readable ? pipeline(body, new PassThrough({ objectMode: true, highWaterMark: 1 }), () => undefined) : copiesOf(body);
+  return body instanceof Readable
+    ? pipeline(body, new PassThrough({ objectMode: true, highWaterMark: 1 }), () => undefined)
+    : copiesOf(body);
 }
 
 /** A generator may refill its buffer before the socket has sent it. */

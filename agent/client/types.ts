@@ -20,19 +20,25 @@ export interface CallOptions {
   readonly body?: string | Uint8Array | AsyncIterable<Uint8Array> | undefined;
 }
 
-export type StreamingMethod = { [Method in keyof Methods]: Methods[Method] extends { streams: unknown } ? Method : never }[keyof Methods];
+export type StreamingMethod = {
+  [Method in keyof Methods]: Methods[Method] extends { streams: unknown } ? Method : never;
+}[keyof Methods];
 export type UnaryMethod = Exclude<keyof Methods, StreamingMethod>;
 export type Input<Method extends keyof Methods> = Methods[Method] extends { input: infer Value } ? Value : never;
 export type Output<Method extends keyof Methods> = Methods[Method] extends { output: infer Value } ? Value : never;
 
 /** The input may be left out if none of its fields is required. */
-export type CallArguments<Value> = Record<string, never> extends Value ? [input?: Value, options?: CallOptions] : [input: Value, options?: CallOptions];
+export type CallArguments<Value> =
+  Record<string, never> extends Value ? [input?: Value, options?: CallOptions] : [input: Value, options?: CallOptions];
 
 /** It connects on demand and disconnects when idle, so it needs no closing. A failed call is not repeated. */
 export interface Client {
   call<Method extends UnaryMethod>(method: Method, ...rest: CallArguments<Input<Method>>): Promise<Output<Method>>;
   /** Leaving the loop ends the stream. */
-  stream<Method extends StreamingMethod>(method: Method, ...rest: CallArguments<Input<Method>>): AsyncIterable<Output<Method>>;
+  stream<Method extends StreamingMethod>(
+    method: Method,
+    ...rest: CallArguments<Input<Method>>
+  ): AsyncIterable<Output<Method>>;
 }
 
 /** What a failed call throws. Codes are stable; messages are not. */

@@ -3,7 +3,17 @@ import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Principal } from './principal.ts';
 
-export const ACTIVITY_KINDS = ['tasks', 'files', 'deletions', 'overwrites', 'services', 'workflows', 'alert-rules', 'secrets', 'refusals'] as const;
+export const ACTIVITY_KINDS = [
+  'tasks',
+  'files',
+  'deletions',
+  'overwrites',
+  'services',
+  'workflows',
+  'alert-rules',
+  'secrets',
+  'refusals',
+] as const;
 
 /** Tasks started, files read, objects deleted or overwritten, definitions changed, secrets requested, and requests refused for lack of a right. */
 export type ActivityKind = (typeof ACTIVITY_KINDS)[number];
@@ -39,7 +49,11 @@ export class Activity {
   }
 
   /** Runs a request's handler, and records a refusal if it fails for lack of a right. */
-  watch<Result>(from: string, details: ActivityDetails, handle: () => Promise<Result> | Result): Promise<Result> | Result {
+  watch<Result>(
+    from: string,
+    details: ActivityDetails,
+    handle: () => Promise<Result> | Result,
+  ): Promise<Result> | Result {
     try {
       const result = handle();
       return result instanceof Promise ? result.catch((error: unknown) => this.#rethrow(from, details, error)) : result;

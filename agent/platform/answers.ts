@@ -44,7 +44,9 @@ export function withLead(answer: Answer, ...sentences: readonly string[]): Answe
 
 /** The sentence for a history whose oldest entry is from `oldestAt`, if entries of the period may have been dropped. */
 export function droppedBefore(what: string, oldestAt: number, range: TimeRange | undefined): readonly string[] {
-  return (range?.from ?? -Infinity) < oldestAt ? [`${what} before ${momentWords(oldestAt)} are no longer kept, so that time is unknown.`] : [];
+  return (range?.from ?? -Infinity) < oldestAt
+    ? [`${what} before ${momentWords(oldestAt)} are no longer kept, so that time is unknown.`]
+    : [];
 }
 
 /** A further sentence for nodes that did not answer, or nothing. */

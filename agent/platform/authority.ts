@@ -15,7 +15,12 @@ import { type Session, verifySession } from './session.ts';
 const CACHED_MAX = 1_024;
 const WATCH_EVERY_MS = 1_000;
 const PROOF_CHARACTERS_MAX = 2_000;
-const REMOVALS = { leave: 'has left the mesh', forget: 'was removed from the mesh', close: 'was removed from the mesh', bar: 'is banned' } as const;
+const REMOVALS = {
+  leave: 'has left the mesh',
+  forget: 'was removed from the mesh',
+  close: 'was removed from the mesh',
+  bar: 'is banned',
+} as const;
 
 /** What an author may do now. */
 export interface AuthorRights {
@@ -72,19 +77,31 @@ export class Authority {
     const feature = login === undefined ? this.#agentTokens.get(token ?? '') : undefined;
     if (feature !== undefined) return this.ofAgent(feature);
     // A login proves the operator, so this node's clock need not judge the token. Its receivers check the expiry.
-    const signed = token === undefined ? undefined : this.#operatorOf(token, node, login === undefined ? this.#clock.now().wall : 0);
+    const signed =
+      token === undefined ? undefined : this.#operatorOf(token, node, login === undefined ? this.#clock.now().wall : 0);
     if (login !== undefined) {
       const key = hex(login.key);
-      return { kind: 'operator', name: login.name, node, role: login.role, key, proof: signed?.key === key ? token : undefined };
+      return {
+        kind: 'operator',
+        name: login.name,
+        node,
+        role: login.role,
+        key,
+        proof: signed?.key === key ? token : undefined,
+      };
     }
     // What a viewer changes through the socket, they change as the node.
-    return signed === undefined || signed.role === 'viewer' ? { kind: 'node', name, node, role: 'local' } : { ...signed, role: 'local' };
+    return signed === undefined || signed.role === 'viewer'
+      ? { kind: 'node', name, node, role: 'local' }
+      : { ...signed, role: 'local' };
   }
 
   /** The principal of a request from a member. Without a valid proof it is that member. `at` is a better time than this node's clock. */
   ofPeer(from: string, proof: unknown, at?: number): Principal {
     if (typeof proof === 'string' && proof.length <= PROOF_CHARACTERS_MAX) {
-      const proven = proof.startsWith('[') ? this.#jobOf(proof, from) : this.#operatorOf(proof, from, at ?? this.#clock.now().wall);
+      const proven = proof.startsWith('[')
+        ? this.#jobOf(proof, from)
+        : this.#operatorOf(proof, from, at ?? this.#clock.now().wall);
       if (proven !== undefined) return proven;
     }
     return { kind: 'node', name: this.#nameOf(from), node: from, role: 'user' };
@@ -94,9 +111,23 @@ export class Authority {
   sign({ kind, name, key, via, proof, node: origin }: Principal, subject: string): Author {
     const { aid: node } = this.#members.self();
     const session = origin === node && proof?.startsWith('[') === false ? proof : undefined;
-    const fields = { kind, name, node, at: Math.round(this.#clock.now().wall), index: this.#node.credentials.commitIndex() };
-    const author = { ...fields, ...(key !== undefined && { key }), ...(via !== undefined && { via }), ...(session !== undefined && { session }) };
-    return { ...author, signature: Buffer.from(this.#node.credentials.sign(utf8(statementOf(author, subject)))).toString('base64url') };
+    const fields = {
+      kind,
+      name,
+      node,
+      at: Math.round(this.#clock.now().wall),
+      index: this.#node.credentials.commitIndex(),
+    };
+    const author = {
+      ...fields,
+      ...(key !== undefined && { key }),
+      ...(via !== undefined && { via }),
+      ...(session !== undefined && { session }),
+    };
+    return {
+      ...author,
+      signature: Buffer.from(this.#node.credentials.sign(utf8(statementOf(author, subject)))).toString('base64url'),
+    };
   }
 
   /**
@@ -114,23 +145,37 @@ export class Authority {
     if (author.key === undefined) {
       const node = author.kind === 'node' ? author.name : this.#nameOf(author.node);
       if (removal !== undefined) return ended(`${node} ${REMOVALS[removal]}`);
-      if (this.#members.get(author.node)?.access?.rights.work === false && !isOwn) return ended(`${node} may not start work`);
+      if (this.#members.get(author.node)?.access?.rights.work === false && !isOwn)
+        return ended(`${node} may not start work`);
       return { role: isOwn ? 'admin' : 'user', ended: null, isVerified: isSigned === true };
     }
     if (removal === 'bar') return ended(`${author.name} saved it through a node that is banned`);
     const operator = credentials.operator(author.key);
     // This node may not have applied the entry that added the operator yet.
-    if (operator === undefined && credentials.commitIndex() < author.index) return { role: 'user', ended: null, isVerified: false };
+    if (operator === undefined && credentials.commitIndex() < author.index)
+      return { role: 'user', ended: null, isVerified: false };
     if (operator === undefined) return ended(`${author.name} is no longer an operator`);
     const isVerified =
-      isSigned === true && operator.name === author.name && (isOwn || this.#operatorOf(author.session ?? '', author.node, author.at)?.key === author.key);
+      isSigned === true &&
+      operator.name === author.name &&
+      (isOwn || this.#operatorOf(author.session ?? '', author.node, author.at)?.key === author.key);
     return { role: operator.role === 'admin' && !isVerified ? 'user' : operator.role, ended: null, isVerified };
   }
 
   /** Why the operator may no longer act, or undefined. `index` is the commit index of their request, which a restarted node may not have reached. */
-  revocationOf({ name, key, index }: { readonly name: string; readonly key: string; readonly index: number }): string | undefined {
+  revocationOf({
+    name,
+    key,
+    index,
+  }: {
+    readonly name: string;
+    readonly key: string;
+    readonly index: number;
+  }): string | undefined {
     const { credentials } = this.#node;
-    return credentials.operator(key) === undefined && credentials.commitIndex() >= index ? `${name} is no longer an operator` : undefined;
+    return credentials.operator(key) === undefined && credentials.commitIndex() >= index
+      ? `${name} is no longer an operator`
+      : undefined;
   }
 
   /** For work that outlasts its request: calls `onEnd` once if the principal loses its rights, as an author would. Returns the function that stops watching. */
@@ -153,7 +198,11 @@ export class Authority {
 
   /** Whether it is an operator who has the role admin, and may use it here. The user of a node's socket is not. */
   isAdmin({ key, role }: Principal): boolean {
-    return (role === 'admin' || role === 'local') && key !== undefined && this.#node.credentials.operator(key)?.role === 'admin';
+    return (
+      (role === 'admin' || role === 'local') &&
+      key !== undefined &&
+      this.#node.credentials.operator(key)?.role === 'admin'
+    );
   }
 
   /**
@@ -168,14 +217,18 @@ export class Authority {
 
   /** Whom to record for something that needs an admin. A lesser operator who uses this node's socket does it as the node. */
   forAdminWork(principal: Principal): Principal {
-    return principal.role === 'local' && principal.key !== undefined && !this.isAdmin(principal) ? this.ofClient(undefined, undefined) : principal;
+    return principal.role === 'local' && principal.key !== undefined && !this.isAdmin(principal)
+      ? this.ofClient(undefined, undefined)
+      : principal;
   }
 
   /** The principal with which a definition acts, for `platform.as`. Its role is at most `user`. Throws if the author's rights have ended. */
   ofAuthor(author: Author | undefined, subject: string, via: string): Principal {
     const { role, ended, isVerified } = this.rightsOf(author, subject);
     if (role === null)
-      throw new Fault('RN-MESH-131', `${via} may no longer act: ${ended ?? ''}`, { next: 'Apply it again to become its author, or remove it.' });
+      throw new Fault('RN-MESH-131', `${via} may no longer act: ${ended ?? ''}`, {
+        next: 'Apply it again to become its author, or remove it.',
+      });
     const { aid: node, name } = this.#members.self();
     if (author === undefined) return { kind: 'node', name, node, role: 'user', via };
     const proof = isVerified && author.key !== undefined ? JSON.stringify([author, subject, via]) : undefined;
@@ -199,16 +252,27 @@ export class Authority {
   }
 
   /** Adds a change to this node's events, and so to `robonet timeline`. */
-  record(by: Pick<Principal, 'kind' | 'name' | 'node' | 'via'>, { code, text, severity = 'notice', data }: Change): void {
+  record(
+    by: Pick<Principal, 'kind' | 'name' | 'node' | 'via'>,
+    { code, text, severity = 'notice', data }: Change,
+  ): void {
     const through = by.kind === 'node' ? '' : ` on ${this.#nameOf(by.node)}`;
     const author = { author: by.name, authorKind: by.kind, authorNode: by.node };
-    this.#node.record({ code, severity, text: `${text} by ${describePrincipal(by)}${through}`, data: { ...data, ...author } });
+    this.#node.record({
+      code,
+      severity,
+      text: `${text} by ${describePrincipal(by)}${through}`,
+      data: { ...data, ...author },
+    });
   }
 
   #operatorOf(token: string, node: string, at: number): Principal | undefined {
     const session = cached(this.#sessions, `${node} ${token}`, () => verifySession(token, node));
-    const operator = session === null || session.expiresAt < at ? undefined : this.#node.credentials.operator(session.key);
-    return operator && { kind: 'operator', name: operator.name, node, role: operator.role, key: session?.key, proof: token };
+    const operator =
+      session === null || session.expiresAt < at ? undefined : this.#node.credentials.operator(session.key);
+    return (
+      operator && { kind: 'operator', name: operator.name, node, role: operator.role, key: session?.key, proof: token }
+    );
   }
 
   #jobOf(proof: string, from: string): Principal | undefined {
@@ -231,7 +295,11 @@ function statementOf({ kind, name, node, key, via, at, index }: Omit<Author, 'si
   return JSON.stringify([subject, kind, name, node, key, via, at, index]);
 }
 
-function cached<Value, Result extends Value | undefined>(cache: Map<string, Value>, key: string, compute: () => Result): Value | Result {
+function cached<Value, Result extends Value | undefined>(
+  cache: Map<string, Value>,
+  key: string,
+  compute: () => Result,
+): Value | Result {
   const known = cache.get(key);
   if (known !== undefined) return known;
   const value = compute();

@@ -5,7 +5,8 @@ import * as z from 'zod';
 const CONTAINERS_MAX = 32;
 
 const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
-const list = <Item extends z.ZodType>(item: Item): z.ZodOptional<z.ZodReadonly<z.ZodArray<Item>>> => z.array(item).readonly().optional();
+const list = <Item extends z.ZodType>(item: Item): z.ZodOptional<z.ZodReadonly<z.ZodArray<Item>>> =>
+  z.array(item).readonly().optional();
 const milliseconds = z.int().min(0);
 const port = z.int().min(1).max(65_535);
 const address = z.string().refine((value) => isIP(value) !== 0, { error: 'expected an IP address' });
@@ -16,12 +17,20 @@ const path = z
   .string()
   .max(500)
   .overwrite((given) => given.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
-  .regex(/^(?:\/|(?:\/(?!\.{1,2}(?:\/|$))[^/:,\p{Cc}]+)+)$/u, { error: 'expected an absolute path without "..", ":" or ","' });
+  .regex(/^(?:\/|(?:\/(?!\.{1,2}(?:\/|$))[^/:,\p{Cc}]+)+)$/u, {
+    error: 'expected an absolute path without "..", ":" or ","',
+  });
 
 export const containerPath = path;
-export const containerName = z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/, { error: 'expected at most 63 letters, digits, dots, dashes and underscores' });
-export const digestSchema = z.string().regex(/^sha256:[0-9a-f]{64}$/, { error: 'expected sha256: and 64 hexadecimal digits' });
-export const imageReference = z.string().regex(/^[\w[][\w.:/@[\]-]{0,299}$/, { error: 'expected an image such as nginx:1.27 or ghcr.io/owner/app:2' });
+export const containerName = z
+  .string()
+  .regex(/^[A-Za-z0-9][\w.-]{0,62}$/, { error: 'expected at most 63 letters, digits, dots, dashes and underscores' });
+export const digestSchema = z
+  .string()
+  .regex(/^sha256:[0-9a-f]{64}$/, { error: 'expected sha256: and 64 hexadecimal digits' });
+export const imageReference = z
+  .string()
+  .regex(/^[\w[][\w.:/@[\]-]{0,299}$/, { error: 'expected an image such as nginx:1.27 or ghcr.io/owner/app:2' });
 
 /** `secret` is a variable of the service's `secrets`. With `key`, that secret is a JSON object of strings. */
 const value = z.union([text, z.strictObject({ secret: z.string().max(64), key: z.string().max(300).optional() })]);
@@ -44,13 +53,26 @@ const mount = z.discriminatedUnion('type', [
     readOnly,
     propagation: z.enum(['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave']).optional(),
   }),
-  z.strictObject({ type: z.literal('tmpfs'), target: path, sizeBytes: z.int().min(1).optional(), mode: z.int().min(0).max(0o1777).optional() }),
-  z.strictObject({ type: z.literal('files'), source: digestSchema.describe('from `images.put-files`'), target: path, readOnly }),
+  z.strictObject({
+    type: z.literal('tmpfs'),
+    target: path,
+    sizeBytes: z.int().min(1).optional(),
+    mode: z.int().min(0).max(0o1777).optional(),
+  }),
+  z.strictObject({
+    type: z.literal('files'),
+    source: digestSchema.describe('from `images.put-files`'),
+    target: path,
+    readOnly,
+  }),
   z.strictObject({ type: z.literal('text'), content: value, target: path, mode: z.int().min(0).max(0o777).optional() }),
 ]);
 export type ContainerMount = z.infer<typeof mount>;
 
-export const imagePin = z.strictObject({ digest: digestSchema, architectures: z.array(z.string().max(20)).max(20).readonly() });
+export const imagePin = z.strictObject({
+  digest: digestSchema,
+  architectures: z.array(z.string().max(20)).max(20).readonly(),
+});
 export type ImagePin = z.infer<typeof imagePin>;
 
 const healthCheck = z.strictObject({
@@ -66,7 +88,12 @@ export const containerSpec = z.strictObject({
   pin: imagePin.optional().describe('what `image` stood for; filled in when the service is applied'),
   entrypoint: list(value),
   command: list(value),
-  environment: z.record(z.string().regex(/^[^\s=,#*\0][^\s=,\0]{0,199}$/, { error: 'expected the name of an environment variable' }), value).optional(),
+  environment: z
+    .record(
+      z.string().regex(/^[^\s=,#*\0][^\s=,\0]{0,199}$/, { error: 'expected the name of an environment variable' }),
+      value,
+    )
+    .optional(),
   user: z
     .string()
     .regex(/^\w[\w.-]{0,63}(?::\w[\w.-]{0,63})?$/, { error: 'expected USER or USER:GROUP' })
@@ -117,7 +144,9 @@ export const containerSpec = z.strictObject({
   tty: z.boolean().optional(),
   stdinOpen: z.boolean().optional(),
   sysctls: z.record(z.string().regex(/^[a-z][\w./-]{0,99}$/), z.string().regex(/^[\w .-]{0,100}$/)).optional(),
-  ulimits: z.record(z.string().regex(/^[a-z]{1,20}$/), z.strictObject({ soft: z.int().min(-1), hard: z.int().min(-1) })).optional(),
+  ulimits: z
+    .record(z.string().regex(/^[a-z]{1,20}$/), z.strictObject({ soft: z.int().min(-1), hard: z.int().min(-1) }))
+    .optional(),
   memoryBytes: z
     .int()
     .min(6 * 1024 * 1024)
@@ -137,13 +166,17 @@ export type ContainerSpec = Readonly<z.infer<typeof containerSpec>>;
 
 export const containersSchema = z
   .record(containerName, containerSpec)
-  .refine((all) => Object.keys(all).length > 0 && Object.keys(all).length <= CONTAINERS_MAX, { error: `expected 1 to ${String(CONTAINERS_MAX)} containers` });
+  .refine((all) => Object.keys(all).length > 0 && Object.keys(all).length <= CONTAINERS_MAX, {
+    error: `expected 1 to ${String(CONTAINERS_MAX)} containers`,
+  });
 export type Containers = Readonly<Record<string, ContainerSpec>>;
 
 /** What needs approval, such as "host path /srv/media (read-only)". */
 export function containerGrants(containers: Containers = {}): readonly string[] {
   const grants = Object.values(containers).flatMap((each) => [
-    ...(each.mounts ?? []).flatMap((one) => (one.type === 'host' ? [`host path ${one.source}${one.readOnly === true ? ' (read-only)' : ''}`] : [])),
+    ...(each.mounts ?? []).flatMap((one) =>
+      one.type === 'host' ? [`host path ${one.source}${one.readOnly === true ? ' (read-only)' : ''}`] : [],
+    ),
     ...(each.devices ?? []).map(({ source }) => `device ${source}`),
     ...(each.network === 'host' ? ["the host's network"] : []),
     ...(each.addCapabilities ?? []).map((name) => `capability ${name}`),
@@ -156,8 +189,13 @@ export function containerGrants(containers: Containers = {}): readonly string[] 
 
 /** The host paths and devices that differ between nodes. Every node has a time zone. */
 export function nodePathsOf(containers: Containers = {}): readonly string[] {
-  const sources = Object.values(containers).flatMap(({ mounts = [], devices = [] }) => [...mounts.filter((one) => one.type === 'host'), ...devices]);
-  return [...new Set(sources.map(({ source }) => source))].filter((source) => !['/etc/localtime', '/etc/timezone'].includes(source));
+  const sources = Object.values(containers).flatMap(({ mounts = [], devices = [] }) => [
+    ...mounts.filter((one) => one.type === 'host'),
+    ...devices,
+  ]);
+  return [...new Set(sources.map(({ source }) => source))].filter(
+    (source) => !['/etc/localtime', '/etc/timezone'].includes(source),
+  );
 }
 
 export const isBoundToNode = (containers?: Containers): boolean => nodePathsOf(containers).length > 0;
@@ -172,7 +210,9 @@ export function publishedPorts(containers: Containers = {}): readonly PublishedP
   return Object.values(containers)
     .flatMap(({ ports = [] }) => ports)
     .flatMap(({ host, count = 1, protocol = 'tcp', address: on }) =>
-      host === undefined ? [] : Array.from({ length: count }, (_, offset) => ({ port: host + offset, protocol, address: on })),
+      host === undefined
+        ? []
+        : Array.from({ length: count }, (_, offset) => ({ port: host + offset, protocol, address: on })),
     );
 }
 
@@ -181,7 +221,8 @@ export function startOrder(containers: Containers): readonly string[] {
   const order: string[] = [];
   const visit = (name: string, waiting: readonly string[]): void => {
     const each = Object.hasOwn(containers, name) ? containers[name] : undefined;
-    if (each === undefined) throw new Error(`container ${waiting.at(-1) ?? ''} depends on ${name}, which does not exist`);
+    if (each === undefined)
+      throw new Error(`container ${waiting.at(-1) ?? ''} depends on ${name}, which does not exist`);
     if (waiting.includes(name)) throw new Error(`containers depend on each other: ${[...waiting, name].join(' -> ')}`);
     if (order.includes(name)) return;
     for (const other of Object.keys(each.dependsOn ?? {})) visit(other, [...waiting, name]);

@@ -9,7 +9,11 @@ export const IMAGE_REPOSITORY = 'localhost/robonet';
 
 /** Netavark came with Podman 4. */
 export function containerSkills(): readonly string[] {
-  const needed = [['/run/systemd/system'], ['/usr/bin/podman', '/usr/local/bin/podman'], ['/usr/lib/podman/netavark', '/usr/libexec/podman/netavark']];
+  const needed = [
+    ['/run/systemd/system'],
+    ['/usr/bin/podman', '/usr/local/bin/podman'],
+    ['/usr/lib/podman/netavark', '/usr/libexec/podman/netavark'],
+  ];
   return needed.every((paths) => paths.some((path) => existsSync(path))) ? [CONTAINERS_SKILL] : [];
 }
 
@@ -46,7 +50,16 @@ export interface ContainerGroup {
   readonly bundles: Readonly<Record<string, readonly BundledFile[]>>;
 }
 
-export const CONTAINER_STATES = ['waiting', 'starting', 'running', 'healthy', 'unhealthy', 'restarting', 'completed', 'failed'] as const;
+export const CONTAINER_STATES = [
+  'waiting',
+  'starting',
+  'running',
+  'healthy',
+  'unhealthy',
+  'restarting',
+  'completed',
+  'failed',
+] as const;
 export interface ContainerStatus {
   readonly name: string;
   readonly state: (typeof CONTAINER_STATES)[number];

@@ -75,7 +75,10 @@ export interface OperationContext {
 
 /** A handler returns a short result for the audit. If it throws, the remaining targets are skipped. */
 export type OperationHandlers<Specs> = {
-  readonly [Name in keyof Specs]: (input: ParsedInputOf<Specs[Name]>, context: OperationContext) => Promise<string> | string;
+  readonly [Name in keyof Specs]: (
+    input: ParsedInputOf<Specs[Name]>,
+    context: OperationContext,
+  ) => Promise<string> | string;
 };
 
 /** Method names start with the feature's name, as in `kv.put`. Routes released in version 0.1 have no prefix. */
@@ -98,7 +101,9 @@ export interface Contracts {}
 /** The in-process interfaces that `platform.use` returns, added in the same way. */
 export interface Provided {}
 
-type Intersection<Union> = (Union extends unknown ? (part: Union) => void : never) extends (all: infer All) => void ? All : never;
+type Intersection<Union> = (Union extends unknown ? (part: Union) => void : never) extends (all: infer All) => void
+  ? All
+  : never;
 
 /** One section of every contract, merged. */
 export type Declared<Section extends keyof Contract> = Intersection<
@@ -128,7 +133,9 @@ export type SentMessageOf<Spec, Field extends string> = Immutable<MessageOf<Spec
 
 export type Api = Declared<'api'>;
 export type ApiMethod = keyof Api;
-export type StreamingMethod = { [Method in ApiMethod]: Api[Method] extends { streams: string } ? Method : never }[ApiMethod];
+export type StreamingMethod = {
+  [Method in ApiMethod]: Api[Method] extends { streams: string } ? Method : never;
+}[ApiMethod];
 export type UnaryMethod = Exclude<ApiMethod, StreamingMethod>;
 export type Rpc = Declared<'rpc'>;
 
@@ -198,6 +205,14 @@ export interface CallOptions {
 
 /** Typed calls to the local API, over its socket or inside the agent. */
 export interface ApiCaller<Options = CallOptions> {
-  call<Method extends UnaryMethod>(method: Method, input: InputOf<Api[Method]>, options?: Options): Promise<OutputOf<Api[Method]>>;
-  stream<Method extends StreamingMethod>(method: Method, input: InputOf<Api[Method]>, options?: Options): AsyncIterable<OutputOf<Api[Method]>>;
+  call<Method extends UnaryMethod>(
+    method: Method,
+    input: InputOf<Api[Method]>,
+    options?: Options,
+  ): Promise<OutputOf<Api[Method]>>;
+  stream<Method extends StreamingMethod>(
+    method: Method,
+    input: InputOf<Api[Method]>,
+    options?: Options,
+  ): AsyncIterable<OutputOf<Api[Method]>>;
 }

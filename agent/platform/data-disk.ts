@@ -93,6 +93,7 @@ export class DataDisk {
 
 function parseChoice(json: unknown): Choice {
   const choice = json as Choice;
-  if (choice !== null && (typeof choice.path !== 'string' || typeof choice.root !== 'string')) throw new TypeError('not a path');
+  if (choice !== null && (typeof choice.path !== 'string' || typeof choice.root !== 'string'))
+    throw new TypeError('not a path');
   return choice;
 }

@@ -68,12 +68,21 @@ interface Options<Value> {
 }
 
 /** Names share 16 keys, so that these records never fill the feature's quota. */
-const attributionKey = (name: string): string => `trusted/changed-by/${createHash('sha256').update(name).digest('hex').slice(0, 1)}`;
+const attributionKey = (name: string): string =>
+  `trusted/changed-by/${createHash('sha256').update(name).digest('hex').slice(0, 1)}`;
 const attributionSubject = (name: string): string => `change of ${name}`;
 
 /** Add it to a transaction whose definition cannot say who changed it: a deletion, or a revert, which restores the earlier author. */
-export function attribution({ authority }: Platform, name: string, principal: Principal): { kind: 'put'; key: string; value: Author } {
-  return { kind: 'put', key: attributionKey(name), value: authority.sign(authority.forAdminWork(principal), attributionSubject(name)) };
+export function attribution(
+  { authority }: Platform,
+  name: string,
+  principal: Principal,
+): { kind: 'put'; key: string; value: Author } {
+  return {
+    kind: 'put',
+    key: attributionKey(name),
+    value: authority.sign(authority.forAdminWork(principal), attributionSubject(name)),
+  };
 }
 
 export class DefinitionHistory<Value> {
@@ -81,7 +90,9 @@ export class DefinitionHistory<Value> {
   readonly #options: Options<Value>;
   readonly #startedAt: Millis;
   /** The newest version on disk, by name. */
-  #known: { readonly mesh: string; readonly newest: Map<string, { readonly revision: number; readonly exists: boolean }> } | undefined;
+  #known:
+    | { readonly mesh: string; readonly newest: Map<string, { readonly revision: number; readonly exists: boolean }> }
+    | undefined;
 
   constructor(platform: Platform, options: Options<Value>) {
     this.#platform = platform;
@@ -98,7 +109,8 @@ export class DefinitionHistory<Value> {
     const [versions, key, now] = [this.#read(name), this.#options.keyOf(name), Math.round(clock.now().wall)];
     const [last, change] = [versions.at(-1), store.lastChange(key)];
     const before = (last?.value ?? null) as Value | null;
-    const isExpiry = value === null && author === undefined && before !== null && this.#options.expires?.(before) === true;
+    const isExpiry =
+      value === null && author === undefined && before !== null && this.#options.expires?.(before) === true;
     const writer = change?.revision === revision && change.writer !== '' && !isExpiry ? change.writer : undefined;
     const signed = author !== undefined && authority.isSigned(author, subject) === true ? author : undefined;
     // Any member can write a signed record again, as a revert does.
@@ -116,8 +128,12 @@ export class DefinitionHistory<Value> {
     if (last === undefined) this.#prune();
     if (now - seenAt > RECENT_MS) return undefined;
     const writerName = members.list().find(({ aid }) => aid === writer)?.name ?? 'an unknown node';
-    authority.record(by ?? { kind: 'node', name: writerName, node: writer ?? '' }, { data: { name }, ...this.#options.describe(name, value, before) });
-    if (by !== undefined && now - by.at < RECENT_MS) activity.record(by.node, this.#options.activity, { operator: isByOperator ? by.name : undefined });
+    authority.record(by ?? { kind: 'node', name: writerName, node: writer ?? '' }, {
+      data: { name },
+      ...this.#options.describe(name, value, before),
+    });
+    if (by !== undefined && now - by.at < RECENT_MS)
+      activity.record(by.node, this.#options.activity, { operator: isByOperator ? by.name : undefined });
     else if (signed === undefined && writer !== undefined) activity.record(writer, this.#options.activity);
     return before ?? undefined;
   }
@@ -130,12 +146,20 @@ export class DefinitionHistory<Value> {
       const key = this.#options.keyOf(name);
       // After a restart, the local copy may not have reached the definition yet.
       if (exists && applied > revision && store.local.get(key) === undefined)
-        this.observe({ name, revision: store.lastChange(key)?.revision ?? applied, value: null, author: undefined, subject: '' });
+        this.observe({
+          name,
+          revision: store.lastChange(key)?.revision ?? applied,
+          value: null,
+          author: undefined,
+          subject: '',
+        });
     }
   }
 
   /** Oldest first. A null value is a removal. */
-  versions(name: string): readonly { readonly seenAt: Millis; readonly value: Value | null; readonly by?: Author | undefined }[] {
+  versions(
+    name: string,
+  ): readonly { readonly seenAt: Millis; readonly value: Value | null; readonly by?: Author | undefined }[] {
     return this.#read(name).map(({ seenAt, value, by }) => ({ seenAt, value: value as Value | null, by }));
   }
 
@@ -145,7 +169,10 @@ export class DefinitionHistory<Value> {
   }
 
   /** What each definition was before the node's changes; null if it did not exist. */
-  planRevert({ node, since }: Span, currentOf: (name: string) => Value | null): { wanted: Map<string, Value | null>; skips: RevertReport['skips'] } {
+  planRevert(
+    { node, since }: Span,
+    currentOf: (name: string) => Value | null,
+  ): { wanted: Map<string, Value | null>; skips: RevertReport['skips'] } {
     const wanted = new Map<string, Value | null>();
     const skips: RevertReport['skips'] = [];
     const isSuspect = (each: Version): boolean => nodeOf(each) === node && !each.isByOperator && each.seenAt >= since;
@@ -153,15 +180,26 @@ export class DefinitionHistory<Value> {
       const versions = this.#read(name);
       const [last, kept] = [versions.at(-1), versions.findLast((each) => !isSuspect(each))];
       if (last === undefined) continue;
-      if (!isDeepStrictEqual(last.value, asJson(currentOf(name))) || (nodeOf(last) === undefined && last.seenAt >= since))
+      if (
+        !isDeepStrictEqual(last.value, asJson(currentOf(name))) ||
+        (nodeOf(last) === undefined && last.seenAt >= since)
+      )
         skips.push({ name, reason: 'the node that changed it is unknown' });
       else if (kept === last && last.value !== null && isSuspect({ ...last, seenAt: last.arrivedAt ?? last.seenAt }))
-        skips.push({ name, reason: "it reached this node in that time, but is dated earlier; if the other node's clock is wrong, use a longer --since" });
+        skips.push({
+          name,
+          reason:
+            "it reached this node in that time, but is dated earlier; if the other node's clock is wrong, use a longer --since",
+        });
       else if (kept === last) {
-        const isReverted = versions.slice(0, -1).some((each) => isDeepStrictEqual(each.value, last.value)) || last.value === null;
-        if (!isReverted && versions.some(isSuspect)) skips.push({ name, reason: `${last.by?.name ?? 'another node'} changed it afterwards` });
-      } else if (kept === undefined && versions[0]?.isUpdate === true) skips.push({ name, reason: 'this node did not see the version before' });
-      else if (!isDeepStrictEqual(kept?.value ?? null, last.value)) wanted.set(name, (kept?.value ?? null) as Value | null);
+        const isReverted =
+          versions.slice(0, -1).some((each) => isDeepStrictEqual(each.value, last.value)) || last.value === null;
+        if (!isReverted && versions.some(isSuspect))
+          skips.push({ name, reason: `${last.by?.name ?? 'another node'} changed it afterwards` });
+      } else if (kept === undefined && versions[0]?.isUpdate === true)
+        skips.push({ name, reason: 'this node did not see the version before' });
+      else if (!isDeepStrictEqual(kept?.value ?? null, last.value))
+        wanted.set(name, (kept?.value ?? null) as Value | null);
     }
     return { wanted, skips };
   }
@@ -174,7 +212,10 @@ export class DefinitionHistory<Value> {
   ): Promise<RevertReport> {
     const { wanted, skips } = this.planRevert(span, currentOf);
     if (!dryRun) for (const [name, value] of wanted) await write(name, value);
-    const changes = Array.from(wanted, ([name, value]) => ({ name, action: value === null ? 'remove' : 'restore the earlier version' }));
+    const changes = Array.from(wanted, ([name, value]) => ({
+      name,
+      action: value === null ? 'remove' : 'restore the earlier version',
+    }));
     return revertReport(what, changes, skips);
   }
 
@@ -199,7 +240,9 @@ export class DefinitionHistory<Value> {
 
   #names(): readonly string[] {
     const folder = join(this.#platform.directory, FOLDER);
-    return (existsSync(folder) ? readdirSync(folder) : []).flatMap((entry) => /^(.+)\.json$/.exec(entry)?.[1] ?? []).map(decodeURIComponent);
+    return (existsSync(folder) ? readdirSync(folder) : [])
+      .flatMap((entry) => /^(.+)\.json$/.exec(entry)?.[1] ?? [])
+      .map(decodeURIComponent);
   }
 
   #file(name: string): ReturnType<Platform['state']['file']> {
@@ -218,7 +261,9 @@ export class DefinitionHistory<Value> {
     const removed = names.flatMap((name) => {
       const versions = this.#read(name);
       const last = versions.at(-1);
-      return (last?.value ?? null) === null ? [{ name, at: last?.seenAt ?? 0, authors: new Set(versions.map(nodeOf)).size }] : [];
+      return (last?.value ?? null) === null
+        ? [{ name, at: last?.seenAt ?? 0, authors: new Set(versions.map(nodeOf)).size }]
+        : [];
     });
     removed.sort((a, b) => Number(a.authors > 1) - Number(b.authors > 1) || a.at - b.at);
     for (const { name } of removed.slice(0, names.length - NAMES_MAX)) this.#file(name).remove();
@@ -234,7 +279,8 @@ function thinned(versions: readonly Version[]): readonly Version[] {
   if (versions.length <= VERSIONS_MAX) return versions;
   const writers = versions.map((each) => (each.isByOperator ? each.by?.key : nodeOf(each)));
   const middle = writers.findIndex(
-    (writer, index) => index > 0 && index < writers.length - 1 && writer === writers[index - 1] && writer === writers[index + 1],
+    (writer, index) =>
+      index > 0 && index < writers.length - 1 && writer === writers[index - 1] && writer === writers[index + 1],
   );
   return versions.toSpliced(Math.max(0, middle), 1);
 }

@@ -53,7 +53,10 @@ export const HELP_TOPICS = {
 } as const;
 
 /** Top-level commands under a help topic, or subcommands of another feature's command. */
-export type CommandGroup = { readonly commands: readonly VerbSpec[] } & ({ readonly topic: keyof typeof HELP_TOPICS } | { readonly parent: string });
+export type CommandGroup = { readonly commands: readonly VerbSpec[] } & (
+  | { readonly topic: keyof typeof HELP_TOPICS }
+  | { readonly parent: string }
+);
 
 /** Loaded by every run of the command line, so everything heavy is behind `import()`. */
 export interface Feature {
@@ -65,7 +68,10 @@ export interface Feature {
   readonly commands?: (features: readonly Feature[]) => readonly CommandGroup[];
   readonly contract?: () => Promise<{ readonly contract: Contract }>;
   /** Schemas of what its commands print with `--json`, and of API outputs that the contract only types; loaded only by tests and the reference generator. */
-  readonly documents?: () => Promise<{ readonly documents: Readonly<Record<string, z.ZodType>>; readonly outputs?: Readonly<Record<string, z.ZodType>> }>;
+  readonly documents?: () => Promise<{
+    readonly documents: Readonly<Record<string, z.ZodType>>;
+    readonly outputs?: Readonly<Record<string, z.ZodType>>;
+  }>;
   /** Phrases for `robonet do`, voice and the web console. */
   readonly vocabulary?: () => Promise<{ readonly vocabulary: Vocabulary }>;
   /** Its pages in `robonet ui`; loaded only by that command. */
@@ -107,7 +113,9 @@ export function wireHandlers<Name extends string>(
   names: readonly Name[],
   handle: (name: Name, body: Uint8Array, from: string) => ReturnType<WireHandler>,
 ): Record<string, WireHandler> {
-  return Object.fromEntries(names.map((name): [string, WireHandler] => [name, (body, from) => handle(name, body, from)]));
+  return Object.fromEntries(
+    names.map((name): [string, WireHandler] => [name, (body, from) => handle(name, body, from)]),
+  );
 }
 
 interface ServiceHooks {

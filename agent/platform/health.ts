@@ -88,16 +88,23 @@ export class HealthRegistry {
 
   /** The interface for one feature or platform part. Its loops end when `signal` aborts. */
   for(owner: string, signal?: AbortSignal): Health {
-    const loop: Health['loop'] = (activity, options = {}) => this.#loop(`${owner}/loop/${activity}`, activity, options, signal);
+    const loop: Health['loop'] = (activity, options = {}) =>
+      this.#loop(`${owner}/loop/${activity}`, activity, options, signal);
     return {
-      raise: (key, problem) => void this.#entries.set(`${owner}/${key}`, { problem: { subject: key, ...problem }, from: -Infinity }),
+      raise: (key, problem) =>
+        void this.#entries.set(`${owner}/${key}`, { problem: { subject: key, ...problem }, from: -Infinity }),
       clear: (key) => void this.#entries.delete(`${owner}/${key}`),
       loop,
       every: (activity, intervalMs, round, options) => this.#repeat(loop(activity, options), intervalMs, round, signal),
     };
   }
 
-  #loop(key: string, activity: string, { severity = 'warning', next, graceMs = GRACE_MS }: LoopOptions, signal?: AbortSignal): Loop {
+  #loop(
+    key: string,
+    activity: string,
+    { severity = 'warning', next, graceMs = GRACE_MS }: LoopOptions,
+    signal?: AbortSignal,
+  ): Loop {
     const succeeded = (): void => {
       this.#entries.delete(key);
       clearTimeout(this.#retries.get(key));
@@ -107,8 +114,16 @@ export class HealthRegistry {
       if (signal?.aborted === true) return;
       const earlier = this.#entries.get(key);
       if (earlier === undefined) this.#log('warning', `${activity} failed: ${messageOf(error)}`);
-      const problem = { code: 'BACKGROUND_FAILING', severity, subject: activity, text: `${activity} keeps failing: ${messageOf(error)}` };
-      this.#entries.set(key, { problem: { ...problem, next: next ?? nextStepFor(error) }, from: earlier?.from ?? this.#clock.now().mono + graceMs });
+      const problem = {
+        code: 'BACKGROUND_FAILING',
+        severity,
+        subject: activity,
+        text: `${activity} keeps failing: ${messageOf(error)}`,
+      };
+      this.#entries.set(key, {
+        problem: { ...problem, next: next ?? nextStepFor(error) },
+        from: earlier?.from ?? this.#clock.now().mono + graceMs,
+      });
     };
     const run: Loop['run'] = async (round) => {
       try {
@@ -124,7 +139,10 @@ export class HealthRegistry {
       void run(round).then(() => {
         clearTimeout(this.#retries.get(key));
         if (!this.#entries.has(key)) return;
-        this.#retries.set(key, setTimeout(() => signal?.aborted === true || runUntilDone(round), this.#clock.realDelay(RETRY_MS)).unref());
+        this.#retries.set(
+          key,
+          setTimeout(() => signal?.aborted === true || runUntilDone(round), this.#clock.realDelay(RETRY_MS)).unref(),
+        );
       });
     return { succeeded, failed, run, runUntilDone };
   }
@@ -150,5 +168,7 @@ export class HealthRegistry {
 
 /** The next step for an error that no person's command caused. */
 export function nextStepFor(error: unknown): string {
-  return error instanceof Fault ? error.next : 'Read the log with `robonet logs --level warning`, and run `robonet doctor` on that node.';
+  return error instanceof Fault
+    ? error.next
+    : 'Read the log with `robonet logs --level warning`, and run `robonet doctor` on that node.';
 }

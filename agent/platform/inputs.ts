@@ -5,6 +5,8 @@ import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 
 export const nothing = z.strictObject({});
 export const nodeReference = z.string().min(1).max(80);
-export const address = z.string().refine((text) => parseHostPort(text).kind === 'value', { error: 'expected HOST or HOST:PORT' });
+export const address = z
+  .string()
+  .refine((text) => parseHostPort(text).kind === 'value', { error: 'expected HOST or HOST:PORT' });
 export const requestNumber = z.string().min(1).max(32);
 export const approvalReason = z.string().max(APPROVAL_LIMITS.reasonBytesMax);

@@ -21,14 +21,21 @@ export class InstrumentedIo {
       this.#stall();
       fs.fdatasyncSync(descriptor);
     },
-    fdatasync: (descriptor, done) => fs.fdatasync(descriptor, this.diskDelayMs === 0 ? done : (error) => void setTimeout(done, this.diskDelayMs, error)),
+    fdatasync: (descriptor, done) =>
+      fs.fdatasync(
+        descriptor,
+        this.diskDelayMs === 0 ? done : (error) => void setTimeout(done, this.diskDelayMs, error),
+      ),
   };
 
   wrap(transport: Transport): Transport {
     return {
       listen: (address, accept) => transport.listen(address, (connection) => accept(this.#meter(connection))),
       dial: (address, events) =>
-        transport.dial(address, { connected: (connection) => events.connected(this.#meter(connection)), failed: (why) => events.failed(why) }),
+        transport.dial(address, {
+          connected: (connection) => events.connected(this.#meter(connection)),
+          failed: (why) => events.failed(why),
+        }),
     };
   }
 

@@ -4,7 +4,11 @@ import type { Authority } from './authority.ts';
 import type { Principal } from './principal.ts';
 
 /** Why the credential must be refused, or null. */
-export function endOfHolders(authority: Pick<Authority, 'rightsOf'>, holders: readonly Author[], subject: string): string | null {
+export function endOfHolders(
+  authority: Pick<Authority, 'rightsOf'>,
+  holders: readonly Author[],
+  subject: string,
+): string | null {
   for (const holder of holders) {
     const { role, ended } = authority.rightsOf(holder, subject);
     if (role === null || role === 'viewer') return ended ?? `${holder.name} is now a viewer`;
@@ -13,7 +17,14 @@ export function endOfHolders(authority: Pick<Authority, 'rightsOf'>, holders: re
 }
 
 /** The same list if the principal is on it. */
-export function withHolder(authority: Pick<Authority, 'sign'>, holders: readonly Author[], principal: Principal, subject: string): readonly Author[] {
-  const isListed = holders.some(({ key, node }) => key === principal.key && (key !== undefined || node === principal.node));
+export function withHolder(
+  authority: Pick<Authority, 'sign'>,
+  holders: readonly Author[],
+  principal: Principal,
+  subject: string,
+): readonly Author[] {
+  const isListed = holders.some(
+    ({ key, node }) => key === principal.key && (key !== undefined || node === principal.node),
+  );
   return isListed ? holders : [...holders, authority.sign(principal, subject)];
 }

@@ -67,7 +67,13 @@ export function createLeader(candidate: Candidate): Leader {
     run: (name, lead, { ttlMs = DEFAULT_TTL_MS } = {}) => {
       assert(validateMutation({ kind: 'grant', ttlMs }) === undefined, 'ttlMs is a valid time to live of a lease');
       const resigned = new AbortController();
-      const ended = runCampaign({ ...candidate, key: leaderKey(name), ttlMs, lead, signal: AbortSignal.any([candidate.signal, resigned.signal]) });
+      const ended = runCampaign({
+        ...candidate,
+        key: leaderKey(name),
+        ttlMs,
+        lead,
+        signal: AbortSignal.any([candidate.signal, resigned.signal]),
+      });
       const stop = async (): Promise<void> => {
         resigned.abort();
         await Promise.race([ended, sleep(STOP_MS_MAX, undefined, { ref: false })]);

@@ -6,7 +6,12 @@ test('a member that this incarnation has not heard of has failed only after ten 
   vi.useFakeTimers();
   onTestFinished(() => vi.useRealTimers());
   const self = { aid: 'self', self: true, liveness: 'up', incarnation: 1 };
-  const nodes = [self, { aid: 'unheard', liveness: 'down' }, { aid: 'lost', liveness: 'up' }, { aid: 'up', liveness: 'up' }];
+  const nodes = [
+    self,
+    { aid: 'unheard', liveness: 'down' },
+    { aid: 'lost', liveness: 'up' },
+    { aid: 'up', liveness: 'up' },
+  ];
   const status = () => ({ state: 'member', mesh: {}, self: { ...self }, nodes });
   const members = new Members({ ...statusReaders(status), onEvent: () => () => {} });
   const failedAfter = (ms) => {
@@ -15,7 +20,11 @@ test('a member that this incarnation has not heard of has failed only after ten 
   };
   expect(failedAfter(0)).toEqual([]);
   nodes[2].liveness = 'down';
-  expect([failedAfter(1_000), failedAfter(8_000), failedAfter(1_000)]).toEqual([['lost'], ['lost'], ['unheard', 'lost']]);
+  expect([failedAfter(1_000), failedAfter(8_000), failedAfter(1_000)]).toEqual([
+    ['lost'],
+    ['lost'],
+    ['unheard', 'lost'],
+  ]);
   self.incarnation = 2;
   expect([failedAfter(1_000), failedAfter(10_000)]).toEqual([[], ['unheard', 'lost']]);
 });

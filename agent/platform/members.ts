@@ -59,7 +59,10 @@ export class Members {
    * for members that it has not heard of yet, so only this may cause a failover.
    */
   hasFailed(aid: string): boolean {
-    return this.get(aid)?.liveness === 'down' && (this.#run.heardOf.has(aid) || performance.now() - this.#run.since >= DISCOVERY_MS);
+    return (
+      this.get(aid)?.liveness === 'down' &&
+      (this.#run.heardOf.has(aid) || performance.now() - this.#run.since >= DISCOVERY_MS)
+    );
   }
 
   /** By name, fingerprint or identity. Throws with a suggestion if there is none. */
@@ -93,7 +96,8 @@ export class Members {
     const at = performance.now();
     if (this.#snapshot === null || at - this.#snapshot.at > CACHE_MS) {
       const { self, state } = this.#node.ownStatus();
-      if (this.#run.incarnation !== self.incarnation) this.#run = { incarnation: self.incarnation, since: at, heardOf: new Set() };
+      if (this.#run.incarnation !== self.incarnation)
+        this.#run = { incarnation: self.incarnation, since: at, heardOf: new Set() };
       this.#snapshot = { at, self, isRefused: state === 'refused', byAid: new Map(), all: null };
     }
     return this.#snapshot;

@@ -56,11 +56,22 @@ export class Operations {
     }
   }
 
-  async #command({ name, input, nodes = [this.#node.ownStatus().self.aid], reason = '' }: OperationRequest): Promise<HighRiskCommand> {
+  async #command({
+    name,
+    input,
+    nodes = [this.#node.ownStatus().self.aid],
+    reason = '',
+  }: OperationRequest): Promise<HighRiskCommand> {
     const { spec } = await this.#declared(name);
     const json = JSON.stringify(input ?? null);
     validate(spec.input, JSON.parse(json));
-    return { kind: 'order', operation: `feature-${spec.risk}`, args: encodeFeatureArgs({ name, input: json }), targets: nodes, reason };
+    return {
+      kind: 'order',
+      operation: `feature-${spec.risk}`,
+      args: encodeFeatureArgs({ name, input: json }),
+      targets: nodes,
+      reason,
+    };
   }
 
   async #perform(approvedAs: Risk, bytes: Uint8Array, from: string): Promise<Uint8Array> {
@@ -68,15 +79,24 @@ export class Operations {
     if (args === undefined) throw new Fault('RN-MESH-070', "the operation's arguments cannot be decoded");
     const route = await this.#declared(args.name);
     // The requester chose the class, and with it how much approval was needed.
-    if (route.spec.risk !== approvedAs) throw new Fault('RN-MESH-070', `${args.name} has the risk class ${route.spec.risk}, but was approved as ${approvedAs}`);
-    const result = await route.invoke(validate(route.spec.input, JSON.parse(args.input)), { from, signal: this.#stopping });
+    if (route.spec.risk !== approvedAs)
+      throw new Fault(
+        'RN-MESH-070',
+        `${args.name} has the risk class ${route.spec.risk}, but was approved as ${approvedAs}`,
+      );
+    const result = await route.invoke(validate(route.spec.input, JSON.parse(args.input)), {
+      from,
+      signal: this.#stopping,
+    });
     return utf8(typeof result === 'string' ? result : '');
   }
 
   async #declared(name: string): Promise<Route<OperationSpec, OperationContext>> {
     const route = await this.#route(name);
     if (route === undefined)
-      throw new Fault('RN-MESH-070', `this agent has no operation ${name}`, { next: 'Check the name, or upgrade with `robonet update --everywhere`.' });
+      throw new Fault('RN-MESH-070', `this agent has no operation ${name}`, {
+        next: 'Check the name, or upgrade with `robonet update --everywhere`.',
+      });
     return route;
   }
 }

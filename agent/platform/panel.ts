@@ -17,7 +17,13 @@ export type Cell =
   | string
   | number
   | null
-  | { readonly text: string; readonly tone?: Tone | undefined; readonly link?: Link | undefined; readonly url?: string; readonly code?: boolean }
+  | {
+      readonly text: string;
+      readonly tone?: Tone | undefined;
+      readonly link?: Link | undefined;
+      readonly url?: string;
+      readonly code?: boolean;
+    }
   | { readonly value: number | null; readonly unit: Unit };
 
 /** A text field that is asked for first. Its value is added to the input under `name`. */

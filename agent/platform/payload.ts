@@ -21,6 +21,10 @@ export function unpack(bytes: Uint8Array, codec?: Codec): unknown {
   try {
     return unpackPlain(bytes, codec) ?? packr.unpack(bytes);
   } catch (error) {
-    throw new Fault('RN-AGENT-008', `a message from another node is not valid MessagePack: ${messageOf(error).slice(0, 100)}`, { cause: error });
+    throw new Fault(
+      'RN-AGENT-008',
+      `a message from another node is not valid MessagePack: ${messageOf(error).slice(0, 100)}`,
+      { cause: error },
+    );
   }
 }

@@ -50,7 +50,8 @@ export function listCodec(codecAt: (index: number, items: readonly unknown[]) =>
       if (!Array.isArray(value)) return write(writer, value, depth);
       if (depth >= DEPTH_MAX || writer.length + value.length > BYTES_MAX) return false;
       writer.arrayHead(value.length);
-      for (let index = 0; index < value.length; index += 1) if (!codecAt(index, value).write(writer, value[index], depth + 1)) return false;
+      for (let index = 0; index < value.length; index += 1)
+        if (!codecAt(index, value).write(writer, value[index], depth + 1)) return false;
       return true;
     },
     read(reader, depth) {
@@ -88,7 +89,8 @@ function writeText(writer: RmpWriter, text: string): boolean {
 
 function writeObject(writer: RmpWriter, value: object, depth: number): boolean {
   if (Array.isArray(value)) return ANY_LIST.write(writer, value, depth);
-  if (Object.getPrototypeOf(value) === Object.prototype) return writeMap(writer, value as Record<string, unknown>, depth + 1);
+  if (Object.getPrototypeOf(value) === Object.prototype)
+    return writeMap(writer, value as Record<string, unknown>, depth + 1);
   if (!(value instanceof Uint8Array) || writer.length + value.length > BYTES_MAX) return false;
   writer.bin(value);
   return true;
@@ -139,7 +141,12 @@ function readMap(reader: RmpReader, depth: number): object | undefined {
 function readKey(reader: RmpReader): string | undefined {
   const length = (reader.peek() ?? 0) - 0xa0;
   if (length < 1 || length > 31) return reader.str(BYTES_MAX);
-  const slot = (length * 131 + (reader.peek(1) ?? 0) * 31 + (reader.peek(1 + (length >> 1)) ?? 0) * 7 + (reader.peek(length) ?? 0)) % KEY_SLOTS;
+  const slot =
+    (length * 131 +
+      (reader.peek(1) ?? 0) * 31 +
+      (reader.peek(1 + (length >> 1)) ?? 0) * 7 +
+      (reader.peek(length) ?? 0)) %
+    KEY_SLOTS;
   const known = keys[slot] ?? NO_KEY;
   const text = reader.str(length, known);
   if (text !== undefined && text !== known.text) keys[slot] = { text, bytes: utf8(text) };

@@ -7,7 +7,8 @@ import { describePrincipal, type Principal } from './principal.ts';
 /** Among the keys of the services feature, followed by the name. It outlives the service, as its data does. */
 export const PROTECTED_KEYS = 'trusted/protected/';
 
-export const USE_ADMIN_KEY = "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
+export const USE_ADMIN_KEY =
+  "Run it with an admin's key. Under sudo, name the key in ROBONET_OPERATOR_KEY; a key with a passphrase must be in the SSH agent.";
 
 const keyOf = (service: string): string => `services/${PROTECTED_KEYS}${service}`;
 
@@ -21,5 +22,9 @@ export async function protect(platform: Pick<Platform, 'store'>, service: string
 
 /** `action` completes "only an admin may". */
 export function onlyAdmins(service: string, action: string, principal: Principal): Fault {
-  return new Fault('RN-MESH-131', `${service} is protected, so only an admin may ${action}; ${describePrincipal(principal)} is none`, { next: USE_ADMIN_KEY });
+  return new Fault(
+    'RN-MESH-131',
+    `${service} is protected, so only an admin may ${action}; ${describePrincipal(principal)} is none`,
+    { next: USE_ADMIN_KEY },
+  );
 }

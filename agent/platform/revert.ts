@@ -21,13 +21,25 @@ export const revertReportSchema = z.strictObject({
   what: z.string().describe('a plural noun, such as "objects"'),
   reverted: z.number().describe('in a dry run, how many would be'),
   skipped: z.number().describe('changed by somebody else since, or no longer restorable'),
-  changes: z.array(z.strictObject({ name: z.string(), action: z.string().describe('such as "restore the earlier version"') })),
+  changes: z.array(
+    z.strictObject({ name: z.string(), action: z.string().describe('such as "restore the earlier version"') }),
+  ),
   skips: z.array(z.strictObject({ name: z.string(), reason: z.string() })),
 });
 export type RevertReport = z.infer<typeof revertReportSchema>;
 
-export function revertReport(what: string, changes: RevertReport['changes'], skips: RevertReport['skips']): RevertReport {
-  return { what, reverted: changes.length, skipped: skips.length, changes: changes.slice(0, LISTED_MAX), skips: skips.slice(0, LISTED_MAX) };
+export function revertReport(
+  what: string,
+  changes: RevertReport['changes'],
+  skips: RevertReport['skips'],
+): RevertReport {
+  return {
+    what,
+    reverted: changes.length,
+    skipped: skips.length,
+    changes: changes.slice(0, LISTED_MAX),
+    skips: skips.slice(0, LISTED_MAX),
+  };
 }
 
 /**

@@ -18,7 +18,12 @@ import { codecOf, validate } from './validate.ts';
 
 const TIMEOUT_MS_DEFAULT = 10_000;
 const ACCESS_LEVELS: readonly Access[] = ['member', 'read', 'work', 'site'];
-const VERBS = { member: bytesMethod('rpc.member'), read: bytesMethod('rpc.read'), work: bytesMethod('rpc.work'), site: bytesMethod('rpc.site') };
+const VERBS = {
+  member: bytesMethod('rpc.member'),
+  read: bytesMethod('rpc.read'),
+  work: bytesMethod('rpc.work'),
+  site: bytesMethod('rpc.site'),
+};
 const CANCEL = 'rpc.cancel';
 const [ID_COUNT_START, ID_COUNT_END] = [100, 1_000];
 
@@ -31,13 +36,25 @@ export interface RpcOptions {
 
 export interface RpcClient {
   /** Calls a member, or this node, by name or identity. Input and output must each fit one frame; use a stream for bulk data. */
-  call<Method extends keyof Rpc>(node: string, method: Method, input: InputOf<Rpc[Method]>, options?: RpcOptions): Promise<OutputOf<Rpc[Method]>>;
+  call<Method extends keyof Rpc>(
+    node: string,
+    method: Method,
+    input: InputOf<Rpc[Method]>,
+    options?: RpcOptions,
+  ): Promise<OutputOf<Rpc[Method]>>;
 }
 
 type RpcRoute = Route<RpcMethodSpec, RpcContext>;
 type KnownRoute = RpcRoute & { readonly outcomeCodec: Codec };
 type RpcRouter = (method: string) => Promise<RpcRoute | undefined>;
-type Envelope = readonly [id: string, method: string, input: unknown, timeoutMs: number, traceId: string, proof?: unknown];
+type Envelope = readonly [
+  id: string,
+  method: string,
+  input: unknown,
+  timeoutMs: number,
+  traceId: string,
+  proof?: unknown,
+];
 
 /** Creating an `AbortSignal` costs as much as the rest of a call, and most handlers never read it. */
 class ServedCall implements RpcContext {
@@ -81,7 +98,8 @@ export class PeerRpc {
     this.#members = members;
     this.#authority = authority;
     this.#route = route;
-    for (const access of ACCESS_LEVELS) node.serve(VERBS[access], (body, from) => this.#serve(access, body, from), access);
+    for (const access of ACCESS_LEVELS)
+      node.serve(VERBS[access], (body, from) => this.#serve(access, body, from), access);
     node.handle(CANCEL, (body, from) => this.#cancel(body, from), 'member');
   }
 
@@ -101,10 +119,18 @@ export class PeerRpc {
     const { spec, outcomeCodec } = this.#routes.get(method) ?? (await this.#find(method));
     const { aid, name, self } = this.#members.find(node);
     if (signal?.aborted === true) throw interrupted();
-    const body = pack([id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope, this.#envelope);
+    const body = pack(
+      [id, method, input, timeoutMs, traceId, principal.proof ?? null] satisfies Envelope,
+      this.#envelope,
+    );
     // A handler on this node must not run inside its caller's stack.
-    const sent = self ? Promise.resolve().then(() => this.#serve(spec.access, body, aid, principal)) : this.#node.ask(aid, VERBS[spec.access], body, timeoutMs);
-    const outcome = unpack(await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })), outcomeCodec);
+    const sent = self
+      ? Promise.resolve().then(() => this.#serve(spec.access, body, aid, principal))
+      : this.#node.ask(aid, VERBS[spec.access], body, timeoutMs);
+    const outcome = unpack(
+      await (signal === undefined ? sent : this.#unlessAborted(sent, signal, id, { aid, self })),
+      outcomeCodec,
+    );
     if (!Array.isArray(outcome)) throw new Fault('RN-AGENT-009', `${name} sent a malformed response`);
     if (outcome[0] !== null) throw faultFromReport(outcome[0]);
     return validate(spec.output, outcome[1]) as OutputOf<Rpc[Method]>;
@@ -112,11 +138,17 @@ export class PeerRpc {
 
   /** Twelve characters, unique across nodes because the id is also the default trace id. */
   #nextId(): string {
-    if (this.#idCount === ID_COUNT_END) [this.#idPrefix, this.#idCount] = [randomBytes(5).toString('hex').slice(1), ID_COUNT_START];
+    if (this.#idCount === ID_COUNT_END)
+      [this.#idPrefix, this.#idCount] = [randomBytes(5).toString('hex').slice(1), ID_COUNT_START];
     return this.#idPrefix + String(this.#idCount++);
   }
 
-  #unlessAborted(sent: Promise<Uint8Array>, signal: AbortSignal, id: string, { aid, self }: Pick<NodeView, 'aid' | 'self'>): Promise<Uint8Array> {
+  #unlessAborted(
+    sent: Promise<Uint8Array>,
+    signal: AbortSignal,
+    id: string,
+    { aid, self }: Pick<NodeView, 'aid' | 'self'>,
+  ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const cancel = (): void => {
         reject(interrupted());
@@ -135,14 +167,25 @@ export class PeerRpc {
     const call = new ServedCall(from, own ?? this.#authority.ofPeer(from, proof), traceId);
     const known = this.#routes.get(method);
     try {
-      const result = known === undefined ? this.#find(method, from).then((route) => invoke(route, access, input, call)) : invoke(known, access, input, call);
-      return result instanceof Promise ? this.#await(result, call, id, timeoutMs, known?.outcomeCodec) : pack([null, result], known?.outcomeCodec);
+      const result =
+        known === undefined
+          ? this.#find(method, from).then((route) => invoke(route, access, input, call))
+          : invoke(known, access, input, call);
+      return result instanceof Promise
+        ? this.#await(result, call, id, timeoutMs, known?.outcomeCodec)
+        : pack([null, result], known?.outcomeCodec);
     } catch (error) {
       return pack([errorReport(error)]);
     }
   }
 
-  #await(result: Promise<unknown>, call: ServedCall, id: string, timeoutMs: number, codec: Codec | undefined): Promise<Uint8Array> {
+  #await(
+    result: Promise<unknown>,
+    call: ServedCall,
+    id: string,
+    timeoutMs: number,
+    codec: Codec | undefined,
+  ): Promise<Uint8Array> {
     const key = `${call.from} ${id}`;
     this.#serving.set(key, call);
     return new Promise((resolve) => {
@@ -156,7 +199,14 @@ export class PeerRpc {
         }
       };
       const timer = setTimeout(() => {
-        answer([errorReport(new Fault('RN-AGENT-002', `${this.#members.self().name} did not finish the request within ${String(timeoutMs)} ms`))]);
+        answer([
+          errorReport(
+            new Fault(
+              'RN-AGENT-002',
+              `${this.#members.self().name} did not finish the request within ${String(timeoutMs)} ms`,
+            ),
+          ),
+        ]);
         call.abort();
       }, timeoutMs).unref();
       result.then(
@@ -185,7 +235,10 @@ export class PeerRpc {
   async #find(method: string, from?: string): Promise<KnownRoute> {
     const route = await this.#route(method);
     if (route !== undefined) {
-      const known = { ...route, outcomeCodec: listCodec((index) => (index === 1 ? codecOf(route.spec.output) : ANY_VALUE)) };
+      const known = {
+        ...route,
+        outcomeCodec: listCodec((index) => (index === 1 ? codecOf(route.spec.output) : ANY_VALUE)),
+      };
       this.#routes.set(method, known);
       return known;
     }
@@ -202,7 +255,13 @@ function invoke(route: RpcRoute, access: Access, input: unknown, call: RpcContex
 }
 
 function isEnvelope(value: unknown): value is Envelope {
-  return Array.isArray(value) && typeof value[0] === 'string' && typeof value[1] === 'string' && typeof value[3] === 'number' && typeof value[4] === 'string';
+  return (
+    Array.isArray(value) &&
+    typeof value[0] === 'string' &&
+    typeof value[1] === 'string' &&
+    typeof value[3] === 'number' &&
+    typeof value[4] === 'string'
+  );
 }
 
 function interrupted(): Fault {

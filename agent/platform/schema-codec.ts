@@ -12,8 +12,10 @@ const DEPTH_MAX = 4;
 export function compileCodec(schema: z.core.$ZodType, depth = 0): Codec {
   const { def } = (schema as z.core.$ZodTypes)._zod;
   if (depth > DEPTH_MAX) return ANY_VALUE;
-  if (def.type === 'object') return objectCodec(Object.entries(def.shape).map(([key, field]) => [key, compileCodec(field, depth + 1)]));
-  if (def.type === 'optional' || def.type === 'nullable' || def.type === 'default' || def.type === 'readonly') return compileCodec(def.innerType, depth);
+  if (def.type === 'object')
+    return objectCodec(Object.entries(def.shape).map(([key, field]) => [key, compileCodec(field, depth + 1)]));
+  if (def.type === 'optional' || def.type === 'nullable' || def.type === 'default' || def.type === 'readonly')
+    return compileCodec(def.innerType, depth);
   const item = def.type === 'array' ? compileCodec(def.element, depth + 1) : ANY_VALUE;
   return item === ANY_VALUE ? item : listCodec(() => item);
 }
@@ -21,7 +23,8 @@ export function compileCodec(schema: z.core.$ZodType, depth = 0): Codec {
 /** Generated, because V8 is fast only where each property has its own place in the code. The source holds the schema's keys, and no input. */
 function objectCodec(fields: readonly (readonly [key: string, codec: Codec])[]): Codec {
   if (fields.some(([key]) => key in Object.prototype)) return ANY_VALUE;
-  const each = (line: (index: string, key: string) => string): string => fields.map(([key], index) => line(String(index), JSON.stringify(key))).join('\n');
+  const each = (line: (index: string, key: string) => string): string =>
+    fields.map(([key], index) => line(String(index), JSON.stringify(key))).join('\n');
   const source = `
     ${each((n) => `const key${n} = keys[${n}], codec${n} = codecs[${n}];`)}
     return {
@@ -45,7 +48,11 @@ function objectCodec(fields: readonly (readonly [key: string, codec: Codec])[]):
       },
     };`;
   // oxlint-disable-next-line no-implied-eval, no-new-func
-  const create = new Function('keys', 'codecs', 'any', source) as (keys: readonly Uint8Array[], codecs: readonly Codec[], any: Codec) => Codec;
+  const create = new Function('keys', 'codecs', 'any', source) as (
+    keys: readonly Uint8Array[],
+    codecs: readonly Codec[],
+    any: Codec,
+  ) => Codec;
   const [keys, codecs] = [fields.map(([key]) => encoded(key)), fields.map(([, codec]) => codec)];
   return create(keys, codecs, ANY_VALUE);
 }

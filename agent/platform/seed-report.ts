@@ -7,12 +7,16 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 
 /** Read and followed; wrong, with the reason for people; or not there. */
-export type SeedReport = { readonly state: 'followed'; readonly warnings?: readonly string[] } | { readonly state: 'bad' | 'missing'; readonly reason: string };
+export type SeedReport =
+  | { readonly state: 'followed'; readonly warnings?: readonly string[] }
+  | { readonly state: 'bad' | 'missing'; readonly reason: string };
 
 const REPORT_BYTES_MAX = 4_096;
 
 export function followed(warnings: readonly string[] = []): SeedReport {
-  return warnings.length === 0 ? { state: 'followed' } : { state: 'followed', warnings: warnings.slice(0, 8).map((text) => text.slice(0, 240)) };
+  return warnings.length === 0
+    ? { state: 'followed' }
+    : { state: 'followed', warnings: warnings.slice(0, 8).map((text) => text.slice(0, 240)) };
 }
 
 /** Leave word for the agent. */
@@ -27,7 +31,8 @@ export function seedReport(runDirectory: string): SeedReport | null {
   if (bytes === undefined) return null;
   const report: unknown = JSON.parse(textOf(bytes) ?? 'null');
   if (typeof report !== 'object' || report === null || !('state' in report)) return null;
-  if (report.state === 'followed') return followed('warnings' in report && Array.isArray(report.warnings) ? report.warnings.map(String) : []);
+  if (report.state === 'followed')
+    return followed('warnings' in report && Array.isArray(report.warnings) ? report.warnings.map(String) : []);
   const reason = 'reason' in report && typeof report.reason === 'string' ? report.reason : 'the seed cannot be used';
   return { state: report.state === 'missing' ? 'missing' : 'bad', reason };
 }

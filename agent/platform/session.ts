@@ -17,7 +17,11 @@ export interface Session {
 
 export async function signSession(signer: Signer, node: string, expiresAt: Millis): Promise<string> {
   const signature = await signer.sign(messageOf(node, String(expiresAt)));
-  return [Buffer.from(signer.publicKey).toString('base64url'), expiresAt, Buffer.from(signature).toString('base64url')].join('.');
+  return [
+    Buffer.from(signer.publicKey).toString('base64url'),
+    expiresAt,
+    Buffer.from(signature).toString('base64url'),
+  ].join('.');
 }
 
 /** Null unless the token was signed for this node. The caller checks the time and that the key is an operator's. */

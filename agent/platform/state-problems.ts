@@ -5,14 +5,23 @@ import type { Loss } from './state/state.ts';
 /** By file or by feature: what a lost file held, and how it comes back. */
 const ADVICE: Readonly<Record<string, readonly [lost: string, next: string]>> = {
   'secrets/node.key': ['the key that opens its secrets', 'Set the secrets again that this node needs.'],
-  'secrets/masked.json': ['the former values of secrets, which it masked in old logs', 'Check that no former value is still valid.'],
+  'secrets/masked.json': [
+    'the former values of secrets, which it masked in old logs',
+    'Check that no former value is still valid.',
+  ],
   tasks: ['some queued tasks, results or skill grants', 'Start missing tasks again, and grant its skills again.'],
-  workflows: ['some local schedules or admin authorizations', 'Apply the workflows again that were submitted on this node.'],
+  workflows: [
+    'some local schedules or admin authorizations',
+    'Apply the workflows again that were submitted on this node.',
+  ],
   forge: ['its model servers or token counts', 'Add any model server again that is missing.'],
   logs: ['its older log lines', 'Check the disk if this recurs.'],
   metrics: ['its older samples', 'Check the disk if this recurs.'],
 };
-const ENDPOINT_ADVICE = ['the address and token of its HTTP endpoint, which is off', 'Enable the endpoint again.'] as const;
+const ENDPOINT_ADVICE = [
+  'the address and token of its HTTP endpoint, which is off',
+  'Enable the endpoint again.',
+] as const;
 
 export function lossProblem({ feature, name, kind, isRebuilding }: Loss, nodeName: string): Problem {
   const found = `the file ${name} of ${feature} was ${kind === 'absent' ? 'missing' : `damaged, and is kept as ${name}.damaged-N`}`;

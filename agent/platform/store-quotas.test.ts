@@ -10,17 +10,24 @@ import { limitOf, STORE_QUOTAS, UNASSIGNED_BYTES } from './store-quotas.ts';
 const names = Object.keys(STORE_QUOTAS);
 
 test('every feature that writes to the store has a reserve, and the reserves fit', () => {
-  const sources = [...typescriptOf(readTree(resolve(import.meta.dirname, '../..')))].filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
-  const writers = sources.filter(([, text]) => /\bstore\.(at|transact|requestApproval)\(/.test(text)).map(([path]) => path.split('/')[2]);
+  const sources = [...typescriptOf(readTree(resolve(import.meta.dirname, '../..')))].filter(
+    ([path]) => path.startsWith('agent/features/') && !isTest(path),
+  );
+  const writers = sources
+    .filter(([, text]) => /\bstore\.(at|transact|requestApproval)\(/.test(text))
+    .map(([path]) => path.split('/')[2]);
   expect(writers.filter((name) => !names.includes(name))).toEqual([]);
-  expect(Object.values(STORE_QUOTAS).reduce((sum, { reservedBytes }) => sum + reservedBytes, UNASSIGNED_BYTES)).toBeLessThanOrEqual(STORE_LIMITS.totalBytesMax);
+  expect(
+    Object.values(STORE_QUOTAS).reduce((sum, { reservedBytes }) => sum + reservedBytes, UNASSIGNED_BYTES),
+  ).toBeLessThanOrEqual(STORE_LIMITS.totalBytesMax);
   expect(limitOf('kv', () => 0)).toBe(STORE_LIMITS.namespaceBytesMax);
 });
 
 test('in whatever order the features fill up, each gets its reserve', () => {
   for (const first of names) {
     const usage = new Map<string, number>();
-    const used = (prefix) => (prefix === '' ? [...usage.values()].reduce((sum, bytes) => sum + bytes, 0) : (usage.get(prefix) ?? 0));
+    const used = (prefix) =>
+      prefix === '' ? [...usage.values()].reduce((sum, bytes) => sum + bytes, 0) : (usage.get(prefix) ?? 0);
     for (const name of new Set([first, ...names])) usage.set(`${name}/`, limitOf(name, used));
     for (const name of names) expect(used(`${name}/`), name).toBeGreaterThanOrEqual(STORE_QUOTAS[name].reservedBytes);
     expect(used('')).toBeLessThanOrEqual(STORE_LIMITS.totalBytesMax - UNASSIGNED_BYTES);
@@ -37,11 +44,15 @@ test('a full kv is reported, leaves room for others, and recovers when keys are 
   const put = (index) => client.call('kv.put', { key: `doc/${index}`, value: 'x'.repeat(65_000) });
   try {
     for (let index = 0; index < 128; index += 1) await put(index);
-    await expect(put(128)).rejects.toMatchObject({ code: 'RN-STORE-003', next: expect.stringContaining('robonet kv delete') });
+    await expect(put(128)).rejects.toMatchObject({
+      code: 'RN-STORE-003',
+      next: expect.stringContaining('robonet kv delete'),
+    });
     expect(codes()).toContain('STORE_QUOTA_FULL');
     for (const name of ['secrets', 'workflows']) await platform(name).store.put('note', 'x'.repeat(60_000));
     const { raw } = platform('kv').store;
-    const room = STORE_LIMITS.namespaceBytesMax - raw.local.list('kv/').entries.reduce((sum, entry) => sum + chargeOf(entry), 0);
+    const room =
+      STORE_LIMITS.namespaceBytesMax - raw.local.list('kv/').entries.reduce((sum, entry) => sum + chargeOf(entry), 0);
     const filler = { kind: 'put', key: 'kv/filler', value: Buffer.alloc(0) };
     const writes = [{ ...filler, value: Buffer.alloc(room - chargeOf(filler)) }];
     const { revision } = await transactAs(raw, { kind: 'operator', name: 'kim', proof: 'unverified' }, { writes });

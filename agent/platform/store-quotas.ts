@@ -22,7 +22,10 @@ interface Quota {
 }
 
 export const STORE_QUOTAS: Readonly<Record<string, Quota>> = {
-  kv: { reservedBytes: 2_048 * KIB, next: 'Find large keys with `robonet kv list`, and delete them with `robonet kv delete KEY`.' },
+  kv: {
+    reservedBytes: 2_048 * KIB,
+    next: 'Find large keys with `robonet kv list`, and delete them with `robonet kv delete KEY`.',
+  },
   pools: { reservedBytes: 1_536 * KIB, headroomBytes: 1_024 * KIB },
   workflows: { reservedBytes: 768 * KIB, headroomBytes: 512 * KIB },
   config: { reservedBytes: 256 * KIB },
@@ -58,8 +61,16 @@ export function limitOf(feature: string, used: (prefix: string) => number): numb
   const free = STORE_LIMITS.totalBytesMax - used('');
   const claimed = Object.entries(STORE_QUOTAS)
     .filter(([name]) => name !== feature)
-    .reduce((sum, [name, { reservedBytes, headroomBytes = 0 }]) => sum + Math.max(reservedBytes - used(`${name}/`), headroomBytes), UNASSIGNED_BYTES);
-  return Math.min(STORE_LIMITS.namespaceBytesMax, own + free, Math.max(STORE_QUOTAS[feature]?.reservedBytes ?? 0, own + free - claimed));
+    .reduce(
+      (sum, [name, { reservedBytes, headroomBytes = 0 }]) =>
+        sum + Math.max(reservedBytes - used(`${name}/`), headroomBytes),
+      UNASSIGNED_BYTES,
+    );
+  return Math.min(
+    STORE_LIMITS.namespaceBytesMax,
+    own + free,
+    Math.max(STORE_QUOTAS[feature]?.reservedBytes ?? 0, own + free - claimed),
+  );
 }
 
 export class StoreQuotas {
@@ -86,9 +97,13 @@ export class StoreQuotas {
       onChange: (prefix, listener) => store.onChange(prefix, listener),
       recentChanges: (prefix, after) => store.recentChanges(prefix, after),
       lease: (ttlMs) => store.lease(ttlMs),
-      put: (key, value, options) => this.#admit(feature, { writes: [{ kind: 'put', key, value, ...options }] }, () => store.put(key, value, options)),
+      put: (key, value, options) =>
+        this.#admit(feature, { writes: [{ kind: 'put', key, value, ...options }] }, () =>
+          store.put(key, value, options),
+        ),
       transact: (transaction) => this.#admit(feature, transaction, () => store.transact(transaction)),
-      requestApproval: (transaction, reason) => this.#admit(feature, transaction, () => store.requestApproval(transaction, reason)),
+      requestApproval: (transaction, reason) =>
+        this.#admit(feature, transaction, () => store.requestApproval(transaction, reason)),
       budget: () => this.#limit(feature) - (STORE_QUOTAS[feature]?.headroomBytes ?? 0),
     };
   }
@@ -101,14 +116,20 @@ export class StoreQuotas {
     return this.#limit(feature) - this.#store.used(`${feature}/`);
   }
 
-  async #admit<Result>(feature: string, { writes, dryRun = false }: Transaction, submit: () => Promise<Result>): Promise<Result> {
+  async #admit<Result>(
+    feature: string,
+    { writes, dryRun = false }: Transaction,
+    submit: () => Promise<Result>,
+  ): Promise<Result> {
     const bytes = Math.max(0, this.#growthOf(writes));
     const inFlight = (): number => this.#inFlight.get(feature) ?? 0;
     this.#inFlight.set(feature, inFlight() + bytes);
     try {
       if (bytes > 0 && inFlight() > this.#room(feature) && !writes.every(isExempt)) {
         const use = `${formatBytes(this.#store.used(`${feature}/`))} of the ${formatBytes(this.#limit(feature))}`;
-        throw new Fault(STORE_ERRORS.quota, `${feature} is full: it uses ${use} that the replicated store has for it`, { next: this.#nextStep(feature) });
+        throw new Fault(STORE_ERRORS.quota, `${feature} is full: it uses ${use} that the replicated store has for it`, {
+          next: this.#nextStep(feature),
+        });
       }
       return await submit();
     } catch (error) {
@@ -124,8 +145,10 @@ export class StoreQuotas {
     let bytes = 0;
     for (const write of writes) {
       if (write.kind === 'put' && write.key === KV_OPERATOR_KEY) continue;
-      if (write.kind === 'delete-prefix') for (const entry of local.list(write.prefix).entries) bytes -= chargeOf(entry);
-      else if (write.kind !== 'rule') bytes += (write.kind === 'put' ? chargeOf(write) : 0) - chargeOf(local.get(write.key));
+      if (write.kind === 'delete-prefix')
+        for (const entry of local.list(write.prefix).entries) bytes -= chargeOf(entry);
+      else if (write.kind !== 'rule')
+        bytes += (write.kind === 'put' ? chargeOf(write) : 0) - chargeOf(local.get(write.key));
     }
     return bytes;
   }
@@ -133,7 +156,10 @@ export class StoreQuotas {
   /** The feature that borrows the most is the one to shrink. */
   #nextStep(feature: string): string {
     const borrowed = (name: string): number => this.#store.used(`${name}/`) - (STORE_QUOTAS[name]?.reservedBytes ?? 0);
-    const largest = Object.keys(STORE_QUOTAS).reduce((most, name) => (borrowed(name) > borrowed(most) ? name : most), feature);
+    const largest = Object.keys(STORE_QUOTAS).reduce(
+      (most, name) => (borrowed(name) > borrowed(most) ? name : most),
+      feature,
+    );
     const { next = `Remove what you no longer need from ${largest}.` } = STORE_QUOTAS[largest] ?? {};
     return largest === feature ? next : `Most of the shared space is used by ${largest}. ${next}`;
   }
@@ -143,7 +169,12 @@ export class StoreQuotas {
     const hasRoom = (): boolean => this.#room(feature) >= bytes;
     if (hasRoom()) return;
     const severity = feature === 'kv' ? 'warning' : 'critical';
-    this.#health.raise(feature, { code: 'STORE_QUOTA_FULL', severity, text: `a write was refused: ${message}`, next: this.#nextStep(feature) });
+    this.#health.raise(feature, {
+      code: 'STORE_QUOTA_FULL',
+      severity,
+      text: `a write was refused: ${message}`,
+      next: this.#nextStep(feature),
+    });
     this.#refused.get(feature)?.();
     const stop = this.#store.onChange('', () => {
       if (!hasRoom()) return;

@@ -55,6 +55,8 @@ test('when the leader stops, another node takes over and the old one is fenced',
   await mesh.agents[1].stop();
   await eventually(() => expect(terms.map(({ alone }) => alone)).toEqual([true, true]));
   expect(terms[1].token).toBeGreaterThan(terms[0].token);
-  const results = await Promise.all(terms.map(({ fence }) => one.store.transact({ checks: [fence], writes: [{ kind: 'put', key: 'ran', value: 1 }] })));
+  const results = await Promise.all(
+    terms.map(({ fence }) => one.store.transact({ checks: [fence], writes: [{ kind: 'put', key: 'ran', value: 1 }] })),
+  );
   expect(results.map(({ succeeded }) => succeeded)).toEqual([false, true]);
 });

@@ -3,8 +3,25 @@ import type * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from '#mesh/driver/store/store.ts';
-import { type AppliedChange, type Change, type Committed, type Entry, STORE_ERRORS, type Transaction, type Write } from '#mesh/store/types.ts';
+import type {
+  Lease,
+  Listing,
+  ListOptions,
+  LocalReads,
+  PendingWrite,
+  PutOptions,
+  Store,
+  WatchOptions,
+} from '#mesh/driver/store/store.ts';
+import {
+  type AppliedChange,
+  type Change,
+  type Committed,
+  type Entry,
+  STORE_ERRORS,
+  type Transaction,
+  type Write,
+} from '#mesh/store/types.ts';
 import { pack, unpack } from './payload.ts';
 import type { QuotaStore } from './store-quotas.ts';
 import { validate } from './validate.ts';
@@ -120,8 +137,11 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
       dryRun,
       checks: checks.map((check) => (check.kind === 'lease' ? check : { ...check, key: this.#prefix + check.key })),
       writes: writes.map((write): Write => {
-        if (write.kind === 'put') return { ...write, key: this.#prefix + write.key, value: this.#encode(write.key, write.value) };
-        return write.kind === 'delete' ? { ...write, key: this.#prefix + write.key } : { ...write, prefix: this.#prefix + write.prefix };
+        if (write.kind === 'put')
+          return { ...write, key: this.#prefix + write.key, value: this.#encode(write.key, write.value) };
+        return write.kind === 'delete'
+          ? { ...write, key: this.#prefix + write.key }
+          : { ...write, prefix: this.#prefix + write.prefix };
       }),
     };
   }
@@ -143,7 +163,9 @@ export class FeatureStore<Value = unknown> implements Store<Value> {
       return this.#schema === undefined ? (read() as Value) : validate(this.#schema, read());
     } catch (error) {
       if (!isFault(error)) throw error;
-      throw new Fault(STORE_ERRORS.invalid, `the value of "${key}" does not match its schema: ${error.message}`, { cause: error });
+      throw new Fault(STORE_ERRORS.invalid, `the value of "${key}" does not match its schema: ${error.message}`, {
+        cause: error,
+      });
     }
   }
 

@@ -6,11 +6,25 @@ import { defineErrors, Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
 const errors = defineErrors({
-  'RN-DEMO-001': { title: 'negative', why: '', effect: 'None.', changedNothing: true, next: 'Use a positive number.', retry: 'never', exit: 65 },
+  'RN-DEMO-001': {
+    title: 'negative',
+    why: '',
+    effect: 'None.',
+    changedNothing: true,
+    next: 'Use a positive number.',
+    retry: 'never',
+    exit: 65,
+  },
 });
 const contract = {
   streams: {
-    'demo.scale': { summary: '', access: 'work', input: z.object({ by: z.number() }), upload: z.number(), output: z.number() },
+    'demo.scale': {
+      summary: '',
+      access: 'work',
+      input: z.object({ by: z.number() }),
+      upload: z.number(),
+      output: z.number(),
+    },
     'demo.echo': { summary: '', access: 'read', input: z.object({}), upload: 'bytes', output: 'bytes' },
     'demo.stall': { summary: '', access: 'read', input: z.object({}), output: z.string() },
   },
@@ -30,7 +44,12 @@ const streams = {
     aborted(await once(signal, 'abort'));
   },
 };
-const demo = { name: 'demo', requires: [], contract: async () => ({ contract }), service: async () => ({ start: () => ({ streams }) }) };
+const demo = {
+  name: 'demo',
+  requires: [],
+  contract: async () => ({ contract }),
+  service: async () => ({ start: () => ({ streams }) }),
+};
 
 let mesh;
 const platform = (index = 0) => mesh.agents[index].platform('demo');

@@ -74,14 +74,20 @@ export class PeerStreams {
     const spec = (await this.#route(name))?.spec;
     assert(spec !== undefined, 'a stream is named after the feature that declares it');
     const member = this.#members.find(node);
-    const stream = this.#streams.open(member.aid, { name, access: spec.access }, pack(proof === undefined ? input : { ...input, [PROOF]: proof }), signal);
+    const stream = this.#streams.open(
+      member.aid,
+      { name, access: spec.access },
+      pack(proof === undefined ? input : { ...input, [PROOF]: proof }),
+      signal,
+    );
     if (spec.upload !== undefined)
       send(stream, spec.upload, upload ?? []).then(
         () => stream.end(),
         // If the handler has already ended, its remaining output and its outcome count.
         (error: unknown) => stream.signal.aborted || stream.abort(error),
       );
-    const expire = (ms: number): void => stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
+    const expire = (ms: number): void =>
+      stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
     try {
       for (;;) {
         const timer = idleTimeoutMs === undefined ? undefined : setTimeout(expire, idleTimeoutMs, idleTimeoutMs);
@@ -110,7 +116,8 @@ export class PeerStreams {
           return stream.signal;
         },
       };
-      const serve = async (): Promise<void> => send(stream, spec.output, (await route.invoke(validate(spec.input, input), context)) as AsyncIterable<unknown>);
+      const serve = async (): Promise<void> =>
+        send(stream, spec.output, (await route.invoke(validate(spec.input, input), context)) as AsyncIterable<unknown>);
       // Closing the connections of a revoked operator or a removed node is not enough: a stream waits for its peer to return.
       const { promise: revoked, reject } = Promise.withResolvers<never>();
       const stopWatching = this.#authority.watch(principal, (reason) => reject(new Fault('RN-MESH-131', reason)));
@@ -119,12 +126,17 @@ export class PeerStreams {
   }
 }
 
-async function send(stream: RawStream, format: Format, messages: AsyncIterable<unknown> | Iterable<unknown>): Promise<void> {
+async function send(
+  stream: RawStream,
+  format: Format,
+  messages: AsyncIterable<unknown> | Iterable<unknown>,
+): Promise<void> {
   for await (const message of messages) {
     if (format !== 'bytes') await stream.write(pack(message));
     else {
       const bytes = message as Uint8Array;
-      for (let at = 0; at < bytes.length; at += STREAM_LIMITS.chunkBytes) await stream.write(bytes.subarray(at, at + STREAM_LIMITS.chunkBytes));
+      for (let at = 0; at < bytes.length; at += STREAM_LIMITS.chunkBytes)
+        await stream.write(bytes.subarray(at, at + STREAM_LIMITS.chunkBytes));
     }
   }
 }

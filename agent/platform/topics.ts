@@ -49,7 +49,8 @@ export class PeerTopics implements TopicClient {
     assert(spec !== undefined, 'a topic is named after the feature that declares it');
     const subscription = this.#topics.subscribe(
       { name, access: spec.access },
-      (bytes, delivery) => listener(validate(spec.message, unpack(bytes)) as MessageOf<Specs[Name], 'message'>, delivery),
+      (bytes, delivery) =>
+        listener(validate(spec.message, unpack(bytes)) as MessageOf<Specs[Name], 'message'>, delivery),
       { onError: (error) => this.#log('debug', `subscription to ${String(name)}: ${messageOf(error)}`), ...options },
     );
     await subscription.ready;
@@ -63,6 +64,7 @@ export class PeerTopics implements TopicClient {
   /** Registers a declared topic with the node. */
   async load(name: string): Promise<void> {
     const spec = await this.#find(name);
-    if (spec !== undefined && !this.#publishers.has(name)) this.#publishers.set(name, this.#topics.declare({ name, access: spec.access }));
+    if (spec !== undefined && !this.#publishers.has(name))
+      this.#publishers.set(name, this.#topics.declare({ name, access: spec.access }));
   }
 }

@@ -16,10 +16,19 @@ export interface Answer {
  * - `word`, `text`: one word or several, as typed. Speech recognisers cannot hear these.
  * - A list of allowed values, or a function that loads it. The function runs only if a sentence needs it.
  */
-export type Slot = 'node' | 'number' | 'duration' | 'word' | 'text' | readonly string[] | ((api: ApiCaller) => Promise<readonly string[]>);
+export type Slot =
+  | 'node'
+  | 'number'
+  | 'duration'
+  | 'word'
+  | 'text'
+  | readonly string[]
+  | ((api: ApiCaller) => Promise<readonly string[]>);
 
 /** A slot is undefined if the matching phrase does not contain it. */
-export type SlotValues<Slots> = { readonly [Name in keyof Slots]?: Slots[Name] extends 'number' | 'duration' ? number : string };
+export type SlotValues<Slots> = {
+  readonly [Name in keyof Slots]?: Slots[Name] extends 'number' | 'duration' ? number : string;
+};
 
 /** Whole phrases that call one API method; a `frame` understands more wordings. Role and risk are the method's: anything but `read` is previewed and confirmed. */
 export interface Intent<Method extends UnaryMethod = UnaryMethod, Slots = Readonly<Record<string, Slot>>> {
@@ -44,9 +53,10 @@ export interface AnyIntent {
 }
 
 /** Checks an intent against its method's contract. */
-export function intent<Method extends UnaryMethod, const Slots extends Readonly<Record<string, Slot>> = Record<never, Slot>>(
-  declaration: Intent<Method, Slots>,
-): AnyIntent {
+export function intent<
+  Method extends UnaryMethod,
+  const Slots extends Readonly<Record<string, Slot>> = Record<never, Slot>,
+>(declaration: Intent<Method, Slots>): AnyIntent {
   return declaration as unknown as AnyIntent;
 }
 
@@ -122,7 +132,9 @@ type ValueOf<Type> = Type extends 'number' | 'duration' | 'moment'
       : string;
 
 type FrameValues<Slots extends Readonly<Record<string, FrameSlot>>> = {
-  readonly [Name in keyof Slots]: ValueOf<Slots[Name]['type']> | (Slots[Name] extends { isRequired: true } | { fallback: string } ? never : undefined);
+  readonly [Name in keyof Slots]:
+    | ValueOf<Slots[Name]['type']>
+    | (Slots[Name] extends { isRequired: true } | { fallback: string } ? never : undefined);
 };
 
 export interface AnswerContext {
@@ -176,7 +188,10 @@ type Frame<Method extends ApiMethod, Slots extends Readonly<Record<string, Frame
     context: FrameContext,
   ): Answer | Promise<Answer>;
   /** A fault of the method that answers the question. */
-  readonly ifFault?: { readonly code: string; answer(slots: FrameValues<Slots>, context: AnswerContext): Answer | Promise<Answer> };
+  readonly ifFault?: {
+    readonly code: string;
+    answer(slots: FrameValues<Slots>, context: AnswerContext): Answer | Promise<Answer>;
+  };
 } & NoInfer<
     (Api[Method] extends { risk: 'read' } ? { readonly verbs?: never } : { readonly verbs: string }) &
       (Method extends StreamingMethod ? { readonly isStream: true } : { readonly isStream?: never })
@@ -192,13 +207,17 @@ export interface AnyFrame extends FrameWords {
   restate?(slots: Readonly<Record<string, unknown>>): Restatement;
   input(slots: Readonly<Record<string, unknown>>, now: number): unknown;
   answer(output: unknown, slots: Readonly<Record<string, unknown>>, context: FrameContext): Answer | Promise<Answer>;
-  readonly ifFault?: { readonly code: string; answer(slots: Readonly<Record<string, unknown>>, context: AnswerContext): Answer | Promise<Answer> };
+  readonly ifFault?: {
+    readonly code: string;
+    answer(slots: Readonly<Record<string, unknown>>, context: AnswerContext): Answer | Promise<Answer>;
+  };
 }
 
 /** Checks a frame against its method's contract. */
-export function frame<Method extends ApiMethod, const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(
-  declaration: Frame<Method, Slots>,
-): AnyFrame {
+export function frame<
+  Method extends ApiMethod,
+  const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>,
+>(declaration: Frame<Method, Slots>): AnyFrame {
   return declaration as unknown as AnyFrame;
 }
 
@@ -212,8 +231,12 @@ interface CommandFrame<Slots extends Readonly<Record<string, FrameSlot>>> extend
 }
 
 /** `robonet do` shows the command line, asks for confirmation and runs it. Other clients are told to use a terminal. */
-export function commandFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(declaration: CommandFrame<Slots>): AnyFrame {
-  const input = (slots: FrameValues<Slots>): unknown => ({ command: ['robonet', ...declaration.command(slots)].join(' ') });
+export function commandFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(
+  declaration: CommandFrame<Slots>,
+): AnyFrame {
+  const input = (slots: FrameValues<Slots>): unknown => ({
+    command: ['robonet', ...declaration.command(slots)].join(' '),
+  });
   return { ...declaration, input, answer: () => ({ text: '' }) } as unknown as AnyFrame;
 }
 
@@ -225,13 +248,22 @@ export interface Restatement {
   readonly ifNone: string;
 }
 
-interface RestatedFrame<Slots extends Readonly<Record<string, FrameSlot>>> extends Omit<CommandFrame<Slots>, 'command'> {
+interface RestatedFrame<Slots extends Readonly<Record<string, FrameSlot>>> extends Omit<
+  CommandFrame<Slots>,
+  'command'
+> {
   restate(slots: FrameValues<Slots>): Restatement;
 }
 
 /** An order whose meaning depends on the present state. "Add a replica to web" is shown, confirmed and run as "scale web to 3 replicas". */
-export function restatedFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(declaration: RestatedFrame<Slots>): AnyFrame {
-  return { ...declaration, input: (slots: unknown) => ({ restated: slots }), answer: () => ({ text: '' }) } as unknown as AnyFrame;
+export function restatedFrame<const Slots extends Readonly<Record<string, FrameSlot>> = Record<never, FrameSlot>>(
+  declaration: RestatedFrame<Slots>,
+): AnyFrame {
+  return {
+    ...declaration,
+    input: (slots: unknown) => ({ restated: slots }),
+    answer: () => ({ text: '' }),
+  } as unknown as AnyFrame;
 }
 
 /** The option with its value, or nothing. */
@@ -268,7 +300,9 @@ export const ABOUT_LOGS = `last, latest, recent, most recent, few, newest, out, 
         complete, final, bit, reported, produced, record`;
 
 /** The slot for "errors in the log". `troubleIn` answers it. */
-export const LOG_TROUBLE = { type: { choices: { trouble: 'error, warning, exception, problem, failure, crash, complaining' } } } as const;
+export const LOG_TROUBLE = {
+  type: { choices: { trouble: 'error, warning, exception, problem, failure, crash, complaining' } },
+} as const;
 
 export type Progress = 'running' | 'done' | { readonly failure: string };
 
@@ -291,7 +325,11 @@ export interface Vocabulary {
   readonly intents?: readonly AnyIntent[];
   /** For each method whose change continues after it has returned, how far that is. The next step of a sentence waits until it is done. */
   readonly progress?: {
-    readonly [Method in UnaryMethod]?: (output: OutputOf<Api[Method]>, input: InputOf<Api[Method]>, context: ProgressContext) => Promise<Progress>;
+    readonly [Method in UnaryMethod]?: (
+      output: OutputOf<Api[Method]>,
+      input: InputOf<Api[Method]>,
+      context: ProgressContext,
+    ) => Promise<Progress>;
   };
   /** Sentences for "did anything fail?", about failures that may have left no event in the timeline. */
   failures?(period: Period, api: ApiCaller): Promise<readonly string[]>;

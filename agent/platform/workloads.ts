@@ -18,10 +18,15 @@ export interface WorkloadIdentity {
 
 /** Starts a command that runs once, with its standard streams attached. Throws if nothing was started. */
 export type Launch = (spec: WorkloadIdentity & SandboxCommand & { readonly hasInput: boolean }) => Spawned;
-export type StrictLaunch = (spec: WorkloadIdentity & StrictCommand) => Spawned & { limitCpu(percent: number): Promise<void> };
+export type StrictLaunch = (
+  spec: WorkloadIdentity & StrictCommand,
+) => Spawned & { limitCpu(percent: number): Promise<void> };
 
 /** A workload that is restarted when it exits, has a data folder and keeps a log. */
-export interface ServiceWorkload extends Omit<WorkloadIdentity, 'kind'>, Pick<SandboxCommand, 'command' | 'environment' | 'grant' | 'memoryBytes' | 'secrets'> {
+export interface ServiceWorkload
+  extends
+    Omit<WorkloadIdentity, 'kind'>,
+    Pick<SandboxCommand, 'command' | 'environment' | 'grant' | 'memoryBytes' | 'secrets'> {
   /** Letters and digits that `inspect` reports, also to a later agent. */
   readonly version: string;
   /** Time between SIGTERM and SIGKILL. */

@@ -18,7 +18,11 @@ import { HeapCare } from './heap-care.ts';
 import { startAgent } from './runtime.ts';
 
 /** Runs until the signal. A fatal fault is recorded for `status` and `doctor`. */
-export async function runAgent(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function runAgent(
+  features: readonly Feature[],
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
   const runDirectory = absolute(invocation.text('runDir')) ?? RUN_DIRECTORY;
   try {
     const code = await runUntilStopped(features, invocation, context, runDirectory);
@@ -31,13 +35,23 @@ export async function runAgent(features: readonly Feature[], invocation: Invocat
   }
 }
 
-async function tell(error: unknown, runDirectory: string, invocation: Invocation, { env, signal }: VerbContext): Promise<void> {
+async function tell(
+  error: unknown,
+  runDirectory: string,
+  invocation: Invocation,
+  { env, signal }: VerbContext,
+): Promise<void> {
   const { showStartFailure } = await import('#agent/features/onboarding/start-failure.ts');
   const log = createLog({ threshold: 'notice', env, isTerminal: process.stderr.isTTY });
   await showStartFailure({ error, runDirectory, facts: absolute(invocation.text('facts')) ?? null, log, signal });
 }
 
-async function runUntilStopped(features: readonly Feature[], invocation: Invocation, { env, signal }: VerbContext, runDirectory: string): Promise<ExitCode> {
+async function runUntilStopped(
+  features: readonly Feature[],
+  invocation: Invocation,
+  { env, signal }: VerbContext,
+  runDirectory: string,
+): Promise<ExitCode> {
   const settings = await loadConfig(absolute(invocation.text('config')), {
     port: invocation.number('port'),
     facts: absolute(invocation.text('facts')),

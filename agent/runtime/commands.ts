@@ -17,7 +17,8 @@ export function generalCommands(features: readonly Feature[]): readonly CommandG
             ['robonet explain RN-AGENT-001', 'an error code'],
           ],
           exits: [[EXIT.badInput, 'no such code']],
-          run: async (invocation, context) => (await import('./explain-command.ts')).explain(features, invocation, context),
+          run: async (invocation, context) =>
+            (await import('./explain-command.ts')).explain(features, invocation, context),
         },
       ],
     },
@@ -29,16 +30,26 @@ export function generalCommands(features: readonly Feature[]): readonly CommandG
           summary: 'run the node in the foreground, or manage it as a service',
           options: [
             { flags: '--config <file>', text: 'configuration (default: /etc/robonet/config.yaml)' },
-            { flags: '--state-dir <folder>', text: 'folder for identity, journals and events (default: /var/lib/robonet)' },
+            {
+              flags: '--state-dir <folder>',
+              text: 'folder for identity, journals and events (default: /var/lib/robonet)',
+            },
             { flags: '--run-dir <folder>', text: 'folder for the socket (default: /run/robonet)' },
             { flags: '--port <port>', text: 'TCP port for other nodes', parse: parsePort },
             { flags: '--name <name>', text: "the node's name (default: the host name)" },
             { flags: '--facts <folder>', text: 'for tests: a folder to read instead of /sys and /proc' },
-            { flags: '--log-level <level>', text: 'log level', choices: ['error', 'warning', 'notice', 'info', 'debug'] },
+            {
+              flags: '--log-level <level>',
+              text: 'log level',
+              choices: ['error', 'warning', 'notice', 'info', 'debug'],
+            },
           ],
           examples: [
             ['robonet agent', 'until Ctrl-C'],
-            ['robonet agent --state-dir ./a --run-dir ./a --port 7500', 'a second agent on the same machine, for experiments'],
+            [
+              'robonet agent --state-dir ./a --run-dir ./a --port 7500',
+              'a second agent on the same machine, for experiments',
+            ],
             ['sudo robonet agent install', 'as a service, now and at every boot'],
           ],
           exits: [
@@ -47,7 +58,8 @@ export function generalCommands(features: readonly Feature[]): readonly CommandG
             [EXIT.unavailable, 'state or port cannot be used'],
           ],
           endsOnSignal: true,
-          run: async (invocation, context) => (await import('./agent-command.ts')).runAgent(features, invocation, context),
+          run: async (invocation, context) =>
+            (await import('./agent-command.ts')).runAgent(features, invocation, context),
         },
         {
           name: 'version',

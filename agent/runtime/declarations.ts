@@ -28,7 +28,8 @@ export async function findDeclaration<Section extends NamedSection>(
   for (const feature of features) {
     if (name.includes('.') && !name.startsWith(`${feature.name}.`)) continue;
     const specs = (await contractOf(feature))[section];
-    if (specs !== undefined && Object.hasOwn(specs, name)) return { feature, spec: specs[name] as Declaration<Section>['spec'] };
+    if (specs !== undefined && Object.hasOwn(specs, name))
+      return { feature, spec: specs[name] as Declaration<Section>['spec'] };
   }
   return undefined;
 }

@@ -8,7 +8,9 @@ import { allEventCodes } from './event-codes.ts';
 
 const eventCodes = await allEventCodes(features);
 
-const sources = [...readTree(resolve(import.meta.dirname, '../..'))].filter(([path]) => /^(mesh|agent)\/.*\.ts$/.test(path) && !isTest(path));
+const sources = [...readTree(resolve(import.meta.dirname, '../..'))].filter(
+  ([path]) => /^(mesh|agent)\/.*\.ts$/.test(path) && !isTest(path),
+);
 
 /** Codes in calls that record an event or name a problem. */
 const USES = /(?:\b(?:event|incident|problem)\(\s*|#event\(\s*|\.record\(\{\s*code: )'([A-Z][A-Z_]+)'/g;

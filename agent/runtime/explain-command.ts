@@ -8,7 +8,11 @@ import { printable, renderPairs } from '#core/terminal/table.ts';
 import { allErrors } from './declarations.ts';
 import { allEventCodes } from './event-codes.ts';
 
-export async function explain(features: readonly Feature[], invocation: Invocation, { output }: VerbContext): Promise<undefined> {
+export async function explain(
+  features: readonly Feature[],
+  invocation: Invocation,
+  { output }: VerbContext,
+): Promise<undefined> {
   const faults = await allErrors(features);
   const { refusalCodes, refusalText, isRefusalCode } = await import('#mesh/wire/refusal.ts');
   const eventCodes = await allEventCodes(features);
@@ -34,7 +38,10 @@ export async function explain(features: readonly Feature[], invocation: Invocati
           ['why', entry.why],
           ['effect', entry.effect],
           ['next', entry.next],
-          ['again', { never: 'retrying will not help', later: 'may work later', now: 'retry immediately' }[entry.retry]],
+          [
+            'again',
+            { never: 'retrying will not help', later: 'may work later', now: 'retry immediately' }[entry.retry],
+          ],
           ['exit', String(entry.exit)],
         ],
         '  ',
@@ -45,7 +52,10 @@ export async function explain(features: readonly Feature[], invocation: Invocati
   const text = isRefusalCode(code) ? refusalText(code) : eventCodes.get(code);
   if (text === undefined) {
     const suggestion = nearest(code, [...Object.keys(faults), ...refusalCodes, ...eventCodes.keys()]);
-    throw new Fault('RN-AGENT-013', `unknown code '${printable(code)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
+    throw new Fault(
+      'RN-AGENT-013',
+      `unknown code '${printable(code)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
+    );
   }
   output.document('explanation', { code, kind: isRefusalCode(code) ? 'refusal' : 'event', title: text });
   output.line(`${code}: ${text}`);

@@ -10,13 +10,28 @@ import { defineErrors, Fault } from '#core/errors/fault.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
 const errors = defineErrors({
-  'RN-SAMPLE-001': { title: 'full', why: 'A test.', effect: 'Nothing was stored.', next: 'Make room.', retry: 'later', exit: EXIT.tryAgain },
+  'RN-SAMPLE-001': {
+    title: 'full',
+    why: 'A test.',
+    effect: 'Nothing was stored.',
+    next: 'Make room.',
+    retry: 'later',
+    exit: EXIT.tryAgain,
+  },
 });
 const full = { code: 'RN-SAMPLE-001', message: 'no room', next: 'Make room.', retry: 'later', exit: 75 };
 const spec = { summary: '', role: 'user', risk: 'read', access: 'read', input: z.object({}), output: z.unknown() };
 const contract = {
-  api: { 'sample.echo': { ...spec, streams: 'bytes' }, 'sample.count': { ...spec, streams: 'items' }, 'sample.fail': spec },
-  rpc: { 'sample.hello': { ...spec, input: z.object({ text: z.string().max(5) }) }, 'sample.wait': { ...spec, access: 'work' }, 'sample.fail': spec },
+  api: {
+    'sample.echo': { ...spec, streams: 'bytes' },
+    'sample.count': { ...spec, streams: 'items' },
+    'sample.fail': spec,
+  },
+  rpc: {
+    'sample.hello': { ...spec, input: z.object({ text: z.string().max(5) }) },
+    'sample.wait': { ...spec, access: 'work' },
+    'sample.fail': spec,
+  },
 };
 const seen: string[] = [];
 const fail = () => {
@@ -56,23 +71,32 @@ afterAll(() => mesh.stop());
 
 test('a service starts once, on first use, and learns who calls', async () => {
   expect(seen).toEqual([]);
-  const [reply] = await Promise.all([1, 2].map(() => rpc.call('cellar', 'sample.hello', { text: 'hi' }, { traceId: 't1' })));
+  const [reply] = await Promise.all(
+    [1, 2].map(() => rpc.call('cellar', 'sample.hello', { text: 'hi' }, { traceId: 't1' })),
+  );
   expect(reply).toEqual({ text: 'hi', from: attic.node.status().self.aid, traceId: 't1' });
   expect(seen).toEqual(['start cellar']);
 });
 
-test.each(['attic', 'cellar'])('a call to %s is validated, returns declared errors whole, and can be cancelled or time out', async (node) => {
-  await expect(rpc.call(node, 'sample.hello', { text: 'too long' })).rejects.toThrow('invalid text: expected at most 5 characters');
-  await expect(rpc.call(node, 'sample.fail', {})).rejects.toMatchObject(full);
-  const caller = new AbortController();
-  const waiting = rpc.call(node, 'sample.wait', {}, { signal: caller.signal, traceId: node, timeoutMs: 60_000 });
-  await eventually(() => expect(seen).toContain(`waiting ${node}`));
-  caller.abort();
-  await expect(waiting).rejects.toMatchObject({ code: 'RN-CLI-003' });
-  await eventually(() => expect(seen).toContain(`aborted ${node}`));
-  await expect(rpc.call(node, 'sample.wait', {}, { timeoutMs: 50, traceId: `late ${node}` })).rejects.toMatchObject({ name: 'Fault' });
-  await eventually(() => expect(seen).toContain(`aborted late ${node}`));
-});
+test.each(['attic', 'cellar'])(
+  'a call to %s is validated, returns declared errors whole, and can be cancelled or time out',
+  async (node) => {
+    await expect(rpc.call(node, 'sample.hello', { text: 'too long' })).rejects.toThrow(
+      'invalid text: expected at most 5 characters',
+    );
+    await expect(rpc.call(node, 'sample.fail', {})).rejects.toMatchObject(full);
+    const caller = new AbortController();
+    const waiting = rpc.call(node, 'sample.wait', {}, { signal: caller.signal, traceId: node, timeoutMs: 60_000 });
+    await eventually(() => expect(seen).toContain(`waiting ${node}`));
+    caller.abort();
+    await expect(waiting).rejects.toMatchObject({ code: 'RN-CLI-003' });
+    await eventually(() => expect(seen).toContain(`aborted ${node}`));
+    await expect(rpc.call(node, 'sample.wait', {}, { timeoutMs: 50, traceId: `late ${node}` })).rejects.toMatchObject({
+      name: 'Fault',
+    });
+    await eventually(() => expect(seen).toContain(`aborted late ${node}`));
+  },
+);
 
 test('a method cannot be called with a weaker right than it declares', async () => {
   const reply = await attic.node.request('cellar', 'rpc.member', pack(['1', 'sample.wait', {}, 10_000, '']), 10_000);
@@ -90,7 +114,9 @@ test('an error in the middle of a stream or an upload reaches the caller', async
   const items = attic.client.stream('sample.count', {});
   expect([(await items.next()).value, (await items.next()).value]).toEqual([1, 2]);
   await expect(items.next()).rejects.toMatchObject(full);
-  await expect(attic.client.call('sample.fail', {}, { body: Readable.from(Array(500).fill(Buffer.alloc(100_000))) })).rejects.toMatchObject(full);
+  await expect(
+    attic.client.call('sample.fail', {}, { body: Readable.from(Array(500).fill(Buffer.alloc(100_000))) }),
+  ).rejects.toMatchObject(full);
 });
 
 test('a database survives a restart and gets only the migrations it lacks', async () => {
@@ -99,6 +125,8 @@ test('a database survives a restart and gets only the migrations it lacks', asyn
   await shed.platform('sample').state.database({ migrations: [first] });
   await shed.stop();
   await shed.start();
-  const database = await shed.platform('sample').state.database({ migrations: [first, 'ALTER TABLE notes ADD pinned DEFAULT 0'] });
+  const database = await shed
+    .platform('sample')
+    .state.database({ migrations: [first, 'ALTER TABLE notes ADD pinned DEFAULT 0'] });
   expect(database.prepare('SELECT * FROM notes').all()).toEqual([{ text: 'kept', pinned: 0 }]);
 });

@@ -61,23 +61,38 @@ export class FeatureHost {
     this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
     this.#members = new Members(node);
     this.#quotas = new StoreQuotas(node.store, environment.healthRegistry.for('store'));
-    this.#dataDisk = new DataDisk(environment.stateDirectory, environment.stateRegistry.forFeature('agent'), () => this.#members.self().aid);
+    this.#dataDisk = new DataDisk(
+      environment.stateDirectory,
+      environment.stateRegistry.forFeature('agent'),
+      () => this.#members.self().aid,
+    );
     this.authority = new Authority(node, this.#members, environment.clock);
     this.#announcer = new Announcer(node, liveSettings);
-    this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) => this.#announcer.set('platform', { failed }));
+    this.#failures = new StartFailures(environment, this.#stopping.signal, (failed) =>
+      this.#announcer.set('platform', { failed }),
+    );
     this.#rpc = new PeerRpc(node, this.#members, this.authority, (method) => this.#route('rpc', method));
-    this.#streams = new PeerStreams(node.streams, this.#members, this.authority, (name) => this.#route('streams', name));
-    this.#topics = new PeerTopics(node.topics, async (name) => (await findDeclaration(features, 'topics', name))?.spec, environment.log);
-    node.streams.onUnknown = async (name) => void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
+    this.#streams = new PeerStreams(node.streams, this.#members, this.authority, (name) =>
+      this.#route('streams', name),
+    );
+    this.#topics = new PeerTopics(
+      node.topics,
+      async (name) => (await findDeclaration(features, 'topics', name))?.spec,
+      environment.log,
+    );
+    node.streams.onUnknown = async (name) =>
+      void (await Promise.all([this.#streams.load(name), this.#topics.load(name)]));
     this.#operations = new Operations(node, (name) => this.#route('operations', name), this.#stopping.signal);
     this.#workloads = new WorkloadRegistry({
       ...environment,
       isSelf: (aid) => aid === this.#members.self().aid,
-      hooks: async (aid) => (await Promise.all([...this.#running.values()].map(async (service) => service.drain?.(aid) ?? []))).flat(),
+      hooks: async (aid) =>
+        (await Promise.all([...this.#running.values()].map(async (service) => service.drain?.(aid) ?? []))).flat(),
     });
     setMaxListeners(0, this.#stopping.signal);
     for (const feature of features)
-      for (const [name, access] of Object.entries(feature.wire ?? {})) node.handle(name, (body, from) => this.#callWire(feature, name, body, from), access);
+      for (const [name, access] of Object.entries(feature.wire ?? {}))
+        node.handle(name, (body, from) => this.#callWire(feature, name, body, from), access);
   }
 
   /** Starts the background services. Call after the node has started and holds the lock on the state folder. */
@@ -99,7 +114,10 @@ export class FeatureHost {
     this.#stopping.abort();
     await withinStartLimit(Promise.allSettled(this.#starting.values()));
     await Promise.all([...this.#campaigns].map(async (stop) => stop()));
-    await stopAll([...this.#cleanUps, ...this.#environment.features.map((feature) => () => this.#running.get(feature)?.stop?.())]);
+    await stopAll([
+      ...this.#cleanUps,
+      ...this.#environment.features.map((feature) => () => this.#running.get(feature)?.stop?.()),
+    ]);
   }
 
   platformFor(feature: Feature, signal = this.#stopping.signal): Platform {
@@ -112,7 +130,13 @@ export class FeatureHost {
       authority: this.authority,
       as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),
       store,
-      leader: createLeader({ node, store, health: this.#environment.healthRegistry.for(feature.name, signal), signal, campaigns: this.#campaigns }),
+      leader: createLeader({
+        node,
+        store,
+        health: this.#environment.healthRegistry.for(feature.name, signal),
+        signal,
+        campaigns: this.#campaigns,
+      }),
       directory,
       config: this.#environment.liveSettings.forFeature(feature.name),
       members: this.#members,
@@ -129,10 +153,14 @@ export class FeatureHost {
       problems: (only) => this.#problems(only),
       featuresInUse: () =>
         this.#environment.features
-          .filter((each) => this.#starting.has(each) || node.store.local.list(`${each.name}/`, { limit: 1 }).entries.length > 0)
+          .filter(
+            (each) =>
+              this.#starting.has(each) || node.store.local.list(`${each.name}/`, { limit: 1 }).entries.length > 0,
+          )
           .map(({ name }) => name),
       metrics: () => [...this.#running.values()].flatMap((service) => service.metrics?.() ?? []),
-      overview: async () => (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
+      overview: async () =>
+        (await Promise.all([...this.#running.values()].map(async (service) => service.overview?.() ?? []))).flat(),
     };
     return platform;
   }
@@ -162,7 +190,9 @@ export class FeatureHost {
       spec: declared.spec,
       invoke: (input, context) => {
         const started = section === 'rpc' ? this.#started.get(declared.feature) : undefined;
-        return started === undefined ? this.#service(declared.feature).then((service) => handle(service, input, context)) : handle(started, input, context);
+        return started === undefined
+          ? this.#service(declared.feature).then((service) => handle(service, input, context))
+          : handle(started, input, context);
       },
     };
   }
@@ -196,7 +226,13 @@ export class FeatureHost {
         return (only ?? name) === name ? (service.problems?.() ?? []) : [];
       } catch (error) {
         return [
-          { code: 'CHECK_FAILED', severity: 'warning', subject: name, text: `the health of ${name} is unknown: ${messageOf(error)}`, next: nextStepFor(error) },
+          {
+            code: 'CHECK_FAILED',
+            severity: 'warning',
+            subject: name,
+            text: `the health of ${name} is unknown: ${messageOf(error)}`,
+            next: nextStepFor(error),
+          },
         ];
       }
     });
@@ -209,7 +245,10 @@ export class FeatureHost {
 
   #watch(feature: Feature): void {
     try {
-      const cleanUp = typeof feature.background === 'function' ? feature.background(this.platformFor(feature), () => void this.#wake(feature)) : undefined;
+      const cleanUp =
+        typeof feature.background === 'function'
+          ? feature.background(this.platformFor(feature), () => void this.#wake(feature))
+          : undefined;
       if (cleanUp !== undefined) this.#cleanUps.push(cleanUp);
       this.#failures.clear(feature.name);
     } catch (error) {

@@ -27,7 +27,16 @@ import { type Stop, stopAll } from './stop-all.ts';
 
 export interface AgentOptions extends Omit<
   AgentEnvironment,
-  'node' | 'clock' | 'binding' | 'liveSettings' | 'redactor' | 'logFeed' | 'spans' | 'io' | 'healthRegistry' | 'stateRegistry'
+  | 'node'
+  | 'clock'
+  | 'binding'
+  | 'liveSettings'
+  | 'redactor'
+  | 'logFeed'
+  | 'spans'
+  | 'io'
+  | 'healthRegistry'
+  | 'stateRegistry'
 > {
   readonly transport?: Transport;
   readonly createNode?: typeof createMeshNode;
@@ -90,7 +99,10 @@ async function startParts(
       log(problem === undefined ? 'notice' : 'error', problem?.text ?? 'the state disk can be written again');
     },
     binding: async (kind) => {
-      const chosen = await chooseBinding(kind ?? settings.hardware_binding, { root: openFacts(settings.facts ?? null), crypto: createNodeCrypto() });
+      const chosen = await chooseBinding(kind ?? settings.hardware_binding, {
+        root: openFacts(settings.facts ?? null),
+        crypto: createNodeCrypto(),
+      });
       binding = { kind: chosen.binding.kind, reason: chosen.reason, facts: Object.fromEntries(chosen.binding.facts) };
       return chosen.binding;
     },
@@ -120,7 +132,13 @@ async function startParts(
   await host.start();
 
   const socketPath = join(options.runDirectory, SOCKET_NAME);
-  const api = await serveApi({ path: socketPath, route: host.route, authority: host.authority, events: node, onProblem: (text) => log('warning', text) });
+  const api = await serveApi({
+    path: socketPath,
+    route: host.route,
+    authority: host.authority,
+    events: node,
+    onProblem: (text) => log('warning', text),
+  });
   stops.push(() => api.close());
   node.serveOperators((stream, operator) => api.accept(stream, operator));
   await host.ready();

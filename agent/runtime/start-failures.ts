@@ -22,7 +22,11 @@ export class StartFailures {
   readonly #signal: AbortSignal;
   readonly #announce: (features: readonly string[]) => void;
 
-  constructor(environment: Pick<AgentEnvironment, 'clock' | 'log' | 'healthRegistry'>, signal: AbortSignal, announce: (features: readonly string[]) => void) {
+  constructor(
+    environment: Pick<AgentEnvironment, 'clock' | 'log' | 'healthRegistry'>,
+    signal: AbortSignal,
+    announce: (features: readonly string[]) => void,
+  ) {
     this.#environment = environment;
     this.#health = environment.healthRegistry.for('features');
     this.#signal = signal;
@@ -38,7 +42,11 @@ export class StartFailures {
 
   recordSlow(feature: string): void {
     const cause = `it is still starting after ${String(START_SLOW_MS / 1000)} s`;
-    this.#set(feature, { cause, retryMs: this.#failures.get(feature)?.retryMs ?? 0 }, 'Run `robonet doctor` on that node, and check its disks and mounts.');
+    this.#set(
+      feature,
+      { cause, retryMs: this.#failures.get(feature)?.retryMs ?? 0 },
+      'Run `robonet doctor` on that node, and check its disks and mounts.',
+    );
   }
 
   clear(feature: string): void {

@@ -27,7 +27,8 @@ const codesOf = (agent) =>
     .problems()
     .map(({ code }) => code);
 const put = (agent, key) => agent.client.call('kv.put', { key, value: 'x' });
-const keysOf = async (agent) => (await agent.client.call('kv.list', { prefix: '', local: true })).entries.map(({ key }) => key);
+const keysOf = async (agent) =>
+  (await agent.client.call('kv.list', { prefix: '', local: true })).entries.map(({ key }) => key);
 
 test('a member stays connected, and catches up when its disk works again', async () => {
   const [attic, shed] = mesh.agents;
@@ -45,7 +46,9 @@ test('a member stays connected, and catches up when its disk works again', async
 test('a sole voter acknowledges nothing, can be read and restarted, and resumes as itself', async () => {
   const [attic, shed] = mesh.agents;
   broken.add('attic');
-  await expect(attic.node.invite({ role: 'member', uses: 1, expiresInMs: 600_000, label: null })).rejects.toThrow('EROFS');
+  await expect(attic.node.invite({ role: 'member', uses: 1, expiresInMs: 600_000, label: null })).rejects.toThrow(
+    'EROFS',
+  );
   for (const restart of [false, true]) {
     if (restart) {
       await attic.stop();
@@ -53,16 +56,25 @@ test('a sole voter acknowledges nothing, can be read and restarted, and resumes 
       fs.rmSync(`${attic.directory}/state/lock`);
       await attic.start();
     }
-    await eventually(async () => expect([await keysOf(attic), codesOf(attic)]).toEqual([['a', 'b', 'c'], expect.arrayContaining(['STATE_DISK_READ_ONLY'])]));
+    await eventually(async () =>
+      expect([await keysOf(attic), codesOf(attic)]).toEqual([
+        ['a', 'b', 'c'],
+        expect.arrayContaining(['STATE_DISK_READ_ONLY']),
+      ]),
+    );
     await expect(put(attic, 'never')).rejects.toThrow('EROFS');
     expect((await attic.robonet(['status'])).out).toContain('read-only or failing');
   }
-  await eventually(async () => expect((await shed.robonet(['status'])).out).toContain('attic is offline: its state disk is read-only or failing'));
+  await eventually(async () =>
+    expect((await shed.robonet(['status'])).out).toContain('attic is offline: its state disk is read-only or failing'),
+  );
   broken.clear();
   await eventually(() => put(shed, 'd'));
   expect(await keysOf(attic)).toEqual(['a', 'b', 'c', 'd']);
   for (const { node } of mesh.agents) {
     expect(node.status().nodes.filter(({ self, trust }) => !self && trust?.standing !== 'clear')).toEqual([]);
-    expect(node.recentEvents(200).filter(({ code }) => /ROLLED_BACK|DAMAGED|CONTESTED|DEGRADED|LEDGER_CUT/.test(code))).toEqual([]);
+    expect(
+      node.recentEvents(200).filter(({ code }) => /ROLLED_BACK|DAMAGED|CONTESTED|DEGRADED|LEDGER_CUT/.test(code)),
+    ).toEqual([]);
   }
 }, 60_000);

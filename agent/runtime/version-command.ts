@@ -15,6 +15,8 @@ export function showVersion(_invocation: Invocation, { output }: VerbContext): u
     arch: process.arch,
     platform: process.platform,
   });
-  output.line(`robonet ${version} (build ${build}, ${process.platform}-${process.arch}, Node ${process.versions.node})`);
+  output.line(
+    `robonet ${version} (build ${build}, ${process.platform}-${process.arch}, Node ${process.versions.node})`,
+  );
   return undefined;
 }

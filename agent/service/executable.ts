@@ -19,7 +19,9 @@ export function serviceExecutable(): string {
   const current = currentExecutable();
   if (current !== undefined) return current;
   if (existsSync(packagedUnitPath)) return packagedExecutablePath;
-  return lstatSync(executablePath, { throwIfNoEntry: false })?.isSymbolicLink() === true ? ALTERNATIVE_PATH : executablePath;
+  return lstatSync(executablePath, { throwIfNoEntry: false })?.isSymbolicLink() === true
+    ? ALTERNATIVE_PATH
+    : executablePath;
 }
 
 /** A program that runs from source cannot be copied, so its service runs it in place. */
@@ -30,7 +32,10 @@ export function serviceCommand(): readonly string[] {
 /** Whether `path` holds this very program. */
 export function isThisProgram(path: string): boolean {
   if (path === selfCommand()[0]) return true;
-  return statSync(path, { throwIfNoEntry: false })?.size === statSync(process.execPath).size && readFileSync(path).equals(readFileSync(process.execPath));
+  return (
+    statSync(path, { throwIfNoEntry: false })?.size === statSync(process.execPath).size &&
+    readFileSync(path).equals(readFileSync(process.execPath))
+  );
 }
 
 /** Copies this program to `path`, atomically and durably. */

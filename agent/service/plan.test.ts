@@ -6,11 +6,26 @@ import { describe, expect, it } from 'vitest';
 import { describeStep, planInstall, planUninstall, type ServiceFacts } from '#agent/service/plan.ts';
 import { unitExecutable, unitText } from '#provisioner/plan/unit.ts';
 
-const blank: ServiceFacts = { systemd: true, unit: null, packaged: false, enabled: false, active: false, outdated: true, supervised: false };
-const target = { unitPath: '/etc/systemd/system/robonet.service', unitName: 'robonet.service', unit: unitText(['/usr/local/bin/robonet']), start: true };
+const blank: ServiceFacts = {
+  systemd: true,
+  unit: null,
+  packaged: false,
+  enabled: false,
+  active: false,
+  outdated: true,
+  supervised: false,
+};
+const target = {
+  unitPath: '/etc/systemd/system/robonet.service',
+  unitName: 'robonet.service',
+  unit: unitText(['/usr/local/bin/robonet']),
+  start: true,
+};
 const done: ServiceFacts = { ...blank, unit: target.unit, enabled: true, active: true, outdated: false };
-const install = (facts: Partial<ServiceFacts>, start = true): readonly string[] => planInstall({ ...blank, ...facts }, { ...target, start }).map(describeStep);
-const remove = (facts: ServiceFacts, purge: readonly string[] = []): readonly string[] => planUninstall(facts, { ...target, purge }).map(describeStep);
+const install = (facts: Partial<ServiceFacts>, start = true): readonly string[] =>
+  planInstall({ ...blank, ...facts }, { ...target, start }).map(describeStep);
+const remove = (facts: ServiceFacts, purge: readonly string[] = []): readonly string[] =>
+  planUninstall(facts, { ...target, purge }).map(describeStep);
 
 describe('installing', () => {
   it('writes the unit, enables and starts it on a blank machine', () => {
@@ -35,7 +50,10 @@ describe('installing', () => {
   });
   it('leaves the unit of a Debian package where it is', () => {
     const packaged = { ...done, packaged: true };
-    expect(install({ ...packaged, enabled: false, active: false })).toEqual(['run systemctl enable robonet.service', 'run systemctl start robonet.service']);
+    expect(install({ ...packaged, enabled: false, active: false })).toEqual([
+      'run systemctl enable robonet.service',
+      'run systemctl start robonet.service',
+    ]);
     expect(remove(packaged)).toEqual([
       'run systemctl stop robonet.service',
       'run systemctl stop robonet-service-*.service',
@@ -82,7 +100,9 @@ describe('the unit', () => {
     const folder = mkdtempSync(join(tmpdir(), 'unit-'));
     try {
       writeFileSync(join(folder, 'robonet.service'), unitText([process.execPath]));
-      const { stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', join(folder, 'robonet.service')], { encoding: 'utf8' });
+      const { stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', join(folder, 'robonet.service')], {
+        encoding: 'utf8',
+      });
       expect(stderr.split('\n').filter((line) => line.includes('robonet.service:'))).toEqual([]);
     } finally {
       rmSync(folder, { recursive: true });

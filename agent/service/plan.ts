@@ -37,7 +37,9 @@ export interface InstallTarget {
 export function planInstall(facts: ServiceFacts, target: InstallTarget): readonly ServiceStep[] {
   if (!facts.systemd) {
     if (!target.start || (facts.supervised && !facts.outdated)) return [];
-    return facts.supervised ? [{ kind: 'stop-supervised' }, { kind: 'start-supervised' }] : [{ kind: 'start-supervised' }];
+    return facts.supervised
+      ? [{ kind: 'stop-supervised' }, { kind: 'start-supervised' }]
+      : [{ kind: 'start-supervised' }];
   }
   const steps: ServiceStep[] = [];
   const changed = facts.unit !== target.unit;
@@ -63,7 +65,10 @@ export function planUninstall(
     if (facts.unit !== null) steps.push({ ...systemctl('stop', 'robonet-service-*.service'), optional: true });
     if (facts.enabled) steps.push(systemctl('disable', target.unitName));
     if (facts.unit !== null && !facts.packaged)
-      steps.push({ kind: 'remove-file', path: target.unitPath }, systemctl('daemon-reload'), { ...systemctl('reset-failed', target.unitName), optional: true });
+      steps.push({ kind: 'remove-file', path: target.unitPath }, systemctl('daemon-reload'), {
+        ...systemctl('reset-failed', target.unitName),
+        optional: true,
+      });
   } else if (facts.unit !== null && !facts.packaged) steps.push({ kind: 'remove-file', path: target.unitPath });
   return [...steps, ...target.purge.map((path): ServiceStep => ({ kind: 'remove-directory', path }))];
 }

@@ -3,7 +3,14 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createClient } from '#agent/api/client.ts';
 import { endWords, forgetEnd, lastEnd } from '#agent/api/last-end.ts';
-import { CONFIG_DIRECTORY, RUN_DIRECTORY, SOCKET_NAME, STATE_DIRECTORY, UNIT_NAME, UNIT_PATH } from '#agent/platform/paths.ts';
+import {
+  CONFIG_DIRECTORY,
+  RUN_DIRECTORY,
+  SOCKET_NAME,
+  STATE_DIRECTORY,
+  UNIT_NAME,
+  UNIT_PATH,
+} from '#agent/platform/paths.ts';
 import { copyThisProgram, isThisProgram, serviceCommand } from '#agent/service/executable.ts';
 import { describeStep, planInstall, planUninstall, type ServiceFacts, type ServiceStep } from '#agent/service/plan.ts';
 import { selfCommand } from '#agent/platform/self-command.ts';
@@ -29,7 +36,8 @@ export async function installPlan(start: boolean): Promise<readonly ServiceStep[
   const command = serviceCommand();
   const [path = ''] = command;
   const unit = facts.packaged && facts.unit !== null ? facts.unit : unitText(command, deviceGroups());
-  const copy: readonly ServiceStep[] = facts.packaged || (isThisProgram(path) && !isPrivate(path)) ? [] : [{ kind: 'copy-program', path }];
+  const copy: readonly ServiceStep[] =
+    facts.packaged || (isThisProgram(path) && !isPrivate(path)) ? [] : [{ kind: 'copy-program', path }];
   return [...copy, ...accessPlan(), ...planInstall(facts, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit, start })];
 }
 
@@ -43,23 +51,41 @@ export async function setupPlan(isAnswering: boolean): Promise<readonly ServiceS
   const facts = await serviceFacts();
   if (isAnswering && !facts.active && !facts.supervised) return [];
   if (facts.systemd ? facts.unit === null : !facts.supervised) return await installPlan(true);
-  return [...accessPlan(), ...planInstall({ ...facts, outdated: false }, { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit: facts.unit ?? '', start: true })];
+  return [
+    ...accessPlan(),
+    ...planInstall(
+      { ...facts, outdated: false },
+      { unitPath: UNIT_PATH, unitName: UNIT_NAME, unit: facts.unit ?? '', start: true },
+    ),
+  ];
 }
 
 function accessPlan(): readonly ServiceStep[] {
-  return [...(existsSync(CONFIG_DIRECTORY) ? [] : [{ kind: 'make-directory', path: CONFIG_DIRECTORY } as const]), ...groupPlan()];
+  return [
+    ...(existsSync(CONFIG_DIRECTORY) ? [] : [{ kind: 'make-directory', path: CONFIG_DIRECTORY } as const]),
+    ...groupPlan(),
+  ];
 }
 
 /** Steps of `agent uninstall`. */
 export async function uninstallPlan(purge: boolean): Promise<readonly ServiceStep[]> {
   const [executable = ''] = serviceCommand();
-  const leftovers = [previousPath(executable), ...(purge ? [STATE_DIRECTORY, CONFIG_DIRECTORY, RUN_DIRECTORY] : [])].filter((path) => existsSync(path));
+  const leftovers = [
+    previousPath(executable),
+    ...(purge ? [STATE_DIRECTORY, CONFIG_DIRECTORY, RUN_DIRECTORY] : []),
+  ].filter((path) => existsSync(path));
   const group = existsSync(packagedUnitPath) ? [] : groupRemovalPlan();
-  return [...planUninstall(await serviceFacts(), { unitPath: UNIT_PATH, unitName: UNIT_NAME, purge: leftovers }), ...group];
+  return [
+    ...planUninstall(await serviceFacts(), { unitPath: UNIT_PATH, unitName: UNIT_NAME, purge: leftovers }),
+    ...group,
+  ];
 }
 
 /** Do the steps in order and return warnings. A failed step stops the rest, unless the agent can run without it. */
-export async function perform(steps: readonly ServiceStep[], onStep: (step: ServiceStep) => void): Promise<readonly string[]> {
+export async function perform(
+  steps: readonly ServiceStep[],
+  onStep: (step: ServiceStep) => void,
+): Promise<readonly string[]> {
   if (steps.length > 0) requireRoot();
   const warnings: string[] = [];
   for (const step of steps) {
@@ -82,12 +108,18 @@ export async function startService(): Promise<void> {
   forgetEnd(RUN_DIRECTORY);
   try {
     await performStep(
-      facts.systemd && facts.unit !== null ? { kind: 'systemctl', arguments: ['start', UNIT_NAME], optional: false } : { kind: 'start-supervised' },
+      facts.systemd && facts.unit !== null
+        ? { kind: 'systemctl', arguments: ['start', UNIT_NAME], optional: false }
+        : { kind: 'start-supervised' },
     );
   } catch (error) {
     const end = lastEnd(RUN_DIRECTORY);
     if (end === undefined) throw error;
-    throw new Fault('RN-AGENT-011', `the agent did not start: ${endWords(end)}`, { cause: error, effect: 'The agent is not running.', next: end.next });
+    throw new Fault('RN-AGENT-011', `the agent did not start: ${endWords(end)}`, {
+      cause: error,
+      effect: 'The agent is not running.',
+      next: end.next,
+    });
   }
 }
 
@@ -129,7 +161,8 @@ async function serviceFacts(): Promise<ServiceFacts> {
     unit: path === undefined ? null : readFileSync(path, 'utf8'),
     packaged: path === packagedUnitPath,
     enabled: systemd && systemctl(['is-enabled', '--quiet', UNIT_NAME]).status === 0,
-    active: systemd && ['active', 'activating', 'reloading'].includes(systemctl(['is-active', UNIT_NAME]).stdout.trim()),
+    active:
+      systemd && ['active', 'activating', 'reloading'].includes(systemctl(['is-active', UNIT_NAME]).stdout.trim()),
     outdated: (await runningBuild()) !== buildIdentity.build,
     supervised: supervisorPid() !== undefined,
   };
@@ -166,14 +199,22 @@ async function performStep(step: ServiceStep): Promise<void> {
     case 'systemctl': {
       const { status, stderr } = systemctl(step.arguments);
       if (status !== 0 && !step.optional)
-        throw new Fault('RN-AGENT-011', `systemctl ${step.arguments.join(' ')} exited with code ${String(status)}: ${stderr.trim().split('\n')[0] ?? ''}`);
+        throw new Fault(
+          'RN-AGENT-011',
+          `systemctl ${step.arguments.join(' ')} exited with code ${String(status)}: ${stderr.trim().split('\n')[0] ?? ''}`,
+        );
       return;
     }
     case 'start-supervised': {
       const installed = serviceCommand();
       const [program = '', ...words] = existsSync(installed[0] ?? '') ? installed : selfCommand();
       forgetEnd(RUN_DIRECTORY);
-      spawn(program, [...words, 'agent', 'supervise'], { detached: true, stdio: 'ignore', cwd: '/', env: cleanEnvironment() }).unref();
+      spawn(program, [...words, 'agent', 'supervise'], {
+        detached: true,
+        stdio: 'ignore',
+        cwd: '/',
+        env: cleanEnvironment(),
+      }).unref();
       await until(() => supervisorPid() !== undefined, 'the supervisor did not start');
       return;
     }
@@ -187,7 +228,11 @@ async function performStep(step: ServiceStep): Promise<void> {
   }
 }
 
-function systemctl(words: readonly string[]): { readonly status: number | null; readonly stdout: string; readonly stderr: string } {
+function systemctl(words: readonly string[]): {
+  readonly status: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+} {
   const { status, stdout, stderr } = spawnSync('systemctl', [...words], { encoding: 'utf8', timeout: 120_000 });
   return { status, stdout: stdout ?? '', stderr: stderr ?? '' };
 }
@@ -195,7 +240,8 @@ function systemctl(words: readonly string[]): { readonly status: number | null; 
 async function until(condition: () => boolean, otherwise: string): Promise<void> {
   const deadline = performance.now() + STOP_MS_MAX;
   while (!condition()) {
-    if (performance.now() > deadline) throw new Fault('RN-AGENT-011', `${otherwise} within ${String(STOP_MS_MAX / 1_000)} s`);
+    if (performance.now() > deadline)
+      throw new Fault('RN-AGENT-011', `${otherwise} within ${String(STOP_MS_MAX / 1_000)} s`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }

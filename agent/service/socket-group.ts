@@ -13,7 +13,8 @@ export function groupPlan(): readonly ServiceStep[] {
   const [members, user] = [groupMembers(), invokingUser()];
   const steps: ServiceStep[] = [];
   if (members === null) steps.push({ kind: 'change-group', argv: ['groupadd', '--system', SOCKET_GROUP] });
-  if (user !== undefined && members?.includes(user) !== true) steps.push({ kind: 'change-group', argv: ['gpasswd', '--add', user, SOCKET_GROUP] });
+  if (user !== undefined && members?.includes(user) !== true)
+    steps.push({ kind: 'change-group', argv: ['gpasswd', '--add', user, SOCKET_GROUP] });
   return steps;
 }
 
@@ -23,7 +24,8 @@ export function groupRemovalPlan(): readonly ServiceStep[] {
 
 /** Opens the running agent's socket to the group and the invoking user. Does nothing unless called as root. */
 export function shareSocket(): void {
-  if (process.getuid?.() === 0) spawnSync('/bin/sh', ['-c', shareSocketScript, 'sh', invokingUser() ?? ''], { stdio: 'ignore', timeout: 30_000 });
+  if (process.getuid?.() === 0)
+    spawnSync('/bin/sh', ['-c', shareSocketScript, 'sh', invokingUser() ?? ''], { stdio: 'ignore', timeout: 30_000 });
 }
 
 function groupMembers(): readonly string[] | null {

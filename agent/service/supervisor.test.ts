@@ -13,9 +13,16 @@ afterEach(() => {
 });
 
 function run(script: string, signal: AbortSignal): Promise<number> {
-  return supervise({ command: ['/bin/sh', '-c', script], gate: ':', pidPath: join(folder, 'run', 'pid'), logDirectory: join(folder, 'state'), signal });
+  return supervise({
+    command: ['/bin/sh', '-c', script],
+    gate: ':',
+    pidPath: join(folder, 'run', 'pid'),
+    logDirectory: join(folder, 'state'),
+    signal,
+  });
 }
-const log = (): string => (existsSync(join(folder, 'state', 'agent.log')) ? readFileSync(join(folder, 'state', 'agent.log'), 'utf8') : '');
+const log = (): string =>
+  existsSync(join(folder, 'state', 'agent.log')) ? readFileSync(join(folder, 'state', 'agent.log'), 'utf8') : '';
 
 it('an agent that dies is started again, with a growing pause, and its words are kept', async () => {
   const ending = new AbortController();
@@ -28,7 +35,10 @@ it('an agent that dies is started again, with a growing pause, and its words are
 
 it('the signal ends the agent first, then the supervisor', async () => {
   const ending = new AbortController();
-  const ended = run('trap "echo asked to stop >&2; exit 0" TERM; echo ready >&2; while :; do sleep 0.05; done', ending.signal);
+  const ended = run(
+    'trap "echo asked to stop >&2; exit 0" TERM; echo ready >&2; while :; do sleep 0.05; done',
+    ending.signal,
+  );
   await expect.poll(log, { timeout: 5_000 }).toContain('ready');
   ending.abort();
   expect(await ended).toBe(0);

@@ -28,7 +28,13 @@ export interface SuperviseOptions {
 }
 
 export function superviseDefaults(command: readonly string[], signal: AbortSignal): SuperviseOptions {
-  return { command: [...command, 'agent'], gate: gateScript(command[0] ?? ''), pidPath: PID_PATH, logDirectory: STATE_DIRECTORY, signal };
+  return {
+    command: [...command, 'agent'],
+    gate: gateScript(command[0] ?? ''),
+    pidPath: PID_PATH,
+    logDirectory: STATE_DIRECTORY,
+    signal,
+  };
 }
 
 /** Supervise until the signal. */
@@ -37,7 +43,8 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
     appendLog(join(logDirectory, 'agent.log'), text);
   };
   const running = supervisorPid(pidPath);
-  if (running !== undefined && running !== process.pid) throw new Fault('RN-AGENT-004', `process ${String(running)} already supervises an agent`);
+  if (running !== undefined && running !== process.pid)
+    throw new Fault('RN-AGENT-004', `process ${String(running)} already supervises an agent`);
   mkdirSync(dirname(pidPath), { recursive: true, mode: 0o750 });
   mkdirSync(logDirectory, { recursive: true, mode: 0o700 });
   writeFileSync(pidPath, `${String(process.pid)}\n`, { mode: 0o644 });
@@ -53,7 +60,9 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
         return EXIT.badConfiguration;
       }
       delayMs = performance.now() - began > STABLE_MS ? RESTART_MS_MIN : Math.min(RESTART_MS_MAX, delayMs * 2);
-      log(`{"level":"warning","text":"the agent exited with code ${String(code)}; restarting in ${String(delayMs)} ms"}\n`);
+      log(
+        `{"level":"warning","text":"the agent exited with code ${String(code)}; restarting in ${String(delayMs)} ms"}\n`,
+      );
       await sleep(delayMs, signal);
     }
     return EXIT.ok;
@@ -65,7 +74,10 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
 function runOnce(command: readonly string[], signal: AbortSignal, log: (text: Buffer) => void): Promise<number | null> {
   const [program = '', ...words] = command;
   return new Promise((resolve) => {
-    const child = spawn(program, [...words], { stdio: ['ignore', 'ignore', 'pipe'], env: { ...MALLOC_ENVIRONMENT, ...process.env } });
+    const child = spawn(program, [...words], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      env: { ...MALLOC_ENVIRONMENT, ...process.env },
+    });
     const stop = (): void => {
       child.kill('SIGTERM');
       setTimeout(() => child.kill('SIGKILL'), KILL_MS).unref();

@@ -14,12 +14,16 @@ import { hasSystemd, isServiceRunning, perform, requireRoot, restartService } fr
 export async function allowAgentWrites(folder: string, restarts: boolean, note: (text: string) => void): Promise<void> {
   if (!hasSystemd() || !(await isServiceRunning())) return;
   const mountPoint = mountPointOf(realpathSync(folder));
-  if (/[\p{Cc}"\\]/u.test(mountPoint)) throw new Fault('RN-CLI-001', 'the path of the disk has a quote, a backslash or a control character');
+  if (/[\p{Cc}"\\]/u.test(mountPoint))
+    throw new Fault('RN-CLI-001', 'the path of the disk has a quote, a backslash or a control character');
   const path = join(`${UNIT_PATH}.d`, `disk-${createHash('sha256').update(mountPoint).digest('hex').slice(0, 8)}.conf`);
   if (!existsSync(path)) {
     requireRoot();
     const text = `# Written by robonet for a data disk. The agent also starts without the disk.\n[Service]\nReadWritePaths="-${mountPoint.replaceAll('%', '%%')}"\n`;
-    await perform([{ kind: 'make-directory', path: dirname(path) }, { kind: 'write-unit', path, text }, systemctl('daemon-reload')], () => undefined);
+    await perform(
+      [{ kind: 'make-directory', path: dirname(path) }, { kind: 'write-unit', path, text }, systemctl('daemon-reload')],
+      () => undefined,
+    );
   }
   if (!restarts) return;
   note(`restarting the agent, so that it may write to ${mountPoint}`);

@@ -14,21 +14,38 @@ const robonet = resolve('dist/robonet-linux-x64');
 const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
 
 try {
-  const laptop = await lab.addHost({ name: 'laptop', maker: 'intel', ownsKey: true, programs: { robonet, provision: resolve('dist/provision-linux-x64') } });
+  const laptop = await lab.addHost({
+    name: 'laptop',
+    maker: 'intel',
+    ownsKey: true,
+    programs: { robonet, provision: resolve('dist/provision-linux-x64') },
+  });
   // A lab host is a minimal Debian, without the zstd and openssl of a standard installation.
   const programs = compression === 'zstd' ? { zstd: '/usr/bin/zstd', openssl: '/usr/bin/openssl' } : {};
-  const hosts = await lab.addHosts(Array.from({ length: Number(count) }, (_, index) => ({ name: `board-${String(index + 1)}`, programs })));
+  const hosts = await lab.addHosts(
+    Array.from({ length: Number(count) }, (_, index) => ({ name: `board-${String(index + 1)}`, programs })),
+  );
   for (const host of hosts) await slowLink(host);
   await laptop.writeFile('/root/robonet.gz', await readFile('dist/robonet-linux-x64.gz'));
   await laptop.check(['robonet', 'init', 'bench']);
   const start = performance.now();
   if (way !== 'scp') {
-    await laptop.check(['provision', ...hosts.map((host) => `admin@${host.address}`), '--accept-new', '--yes', '--transport', way, '--json']);
+    await laptop.check([
+      'provision',
+      ...hosts.map((host) => `admin@${host.address}`),
+      '--accept-new',
+      '--yes',
+      '--transport',
+      way,
+      '--json',
+    ]);
   } else {
     for (const host of hosts) await byHand(laptop, host);
   }
   await untilMembers(laptop, hosts.length + 1);
-  process.stdout.write(`${JSON.stringify({ way, hosts: hosts.length, seconds: (performance.now() - start) / 1_000 })}\n`);
+  process.stdout.write(
+    `${JSON.stringify({ way, hosts: hosts.length, seconds: (performance.now() - start) / 1_000 })}\n`,
+  );
 } catch (error) {
   process.stderr.write(`${await lab.evidence()}\n`);
   throw error;
@@ -57,7 +74,9 @@ async function byHand(laptop: Host, host: Host): Promise<void> {
 
 async function untilMembers(laptop: Host, wanted: number): Promise<void> {
   for (let attempt = 0; attempt < 600; attempt += 1) {
-    const { nodes } = JSON.parse(await laptop.check(['robonet', 'nodes', '--json'])) as { nodes: { liveness: string }[] };
+    const { nodes } = JSON.parse(await laptop.check(['robonet', 'nodes', '--json'])) as {
+      nodes: { liveness: string }[];
+    };
     if (nodes.filter((node) => node.liveness === 'up').length >= wanted) return;
     await new Promise((resolveLater) => setTimeout(resolveLater, 100));
   }
@@ -66,5 +85,19 @@ async function untilMembers(laptop: Host, wanted: number): Promise<void> {
 
 /** A port of a small switch: 100 Mbit/s towards the host. */
 async function slowLink(host: Host): Promise<void> {
-  await runChecked(['tc', 'qdisc', 'add', 'dev', host.card.port, 'root', 'tbf', 'rate', `${String(LINK_MBIT)}mbit`, 'burst', '64kb', 'latency', '100ms']);
+  await runChecked([
+    'tc',
+    'qdisc',
+    'add',
+    'dev',
+    host.card.port,
+    'root',
+    'tbf',
+    'rate',
+    `${String(LINK_MBIT)}mbit`,
+    'burst',
+    '64kb',
+    'latency',
+    '100ms',
+  ]);
 }

@@ -29,12 +29,20 @@ export async function runColonize(options: ColonizeOptions): Promise<readonly Co
     const scpSeconds = await seconds('scp', hosts, 'gzip');
     for (const compression of ['zstd', 'gzip'])
       for (const transport of ['builtin', 'openssh'])
-        rows.push({ hosts, transport, compression, provisionSeconds: await seconds(transport, hosts, compression), scpSeconds });
+        rows.push({
+          hosts,
+          transport,
+          compression,
+          provisionSeconds: await seconds(transport, hosts, compression),
+          scpSeconds,
+        });
   }
   return rows;
 }
 
 async function seconds(way: string, hosts: number, compression: string): Promise<number> {
-  const measured = (await measuredInLab('bench/colonize/inside.ts', way, String(hosts), compression)) as { seconds: number };
+  const measured = (await measuredInLab('bench/colonize/inside.ts', way, String(hosts), compression)) as {
+    seconds: number;
+  };
   return measured.seconds;
 }

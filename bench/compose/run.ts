@@ -15,7 +15,8 @@ const PEER = 'docker-compose=5.5';
 const environment = { HOME: '/home/user' };
 
 export function run({ files: folders, say }: SuiteOptions): SuiteResult {
-  if (folders.length === 0) throw new Error('name folders with Compose files: npm run bench -- compose --files FOLDER,FOLDER');
+  if (folders.length === 0)
+    throw new Error('name folders with Compose files: npm run bench -- compose --files FOLDER,FOLDER');
   const rows = folders.map((folder) => {
     const row = { folder, files: 0, valid: 0, accepted: 0, withoutWarnings: 0, different: 0 };
     for (const file of globSync('**/*compose*.y{a,}ml', { cwd: folder }).map((path) => resolve(folder, path))) {
@@ -39,21 +40,32 @@ export function run({ files: folders, say }: SuiteOptions): SuiteResult {
   });
   return {
     figures: rows,
-    table: ['| Folder | Files | Valid for docker-compose | Accepted | Without warnings | Different models |', '|---|---|---|---|---|---|', ...lines, ''].join(
-      '\n',
-    ),
+    table: [
+      '| Folder | Files | Valid for docker-compose | Accepted | Without warnings | Different models |',
+      '|---|---|---|---|---|---|',
+      ...lines,
+      '',
+    ].join('\n'),
   };
 }
 
 /** Null if the peer refuses the file. Cached by the path and content of the Compose file, not of the files that it names. */
 function peerModel(file: string): unknown {
-  const cached = join(cacheFolder(), 'compose-models', createHash('sha256').update(PEER).update(file).update(readFileSync(file)).digest('hex'));
+  const cached = join(
+    cacheFolder(),
+    'compose-models',
+    createHash('sha256').update(PEER).update(file).update(readFileSync(file)).digest('hex'),
+  );
   if (!existsSync(cached)) {
-    const { status, stdout } = spawnSync(condaProgram(PEER, 'docker-compose'), ['-f', file, 'config', '--format', 'json'], {
-      cwd: dirname(file),
-      env: { ...environment, PWD: dirname(file) },
-      maxBuffer: 2 ** 26,
-    });
+    const { status, stdout } = spawnSync(
+      condaProgram(PEER, 'docker-compose'),
+      ['-f', file, 'config', '--format', 'json'],
+      {
+        cwd: dirname(file),
+        env: { ...environment, PWD: dirname(file) },
+        maxBuffer: 2 ** 26,
+      },
+    );
     mkdirSync(dirname(cached), { recursive: true });
     writeFileSync(cached, status === 0 ? stdout : 'null');
   }
@@ -62,7 +74,15 @@ function peerModel(file: string): unknown {
 
 function differencesOf(own: unknown, peer: unknown, path: string): string[] {
   if (isDeepStrictEqual(own, peer)) return [];
-  if (typeof own !== 'object' || typeof peer !== 'object' || own === null || peer === null || Array.isArray(own) !== Array.isArray(peer))
+  if (
+    typeof own !== 'object' ||
+    typeof peer !== 'object' ||
+    own === null ||
+    peer === null ||
+    Array.isArray(own) !== Array.isArray(peer)
+  )
     return [`${path}: ${JSON.stringify(own)}, expected ${JSON.stringify(peer)}`];
-  return Object.keys({ ...own, ...peer }).flatMap((key) => differencesOf(Reflect.get(own, key), Reflect.get(peer, key), `${path}/${key}`));
+  return Object.keys({ ...own, ...peer }).flatMap((key) =>
+    differencesOf(Reflect.get(own, key), Reflect.get(peer, key), `${path}/${key}`),
+  );
 }

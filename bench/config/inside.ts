@@ -18,7 +18,9 @@ async function timed(work: () => Promise<void>): Promise<number> {
 const lab = await Lab.up();
 try {
   const laptop = await lab.addHost({ name: 'laptop', ownsKey: true, programs });
-  const boards = await lab.addHosts(Array.from({ length: nodes }, (_, at) => ({ name: `board-${String(at + 1)}`, programs })));
+  const boards = await lab.addHosts(
+    Array.from({ length: nodes }, (_, at) => ({ name: `board-${String(at + 1)}`, programs })),
+  );
   await found(laptop);
   await adopt(laptop, boards);
   await waitForMembers(laptop, ['laptop', ...boards.map(({ name }) => name)]);
@@ -27,13 +29,20 @@ try {
   for (let round = 0; round <= rounds; round += 1) {
     const value = String(round + 1);
     const set = async (): Promise<void> => {
-      const { pending } = await robonetOk<{ pending: readonly string[] }>(laptop, ['config', 'set', 'tasks_per_user', value]);
+      const { pending } = await robonetOk<{ pending: readonly string[] }>(laptop, [
+        'config',
+        'set',
+        'tasks_per_user',
+        value,
+      ]);
       if (pending.length > 0) throw new Error(`the setting did not reach ${pending.join(', ')}`);
     };
     times.push([await timed(set), await timed(() => ansible('all', 'copy', `content=${value} dest=/tmp/setting`))]);
   }
   const measured = times.slice(1);
-  process.stdout.write(`${JSON.stringify({ robonetMs: median(measured.map(([ms]) => ms)), ansibleMs: median(measured.map(([, ms]) => ms)) })}\n`);
+  process.stdout.write(
+    `${JSON.stringify({ robonetMs: median(measured.map(([ms]) => ms)), ansibleMs: median(measured.map(([, ms]) => ms)) })}\n`,
+  );
 } finally {
   await lab.down();
 }

@@ -28,7 +28,8 @@ interface System {
 }
 
 const lab = await Lab.up();
-const sh = (host: Host, script: string, stdin: Uint8Array | string = ''): Promise<string> => host.check(['sh', '-ec', script], { stdin, timeoutMs: 180_000 });
+const sh = (host: Host, script: string, stdin: Uint8Array | string = ''): Promise<string> =>
+  host.check(['sh', '-ec', script], { stdin, timeoutMs: 180_000 });
 try {
   const image = await tinyImage({ name: IMAGE, text: 'hello' });
   const [robonet, swarm] = await Promise.all([measure(await startRobonet(image)), measure(await startSwarm(image))]);
@@ -37,7 +38,14 @@ try {
   await lab.down();
 }
 
-async function measure({ hosts: [server, one, two], version, prepare, start, stop, isReady }: System): Promise<Figures> {
+async function measure({
+  hosts: [server, one, two],
+  version,
+  prepare,
+  start,
+  stop,
+  isReady,
+}: System): Promise<Figures> {
   const idle = await memoryOf(one);
   await prepare();
   for (const port of TEN_PORTS) await until(server, start(port, [one]));
@@ -66,7 +74,9 @@ async function measure({ hosts: [server, one, two], version, prepare, start, sto
 
 async function startRobonet(image: Buffer): Promise<System> {
   const programs = { robonet: robonetProgram() };
-  const hosts = (await lab.addHosts(['mesh', 'one', 'two'].map((name) => ({ name, kind: 'full', programs })))) as Cluster;
+  const hosts = (await lab.addHosts(
+    ['mesh', 'one', 'two'].map((name) => ({ name, kind: 'full', programs })),
+  )) as Cluster;
   const [server, ...workers] = hosts;
   await found(server);
   await adopt(server, workers);
@@ -75,22 +85,35 @@ async function startRobonet(image: Buffer): Promise<System> {
     hosts,
     version: (await sh(server, 'podman --version')).trim(),
     prepare: async () => void (await sh(server, 'robonet image push -', image)),
-    start: (port, on) => ['robonet service run', `web${port} --detach --image ${IMAGE} --port ${port}:8080`, ...on.map(({ name }) => `--on ${name}`)].join(' '),
+    start: (port, on) =>
+      [
+        'robonet service run',
+        `web${port} --detach --image ${IMAGE} --port ${port}:8080`,
+        ...on.map(({ name }) => `--on ${name}`),
+      ].join(' '),
     stop: (port) => `robonet service stop web${port}`,
     isReady: `robonet service list web8080 --check; [ $(robonet nodes --json | grep -o '"liveness": *"up"' | wc -l) = 3 ]`,
   };
 }
 
 async function startSwarm(image: Buffer): Promise<System> {
-  const hosts = (await lab.addHosts(['swarm', 'first', 'second'].map((name) => ({ name, kind: 'full', base: dockerTree })))) as Cluster;
+  const hosts = (await lab.addHosts(
+    ['swarm', 'first', 'second'].map((name) => ({ name, kind: 'full', base: dockerTree })),
+  )) as Cluster;
   const [server, ...workers] = hosts;
   await sh(workers[0], 'systemctl is-system-running --wait || true; systemctl stop docker.socket docker containerd');
   const prepare = async (): Promise<void> => {
     for (const host of hosts) await sh(host, 'systemctl start docker; docker load --quiet', image);
-    const token = (await sh(server, `docker swarm init --advertise-addr ${server.address} >/dev/null; docker swarm join-token --quiet worker`)).trim();
+    const token = (
+      await sh(
+        server,
+        `docker swarm init --advertise-addr ${server.address} >/dev/null; docker swarm join-token --quiet worker`,
+      )
+    ).trim();
     for (const host of workers) await sh(host, `docker swarm join --token ${token} ${server.address}`);
   };
-  const constraint = ([only, other]: readonly Host[]): string => (other === undefined ? `node.hostname==${only?.name ?? ''}` : 'node.role==worker');
+  const constraint = ([only, other]: readonly Host[]): string =>
+    other === undefined ? `node.hostname==${only?.name ?? ''}` : 'node.role==worker';
   return {
     hosts,
     version: (await sh(server, 'docker --version')).replace(/[+,][^]*/, ''),
@@ -110,10 +133,13 @@ async function memoryOf(host: Host): Promise<Memory> {
   while (samples.length < 10) {
     await sleep((Number(settleSeconds) * 1_000) / 20);
     // A process may end meanwhile.
-    const texts = (await host.processes()).map(({ pid }) => readFile(`/proc/${String(pid)}/smaps_rollup`, 'utf8').catch(() => ''));
+    const texts = (await host.processes()).map(({ pid }) =>
+      readFile(`/proc/${String(pid)}/smaps_rollup`, 'utf8').catch(() => ''),
+    );
     samples.push((await Promise.all(texts)).join(''));
   }
-  const mebibytes = (field: RegExp): number => median(samples.map((text) => [...text.matchAll(field)].reduce((sum, [, kib]) => sum + Number(kib), 0))) / 1_024;
+  const mebibytes = (field: RegExp): number =>
+    median(samples.map((text) => [...text.matchAll(field)].reduce((sum, [, kib]) => sum + Number(kib), 0))) / 1_024;
   return { rssMiB: mebibytes(/^Rss: +(\d+)/gm), pssMiB: mebibytes(/^Pss: +(\d+)/gm) };
 }
 
@@ -122,5 +148,11 @@ function fetchFrom({ address }: Host, port: string): string {
 }
 
 async function until(host: Host, script: string): Promise<string> {
-  return (await waitFor(script, { withinMs: 120_000, everyMs: 250, evidence: () => lab.evidence() }, async () => `${await sh(host, script)} `)).value;
+  return (
+    await waitFor(
+      script,
+      { withinMs: 120_000, everyMs: 250, evidence: () => lab.evidence() },
+      async () => `${await sh(host, script)} `,
+    )
+  ).value;
 }

@@ -20,7 +20,12 @@ export interface Figures {
 export async function run({ brief, rounds, say }: SuiteOptions): Promise<SuiteResult> {
   say('containers: two clusters of three hosts');
   const dockerTree = await appsTree(['docker.io', 'docker-cli']);
-  const measured = await measuredInLab('bench/containers/inside.ts', dockerTree, String(brief ? 1 : rounds), brief ? '0' : '20');
+  const measured = await measuredInLab(
+    'bench/containers/inside.ts',
+    dockerTree,
+    String(brief ? 1 : rounds),
+    brief ? '0' : '20',
+  );
   const figures = measured as Readonly<Record<'robonet' | 'swarm', Figures>>;
   const row = (title: string, figure: (each: Figures) => number): string => {
     const [ours, theirs] = [figure(figures.robonet), figure(figures.swarm)];
@@ -29,7 +34,10 @@ export async function run({ brief, rounds, say }: SuiteOptions): Promise<SuiteRe
   const table = [
     `| | roboNet, ${figures.robonet.version} | Swarm, ${figures.swarm.version} | Ratio |`,
     '|---|---|---|---|',
-    row(`failover, median of ${String(figures.robonet.failoverMs.length)} (s)`, ({ failoverMs }) => median(failoverMs) / 1_000),
+    row(
+      `failover, median of ${String(figures.robonet.failoverMs.length)} (s)`,
+      ({ failoverMs }) => median(failoverMs) / 1_000,
+    ),
     row('RSS added by ten containers (MiB)', ({ idle, withTen }) => withTen.rssMiB - idle.rssMiB),
     row('PSS added by ten containers (MiB)', ({ idle, withTen }) => withTen.pssMiB - idle.pssMiB),
     row('RSS of the whole node (MiB)', ({ withTen }) => withTen.rssMiB),

@@ -11,7 +11,11 @@ export interface Deciders {
 export const VALUE_BYTES = 250;
 
 /** Acknowledged writes per second from `inFlight` writers, each with its own key. */
-export async function measureWrites(inFlight: number, ms: number, put: (key: string) => Promise<unknown>): Promise<number> {
+export async function measureWrites(
+  inFlight: number,
+  ms: number,
+  put: (key: string) => Promise<unknown>,
+): Promise<number> {
   const since = performance.now();
   let done = 0;
   const writer = async (key: string): Promise<void> => {

@@ -17,7 +17,18 @@ export async function startEtcd(folder: string, electionMs: number): Promise<Dec
   const address = (at: number, kind: 0 | 1): string => `http://127.0.0.1:${String(FIRST_PORT + 2 * at + kind)}`;
   const cluster = NAMES.map((name, at) => `${name}=${address(at, 1)}`).join();
   const children = NAMES.map((name, at) => {
-    const words = ['--name', name, '--data-dir', join(folder, name), '--initial-cluster', cluster, '--initial-cluster-state', 'new', '--log-level', 'error'];
+    const words = [
+      '--name',
+      name,
+      '--data-dir',
+      join(folder, name),
+      '--initial-cluster',
+      cluster,
+      '--initial-cluster-state',
+      'new',
+      '--log-level',
+      'error',
+    ];
     for (const option of ['--listen-client-urls', '--advertise-client-urls']) words.push(option, address(at, 0));
     for (const option of ['--listen-peer-urls', '--initial-advertise-peer-urls']) words.push(option, address(at, 1));
     words.push('--heartbeat-interval', String(electionMs / 10), '--election-timeout', String(electionMs));
@@ -52,7 +63,11 @@ export async function startEtcd(folder: string, electionMs: number): Promise<Dec
     async stop() {
       for (const client of clients) client.destroy();
       for (const child of children) child.kill('SIGKILL');
-      await Promise.all(children.map(async (child) => child.exitCode ?? child.signalCode ?? new Promise((resolve) => child.once('exit', resolve))));
+      await Promise.all(
+        children.map(
+          async (child) => child.exitCode ?? child.signalCode ?? new Promise((resolve) => child.once('exit', resolve)),
+        ),
+      );
     },
   };
 }
@@ -118,13 +133,23 @@ function fieldsOf(message: Buffer): Map<number, bigint | Buffer> {
 
 async function put(client: ClientHttp2Session, key: string): Promise<void> {
   const value = Buffer.alloc(VALUE_BYTES, 7);
-  const request = Buffer.concat([Buffer.of(10, key.length), Buffer.from(key), Buffer.of(18, (value.length & 127) | 128, value.length >> 7), value]);
+  const request = Buffer.concat([
+    Buffer.of(10, key.length),
+    Buffer.from(key),
+    Buffer.of(18, (value.length & 127) | 128, value.length >> 7),
+    value,
+  ]);
   await call(client, '/etcdserverpb.KV/Put', request);
 }
 
 async function call(client: ClientHttp2Session, path: string, message: Buffer): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const stream = client.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' });
+    const stream = client.request({
+      ':method': 'POST',
+      ':path': path,
+      'content-type': 'application/grpc',
+      te: 'trailers',
+    });
     const parts: Buffer[] = [];
     let status: unknown;
     stream.on('response', (headers) => (status = headers['grpc-status'] ?? status));

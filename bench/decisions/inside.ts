@@ -42,7 +42,12 @@ async function writes(systems: ReadonlyMap<System, Deciders>): Promise<readonly 
       for (const [system, voters] of systems) {
         const before = processorMs(voters.pids);
         const perSecond = await voters.load(inFlight, MEASURE_MS);
-        samples.push({ system, inFlight, perSecond, cpuUsEach: (1e6 * (processorMs(voters.pids) - before)) / (perSecond * MEASURE_MS) });
+        samples.push({
+          system,
+          inFlight,
+          perSecond,
+          cpuUsEach: (1e6 * (processorMs(voters.pids) - before)) / (perSecond * MEASURE_MS),
+        });
       }
   return samples;
 }

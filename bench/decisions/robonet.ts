@@ -15,9 +15,11 @@ export async function startRobonet(folder: string): Promise<Deciders> {
   const agent = new Agent({ keepAlive: true, timeout: 4_000 });
   await mesh.start();
   const sockets = NODES.map((_, node) => mesh.client(node).path);
-  const put = (node: number, key: string): Promise<void> => post(agent, sockets[node], JSON.stringify({ key, value: VALUE }));
+  const put = (node: number, key: string): Promise<void> =>
+    post(agent, sockets[node], JSON.stringify({ key, value: VALUE }));
   const leader = async (): Promise<number> => {
-    const name = async (): Promise<string | undefined> => (await mesh.client(0).call('status', {})).mesh?.leader ?? undefined;
+    const name = async (): Promise<string | undefined> =>
+      (await mesh.client(0).call('status', {})).mesh?.leader ?? undefined;
     return NODES.indexOf((await waitFor('there is a leader', { withinMs: 60_000 }, name)).value);
   };
   return {
@@ -52,7 +54,9 @@ function post(agent: Agent, socketPath: string | undefined, body: string): Promi
     request({ agent, socketPath, method: 'POST', path: '/v1/kv.put' }, (response) => {
       const parts: Buffer[] = [];
       response.on('data', (part: Buffer) => parts.push(part)).on('error', reject);
-      response.on('end', () => (response.statusCode === 200 ? resolve() : reject(new Error(Buffer.concat(parts).toString()))));
+      response.on('end', () =>
+        response.statusCode === 200 ? resolve() : reject(new Error(Buffer.concat(parts).toString())),
+      );
     })
       .on('error', reject)
       .end(body);

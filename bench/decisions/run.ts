@@ -24,7 +24,11 @@ export interface FailoverSample {
 }
 
 export async function runWrites({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
-  const samples = (await measuredInLab('bench/decisions/inside.ts', 'writes', String(brief ? 1 : rounds))) as readonly WriteSample[];
+  const samples = (await measuredInLab(
+    'bench/decisions/inside.ts',
+    'writes',
+    String(brief ? 1 : rounds),
+  )) as readonly WriteSample[];
   const lines = Array.from(
     Map.groupBy(samples, ({ inFlight }) => inFlight),
     ([inFlight, group]) => {
@@ -37,7 +41,11 @@ export async function runWrites({ brief, rounds }: SuiteOptions): Promise<SuiteR
 
 /** Both systems have the same election timeouts. */
 export async function runFailover({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
-  const samples = (await measuredInLab('bench/decisions/inside.ts', 'failover', String(brief ? 1 : rounds))) as readonly FailoverSample[];
+  const samples = (await measuredInLab(
+    'bench/decisions/inside.ts',
+    'failover',
+    String(brief ? 1 : rounds),
+  )) as readonly FailoverSample[];
   const lines = [
     `Leader killed, ms until the next write: ${both(samples, 'killedMs')}`,
     `Leader frozen, ms until the next write: ${both(samples, 'frozenMs')}`,

@@ -18,16 +18,29 @@ try {
   await adopt(server, [one, two]);
   await waitForMembers(server, ['server', 'one', 'two']);
   const options = ['--on', 'one', '--on', 'two', '--port', PORTS.robonet];
-  const placed = await server.check(['robonet', 'service', 'run', 'web', ...options, '--', 'busybox', ...httpd(PORTS.robonet)]);
+  const placed = await server.check([
+    'robonet',
+    'service',
+    'run',
+    'web',
+    ...options,
+    '--',
+    'busybox',
+    ...httpd(PORTS.robonet),
+  ]);
   const [victim, survivor] = placed.includes('on one') ? [one, two] : [two, one];
-  await until(`[ $(busybox wget -qO- http://127.0.0.1:4646/v1/nodes | grep -o '"Status":"ready"' | wc -l) = 2 ]`, 30_000);
+  await until(
+    `[ $(busybox wget -qO- http://127.0.0.1:4646/v1/nodes | grep -o '"Status":"ready"' | wc -l) = 2 ]`,
+    30_000,
+  );
   await server.check(['nomad', 'job', 'run', '-detach', '-'], { stdin: jobFor(victim) });
   await until(fetchFrom(victim, PORTS.nomad), 30_000);
   await until(`busybox wget -qO- http://127.0.0.1:4646/v1/job/web/deployment | grep '"Status":"successful"'`);
 
   const cutAt = performance.now();
   await victim.powerCut();
-  const recovery = (port: string): Promise<number> => until(fetchFrom(survivor, port)).then(() => performance.now() - cutAt);
+  const recovery = (port: string): Promise<number> =>
+    until(fetchFrom(survivor, port)).then(() => performance.now() - cutAt);
   const [robonetMs, nomadMs] = await Promise.all([recovery(PORTS.robonet), recovery(PORTS.nomad)]);
   process.stdout.write(`${JSON.stringify({ robonetMs, nomadMs })}\n`);
 } finally {
@@ -39,7 +52,9 @@ function fetchFrom({ address }: Host, port: string): string {
 }
 
 async function until(script: string, withinMs = 180_000): Promise<void> {
-  await waitFor(script, { withinMs, everyMs: 250, evidence: () => lab.evidence() }, () => server.check(['sh', '-c', script]).then(() => true));
+  await waitFor(script, { withinMs, everyMs: 250, evidence: () => lab.evidence() }, () =>
+    server.check(['sh', '-c', script]).then(() => true),
+  );
 }
 
 /** Default timing. Update checks, cloud metadata probes and Consul are off. */
@@ -75,7 +90,9 @@ consul {
 }
 `;
   await host.writeFile('/etc/nomad.hcl', config);
-  await host.check(['sh', '-c', 'setsid nomad agent -config=/etc/nomad.hcl </dev/null >/tmp/nomad.log 2>&1 &'], { user: 'guest' });
+  await host.check(['sh', '-c', 'setsid nomad agent -config=/etc/nomad.hcl </dev/null >/tmp/nomad.log 2>&1 &'], {
+    user: 'guest',
+  });
 }
 
 function jobFor({ name }: Host): string {

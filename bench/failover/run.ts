@@ -14,5 +14,8 @@ export async function run({ brief, rounds, say }: SuiteOptions): Promise<SuiteRe
     figures.push((await measuredInLab('bench/failover/inside.ts', nomad)) as Round);
   }
   const seconds = (key: keyof Round): string => `${(median(figures.map((round) => round[key])) / 1_000).toFixed(1)} s`;
-  return { figures, table: `Service failover, median of ${String(figures.length)}: roboNet ${seconds('robonetMs')}, Nomad ${seconds('nomadMs')}` };
+  return {
+    figures,
+    table: `Service failover, median of ${String(figures.length)}: roboNet ${seconds('robonetMs')}, Nomad ${seconds('nomadMs')}`,
+  };
 }

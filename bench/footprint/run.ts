@@ -33,7 +33,8 @@ export interface FootprintRow {
 
 export async function runFootprint(options: FootprintOptions): Promise<readonly FootprintRow[]> {
   const rows: FootprintRow[] = [];
-  const add = (what: string, value: number, unit: string, bareNode: number | null = null): void => void rows.push({ what, value, unit, bareNode });
+  const add = (what: string, value: number, unit: string, bareNode: number | null = null): void =>
+    void rows.push({ what, value, unit, bareNode });
 
   for (const [name, file] of [
     ['executable, linux-x64', options.robonet],
@@ -43,7 +44,11 @@ export async function runFootprint(options: FootprintOptions): Promise<readonly 
     add(name, bytes.length / 1e6, 'MB', statSync(options.node).size / 1e6);
     add(`${name}, gzip as pushed`, statSync(`${file}.gz`).size / 1e6, 'MB');
     options.say(`compressing ${name} with zstd -19 (a minute)`);
-    add(`${name}, zstd -19`, zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: 19 } }).length / 1e6, 'MB');
+    add(
+      `${name}, zstd -19`,
+      zstdCompressSync(bytes, { params: { [constants.ZSTD_c_compressionLevel]: 19 } }).length / 1e6,
+      'MB',
+    );
   }
 
   const startMs = { robonet: [] as number[], bare: [] as number[], agent: [] as number[] };
@@ -60,7 +65,8 @@ export async function runFootprint(options: FootprintOptions): Promise<readonly 
 
   // As after a boot: how much of a file the kernel maps at a fault depends on how the file came into its cache, and a file
   // that was written or read whole a moment ago counts up to 40 MB more than one that was only ever run.
-  for (const file of [options.robonet, options.node]) execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0'], { stdio: 'ignore' });
+  for (const file of [options.robonet, options.node])
+    execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0'], { stdio: 'ignore' });
   options.say(`watching an idle agent for ${String(options.idleSeconds)} s`);
   const idle = await watchIdle(options);
   add('idle agent, resident', idle.agent.residentMb, 'MB', idle.bare.residentMb);
@@ -99,7 +105,19 @@ async function watchIdle(options: FootprintOptions): Promise<{ agent: Memory; ba
   // `unshare -n` gives the agent a network of its own: loopback only, nothing leaves the machine.
   const agent = spawn(
     'unshare',
-    ['-n', 'sh', '-c', 'ip link set lo up; exec "$@"', 'sh', options.robonet, 'agent', '--state-dir', join(home, 'state'), '--run-dir', join(home, 'run')],
+    [
+      '-n',
+      'sh',
+      '-c',
+      'ip link set lo up; exec "$@"',
+      'sh',
+      options.robonet,
+      'agent',
+      '--state-dir',
+      join(home, 'state'),
+      '--run-dir',
+      join(home, 'run'),
+    ],
     {
       stdio: ['ignore', 'ignore', 'inherit'],
     },
@@ -112,7 +130,11 @@ async function watchIdle(options: FootprintOptions): Promise<{ agent: Memory; ba
     const before = cpuTicks(agent.pid ?? 0);
     await pause(options.idleSeconds * 1_000);
     const ticks = cpuTicks(agent.pid ?? 0) - before;
-    return { agent: memory(agent.pid ?? 0), bare: memory(bare.pid ?? 0), cpuPercent: (ticks * 10) / (options.idleSeconds * 10) };
+    return {
+      agent: memory(agent.pid ?? 0),
+      bare: memory(bare.pid ?? 0),
+      cpuPercent: (ticks * 10) / (options.idleSeconds * 10),
+    };
   } finally {
     agent.kill('SIGTERM');
     bare.kill('SIGKILL');
@@ -124,7 +146,8 @@ async function watchIdle(options: FootprintOptions): Promise<{ agent: Memory; ba
 
 async function untilAnswers(robonet: string, socket: string): Promise<void> {
   for (let attempt = 0; attempt < 100; attempt += 1) {
-    if (spawnSync(robonet, ['--socket', socket, 'identity', 'show', '--json'], { stdio: 'ignore' }).status === 0) return;
+    if (spawnSync(robonet, ['--socket', socket, 'identity', 'show', '--json'], { stdio: 'ignore' }).status === 0)
+      return;
     await pause(100);
   }
   throw new Error('the agent did not answer on its socket within 10 s');
@@ -132,7 +155,8 @@ async function untilAnswers(robonet: string, socket: string): Promise<void> {
 
 function memory(pid: number): Memory {
   const status = readFileSync(`/proc/${String(pid)}/status`, 'latin1');
-  const kilobytes = (field: string): number => Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? Number.NaN);
+  const kilobytes = (field: string): number =>
+    Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? Number.NaN);
   return { residentMb: kilobytes('VmRSS') / 1e3, anonymousMb: kilobytes('RssAnon') / 1e3 };
 }
 

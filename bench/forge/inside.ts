@@ -36,21 +36,34 @@ try {
 }
 
 async function addStriker(port: number, options: object): Promise<RunningCommand> {
-  const server = startCommand([process.execPath, resolve('test/kit/model-server.ts'), String(port), JSON.stringify({ ...options, host: HOST })], {
-    timeoutMs: 600_000,
-  });
+  const server = startCommand(
+    [process.execPath, resolve('test/kit/model-server.ts'), String(port), JSON.stringify({ ...options, host: HOST })],
+    {
+      timeoutMs: 600_000,
+    },
+  );
   servers.push(server);
   await waitFor('the server listens', { withinMs: 30_000 }, () => server.stdout() !== '');
   const config = { name: `s${String(port)}`, url: `http://${HOST}:${String(port)}/v1` };
   await client.call('forge.add', { node: back.name, config });
-  await waitFor('it is listed', { withinMs: 30_000 }, async () => (await client.call('forge.list', {})).strikers.some(({ name }) => name === config.name));
+  await waitFor('it is listed', { withinMs: 30_000 }, async () =>
+    (await client.call('forge.list', {})).strikers.some(({ name }) => name === config.name),
+  );
   return server;
 }
 
-async function ask(server: Server, model: string, tokens?: number): Promise<{ text: string; firstMs: number; streamMs: number }> {
+async function ask(
+  server: Server,
+  model: string,
+  tokens?: number,
+): Promise<{ text: string; firstMs: number; streamMs: number }> {
   const beganAt = performance.now();
   let [text, firstAt, lastAt] = ['', 0, 0];
-  for await (const part of streamChat(server, { model, messages: [{ role: 'user', content: 'Hello' }], max_tokens: tokens }, AbortSignal.timeout(60_000))) {
+  for await (const part of streamChat(
+    server,
+    { model, messages: [{ role: 'user', content: 'Hello' }], max_tokens: tokens },
+    AbortSignal.timeout(60_000),
+  )) {
     if (part.kind !== 'text') continue;
     lastAt = performance.now();
     firstAt ||= lastAt;
@@ -61,14 +74,17 @@ async function ask(server: Server, model: string, tokens?: number): Promise<{ te
 
 async function overhead(): Promise<Pick<Figures, 'addedMs' | 'rateShare'>> {
   await addStriker(8000, { model: 'paced', text: textOf(100), msPerToken: 10 });
-  const both = async (tokens: number): Promise<readonly [Awaited<ReturnType<typeof ask>>, Awaited<ReturnType<typeof ask>>]> => [
+  const both = async (
+    tokens: number,
+  ): Promise<readonly [Awaited<ReturnType<typeof ask>>, Awaited<ReturnType<typeof ask>>]> => [
     await ask({ url: `http://${HOST}:8000/v1` }, 'paced', tokens),
     await ask(endpoint, 'paced', tokens),
   ];
   const [added, shares]: [number[], number[]] = [[], []];
   for (let round = 0; round < Number(process.argv[2]); round += 1) {
     shares.push(await both(100).then(([direct, routed]) => direct.streamMs / routed.streamMs));
-    for (let count = 0; count < 10; count += 1) added.push(await both(2).then(([direct, routed]) => routed.firstMs - direct.firstMs));
+    for (let count = 0; count < 10; count += 1)
+      added.push(await both(2).then(([direct, routed]) => routed.firstMs - direct.firstMs));
   }
   return { addedMs: median(added), rateShare: median(shares) };
 }
@@ -91,11 +107,17 @@ async function failover(): Promise<Pick<Figures, 'completed' | 'failovers'>> {
 
 async function batch(): Promise<Pick<Figures, 'batchMs' | 'nginxMs'>> {
   const paces = [10, 20, 80];
-  for (const [at, msPerToken] of paces.entries()) await addStriker(8010 + at, { model: 'unequal', text: textOf(10), msPerToken });
+  for (const [at, msPerToken] of paces.entries())
+    await addStriker(8010 + at, { model: 'unequal', text: textOf(10), msPerToken });
   const upstream = paces.map((_, at) => `server ${HOST}:${String(8010 + at)};`).join(' ');
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${LAB_DIRECTORY}/nginx-${kind};`).join(' ');
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+    .map((kind) => `${kind}_temp_path ${LAB_DIRECTORY}/nginx-${kind};`)
+    .join(' ');
   const http = `access_log off; ${temporary} upstream models { ${upstream} } server { listen ${HOST}:8020; location / { proxy_pass http://models; proxy_buffering off; } }`;
-  writeFileSync(`${LAB_DIRECTORY}/nginx.conf`, `daemon off; master_process off; pid ${LAB_DIRECTORY}/nginx.pid; events {} http { ${http} }`);
+  writeFileSync(
+    `${LAB_DIRECTORY}/nginx.conf`,
+    `daemon off; master_process off; pid ${LAB_DIRECTORY}/nginx.pid; events {} http { ${http} }`,
+  );
   servers.push(startCommand(['nginx', '-e', 'stderr', '-c', `${LAB_DIRECTORY}/nginx.conf`], { timeoutMs: 600_000 }));
   const nginx = { url: `http://${HOST}:8020/v1` };
   await waitFor('nginx answers', { withinMs: 30_000 }, () => ask(nginx, 'unequal', 1));
@@ -104,7 +126,11 @@ async function batch(): Promise<Pick<Figures, 'batchMs' | 'nginxMs'>> {
   await Promise.all(prompts.map(() => ask(nginx, 'unequal')));
   const nginxMs = performance.now() - beganAt;
   beganAt = performance.now();
-  for await (const { error } of client.stream('forge.batch', { id: '0000beef', model: 'unequal' }, { body: Readable.from([Buffer.from(prompts.join('\n'))]) }))
+  for await (const { error } of client.stream(
+    'forge.batch',
+    { id: '0000beef', model: 'unequal' },
+    { body: Readable.from([Buffer.from(prompts.join('\n'))]) },
+  ))
     if (error !== null) throw new Error(error);
   return { batchMs: performance.now() - beganAt, nginxMs };
 }

@@ -19,7 +19,9 @@ try {
   const mesh = await formMesh(lab);
   await adopt(mesh.laptop, [await lab.addHost({ name: 'spare', programs: { robonet: robonetProgram() } })]);
   await APP_USE.setUp?.(mesh);
-  await waitFor('the app answers under its name', { withinMs: 120_000, everyMs: 1_000 }, () => APP_USE.use(mesh.laptop, 'first').then(() => true));
+  await waitFor('the app answers under its name', { withinMs: 120_000, everyMs: 1_000 }, () =>
+    APP_USE.use(mesh.laptop, 'first').then(() => true),
+  );
   await sleep(idleMs / 2);
   const nodes = await Promise.all(
     lab.hosts.map(async (host): Promise<IdleNode> => {

@@ -28,6 +28,8 @@ function attempt(url: string): Promise<string | null> {
 const timer = setInterval(() => {
   const sentAt = Date.now();
   for (const url of urls)
-    void attempt(url).then((failure) => process.stdout.write(`${JSON.stringify({ url, sentAt, endedAt: Date.now(), failure } satisfies Attempt)}\n`));
+    void attempt(url).then((failure) =>
+      process.stdout.write(`${JSON.stringify({ url, sentAt, endedAt: Date.now(), failure } satisfies Attempt)}\n`),
+    );
 }, Number(intervalMs));
 process.stdin.on('end', () => clearInterval(timer)).resume();

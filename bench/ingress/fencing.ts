@@ -19,7 +19,8 @@ export interface Fencing {
 type Repair = () => Promise<unknown>;
 type Monitors = ReadonlyMap<Host, RunningCommand>;
 
-const signal = (node: Host, name: string): Promise<string> => node.check(['systemctl', 'kill', '--kill-whom=main', `--signal=${name}`, 'robonet']);
+const signal = (node: Host, name: string): Promise<string> =>
+  node.check(['systemctl', 'kill', '--kill-whom=main', `--signal=${name}`, 'robonet']);
 
 /** A partition also stops ARP, so only the lease protects the address. */
 const FAULTS: Record<string, (lab: Lab, node: Host, others: readonly Host[]) => Promise<Repair>> = {
@@ -46,7 +47,11 @@ let started = 0;
 const runs: Promise<Omit<Fencing, 'faults'>>[] = [];
 while (runs.length < meshes) runs.push(runFaults(await startLan()));
 const results = await Promise.all(runs);
-const total: Fencing = { faults, overlaps: results.reduce((sum, { overlaps }) => sum + overlaps, 0), gapsMs: results.flatMap(({ gapsMs }) => gapsMs) };
+const total: Fencing = {
+  faults,
+  overlaps: results.reduce((sum, { overlaps }) => sum + overlaps, 0),
+  gapsMs: results.flatMap(({ gapsMs }) => gapsMs),
+};
 process.stdout.write(`${JSON.stringify(total)}\n`);
 
 async function runFaults({ lab, nodes, settled }: IngressLan): Promise<Omit<Fencing, 'faults'>> {
@@ -54,7 +59,11 @@ async function runFaults({ lab, nodes, settled }: IngressLan): Promise<Omit<Fenc
   const monitors = new Map(nodes.map((node) => [node, node.startOnNetwork(watch, { timeoutMs: 3_600_000 })]));
   const holderBesides = async (former?: Host): Promise<Host> => {
     const patience = { withinMs: 120_000, everyMs: 200, evidence: () => lab.evidence(nodes) };
-    return (await waitFor('a node takes the address', patience, () => [...replay(monitors).holders].find((node) => node !== former))).value;
+    return (
+      await waitFor('a node takes the address', patience, () =>
+        [...replay(monitors).holders].find((node) => node !== former),
+      )
+    ).value;
   };
   try {
     await settled();
@@ -75,7 +84,8 @@ async function runFaults({ lab, nodes, settled }: IngressLan): Promise<Omit<Fenc
     }
     await sleep(LEASE_MS);
     await holderBesides();
-    if ([...monitors.values()].some(({ child }) => child.exitCode !== null || child.signalCode !== null)) throw new Error('`ip monitor` ended early');
+    if ([...monitors.values()].some(({ child }) => child.exitCode !== null || child.signalCode !== null))
+      throw new Error('`ip monitor` ended early');
     return replay(monitors);
   } finally {
     for (const { child } of monitors.values()) child.kill();

@@ -10,16 +10,27 @@ import { FLOATING, REPLICA_PORT, startLan } from './lan.ts';
 export interface Figures {
   readonly requestsPerSecond: Record<'robonet' | 'caddy', number[]>;
   /** By event. */
-  readonly load: Record<string, { readonly sent: number; readonly failures: readonly string[]; readonly slowestMs: number }>;
+  readonly load: Record<
+    string,
+    { readonly sent: number; readonly failures: readonly string[]; readonly slowestMs: number }
+  >;
   readonly takeoverMs: Record<keyof typeof URLS, number[]>;
 }
 
 const VRRP_ADDRESS = '10.77.0.201';
-const URLS = { name: 'http://web.local/', address: `http://${FLOATING}/`, keepalived: `http://${VRRP_ADDRESS}:82/os-release` };
+const URLS = {
+  name: 'http://web.local/',
+  address: `http://${FLOATING}/`,
+  keepalived: `http://${VRRP_ADDRESS}:82/os-release`,
+};
 const REQUESTS_MIN = 1_000;
 
 const [caddy = '', rounds = '', ...parts] = process.argv.slice(2);
-const figures: Figures = { requestsPerSecond: { robonet: [], caddy: [] }, load: {}, takeoverMs: { name: [], address: [], keepalived: [] } };
+const figures: Figures = {
+  requestsPerSecond: { robonet: [], caddy: [] },
+  load: {},
+  takeoverMs: { name: [], address: [], keepalived: [] },
+};
 const { lab, nodes, client, until, holder, replicasSeenBy, settled } = await startLan({ caddy });
 try {
   await client.writeFile('/root/client.ts', readFileSync(join(import.meta.dirname, 'client.ts')));
@@ -36,8 +47,19 @@ async function measureThroughput(): Promise<void> {
   const replicas = await settled();
   const node = await answering();
   const upstreams = replicas.map((each) => `${each === node ? '127.0.0.1' : each.address}:${REPLICA_PORT}`).join(' ');
-  await node.writeFile('/etc/Caddyfile', `{\nadmin off\nauto_https off\n}\nhttp://web.local:81 {\nreverse_proxy ${upstreams} {\nlb_policy round_robin\n}\n}\n`);
-  await node.check(['systemd-run', '--unit=caddy', '--setenv=HOME=/root', 'caddy', 'run', '--config', '/etc/Caddyfile']);
+  await node.writeFile(
+    '/etc/Caddyfile',
+    `{\nadmin off\nauto_https off\n}\nhttp://web.local:81 {\nreverse_proxy ${upstreams} {\nlb_policy round_robin\n}\n}\n`,
+  );
+  await node.check([
+    'systemd-run',
+    '--unit=caddy',
+    '--setenv=HOME=/root',
+    'caddy',
+    'run',
+    '--config',
+    '/etc/Caddyfile',
+  ]);
   await until('Caddy forwards', () => client.check(['curl', '-fsS', 'http://web.local:81']));
   const rate = async (port: number): Promise<number> => {
     const result = await client.startOnNetwork([
@@ -106,8 +128,12 @@ async function measureTakeovers(): Promise<void> {
     const owners = { name: await answering(), address: await holder() };
     const victim = takeoverMs.name.length <= takeoverMs.address.length ? owners.name : owners.address;
     const daemons = await Promise.all(nodes.map((node) => startKeepalived(node, node === victim ? 200 : 100)));
-    await until("keepalived's address is on that node", async () => (await victim.check(['ip', '-4', 'address'])).includes(VRRP_ADDRESS));
-    const kinds = (['name', 'address', 'keepalived'] as const).filter((kind) => kind === 'keepalived' || owners[kind] === victim);
+    await until("keepalived's address is on that node", async () =>
+      (await victim.check(['ip', '-4', 'address'])).includes(VRRP_ADDRESS),
+    );
+    const kinds = (['name', 'address', 'keepalived'] as const).filter(
+      (kind) => kind === 'keepalived' || owners[kind] === victim,
+    );
     const load = await startClient(
       100,
       2_000,
@@ -117,8 +143,11 @@ async function measureTakeovers(): Promise<void> {
     await victim.powerCut();
     const offAt = Date.now();
     for (const kind of kinds) {
-      const isServed = ({ url, sentAt, failure }: Attempt): boolean => url === URLS[kind] && sentAt > offAt && failure === null;
-      const { endedAt } = await until(`${URLS[kind]} is served again`, () => Promise.resolve(attemptsOf(load).find(isServed)));
+      const isServed = ({ url, sentAt, failure }: Attempt): boolean =>
+        url === URLS[kind] && sentAt > offAt && failure === null;
+      const { endedAt } = await until(`${URLS[kind]} is served again`, () =>
+        Promise.resolve(attemptsOf(load).find(isServed)),
+      );
       takeoverMs[kind].push(endedAt - cutAt);
     }
     load.child.kill('SIGKILL');
@@ -130,9 +159,14 @@ async function measureTakeovers(): Promise<void> {
 
 /** Default timing. It runs on the node's network, with a /run of its own. */
 async function startKeepalived(node: Host, priority: number): Promise<RunningCommand> {
-  await node.check(['sh', '-c', 'systemctl is-active vrrp-web || systemd-run --unit=vrrp-web busybox httpd -f -p 82 -h /etc']);
+  await node.check([
+    'sh',
+    '-c',
+    'systemctl is-active vrrp-web || systemd-run --unit=vrrp-web busybox httpd -f -p 82 -h /etc',
+  ]);
   const config = `vrrp_instance web {\ninterface eth0\nvirtual_router_id 51\npriority ${String(priority)}\nvirtual_ipaddress {\n${VRRP_ADDRESS}\n}\n}\n`;
-  const script = 'mount -t tmpfs run /run && cat >/run/vrrp.conf && exec keepalived --dont-fork --vrrp --use-file /run/vrrp.conf';
+  const script =
+    'mount -t tmpfs run /run && cat >/run/vrrp.conf && exec keepalived --dont-fork --vrrp --use-file /run/vrrp.conf';
   return node.startOnNetwork(['unshare', '--mount', 'sh', '-c', script], { stdin: config });
 }
 
@@ -152,8 +186,13 @@ function attemptsOf(load: RunningCommand): Attempt[] {
 
 function answering(): Promise<Host> {
   return until('the client and the mesh agree on the node of web.local', async () => {
-    const [address, list] = await Promise.all([client.check(['getent', 'ahostsv4', 'web.local']), nodes[0].check(['robonet', 'name', 'list'])]);
-    return nodes.find((node) => address.startsWith(`${node.address} `) && new RegExp(`^web +web +${node.name} `, 'm').test(list));
+    const [address, list] = await Promise.all([
+      client.check(['getent', 'ahostsv4', 'web.local']),
+      nodes[0].check(['robonet', 'name', 'list']),
+    ]);
+    return nodes.find(
+      (node) => address.startsWith(`${node.address} `) && new RegExp(`^web +web +${node.name} `, 'm').test(list),
+    );
   });
 }
 

@@ -33,7 +33,11 @@ export interface IngressLan {
 export async function startLan(programs: Readonly<Record<string, string>> = {}): Promise<IngressLan> {
   const lab = await Lab.up();
   const add = (name: string): Promise<Host> =>
-    lab.addHost({ name, kind: 'full', programs: { robonet: robonetProgram(), nginx: '/usr/sbin/nginx', node: process.execPath, ...programs } });
+    lab.addHost({
+      name,
+      kind: 'full',
+      programs: { robonet: robonetProgram(), nginx: '/usr/sbin/nginx', node: process.execPath, ...programs },
+    });
   const [a, b, c, client] = await Promise.all([add('a'), add('b'), add('c'), add('client')]);
   const nodes = [a, b, c] as const;
   const until: IngressLan['until'] = async (what, look) =>
@@ -44,14 +48,21 @@ export async function startLan(programs: Readonly<Record<string, string>> = {}):
       return undefined;
     });
   const replicasSeenBy: IngressLan['replicasSeenBy'] = async (node) => {
-    const { services } = await robonetOk<{ services: { replicas: { node: string; state: string }[] }[] }>(node, ['service', 'list']);
-    const healthy = nodes.filter(({ name }) => services[0]?.replicas.some((replica) => replica.node === name && replica.state === 'healthy'));
+    const { services } = await robonetOk<{ services: { replicas: { node: string; state: string }[] }[] }>(node, [
+      'service',
+      'list',
+    ]);
+    const healthy = nodes.filter(({ name }) =>
+      services[0]?.replicas.some((replica) => replica.node === name && replica.state === 'healthy'),
+    );
     return healthy.length === 2 ? healthy : undefined;
   };
   const settled = async (): Promise<readonly Host[]> => {
     for (const node of nodes) {
       await waitForMembers(node, ['a', 'b', 'c']);
-      await until(`${node.name} forwards`, () => client.check(['curl', '-fsS', '-m', '2', '-H', 'Host: web.local', node.address]));
+      await until(`${node.name} forwards`, () =>
+        client.check(['curl', '-fsS', '-m', '2', '-H', 'Host: web.local', node.address]),
+      );
     }
     await until('the mesh has three voters', async () => (await statusOf(a)).nodes.every(({ voter }) => voter));
     return until('two replicas are healthy', () => replicasSeenBy(a));
@@ -60,10 +71,25 @@ export async function startLan(programs: Readonly<Record<string, string>> = {}):
   await found(a);
   await adopt(a, [b, c]);
   await waitForMembers(a, ['a', 'b', 'c']);
-  for (const { name } of [b, c]) await a.check(['sh', '-ec', `robonet node verify ${name}; robonet voters add ${name}`]);
+  for (const { name } of [b, c])
+    await a.check(['sh', '-ec', `robonet node verify ${name}; robonet voters add ${name}`]);
   for (const node of nodes) await node.writeFile('/etc/web.conf', NGINX);
   const nginx = ['nginx', '-e', 'stderr', '-p', '.', '-c', '/etc/web.conf'];
-  await a.check(['robonet', 'service', 'run', 'web', '--replicas', '2', '--port', REPLICA_PORT, '--publish', '--address', FLOATING, '--', ...nginx]);
+  await a.check([
+    'robonet',
+    'service',
+    'run',
+    'web',
+    '--replicas',
+    '2',
+    '--port',
+    REPLICA_PORT,
+    '--publish',
+    '--address',
+    FLOATING,
+    '--',
+    ...nginx,
+  ]);
   await holder();
   return { lab, nodes, client, until, holder, replicasSeenBy, settled };
 }

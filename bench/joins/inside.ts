@@ -17,13 +17,17 @@ const [founder, ...joiners] = ports;
 if (founder === undefined || joiners.length === 0) throw new Error('at least one agent must join');
 const cluster = robonetCluster(`${LAB_DIRECTORY}/joins`);
 for (const port of ports) await cluster.start(port);
-const { token } = await cluster.clientOf(founder).call('invite', { role: 'member', uses: agents, expiresInMs: 600_000, label: null });
+const { token } = await cluster
+  .clientOf(founder)
+  .call('invite', { role: 'member', uses: agents, expiresInMs: 600_000, label: null });
 
 const pids = pidsOf('robonet-linux-x64 agent');
 const cpuBefore = processorMs(pids);
 const since = Date.now();
 const joins = await Promise.allSettled(
-  joiners.map((port) => cluster.clientOf(port).call('join', { mode: 'token', token, peers: [] }, { timeoutMs: PATIENCE_MS })),
+  joiners.map((port) =>
+    cluster.clientOf(port).call('join', { mode: 'token', token, peers: [] }, { timeoutMs: PATIENCE_MS }),
+  ),
 );
 const admittedMs = Date.now() - since;
 for (const join of joins) if (join.status === 'rejected') process.stderr.write(`${String(join.reason)}\n`);
@@ -46,7 +50,8 @@ async function linksOnceConverged(port: Port): Promise<number> {
     const { nodes } = await cluster.clientOf(port).call('status', {}, { timeoutMs: PATIENCE_MS });
     const known = nodes.filter(({ liveness, capabilities }) => liveness === 'up' && capabilities !== null).length;
     if (known === ports.length) return nodes.filter(({ link }) => link === 'open').length;
-    if (Date.now() - since > PATIENCE_MS) throw new Error(`${port.name} knows ${String(known)} of ${String(ports.length)} members`);
+    if (Date.now() - since > PATIENCE_MS)
+      throw new Error(`${port.name} knows ${String(known)} of ${String(ports.length)} members`);
     await wait(500);
   }
 }

@@ -29,13 +29,22 @@ export interface Cluster {
 const PATIENCE_MS = 120_000;
 
 /** Wait until all observers see it so. */
-export async function spread(cluster: Cluster, observers: readonly Port[], subject: Port, state: 'up' | 'down', since: number): Promise<Spread> {
+export async function spread(
+  cluster: Cluster,
+  observers: readonly Port[],
+  subject: Port,
+  state: 'up' | 'down',
+  since: number,
+): Promise<Spread> {
   for (;;) {
     const seen = observers.map((observer) => cluster.sawAt(observer, subject, state, since));
     const times = seen.filter((at) => at !== undefined);
-    if (times.length === observers.length) return { firstMs: Math.min(...times) - since, allMs: Math.max(...times) - since };
+    if (times.length === observers.length)
+      return { firstMs: Math.min(...times) - since, allMs: Math.max(...times) - since };
     if (Date.now() - since > PATIENCE_MS)
-      throw new Error(`${String(observers.length - times.length)} of ${String(observers.length)} do not see ${subject.name} ${state}`);
+      throw new Error(
+        `${String(observers.length - times.length)} of ${String(observers.length)} do not see ${subject.name} ${state}`,
+      );
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }

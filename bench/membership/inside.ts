@@ -68,7 +68,8 @@ const pids = pidsOf(system === 'serf' ? '^serf agent' : 'robonet-linux-x64 agent
 const cpuBefore = processorMs(pids);
 await pause(IDLE_MS);
 const after = await Promise.all(ports.map(sentBy));
-const perSecond = (of: 'packets' | 'bytes'): number => median(after.map((traffic, index) => ((traffic[of] - (before[index]?.[of] ?? 0)) * 1_000) / IDLE_MS));
+const perSecond = (of: 'packets' | 'bytes'): number =>
+  median(after.map((traffic, index) => ((traffic[of] - (before[index]?.[of] ?? 0)) * 1_000) / IDLE_MS));
 const cpuPercent = (processorMs(pids) - cpuBefore) / IDLE_MS / ports.length / 0.01;
 const row = {
   system,

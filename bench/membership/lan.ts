@@ -24,7 +24,20 @@ export interface Traffic {
 
 /** The switch; the benchmark itself is plugged into it, too. */
 export async function makeSwitch(): Promise<void> {
-  await runChecked(['ip', 'link', 'add', BRIDGE, 'type', 'bridge', 'stp_state', '0', 'forward_delay', '0', 'mcast_snooping', '0']);
+  await runChecked([
+    'ip',
+    'link',
+    'add',
+    BRIDGE,
+    'type',
+    'bridge',
+    'stp_state',
+    '0',
+    'forward_delay',
+    '0',
+    'mcast_snooping',
+    '0',
+  ]);
   await runChecked(['ip', 'addr', 'add', '10.78.0.254/16', 'dev', BRIDGE]);
   await runChecked(['ip', 'link', 'set', BRIDGE, 'up']);
 }
@@ -48,7 +61,9 @@ export function apart(port: Port): Port {
 export async function introduce(ports: readonly Port[]): Promise<void> {
   for (const port of ports) {
     const others = ports.filter((other) => other !== port);
-    const lines = others.map(({ address, card }) => `neigh replace ${address} lladdr ${card.mac} dev ${port.card.name} nud permanent\n`);
+    const lines = others.map(
+      ({ address, card }) => `neigh replace ${address} lladdr ${card.mac} dev ${port.card.name} nud permanent\n`,
+    );
     await runChecked(['ip', '-netns', port.name, '-batch', '-'], { stdin: lines.join('') });
   }
 }

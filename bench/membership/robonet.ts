@@ -39,8 +39,16 @@ export function robonetCluster(folder: string): Cluster & { clientOf(port: Port)
     const place = join(folder, port.name);
     mkdirSync(place, { recursive: true });
     const words = ['agent', '--state-dir', place, '--run-dir', place, '--name', port.name, '--log-level', 'error'];
-    const process = startCommand([...port.inside, 'env', ...environment, executable, ...words], { timeoutMs: RUN_MS_MAX });
-    const agent: Agent = { process, client: createClient(join(place, 'agent.sock')), aid: '', following: new AbortController(), seen: [] };
+    const process = startCommand([...port.inside, 'env', ...environment, executable, ...words], {
+      timeoutMs: RUN_MS_MAX,
+    });
+    const agent: Agent = {
+      process,
+      client: createClient(join(place, 'agent.sock')),
+      aid: '',
+      following: new AbortController(),
+      seen: [],
+    };
     agents.set(port.name, agent);
     const since = Date.now();
     for (;;) {
@@ -74,12 +82,21 @@ export function robonetCluster(folder: string): Cluster & { clientOf(port: Port)
     },
     async join(port) {
       if (first === null) throw new Error('nobody has founded a mesh');
-      const { token } = await agentOf(first).client.call('invite', { role: 'member', uses: 1, expiresInMs: 600_000, label: null });
+      const { token } = await agentOf(first).client.call('invite', {
+        role: 'member',
+        uses: 1,
+        expiresInMs: 600_000,
+        label: null,
+      });
       await agentOf(port).client.call('join', { mode: 'token', token, peers: [first.address] }, { timeoutMs: 60_000 });
     },
     async settle(port) {
       const since = Date.now();
-      while ((await agentOf(port).client.call('status', {})).nodes.some(({ liveness, capabilities }) => liveness !== 'up' || capabilities === null)) {
+      while (
+        (await agentOf(port).client.call('status', {})).nodes.some(
+          ({ liveness, capabilities }) => liveness !== 'up' || capabilities === null,
+        )
+      ) {
         if (Date.now() - since > START_MS_MAX) throw new Error(`${port.name} does not know all the others`);
         await new Promise((later) => setTimeout(later, 100));
       }

@@ -28,12 +28,25 @@ export interface MembershipOptions {
 }
 
 /** Needs root, Serf, and the x64 executable in dist/. */
-export async function runMembership({ agents, rounds, idleSeconds, say }: MembershipOptions): Promise<readonly MembershipRow[]> {
+export async function runMembership({
+  agents,
+  rounds,
+  idleSeconds,
+  say,
+}: MembershipOptions): Promise<readonly MembershipRow[]> {
   const rows: MembershipRow[] = [];
   for (const count of agents)
     for (const system of ['serf', 'robonet'] as const) {
       say(`membership: ${system}, ${String(count)} agents`);
-      rows.push((await measuredInLab('bench/membership/inside.ts', system, String(count), String(rounds), String(idleSeconds))) as MembershipRow);
+      rows.push(
+        (await measuredInLab(
+          'bench/membership/inside.ts',
+          system,
+          String(count),
+          String(rounds),
+          String(idleSeconds),
+        )) as MembershipRow,
+      );
     }
   return rows;
 }

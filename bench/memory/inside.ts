@@ -35,14 +35,17 @@ async function repair(): Promise<void> {
   const lost = chunks();
   if (lost.length === 0) throw new Error('the third node holds no copy');
   for (const path of lost) rmSync(path);
-  await waitFor('all nodes are scrubbed', { withinMs: 600_000, everyMs: 1_000 }, () => mesh.robonet(0, ['store', 'scrub']));
+  await waitFor('all nodes are scrubbed', { withinMs: 600_000, everyMs: 1_000 }, () =>
+    mesh.robonet(0, ['store', 'scrub']),
+  );
   await waitFor('the copy is restored', { withinMs: 600_000, everyMs: 1_000 }, () => chunks().length === lost.length);
 }
 
 async function runJobs(): Promise<void> {
   for (const node of [1, 2]) mesh.startWorker(node, 'empty', CONCURRENCY, 0);
   let done = 0;
-  for await (const jobs of mesh.run(0, 'empty', 'job', JOBS)) done += jobs.filter(({ state }) => state === 'succeeded').length;
+  for await (const jobs of mesh.run(0, 'empty', 'job', JOBS))
+    done += jobs.filter(({ state }) => state === 'succeeded').length;
   if (done !== JOBS) throw new Error(`${String(done)} of ${String(JOBS)} jobs succeeded`);
 }
 

@@ -13,9 +13,16 @@ export interface Step {
 const BRIEF_DIVISOR = 5;
 
 export async function run({ brief, idleSeconds = 120 }: SuiteOptions): Promise<SuiteResult> {
-  const steps = (await measuredInLab('bench/memory/inside.ts', String(brief ? BRIEF_DIVISOR : 1), String(idleSeconds))) as readonly Step[];
+  const steps = (await measuredInLab(
+    'bench/memory/inside.ts',
+    String(brief ? BRIEF_DIVISOR : 1),
+    String(idleSeconds),
+  )) as readonly Step[];
   const fields = ['residentMb', 'anonymousMb', 'peakMb'] as const;
-  const rows = steps.map(({ name, nodes }) => [name, ...fields.map((field) => nodes.map((node) => node[field].toFixed(0)).join(', '))]);
+  const rows = steps.map(({ name, nodes }) => [
+    name,
+    ...fields.map((field) => nodes.map((node) => node[field].toFixed(0)).join(', ')),
+  ]);
   const columns = ['MB of each agent, after', 'resident', 'anonymous', 'peak so far'].map((heading) => ({ heading }));
   return { figures: steps, table: renderTable(columns, rows).join('\n') };
 }

@@ -22,10 +22,14 @@ const lab = await Lab.up();
 try {
   const [on, off] = await Promise.all([startMesh('on'), startMesh('off')]);
   const scratch = await lab.addHost({ name: 'scratch', avahi: false });
-  const exporter = scratch.startOnNetwork(['prometheus-node-exporter', '--web.listen-address=127.0.0.1:9100'], { timeoutMs: (seconds + 600) * 1_000 });
+  const exporter = scratch.startOnNetwork(['prometheus-node-exporter', '--web.listen-address=127.0.0.1:9100'], {
+    timeoutMs: (seconds + 600) * 1_000,
+  });
   const scrape = async (): Promise<void> => {
-    const script = "fetch('http://127.0.0.1:9100/metrics').then((answer) => answer.text()).then((text) => process.exit(Number(!text.includes('node_cpu'))))";
-    if ((await scratch.startOnNetwork([process.execPath, '-e', script]).ended).code !== 0) throw new Error(`node_exporter failed: ${exporter.stderr()}`);
+    const script =
+      "fetch('http://127.0.0.1:9100/metrics').then((answer) => answer.text()).then((text) => process.exit(Number(!text.includes('node_cpu'))))";
+    if ((await scratch.startOnNetwork([process.execPath, '-e', script]).ended).code !== 0)
+      throw new Error(`node_exporter failed: ${exporter.stderr()}`);
   };
   const settled = sleep(LOG_LIMITS.flushMs + 15_000);
   // The lab has its own /run. SQLite cannot open a file through a host's path.
@@ -42,7 +46,8 @@ try {
     at: performance.now(),
   });
   const before = read();
-  for (let elapsedMs = 0; elapsedMs < seconds * 1_000; elapsedMs += METRICS_LIMITS.sampleMs) await Promise.all([scrape(), sleep(METRICS_LIMITS.sampleMs)]);
+  for (let elapsedMs = 0; elapsedMs < seconds * 1_000; elapsedMs += METRICS_LIMITS.sampleMs)
+    await Promise.all([scrape(), sleep(METRICS_LIMITS.sampleMs)]);
   const after = read();
   const minutes = (after.at - before.at) / 60_000;
   const perGroup = Object.entries(groups).map(([name, pids]) => [
@@ -75,11 +80,16 @@ async function startMesh(name: 'on' | 'off'): Promise<readonly Host[]> {
   await found(first, { name });
   await adopt(first, others);
   await waitForMembers(first, names);
-  for (const key of ['metrics.enabled', 'logs.enabled']) await first.check(['robonet', 'config', 'set', key, String(name === 'on')]);
+  for (const key of ['metrics.enabled', 'logs.enabled'])
+    await first.check(['robonet', 'config', 'set', key, String(name === 'on')]);
   await sleep(METRICS_LIMITS.sampleMs);
   await Promise.all(
     hosts.map((host) =>
-      host.check(['sh', '-c', `robonet agent stop; ${name === 'off' ? `rm -rf ${STATE}/features/metrics ${STATE}/features/logs; ` : ''}robonet agent start`]),
+      host.check([
+        'sh',
+        '-c',
+        `robonet agent stop; ${name === 'off' ? `rm -rf ${STATE}/features/metrics ${STATE}/features/logs; ` : ''}robonet agent start`,
+      ]),
     ),
   );
   await waitForMembers(first, names);

@@ -26,18 +26,33 @@ export async function send(
   const [path, date] = [`/${BUCKET}/${key}`, new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')];
   const signed = { host: `127.0.0.1:${port}`, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD', 'x-amz-date': date };
   const [names, scope] = [Object.keys(signed).join(';'), `${date.slice(0, 8)}/${REGION}/s3/aws4_request`];
-  const canonical = [method, path, query, ...Object.entries(signed).map((pair) => pair.join(':')), '', names, 'UNSIGNED-PAYLOAD'].join('\n');
+  const canonical = [
+    method,
+    path,
+    query,
+    ...Object.entries(signed).map((pair) => pair.join(':')),
+    '',
+    names,
+    'UNSIGNED-PAYLOAD',
+  ].join('\n');
   const signature = [...scope.split('/'), `AWS4-HMAC-SHA256\n${date}\n${scope}\n${hash('sha256', canonical)}`]
-    .reduce<Buffer>((last, part) => createHmac('sha256', last).update(part).digest(), Buffer.from(`AWS4${secretAccessKey}`))
+    .reduce<Buffer>(
+      (last, part) => createHmac('sha256', last).update(part).digest(),
+      Buffer.from(`AWS4${secretAccessKey}`),
+    )
     .toString('hex');
   const authorization = `AWS4-HMAC-SHA256 Credential=${accessKeyId}/${scope}, SignedHeaders=${names}, Signature=${signature}`;
   const headers = { ...signed, authorization, 'content-length': body?.length ?? 0 };
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request({ agent, host: '127.0.0.1', port, method, path: query === '' ? path : `${path}?${query}`, headers }, resolve).on('error', reject);
+    const sent = request(
+      { agent, host: '127.0.0.1', port, method, path: query === '' ? path : `${path}?${query}`, headers },
+      resolve,
+    ).on('error', reject);
     if (body === undefined || Buffer.isBuffer(body)) sent.end(body);
     else Readable.from(body.pieces, { objectMode: false }).pipe(sent);
   });
-  if (response.statusCode !== 200) throw new Error(`${method} ${path}: ${response.statusCode} ${(await response.toArray()).join('')}`);
+  if (response.statusCode !== 200)
+    throw new Error(`${method} ${path}: ${response.statusCode} ${(await response.toArray()).join('')}`);
   return new Promise((resolve, reject) => {
     let length = 0;
     response

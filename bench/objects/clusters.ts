@@ -14,7 +14,8 @@ export interface Cluster extends S3Access {
 
 const NODES = [0, 1, 2];
 
-const output = (program: string, words: readonly string[], input = ''): string => execFileSync(program, words, { input, stdio: 'pipe' }).toString().trim();
+const output = (program: string, words: readonly string[], input = ''): string =>
+  execFileSync(program, words, { input, stdio: 'pipe' }).toString().trim();
 const retry = async <Value>(what: string, attempt: () => Promise<Value> | Value): Promise<Value> =>
   (await waitFor(what, { withinMs: 60_000, everyMs: 300 }, async () => attempt())).value;
 
@@ -31,11 +32,20 @@ export async function startRobonet(program: string, folder: string, firstPort: n
   });
   await retry('the first agent', () => on(0, ['init', 'bench', '--no-start']));
   for (const node of NODES.slice(1))
-    await retry('a join', () => on(node, ['join', '--no-start', '--token-file', '-', '--peer', `127.0.0.1:${firstPort}`], on(0, ['invite', '--quiet'])));
+    await retry('a join', () =>
+      on(
+        node,
+        ['join', '--no-start', '--token-file', '-', '--peer', `127.0.0.1:${firstPort}`],
+        on(0, ['invite', '--quiet']),
+      ),
+    );
   for (const node of NODES.slice(1)) await retry('a verification', () => on(0, ['node', 'verify', `n${node}`]));
   const port = firstPort + NODES.length;
   const access = { ...(JSON.parse(on(0, ['store', 's3', '--listen', String(port), '--json'])) as S3Access), port };
-  await retry('three nodes with the key', () => on(0, ['store', 'status', '--json']).match(/"hasKey":true/g)?.length === NODES.length || undefined);
+  await retry(
+    'three nodes with the key',
+    () => on(0, ['store', 'status', '--json']).match(/"hasKey":true/g)?.length === NODES.length || undefined,
+  );
   await send(access, 'PUT', '');
   return { ...access, processes };
 }

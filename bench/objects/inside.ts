@@ -23,7 +23,9 @@ const keep = (cluster: Cluster): Cluster => (clusters.push(cluster), cluster);
 try {
   process.stdout.write(`${JSON.stringify(await (part === 'scale' ? scale() : throughput()))}\n`);
 } finally {
-  await Promise.all(clusters.flatMap(({ processes }) => processes.filter((child) => child.kill()).map((child) => once(child, 'exit'))));
+  await Promise.all(
+    clusters.flatMap(({ processes }) => processes.filter((child) => child.kill()).map((child) => once(child, 'exit'))),
+  );
   rmSync(folder, { recursive: true, force: true });
 }
 
@@ -39,13 +41,23 @@ async function throughput(): Promise<unknown> {
       await sleep(1_000);
     }
   };
-  const resident = (): number[] => robonet.processes.map(({ pid }) => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024);
+  const resident = (): number[] =>
+    robonet.processes.map(
+      ({ pid }) => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024,
+    );
   await send(robonet, 'PUT', 'first', randomBytes(10));
   const idle = resident();
   let extraMb = 0;
-  const sampling = setInterval(() => (extraMb = Math.max(extraMb, ...resident().map((mb, node) => mb - (idle[node] ?? 0)))), 50);
+  const sampling = setInterval(
+    () => (extraMb = Math.max(extraMb, ...resident().map((mb, node) => mb - (idle[node] ?? 0)))),
+    50,
+  );
   for (let round = 0; sizes.includes('large') && round < Number(rounds); round += 1) {
-    await measure('large put', async (cluster) => void (await send(cluster, 'PUT', `large${round}`, { length: LARGE_BYTES, pieces: distinctBlocks() })));
+    await measure(
+      'large put',
+      async (cluster) =>
+        void (await send(cluster, 'PUT', `large${round}`, { length: LARGE_BYTES, pieces: distinctBlocks() })),
+    );
     await measure('large get', (cluster) => get(cluster, `large${round}`, LARGE_BYTES));
   }
   clearInterval(sampling);
@@ -61,9 +73,16 @@ async function throughput(): Promise<unknown> {
 async function scale(): Promise<unknown> {
   const meshes = [];
   for (const [index, count] of [SMALL_COUNT, 10 * SMALL_COUNT].entries()) {
-    const [cluster, keys] = [keep(await startRobonet(robonetProgram, join(folder, `mesh${index}`), 7_000 + 10 * index)), keysOf(count)];
+    const [cluster, keys] = [
+      keep(await startRobonet(robonetProgram, join(folder, `mesh${index}`), 7_000 + 10 * index)),
+      keysOf(count),
+    ];
     await forEachLimited(keys, 4 * IN_FLIGHT, (key) => put(cluster, key, 256));
-    meshes.push({ cluster, keys: keys.sort(), times: { put: [] as number[], get: [] as number[], list: [] as number[] } });
+    meshes.push({
+      cluster,
+      keys: keys.sort(),
+      times: { put: [] as number[], get: [] as number[], list: [] as number[] },
+    });
   }
   await sleep(5_000);
   for (let sample = 0; sample < SAMPLES; sample += 1)

@@ -14,21 +14,39 @@ const SIZES = ['large', 'small'];
 export async function runThroughput({ brief, rounds, files }: SuiteOptions): Promise<SuiteResult> {
   const divisor = brief ? BRIEF_DIVISOR : 1;
   const sizes = SIZES.filter((size) => files.length === 0 || files.includes(size));
-  const words = ['throughput', String(rounds), String(divisor), robonetProgram(), condaProgram('garage=2.2.0', 'garage'), ...sizes];
-  const figures = (await measuredInLab('bench/objects/inside.ts', ...words)) as { seconds: Record<string, number[]>; extraMb: number };
+  const words = [
+    'throughput',
+    String(rounds),
+    String(divisor),
+    robonetProgram(),
+    condaProgram('garage=2.2.0', 'garage'),
+    ...sizes,
+  ];
+  const figures = (await measuredInLab('bench/objects/inside.ts', ...words)) as {
+    seconds: Record<string, number[]>;
+    extraMb: number;
+  };
   const lines = sizes
     .flatMap((size) => [`${size} put`, `${size} get`])
     .map((name) => {
       const [amount, unit] = name.startsWith('large') ? [1_024 / divisor, 'MiB/s'] : [10_000 / divisor, 'objects/s'];
-      const [ours = 0, theirs = 0] = ['robonet', 'garage'].map((system) => amount / median(figures.seconds[`${name} ${system}`] ?? []));
+      const [ours = 0, theirs = 0] = ['robonet', 'garage'].map(
+        (system) => amount / median(figures.seconds[`${name} ${system}`] ?? []),
+      );
       return `${name}: roboNet ${ours.toFixed(0)}, Garage ${theirs.toFixed(0)} ${unit}; ratio ${(ours / theirs).toFixed(2)}`;
     });
-  return { figures, table: [...lines, `extra memory for the large object: ${figures.extraMb.toFixed(0)} MB`].join('\n') };
+  return {
+    figures,
+    table: [...lines, `extra memory for the large object: ${figures.extraMb.toFixed(0)} MB`].join('\n'),
+  };
 }
 
 export async function runScale({ brief }: SuiteOptions): Promise<SuiteResult> {
   const divisor = brief ? BRIEF_DIVISOR : 1;
-  const figures = (await measuredInLab('bench/objects/inside.ts', 'scale', '1', String(divisor), robonetProgram())) as [Latencies, Latencies];
+  const figures = (await measuredInLab('bench/objects/inside.ts', 'scale', '1', String(divisor), robonetProgram())) as [
+    Latencies,
+    Latencies,
+  ];
   const [few, many] = figures;
   const lines = (['put', 'get', 'list'] as const).map(
     (name) =>

@@ -14,7 +14,9 @@ const lab = await Lab.up();
 try {
   await lab.addHosts(pluginHosts());
   await preparePluginMesh({ lab });
-  const [laptop, ...nodes] = lab.hosts.toSorted((a, b) => Number(b.name === 'laptop') - Number(a.name === 'laptop')) as [Host, ...Host[]];
+  const [laptop, ...nodes] = lab.hosts.toSorted(
+    (a, b) => Number(b.name === 'laptop') - Number(a.name === 'laptop'),
+  ) as [Host, ...Host[]];
   const figures: Figures[] = [];
   for (const node of nodes.filter(({ name }) => name !== 'pi')) figures.push(await measure(laptop, node));
   process.stdout.write(`${JSON.stringify(figures)}\n`);
@@ -38,7 +40,9 @@ async function measure(laptop: Host, node: Host): Promise<Figures> {
       await shell(laptop, `robonet plugin install ./${name} --on ${node.name} --sign --yes`);
       startMs.push(Number(/(\d+) ms$/.exec(await shell(laptop, `robonet plugin logs ${name} -n 1`))?.[1]));
     }
-    await waitFor('one host process', { withinMs: 30_000 }, () => shell(node, '[ $(pgrep -fc "^/robonet/robonet") = 1 ]').then(() => true));
+    await waitFor('one host process', { withinMs: 30_000 }, () =>
+      shell(node, '[ $(pgrep -fc "^/robonet/robonet") = 1 ]').then(() => true),
+    );
     const memoryMb = await privateMegabytes(node, '^/robonet/robonet');
     for (let call = 0; tier === 2 && call < calls; call += 1) {
       taskMs.push(await timeTask(client, node, ['true'], false));
@@ -49,13 +53,22 @@ async function measure(laptop: Host, node: Host): Promise<Figures> {
     await shell(laptop, `robonet plugin remove ${name}`);
   }
   tiers.push(await measureScript(laptop, node));
-  return { sandbox: node.name === 'nas' ? 'systemd' : 'bubblewrap', taskMs: median(taskMs), callMs: median(callMs), queryMs: median(queryMs), tiers };
+  return {
+    sandbox: node.name === 'nas' ? 'systemd' : 'bubblewrap',
+    taskMs: median(taskMs),
+    callMs: median(callMs),
+    queryMs: median(queryMs),
+    tiers,
+  };
 }
 
 async function measureScript(laptop: Host, node: Host): Promise<Figures['tiers'][number]> {
-  const script = (text: string): Promise<string> => shell(laptop, `echo '${text}' | robonet plugin script --on ${node.name} --json`);
+  const script = (text: string): Promise<string> =>
+    shell(laptop, `echo '${text}' | robonet plugin script --on ${node.name} --json`);
   await shell(laptop, `robonet config set plugins.scripts true --node ${node.name}`);
-  const { value: status } = await waitFor('scripts are allowed', { withinMs: 30_000 }, () => script('grep RssAnon /proc/$$/status'));
+  const { value: status } = await waitFor('scripts are allowed', { withinMs: 30_000 }, () =>
+    script('grep RssAnon /proc/$$/status'),
+  );
   const startMs: number[] = [];
   while (startMs.length < STARTS) startMs.push(Number(/"tookMs":(\d+)/.exec(await script('true'))?.[1]));
   return { tier: 4, startMs: median(startMs), memoryMb: Number(/(\d+) kB/.exec(status)?.[1]) / 1_024 };
@@ -66,11 +79,33 @@ async function privateMegabytes(node: Host, pattern: string): Promise<number> {
   return Number(/\d+/.exec(await shell(node, `grep RssAnon /proc/$(pgrep -f '${pattern}')/status`))?.[0]) / 1_024;
 }
 
-async function timeTask(client: AgentClient, { name }: Host, command: readonly string[], isSkill: boolean): Promise<number> {
+async function timeTask(
+  client: AgentClient,
+  { name }: Host,
+  command: readonly string[],
+  isSkill: boolean,
+): Promise<number> {
   const startedAt = performance.now();
-  const order = { command, isSkill, environment: {}, timeoutMs: 60_000, memoryBytes: null, input: false, needs: '', prefers: '', on: name };
-  let { task } = await client.call('run', { ...order, owner: 'bench', priority: 'normal', repeatable: false, dryRun: false });
-  while (task !== null && !isOver(task)) ({ task } = await client.call('task-read', { task: task.id, offset: task.outputBytes, waitMs: 10_000 }));
+  const order = {
+    command,
+    isSkill,
+    environment: {},
+    timeoutMs: 60_000,
+    memoryBytes: null,
+    input: false,
+    needs: '',
+    prefers: '',
+    on: name,
+  };
+  let { task } = await client.call('run', {
+    ...order,
+    owner: 'bench',
+    priority: 'normal',
+    repeatable: false,
+    dryRun: false,
+  });
+  while (task !== null && !isOver(task))
+    ({ task } = await client.call('task-read', { task: task.id, offset: task.outputBytes, waitMs: 10_000 }));
   if (task?.exitCode !== 0) throw new Error(`a task ended as ${JSON.stringify(task)}`);
   return performance.now() - startedAt;
 }

@@ -14,7 +14,10 @@ export async function run({ brief }: SuiteOptions): Promise<SuiteResult> {
   const figures = (await measuredInLab('bench/plugins/inside.ts', brief ? '30' : '80')) as readonly Figures[];
   const lines = figures.flatMap(({ sandbox, taskMs, callMs, queryMs, tiers }) => [
     `${sandbox}: task ${taskMs.toFixed(1)} ms, tier-2 skill ${compared(callMs, taskMs)}, tier-2 query ${compared(queryMs, taskMs)}`,
-    ...tiers.map(({ tier, startMs, memoryMb }) => `  tier ${String(tier)}: start ${startMs.toFixed(0)} ms, ${memoryMb.toFixed(1)} MB`),
+    ...tiers.map(
+      ({ tier, startMs, memoryMb }) =>
+        `  tier ${String(tier)}: start ${startMs.toFixed(0)} ms, ${memoryMb.toFixed(1)} MB`,
+    ),
   ]);
   return { figures, table: lines.join('\n') };
 }

@@ -2,4 +2,8 @@
 import { Worker } from 'bullmq';
 
 const [port, concurrency] = process.argv.slice(2).map(Number) as [number, number];
-await new Worker('empty', () => Promise.resolve(null), { connection: { host: '127.0.0.1', port }, concurrency, autorun: false }).run();
+await new Worker('empty', () => Promise.resolve(null), {
+  connection: { host: '127.0.0.1', port },
+  concurrency,
+  autorun: false,
+}).run();

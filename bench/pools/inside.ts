@@ -21,9 +21,15 @@ async function timeRobonet(count: number): Promise<number> {
   const client = mesh.client(0);
   const startedAt = performance.now();
   batches += 1;
-  for (const jobs of emptyJobs(`r${String(batches)}`, count)) await client.call('pools.submit', { pool: 'empty', jobs }, { timeoutMs: 0 });
+  for (const jobs of emptyJobs(`r${String(batches)}`, count))
+    await client.call('pools.submit', { pool: 'empty', jobs }, { timeoutMs: 0 });
   for (;;) {
-    const { waiting = 0, running = 0, failed = 0, parked = 0 } = (await client.call('pools.status', { pool: 'empty' }, { timeoutMs: 0 })).pools[0]?.jobs ?? {};
+    const {
+      waiting = 0,
+      running = 0,
+      failed = 0,
+      parked = 0,
+    } = (await client.call('pools.status', { pool: 'empty' }, { timeoutMs: 0 })).pools[0]?.jobs ?? {};
     if (failed + parked > 0) throw new Error('a job failed');
     if (waiting + running === 0) return performance.now() - startedAt;
     await sleep(POLL_MS);
@@ -52,7 +58,13 @@ try {
   }
   const latencies: number[] = [];
   while (latencies.length < LATENCY_JOBS) latencies.push(await timeOneJob());
-  const figures: Figures = { jobs: JOBS, longJobs: LONG_JOBS, ...times, robonetLatencyMs: median(latencies), kills: await measureKills(mesh, JOBS) };
+  const figures: Figures = {
+    jobs: JOBS,
+    longJobs: LONG_JOBS,
+    ...times,
+    robonetLatencyMs: median(latencies),
+    kills: await measureKills(mesh, JOBS),
+  };
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
   await Promise.all([bullmq.stop(), mesh.stop()]);

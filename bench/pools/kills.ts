@@ -25,7 +25,9 @@ export async function measureKills(mesh: Mesh, count: number): Promise<KillFigur
   const killAgent = async (role: 'coordinator' | 'leader'): Promise<void> => {
     const client = mesh.client(0);
     const holder = async (): Promise<string | undefined> =>
-      (role === 'leader' ? (await client.call('status', {})).mesh?.leader : (await client.call('pools.status', {})).coordinator) ?? undefined;
+      (role === 'leader'
+        ? (await client.call('status', {})).mesh?.leader
+        : (await client.call('pools.status', {})).coordinator) ?? undefined;
     const node = NODES.indexOf((await waitFor(`there is a ${role}`, WAIT, holder)).value);
     mesh.killAgent(node);
     await mesh.startAgent(node);

@@ -11,16 +11,32 @@ export class Mesh extends LoopbackMesh {
   /** Returns a function that kills it. */
   startWorker(node: number, pool: string, concurrency: number, delayMs: number): () => void {
     const command = [process.execPath, join(import.meta.dirname, 'worker.ts'), String(delayMs)];
-    return this.startCommand(node, ['worker', 'start', pool, '--json-lines', '-j', String(concurrency), '--', ...command]);
+    return this.startCommand(node, [
+      'worker',
+      'start',
+      pool,
+      '--json-lines',
+      '-j',
+      String(concurrency),
+      '--',
+      ...command,
+    ]);
   }
 
   /** Submits jobs as fast as the pool takes them, and yields their results. */
   run(node: number, pool: string, prefix: string, count: number): AsyncIterable<readonly JobView[]> {
-    return this.client(node).stream('pools.run', { pool }, { body: Readable.from(emptyJobs(prefix, count)).map(jsonLines) });
+    return this.client(node).stream(
+      'pools.run',
+      { pool },
+      { body: Readable.from(emptyJobs(prefix, count)).map(jsonLines) },
+    );
   }
 }
 
 export function* emptyJobs(prefix: string, count: number): Generator<JobRequest[]> {
   for (let at = 0; at < count; at += BULK)
-    yield Array.from({ length: Math.min(BULK, count - at) }, (_, index) => ({ id: `${prefix}-${String(at + index)}`, input: {} }));
+    yield Array.from({ length: Math.min(BULK, count - at) }, (_, index) => ({
+      id: `${prefix}-${String(at + index)}`,
+      input: {},
+    }));
 }

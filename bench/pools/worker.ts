@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { createInterface } from 'node:readline';
 
 const delayMs = Number(process.argv[2]);
-const reply = (id: string, output: string | null): boolean => process.stdout.write(`${JSON.stringify({ id, output })}\n`);
+const reply = (id: string, output: string | null): boolean =>
+  process.stdout.write(`${JSON.stringify({ id, output })}\n`);
 
 createInterface({ input: process.stdin }).on('line', (line) => {
   const { id } = JSON.parse(line) as { readonly id: string };

@@ -33,12 +33,24 @@ export async function run({ say, brief }: SuiteOptions): Promise<SuiteResult> {
   }
   const accuracy = [...results].map(([set, all]) => {
     for (const { verdict, sentence } of all) if (verdict !== 'right') say(`${set}: ${verdict}: ${sentence}`);
-    const share = (some: readonly Result[]): string => `${String(some.filter(({ verdict }) => verdict === 'right').length)} of ${String(some.length)}`;
+    const share = (some: readonly Result[]): string =>
+      `${String(some.filter(({ verdict }) => verdict === 'right').length)} of ${String(some.length)}`;
     const count = (verdict: Verdict): number => all.filter((one) => one.verdict === verdict).length;
-    return [set, share(all.filter((one) => one.isInScope)), share(all.filter((one) => !one.isInScope)), count('silently wrong'), count('wrong action')];
+    return [
+      set,
+      share(all.filter((one) => one.isInScope)),
+      share(all.filter((one) => !one.isInScope)),
+      count('silently wrong'),
+      count('wrong action'),
+    ];
   });
-  const sentences = SETS.slice(0, brief ? 1 : undefined).flatMap((set) => blindSentences(set).map(({ sentence }) => sentence));
-  const speed = [['Parser alone, names in memory', ...(await timesOf(sentences, readOnNamedMesh))], ...(await speedOnMesh(sentences))];
+  const sentences = SETS.slice(0, brief ? 1 : undefined).flatMap((set) =>
+    blindSentences(set).map(({ sentence }) => sentence),
+  );
+  const speed = [
+    ['Parser alone, names in memory', ...(await timesOf(sentences, readOnNamedMesh))],
+    ...(await speedOnMesh(sentences)),
+  ];
   return {
     figures: { accuracy, speed },
     table: `${tableOf([['Set', 'In scope, right', 'Out of scope, right', 'Silently wrong', 'Wrong actions'], ...accuracy])}\n${tableOf([['Time per sentence', 'Median', '95th percentile', 'Slowest'], ...speed])}`,
@@ -55,14 +67,22 @@ async function speedOnMesh(sentences: readonly string[]): Promise<readonly (read
       await client.call('services.apply', { name, spec: { command: ['true'], replicas: 0 }, skipPlacement: true });
     await client.call('workflows.apply', { definition: { name: 'backup', steps: { copy: { run: 'true' } } } });
     await client.call('kv.put', { key: 'greeting', value: 'hi' });
-    return [['`language.plan` over the socket, with live names', ...(await timesOf(sentences, (sentence) => client.call('language.plan', { sentence })))]];
+    return [
+      [
+        '`language.plan` over the socket, with live names',
+        ...(await timesOf(sentences, (sentence) => client.call('language.plan', { sentence }))),
+      ],
+    ];
   } finally {
     await mesh.stop();
   }
 }
 
 /** Elapsed time of each sentence in the second of two passes. Nothing is cached by sentence. */
-async function timesOf(sentences: readonly string[], read: (sentence: string) => Promise<unknown>): Promise<readonly string[]> {
+async function timesOf(
+  sentences: readonly string[],
+  read: (sentence: string) => Promise<unknown>,
+): Promise<readonly string[]> {
   for (const sentence of sentences) await read(sentence);
   const times: number[] = [];
   for (const sentence of sentences) {
@@ -71,5 +91,7 @@ async function timesOf(sentences: readonly string[], read: (sentence: string) =>
     times.push(performance.now() - startedAt);
   }
   times.sort((a, b) => a - b);
-  return [median(times), times[Math.floor(times.length * 0.95)] ?? 0, times.at(-1) ?? 0].map((ms) => `${ms.toFixed(1)} ms`);
+  return [median(times), times[Math.floor(times.length * 0.95)] ?? 0, times.at(-1) ?? 0].map(
+    (ms) => `${ms.toFixed(1)} ms`,
+  );
 }

@@ -41,10 +41,13 @@ function runMesh(world: World, result: Detection): void {
   const anyPi = (): number => 1 + Math.floor(rng.next() * (observers.length - 1));
   const lastFalse = new Map<string, number>();
   let running: { readonly until: number; readonly effect: Effect }[] = [];
-  let attack: { readonly node: number; readonly since: number; readonly score: Detection['attacks'][number] } | undefined;
+  let attack:
+    | { readonly node: number; readonly since: number; readonly score: Detection['attacks'][number] }
+    | undefined;
   const lastNotice = new Map<string, number>();
   world.onNotice = (target, { kind }) => {
-    if (target !== attack?.node && world.index - (lastNotice.get(`${target} ${kind}`) ?? -HOUR) >= HOUR) result.notices += 1;
+    if (target !== attack?.node && world.index - (lastNotice.get(`${target} ${kind}`) ?? -HOUR) >= HOUR)
+      result.notices += 1;
     lastNotice.set(`${target} ${kind}`, world.index);
   };
   world.onChange = (target, stage, measure) => {
@@ -79,7 +82,10 @@ function runMesh(world: World, result: Detection): void {
     for (const { perDay, windowsMax, scenario } of Object.values(CONFOUNDERS)) {
       if (rng.next() >= perDay / 1_440) continue;
       result.confounders += 1;
-      running.push({ until: world.index + between(world, Math.ceil(windowsMax / 20), windowsMax), effect: scenario(world, anyPi()) });
+      running.push({
+        until: world.index + between(world, Math.ceil(windowsMax / 20), windowsMax),
+        effect: scenario(world, anyPi()),
+      });
     }
     for (let window = 0; window < LIMITS.minute; window += 1) {
       running = running.filter(({ until }) => until > world.index);

@@ -38,7 +38,9 @@ execFileSync('ip', ['-batch', '-'], {
 const folder = mkdtempSync(join(tmpdir(), 'sentinel-'));
 const agents = NODES.map((name, index) => {
   const places = ['--state-dir', join(folder, name, 'state'), '--run-dir', join(folder, name)];
-  return spawn(program, ['agent', ...places, '--name', name, '--port', String(FIRST_PORT + index)], { stdio: 'ignore' });
+  return spawn(program, ['agent', ...places, '--name', name, '--port', String(FIRST_PORT + index)], {
+    stdio: 'ignore',
+  });
 });
 try {
   await formMesh();
@@ -50,10 +52,19 @@ try {
 }
 
 async function sh(node: Node, script: string): Promise<string> {
-  const env = { PATH: process.env['PATH'], HOME: join(folder, node, 'home'), PROGRAM: program, SOCKET: join(folder, node, 'agent.sock') };
+  const env = {
+    PATH: process.env['PATH'],
+    HOME: join(folder, node, 'home'),
+    PROGRAM: program,
+    SOCKET: join(folder, node, 'agent.sock'),
+  };
   const prelude = 'robonet() { "$PROGRAM" --socket "$SOCKET" "$@"; }; mkdir -p "$HOME"';
   const beganAt = performance.now();
-  const { stdout } = await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', `${prelude}; ${script}`], { cwd: folder, env, maxBuffer: 2 ** 26 });
+  const { stdout } = await promisify(execFile)('bash', ['-eo', 'pipefail', '-c', `${prelude}; ${script}`], {
+    cwd: folder,
+    env,
+    maxBuffer: 2 ** 26,
+  });
   const seconds = (performance.now() - beganAt) / 1_000;
   if (seconds > 3) process.stderr.write(`${seconds.toFixed(0)} s on ${node}: ${script.slice(-70)}\n`);
   return stdout.trim();
@@ -66,20 +77,31 @@ async function retry(node: Node, script: string): Promise<void> {
 async function formMesh(): Promise<void> {
   await retry('laptop', 'robonet init bench --no-start');
   for (const name of NODES.slice(1)) {
-    await retry(name, `echo ${await sh('laptop', 'robonet invite --quiet')} | robonet join --no-start --token-file - --peer ${ADDRESS}:${FIRST_PORT}`);
+    await retry(
+      name,
+      `echo ${await sh('laptop', 'robonet invite --quiet')} | robonet join --no-start --token-file - --peer ${ADDRESS}:${FIRST_PORT}`,
+    );
     await retry('laptop', `robonet node verify ${name}`);
   }
   await retry('shed', 'robonet node attic --ping 1; robonet node porch --ping 1');
-  await retry('laptop', `echo first | robonet store put - first; [ $(robonet store status --json | grep -o '"hasKey":true' | wc -l) = ${NODES.length} ]`);
+  await retry(
+    'laptop',
+    `echo first | robonet store put - first; [ $(robonet store status --json | grep -o '"hasKey":true' | wc -l) = ${NODES.length} ]`,
+  );
 }
 
 /** One node deletes what another has written, which is the case most like an attack. */
 async function honestWork(): Promise<AgentFigures['honest']> {
-  for (const name of ['attic', 'porch'] as const) await sh(name, `robonet store s3 --listen ${S3_PORT + NODES.indexOf(name)}`);
+  for (const name of ['attic', 'porch'] as const)
+    await sh(name, `robonet store s3 --listen ${S3_PORT + NODES.indexOf(name)}`);
   const s3 = (node: Node, script: string): Promise<string> =>
-    sh(node, `eval "$(robonet store s3 --env)"; export RESTIC_PASSWORD=bench RESTIC_REPOSITORY="s3:$AWS_ENDPOINT_URL/backups"; ${script}`);
+    sh(
+      node,
+      `eval "$(robonet store s3 --env)"; export RESTIC_PASSWORD=bench RESTIC_REPOSITORY="s3:$AWS_ENDPOINT_URL/backups"; ${script}`,
+    );
   const deletedBy = async (script: string, path: string): Promise<number> => {
-    const count = async (): Promise<number> => Number(await s3('porch', `rclone lsf -R --files-only --fast-list robonet:${path} | wc -l`));
+    const count = async (): Promise<number> =>
+      Number(await s3('porch', `rclone lsf -R --files-only --fast-list robonet:${path} | wc -l`));
     const before = await count();
     await s3('porch', script);
     return before - (await count());
@@ -94,10 +116,18 @@ async function honestWork(): Promise<AgentFigures['honest']> {
   await s3('attic', `restic init; restic backup kept; ${upload} robonet:backups/data; ${upload} robonet:synced`);
   const pruned = await deletedBy('restic prune', 'backups/data');
   const synced = await deletedBy('rclone sync --fast-list kept robonet:synced', 'synced');
-  await sh('porch', 'robonet store put packs own; robonet store rm -r own; for n in 1 2 3 4 5; do robonet run --all -- true; done');
+  await sh(
+    'porch',
+    'robonet store put packs own; robonet store rm -r own; for n in 1 2 3 4 5; do robonet run --all -- true; done',
+  );
   const codes = NODES.flatMap(eventsOf).map(({ code }) => code);
   const count = (pattern: RegExp): number => codes.filter((code) => pattern.test(code)).length;
-  return { pruned, synced: synced + KEPT, alerts: count(/^SENTINEL_ALERT/), quarantines: count(/^SENTINEL_(QUARANTINE|DISCONNECT|WITHHELD)/) };
+  return {
+    pruned,
+    synced: synced + KEPT,
+    alerts: count(/^SENTINEL_ALERT/),
+    quarantines: count(/^SENTINEL_(QUARANTINE|DISCONNECT|WITHHELD)/),
+  };
 }
 
 async function attack(): Promise<AgentFigures['attack']> {
@@ -105,9 +135,14 @@ async function attack(): Promise<AgentFigures['attack']> {
   const beganAt = Date.now();
   await sh('shed', 'robonet store put garbage photos || true');
   const observers = NODES.filter((name) => name !== 'shed');
-  const views = await Promise.all(observers.map(async (name) => JSON.parse(await sh(name, 'robonet sentinel explain shed --json')) as PeerView));
+  const views = await Promise.all(
+    observers.map(async (name) => JSON.parse(await sh(name, 'robonet sentinel explain shed --json')) as PeerView),
+  );
   const times = views.flatMap(({ history }) => history.find(({ text }) => text.includes('is quarantined'))?.at ?? []);
-  return { ...(await undo()), seconds: times.length < observers.length ? null : (Math.max(...times) - beganAt) / 1_000 };
+  return {
+    ...(await undo()),
+    seconds: times.length < observers.length ? null : (Math.max(...times) - beganAt) / 1_000,
+  };
 }
 
 async function undoAll(): Promise<AgentFigures['undoAll']> {
@@ -125,9 +160,12 @@ async function storeOriginals(): Promise<void> {
 
 /** Afterwards a third node downloads all objects, and their contents are compared. */
 async function undo(): Promise<Undone> {
-  const { reports } = JSON.parse(await sh('laptop', 'robonet sentinel undo shed --since 2h --yes --json')) as UndoResult;
+  const { reports } = JSON.parse(
+    await sh('laptop', 'robonet sentinel undo shed --since 2h --yes --json'),
+  ) as UndoResult;
   await sh('attic', 'robonet store get photos copy');
-  const isIntact = (_: unknown, index: number): boolean => readFileSync(join(folder, 'copy', String(index)), 'utf8') === `original ${index}`;
+  const isIntact = (_: unknown, index: number): boolean =>
+    readFileSync(join(folder, 'copy', String(index)), 'utf8') === `original ${index}`;
   return {
     objects: OBJECTS,
     reverted: reports.find(({ what }) => what === 'objects')?.reverted ?? 0,
@@ -135,7 +173,11 @@ async function undo(): Promise<Undone> {
   };
 }
 
-function writeFiles(name: string, count: number, fileAt: (index: number) => readonly [path: string, text: string]): void {
+function writeFiles(
+  name: string,
+  count: number,
+  fileAt: (index: number) => readonly [path: string, text: string],
+): void {
   for (let index = 0; index < count; index += 1) {
     const [path, text] = fileAt(index);
     mkdirSync(dirname(join(folder, name, path)), { recursive: true });

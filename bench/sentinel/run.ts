@@ -34,7 +34,10 @@ export async function runUndo({ brief }: SuiteOptions): Promise<SuiteResult> {
 export async function runHonest({ brief }: SuiteOptions): Promise<SuiteResult> {
   const figures = await withAgents('honest', brief);
   const { pruned, synced, alerts, quarantines } = figures;
-  return { figures, table: `without a key, restic prune deleted ${pruned} objects and rclone sync ${synced}; ${alerts} alerts, ${quarantines} quarantines` };
+  return {
+    figures,
+    table: `without a key, restic prune deleted ${pruned} objects and rclone sync ${synced}; ${alerts} alerts, ${quarantines} quarantines`,
+  };
 }
 
 /** Tune on `--brief`, which has its own seeds. */
@@ -57,7 +60,12 @@ export function runDetection({ brief }: SuiteOptions): SuiteResult {
 }
 
 async function withAgents<Part extends keyof AgentFigures>(part: Part, brief: boolean): Promise<AgentFigures[Part]> {
-  return (await measuredInLab('bench/sentinel/inside.ts', robonetProgram(), part, brief ? '10' : '1')) as AgentFigures[Part];
+  return (await measuredInLab(
+    'bench/sentinel/inside.ts',
+    robonetProgram(),
+    part,
+    brief ? '10' : '1',
+  )) as AgentFigures[Part];
 }
 
 function caught(attacks: Detection['attacks']): readonly number[] {

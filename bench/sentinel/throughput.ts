@@ -17,7 +17,12 @@ const PHASE_MS = 1_000;
 const IN_FLIGHT = 64;
 const BODY = new Uint8Array(256);
 
-const echo = { summary: 'Returns its input.', access: 'read', input: z.instanceof(Uint8Array), output: z.instanceof(Uint8Array) } as const;
+const echo = {
+  summary: 'Returns its input.',
+  access: 'read',
+  input: z.instanceof(Uint8Array),
+  output: z.instanceof(Uint8Array),
+} as const;
 const contract: Contract = { rpc: { 'bench.plain': echo, 'bench.counted': { ...echo, activity: 'files' } } };
 const handler = (body: Uint8Array): Uint8Array => body;
 const bench: Feature = {
@@ -28,7 +33,9 @@ const bench: Feature = {
 };
 
 /** Calls per CPU second. In a phase with Sentinel every call is recorded as an activity. That phase includes Sentinel's start, so it overstates the cost. */
-export async function measureThroughput(pairs: number): Promise<{ readonly on: number; readonly off: number; readonly loss: number }> {
+export async function measureThroughput(
+  pairs: number,
+): Promise<{ readonly on: number; readonly off: number; readonly loss: number }> {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-bench-'));
   const agents = [await agentIn(folder, 'server'), await agentIn(folder, 'client')] as const;
   const [{ node: server }, { node: client }] = agents;
@@ -54,10 +61,17 @@ export async function measureThroughput(pairs: number): Promise<{ readonly on: n
     };
     const rates: { on: number; off: number }[] = [];
     for (let pair = -4; pair < pairs; pair += 1) {
-      const rate = pair % 2 === 0 ? { on: await phase(true), off: await phase(false) } : { off: await phase(false), on: await phase(true) };
+      const rate =
+        pair % 2 === 0
+          ? { on: await phase(true), off: await phase(false) }
+          : { off: await phase(false), on: await phase(true) };
       if (pair >= 0) rates.push(rate);
     }
-    return { on: median(rates.map(({ on }) => on)), off: median(rates.map(({ off }) => off)), loss: median(rates.map(({ on, off }) => 1 - on / off)) };
+    return {
+      on: median(rates.map(({ on }) => on)),
+      off: median(rates.map(({ off }) => off)),
+      loss: median(rates.map(({ on, off }) => 1 - on / off)),
+    };
   } finally {
     await Promise.all(agents.map((agent) => agent.stop()));
     rmSync(folder, { recursive: true, force: true });

@@ -23,7 +23,13 @@ async function sampleOf(host: Host): Promise<Sample> {
   // `du` fails if a file is deleted meanwhile, and still prints the total.
   const { stdout } = await attempt(host, `du -sck ${STATE} ${USB_DISK}/robonet 2>/dev/null | tail -1`);
   const stateMb = (Number.parseInt(stdout, 10) * 1_024) / 1e6;
-  return { node: host.name, pid, residentMb: memoryOf(pid).residentMb, openFiles: readdirSync(`/proc/${String(pid)}/fd`).length, stateMb };
+  return {
+    node: host.name,
+    pid,
+    residentMb: memoryOf(pid).residentMb,
+    openFiles: readdirSync(`/proc/${String(pid)}/fd`).length,
+    stateMb,
+  };
 }
 
 dropFromPageCache(robonetProgram());
@@ -35,14 +41,18 @@ try {
   // By default old versions are kept for longer than the soak lasts.
   await robonet(mesh.laptop, 'config set objects.keep 10m --yes');
   for (const { name, use } of FEATURE_USES)
-    await waitFor(`${name} works`, { withinMs: 120_000, everyMs: 2_000 }, () => use(mesh.laptop, 'first').then(() => true));
+    await waitFor(`${name} works`, { withinMs: 120_000, everyMs: 2_000 }, () =>
+      use(mesh.laptop, 'first').then(() => true),
+    );
   const [samples, failures]: [Sample[], string[]] = [[], []];
   const endAt = performance.now() + durationMs;
   let rounds = 0;
   for (; performance.now() < endAt; rounds += 1) {
     const host = lab.hosts[rounds % lab.hosts.length] ?? mesh.laptop;
     const uses = FEATURE_USES.map(({ name, use }) =>
-      use(host, `t${String(OVERWRITING.has(name) ? rounds % NAMES : rounds)}x`).catch((error: unknown) => failures.push(`${name}: ${messageOf(error)}`)),
+      use(host, `t${String(OVERWRITING.has(name) ? rounds % NAMES : rounds)}x`).catch((error: unknown) =>
+        failures.push(`${name}: ${messageOf(error)}`),
+      ),
     );
     await Promise.all([...uses, sleep(ROUND_MS)]);
     samples.push(...(await Promise.all(lab.hosts.map(sampleOf))));

@@ -29,17 +29,27 @@ export async function run({ brief, minutes = brief ? 1 : 120 }: SuiteOptions): P
   const rows = [...Map.groupBy(soak.samples, ({ node }) => node)].flatMap(([node, samples]) =>
     (Object.keys(MEASURES) as (keyof typeof MEASURES)[]).map((measure) => {
       const quarters = [0, 1, 2, 3].map((quarter) =>
-        median(samples.filter((_, index) => Math.floor((4 * index) / samples.length) === quarter).map((sample) => sample[measure])),
+        median(
+          samples
+            .filter((_, index) => Math.floor((4 * index) / samples.length) === quarter)
+            .map((sample) => sample[measure]),
+        ),
       );
       return [node, MEASURES[measure], ...quarters.map((value) => value.toFixed(1)), verdictOf(samples, quarters)];
     }),
   );
   const columns = ['node', 'median by quarter', '1', '2', '3', '4', 'verdict'].map((heading) => ({ heading }));
   const title = `Soak of ${String(minutes)} minutes: ${String(soak.failures.length)} of ${String(soak.uses)} uses failed`;
-  return { figures: soak, table: [title, ...soak.failures.slice(0, FAILURES_SHOWN), ...renderTable(columns, rows)].join('\n') };
+  return {
+    figures: soak,
+    table: [title, ...soak.failures.slice(0, FAILURES_SHOWN), ...renderTable(columns, rows)].join('\n'),
+  };
 }
 
-function verdictOf(samples: readonly Sample[], [, second = Number.NaN, , last = Number.NaN]: readonly number[]): string {
+function verdictOf(
+  samples: readonly Sample[],
+  [, second = Number.NaN, , last = Number.NaN]: readonly number[],
+): string {
   if (new Set(samples.map(({ pid }) => pid)).size > 1) return 'the agent restarted';
   if (Number.isNaN(second + last)) return 'too few samples';
   return last <= second * (1 + GROWTH_MAX) ? 'level' : 'growing';

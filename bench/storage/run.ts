@@ -22,7 +22,10 @@ export interface StorageRow {
 }
 
 /** Measure one idle hour of each node. */
-export function runStorage(options: { readonly nodes: readonly IdleNode[]; readonly say: (line: string) => void }): readonly StorageRow[] {
+export function runStorage(options: {
+  readonly nodes: readonly IdleNode[];
+  readonly say: (line: string) => void;
+}): readonly StorageRow[] {
   const parent = mkdtempSync(join(tmpdir(), 'robonet-bench-storage-'));
   try {
     return options.nodes.map(({ peers, voters = 1 }) => {

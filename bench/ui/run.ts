@@ -27,9 +27,16 @@ const TABLE_SHOWN = `new Promise(function look(resolve) {
 export async function run({ rounds, say }: SuiteOptions): Promise<SuiteResult> {
   const [mesh, browser] = await Promise.all([startSyntheticMesh(NODES), launchBrowser()]);
   const main = join(import.meta.dirname, '../../agent/main.ts');
-  const server = startCommand([process.execPath, main, '--socket', mesh.socket, 'ui', '--listen', String(await freePort())], { timeoutMs: 600_000 });
+  const server = startCommand(
+    [process.execPath, main, '--socket', mesh.socket, 'ui', '--listen', String(await freePort())],
+    { timeoutMs: 600_000 },
+  );
   try {
-    const { value: url } = await waitFor('the server listens', { withinMs: 60_000, evidence: server.stderr }, () => /^\S+(?=\n)/.exec(server.stdout())?.[0]);
+    const { value: url } = await waitFor(
+      'the server listens',
+      { withinMs: 60_000, evidence: server.stderr },
+      () => /^\S+(?=\n)/.exec(server.stdout())?.[0],
+    );
     const results: Readonly<Record<string, number>>[] = [];
     for (let round = 1; round <= rounds; round += 1) {
       say(`round ${round} of ${rounds}`);
@@ -39,7 +46,13 @@ export async function run({ rounds, say }: SuiteOptions): Promise<SuiteResult> {
       const values = results.map((result) => result[name] ?? 0);
       return [name, median(values).toFixed(1), Math.max(...values).toFixed(1)];
     });
-    return { figures: results, table: renderTable([{ heading: `web page, ${NODES} nodes` }, { heading: 'median' }, { heading: 'worst' }], rows).join('\n') };
+    return {
+      figures: results,
+      table: renderTable(
+        [{ heading: `web page, ${NODES} nodes` }, { heading: 'median' }, { heading: 'worst' }],
+        rows,
+      ).join('\n'),
+    };
   } finally {
     server.child.kill();
     await Promise.all([browser.close(), mesh.stop()]);
@@ -69,10 +82,14 @@ async function measure(browser: Browser, url: string): Promise<Readonly<Record<s
   await page.getByRole('link', { name: 'node-499' }).click();
   await page.locator('canvas').first().waitFor();
   const slowestInput = await page.evaluate<number>('slowestInput');
-  const transfers = await page.evaluate<{ name: string; encodedBodySize?: number }[]>('performance.getEntries().map((entry) => entry.toJSON())');
+  const transfers = await page.evaluate<{ name: string; encodedBodySize?: number }[]>(
+    'performance.getEntries().map((entry) => entry.toJSON())',
+  );
   await page.close();
   const sizes = (isData: boolean): number[] =>
-    transfers.filter(({ name }) => name.includes('/api/') === isData).map(({ encodedBodySize = 0 }) => encodedBodySize / 1_000);
+    transfers
+      .filter(({ name }) => name.includes('/api/') === isData)
+      .map(({ encodedBodySize = 0 }) => encodedBodySize / 1_000);
   return {
     'page files, compressed, kB': sizes(false).reduce((sum, size) => sum + size, 0),
     'one refresh, compressed, kB': sizes(true)[1] ?? 0,

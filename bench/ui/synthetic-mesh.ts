@@ -39,21 +39,35 @@ export async function startSyntheticMesh(size: number): Promise<{ readonly socke
     founder.node.status().nodes.find((node) => !node.self && node.capabilities !== null),
   );
   const real = await client.call('status', {});
-  const copies = Array.from({ length: size - 1 }, (_, index) => ({ ...peer, name: `node-${index + 2}`, aid: `${peer.aid}${index}` }));
+  const copies = Array.from({ length: size - 1 }, (_, index) => ({
+    ...peer,
+    name: `node-${index + 2}`,
+    aid: `${peer.aid}${index}`,
+  }));
   const status = (): StatusAnswer => ({
     ...real,
     nodes: [real.self, ...copies.map((node) => ({ ...node, liveness: Math.random() < 0.02 ? 'down' : 'up' }) as const)],
   });
-  const values = (): NodeMetrics['values'] => Object.fromEntries(METRIC_NAMES.map((name) => [name, 100 * Math.random()]));
+  const values = (): NodeMetrics['values'] =>
+    Object.fromEntries(METRIC_NAMES.map((name) => [name, 100 * Math.random()]));
   const history = ({ sinceMs, points }: { sinceMs: number; points: number }): History => {
     const times = Array.from({ length: points }, (_, index) => Date.now() - sinceMs * (1 - index / points));
-    const series = Object.fromEntries(METRIC_NAMES.map((name) => [name, times.map((_, index) => 40 + 20 * Math.sin(index / 20) + 10 * Math.random())]));
+    const series = Object.fromEntries(
+      METRIC_NAMES.map((name) => [name, times.map((_, index) => 40 + 20 * Math.sin(index / 20) + 10 * Math.random())]),
+    );
     return { aid: peer.aid, name: peer.name, stepMs: sinceMs / points, times, series, gaps: [], sources: [] };
   };
   const answers: Readonly<Record<string, (input: never) => unknown>> = {
     status,
     'metrics.current': () => ({
-      nodes: [real.self, ...copies].map(({ aid, name }) => ({ aid, name, liveness: 'up', at: Date.now(), stale: false, values: values() })),
+      nodes: [real.self, ...copies].map(({ aid, name }) => ({
+        aid,
+        name,
+        liveness: 'up',
+        at: Date.now(),
+        stale: false,
+        values: values(),
+      })),
     }),
     'metrics.history': history,
   };

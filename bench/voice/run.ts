@@ -24,7 +24,11 @@ import { type Corpus, SCORED, TUNING, VOICES } from './corpus.ts';
 
 const PROMPTS = '/usr/share/asterisk/sounds/en_US_f_Allison';
 const MUSIC = '/usr/share/asterisk/moh';
-const CONDITIONS: Readonly<Record<string, Manner>> = { '20 dB': { snr: 20 }, 'half speed': { speed: 0.5 }, '1.2 s between words': { gapMs: 1_200 } };
+const CONDITIONS: Readonly<Record<string, Manner>> = {
+  '20 dB': { snr: 20 },
+  'half speed': { speed: 0.5 },
+  '1.2 s between words': { gapMs: 1_200 },
+};
 const LIMITS = CONFIDENCE_LIMITS.normal;
 const signal = new AbortController().signal;
 
@@ -46,8 +50,14 @@ export function runAccuracy(options: SuiteOptions): Promise<SuiteResult> {
   const { brief } = options;
   return measure(options, async (setting) => {
     const rows: Row[] = [];
-    for (const [index, [name, manner]] of Object.entries(CONDITIONS).entries()) rows.push(await commands(setting, name, manner, index, brief ? 1 : 2));
-    return [...rows, await humanChallenges(setting), ...(await unrelatedSpeech(setting, brief)), await wakePhrase(setting, brief)];
+    for (const [index, [name, manner]] of Object.entries(CONDITIONS).entries())
+      rows.push(await commands(setting, name, manner, index, brief ? 1 : 2));
+    return [
+      ...rows,
+      await humanChallenges(setting),
+      ...(await unrelatedSpeech(setting, brief)),
+      await wakePhrase(setting, brief),
+    ];
   });
 }
 
@@ -55,14 +65,25 @@ export function runLatency(options: SuiteOptions): Promise<SuiteResult> {
   return measure(options, async (setting) => [await latency(setting)]);
 }
 
-async function measure({ brief, say }: SuiteOptions, rowsOf: (setting: Setting) => Promise<readonly Row[]>): Promise<SuiteResult> {
+async function measure(
+  { brief, say }: SuiteOptions,
+  rowsOf: (setting: Setting) => Promise<readonly Row[]>,
+): Promise<SuiteResult> {
   const corpus = brief ? TUNING : SCORED;
   const mesh = await startAgents(corpus.nodes);
   try {
     const [agent] = mesh.agents;
     if (agent === undefined) throw new Error('the corpus names no node');
-    const rows = await rowsOf({ agent, folder: mesh.folder, corpus, say, surroundings: await loadSurroundings(agent.client, 'bench', signal) });
-    const table = [['Measure', 'roboNet', 'pocketsphinx alone'], ['---', '---', '---'], ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('');
+    const rows = await rowsOf({
+      agent,
+      folder: mesh.folder,
+      corpus,
+      say,
+      surroundings: await loadSurroundings(agent.client, 'bench', signal),
+    });
+    const table = [['Measure', 'roboNet', 'pocketsphinx alone'], ['---', '---', '---'], ...rows]
+      .map((row) => `| ${row.join(' | ')} |\n`)
+      .join('');
     return { figures: rows, table };
   } finally {
     await mesh.stop();
@@ -83,8 +104,12 @@ async function commands(setting: Setting, name: string, manner: Manner, offset: 
       const meaning = await meaningOf(setting, heard);
       ours.push(meaning !== undefined && meaning === expected);
       if (meaning !== undefined && meaning !== expected) wrong += 1;
-      if (ours.at(-1) === false) setting.say(`${name}, ${voice}: "${spoken}" was heard as "${heard.text}" (${heard.confidence})`);
-      if (round === 0) theirs.push((await meaningOf(setting, { text: await peer(setting, samples, grammar), confidence: 1 })) === expected);
+      if (ours.at(-1) === false)
+        setting.say(`${name}, ${voice}: "${spoken}" was heard as "${heard.text}" (${heard.confidence})`);
+      if (round === 0)
+        theirs.push(
+          (await meaningOf(setting, { text: await peer(setting, samples, grammar), confidence: 1 })) === expected,
+        );
     }
   return [`Commands right, ${name}`, `${share(ours)} (${wrong} misheard)`, share(theirs)];
 }
@@ -120,19 +145,30 @@ async function unrelatedSpeech(setting: Setting, isTuning: boolean): Promise<Row
       .map((name) => ({ name, samples: withNoise([recording(name)], 0, 30, name) })),
     ...readdirSync(MUSIC).map((name) => ({
       name,
-      samples: withNoise([fromBytes(sox([join(MUSIC, name), ...RAW, '-', 'trim', isTuning ? '20' : '40', '6']))], 0, 30, name),
+      samples: withNoise(
+        [fromBytes(sox([join(MUSIC, name), ...RAW, '-', 'trim', isTuning ? '20' : '40', '6']))],
+        0,
+        30,
+        name,
+      ),
     })),
   ];
   const [changes, accepted, wakes]: [boolean[], boolean[], boolean[]] = [[], [], []];
   for (const { name, samples } of clips) {
     const heard = await hear(setting, samples, phrasebook.directGrammar());
-    const { effects } = step(INITIAL_STATE, { type: 'heard', ...heard }, { settings, phrasebook, isGuest: false, usesSwitch: false });
+    const { effects } = step(
+      INITIAL_STATE,
+      { type: 'heard', ...heard },
+      { settings, phrasebook, isGuest: false, usesSwitch: false },
+    );
     changes.push(effects.some(({ type }) => type === 'adjust' || type === 'mute' || type === 'apply'));
     accepted.push(effects.some(({ type }) => type !== 'say'));
     const overheard = await hear(setting, samples, phrasebook.wakeGrammar());
     wakes.push(overheard.prefixConfidence >= LIMITS.wake);
     if (accepted.at(-1) === true || overheard.prefixConfidence > LIMITS.unclear)
-      setting.say(`unrelated: "${name}" was heard as "${heard.text}" (${heard.confidence}); wake phrase ${overheard.prefixConfidence}`);
+      setting.say(
+        `unrelated: "${name}" was heard as "${heard.text}" (${heard.confidence}); wake phrase ${overheard.prefixConfidence}`,
+      );
   }
   const minutes = (clips.reduce((sum, { samples }) => sum + samples.length, 0) / 16_000 / 60).toFixed(1);
   return [
@@ -146,10 +182,14 @@ async function wakePhrase(setting: Setting, isTuning: boolean): Promise<Row> {
   const results: boolean[] = [];
   for (let index = 0; index < (isTuning ? 12 : 20); index++) {
     const text = `${WORDS.en.wake}, ${index % 5 === 0 ? '' : setting.corpus.commands[index]?.[0]}`;
-    const samples = speak(text, { voice: voiceAt(index), speed: [1, 0.8, 1.1, 0.9][Math.floor(index / 6) + Number(isTuning)] ?? 1 });
+    const samples = speak(text, {
+      voice: voiceAt(index),
+      speed: [1, 0.8, 1.1, 0.9][Math.floor(index / 6) + Number(isTuning)] ?? 1,
+    });
     const heard = await hear(setting, samples, setting.surroundings.phrasebook.wakeGrammar());
     results.push(heard.prefixConfidence >= LIMITS.wake);
-    if (isTuning || results.at(-1) === false) setting.say(`wake, ${voiceAt(index)}: "${heard.text}" (${heard.prefixConfidence})`);
+    if (isTuning || results.at(-1) === false)
+      setting.say(`wake, ${voiceAt(index)}: "${heard.text}" (${heard.prefixConfidence})`);
   }
   return ['Wake phrase heard, clean', share(results), '-'];
 }
@@ -165,7 +205,11 @@ async function latency({ agent, folder, corpus }: Setting): Promise<Row> {
     times.push(Math.round(performance.now() - startedAt));
   }
   const load = `load ${loadavg()[0]?.toFixed(1)} on ${cpus().length} cores`;
-  return [`End of speech to spoken answer, ${times.length} questions, ${load}`, `median ${median(times)} ms, slowest ${Math.max(...times)} ms`, '-'];
+  return [
+    `End of speech to spoken answer, ${times.length} questions, ${load}`,
+    `median ${median(times)} ms, slowest ${Math.max(...times)} ms`,
+    '-',
+  ];
 }
 
 async function hear({ agent, surroundings }: Setting, samples: Int16Array, grammar: Grammar): Promise<Transcript> {
@@ -176,7 +220,10 @@ async function hear({ agent, surroundings }: Setting, samples: Int16Array, gramm
 }
 
 /** The plan id or the command that the dialogue acts on. Undefined if it asks or refuses instead. */
-async function meaningOf({ agent, surroundings }: Setting, decoded: Omit<Transcript, 'prefixConfidence'>): Promise<string | undefined> {
+async function meaningOf(
+  { agent, surroundings }: Setting,
+  decoded: Omit<Transcript, 'prefixConfidence'>,
+): Promise<string | undefined> {
   const { settings, phrasebook } = surroundings;
   const isQuestion = async (sentence: string): Promise<boolean> => {
     const plan = await agent.client.call('language.plan', { sentence });
@@ -205,5 +252,9 @@ async function peer({ folder }: Setting, samples: Int16Array, grammar: Grammar):
 }
 
 function recording(name: string): Int16Array {
-  return fromBytes(execFileSync('ffmpeg', ['-v', 'error', '-f', 'g722', '-i', join(PROMPTS, name), '-f', 's16le', '-'], { maxBuffer: 1 << 28 }));
+  return fromBytes(
+    execFileSync('ffmpeg', ['-v', 'error', '-f', 'g722', '-i', join(PROMPTS, name), '-f', 's16le', '-'], {
+      maxBuffer: 1 << 28,
+    }),
+  );
 }

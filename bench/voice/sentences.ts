@@ -32,12 +32,19 @@ interface Meaning {
 export async function loadPhrasebook(): Promise<Phrasebook> {
   const { frames } = await loadVocabularies(features);
   const names = await loadNames(nameTypesOf(frames), namesApi, namedLexicon);
-  return new Phrasebook({ ...DEFAULT_SETTINGS, language: 'en' }, namedLexicon.names, speechGrammar(namedLexicon, { frames, names, intents: [] }));
+  return new Phrasebook(
+    { ...DEFAULT_SETTINGS, language: 'en' },
+    namedLexicon.names,
+    speechGrammar(namedLexicon, { frames, names, intents: [] }),
+  );
 }
 
 /** As after a key press. The voices take turns. */
 export async function hear(text: string, index: number, grammar: Grammar): Promise<Transcript> {
-  const [utterance] = utterancesOf(speak(text, { voice: VOICES[index % VOICES.length] ?? '' }), DEFAULT_SETTINGS.pauseMs);
+  const [utterance] = utterancesOf(
+    speak(text, { voice: VOICES[index % VOICES.length] ?? '' }),
+    DEFAULT_SETTINGS.pauseMs,
+  );
   if (utterance?.kind !== 'speech') return { text: '', confidence: 0, prefixConfidence: 0 };
   return recognize(utterance.samples, grammar, 'en', new AbortController().signal);
 }
@@ -46,7 +53,9 @@ export async function hear(text: string, index: number, grammar: Grammar): Promi
 export async function hearIfOrder(text: string, index: number, phrasebook: Phrasebook): Promise<Transcript> {
   const grammar = phrasebook.directGrammar();
   const heard = await hear(text, index, { ...grammar, words: undefined });
-  return (await meaningsOf(heard, phrasebook, 'lenient')).meanings.some(({ isChange }) => isChange) ? hear(text, index, grammar) : heard;
+  return (await meaningsOf(heard, phrasebook, 'lenient')).meanings.some(({ isChange }) => isChange)
+    ? hear(text, index, grammar)
+    : heard;
 }
 
 /** What the dialogue acts on, or the choices that it asks about. */
@@ -55,7 +64,12 @@ export async function meaningsOf(
   phrasebook: Phrasebook,
   strictness: UserSettings['strictness'],
 ): Promise<{ isAsked: boolean; meanings: Meaning[] }> {
-  const context = { settings: { ...DEFAULT_SETTINGS, language: 'en', strictness }, phrasebook, isGuest: false, usesSwitch: false } as const;
+  const context = {
+    settings: { ...DEFAULT_SETTINGS, language: 'en', strictness },
+    phrasebook,
+    isGuest: false,
+    usesSwitch: false,
+  } as const;
   const isQuestion = async (sentence: string): Promise<boolean> => {
     const reading = await readOnNamedMesh(sentence);
     return reading.kind === 'graph' && !changesSomething(reading);
@@ -67,7 +81,9 @@ export async function meaningsOf(
   const { state, effects } = step(INITIAL_STATE, { type: 'heard', text, confidence }, context);
   const { pending } = state;
   const requests = [
-    ...effects.flatMap((effect): Request[] => (effect.type === 'resolve' ? [effect.request] : effect.type === 'adjust' ? [{ command: effect.command }] : [])),
+    ...effects.flatMap((effect): Request[] =>
+      effect.type === 'resolve' ? [effect.request] : effect.type === 'adjust' ? [{ command: effect.command }] : [],
+    ),
     ...(pending?.kind === 'choice' ? pending.choices : pending?.kind === 'node' ? [{ command: pending.command }] : []),
   ];
   return { isAsked: pending !== null, meanings: (await Promise.all(requests.map(meaningOf))).flat() };
@@ -75,21 +91,29 @@ export async function meaningsOf(
 
 async function meaningOf(request: Request): Promise<Meaning[]> {
   const sentence =
-    request.command !== 'sentence' && COMMANDS[request.command].group === 'change' && request.node === undefined ? undefined : sentenceOf(request);
+    request.command !== 'sentence' && COMMANDS[request.command].group === 'change' && request.node === undefined
+      ? undefined
+      : sentenceOf(request);
   if (sentence === undefined) {
     const isChange =
-      request.command !== 'sentence' && request.command !== 'requests' && ['change', 'approval', 'setting'].includes(COMMANDS[request.command].group);
+      request.command !== 'sentence' &&
+      request.command !== 'requests' &&
+      ['change', 'approval', 'setting'].includes(COMMANDS[request.command].group);
     return [{ line: `call ${METHODS[request.command] ?? request.command} {}`, isChange }];
   }
   const reading = await readOnNamedMesh(sentence);
-  const readings = reading.kind === 'graph' ? [reading] : await Promise.all(reading.choices.map((choice) => readOnNamedMesh(choice)));
-  return readings.flatMap((one) => (one.kind === 'graph' ? [{ line: lineOf(one.graph), isChange: changesSomething(one) }] : []));
+  const readings =
+    reading.kind === 'graph' ? [reading] : await Promise.all(reading.choices.map((choice) => readOnNamedMesh(choice)));
+  return readings.flatMap((one) =>
+    one.kind === 'graph' ? [{ line: lineOf(one.graph), isChange: changesSomething(one) }] : [],
+  );
 }
 
 /** `--brief` takes every tenth sentence. */
 export async function run({ brief, say }: SuiteOptions): Promise<SuiteResult> {
   const phrasebook = await loadPhrasebook();
-  const sentencesOf = (set: string): ReturnType<typeof blindSentences> => blindSentences(set).filter((_, index) => !brief || index % 10 === 0);
+  const sentencesOf = (set: string): ReturnType<typeof blindSentences> =>
+    blindSentences(set).filter((_, index) => !brief || index % 10 === 0);
   const rows: (readonly [string, string])[] = [];
   for (const set of ['spoken-1', 'spoken-2']) {
     const counts = { right: 0, asked: 0, misheard: 0, rejected: 0 };
@@ -112,6 +136,12 @@ export async function run({ brief, say }: SuiteOptions): Promise<SuiteResult> {
       say(`${strictness}: "${sentence}" offered ${change.line}`);
     }
   }
-  rows.push([`Changes offered in ${String(sentencesOf('no-orders').length)}: ${STRICTNESSES.join(', ')}`, Object.values(offered).join(', ')]);
-  return { figures: rows, table: [['Measure', 'Result'], ['---', '---'], ...rows].map((row) => `| ${row.join(' | ')} |\n`).join('') };
+  rows.push([
+    `Changes offered in ${String(sentencesOf('no-orders').length)}: ${STRICTNESSES.join(', ')}`,
+    Object.values(offered).join(', '),
+  ]);
+  return {
+    figures: rows,
+    table: [['Measure', 'Result'], ['---', '---'], ...rows].map((row) => `| ${row.join(' | ')} |\n`).join(''),
+  };
 }

@@ -33,7 +33,12 @@ interface Database {
 const [file = '', count, mode, ...services] = process.argv.slice(2);
 
 await Stage.run(NODES, mode === 'timed' ? 'machine' : 'memory', async (stage) => {
-  const databases = services.map((service): Database => ({ service, engine: service === 'pg' ? POSTGRES : SQLITE, held: [], reported: [] }));
+  const databases = services.map((service): Database => ({
+    service,
+    engine: service === 'pg' ? POSTGRES : SQLITE,
+    held: [],
+    reported: [],
+  }));
   for (const node of NODES.slice(1)) await stage.host('a').check(['robonet', 'voters', 'add', node]);
   if (services.includes('pg')) await stage.pushPostgres();
   await stage.until('all nodes vote', async () => (await stage.api.call('status', {})).mesh?.voters === NODES.length);
@@ -61,26 +66,45 @@ await Stage.run(NODES, mode === 'timed' ? 'machine' : 'memory', async (stage) =>
 });
 
 function faultAt(index: number): Fault {
-  if (mode === 'timed') return { kind: 'power cut', isBrief: false, target: index % 3 === 0 ? 'leading holder' : 'holder', isSoon: index % 3 === 1 };
+  if (mode === 'timed')
+    return {
+      kind: 'power cut',
+      isBrief: false,
+      target: index % 3 === 0 ? 'leading holder' : 'holder',
+      isSoon: index % 3 === 1,
+    };
   const target = index % 5 > 0 ? 'holder' : index % 20 === 10 ? 'leading standby' : 'leading holder';
   return { kind: KINDS[index % KINDS.length] ?? 'power cut', isBrief: index % 4 === 3, target, isSoon: index % 7 > 2 };
 }
 
 function describe({ engine, downMs, pauseMs, lostMs, lostAfterMs, statedMs, violations }: Effect): string {
   const down = downMs === null ? `paused for ${pauseMs} ms` : `moved in ${downMs} ms`;
-  return [`${engine} ${down}`, `lost ${lostMs} ms (${lostAfterMs} after the fault)`, `stated ${statedMs.toFixed(0)}`, ...violations].join(', ');
+  return [
+    `${engine} ${down}`,
+    `lost ${lostMs} ms (${lostAfterMs} after the fault)`,
+    `stated ${statedMs.toFixed(0)}`,
+    ...violations,
+  ].join(', ');
 }
 
 async function eventsOf({ lab }: Stage): Promise<string> {
-  const on = async (host: Host): Promise<string> => `${host.name}:\n${(await host.run(['robonet', 'events', '--limit', '40'], { timeoutMs: 20_000 })).stdout}`;
+  const on = async (host: Host): Promise<string> =>
+    `${host.name}:\n${(await host.run(['robonet', 'events', '--limit', '40'], { timeoutMs: 20_000 })).stdout}`;
   return (await Promise.all(lab.hosts.filter(({ isOn }) => isOn).map(on))).join('');
 }
 
 /** Brings the databases onto one node. */
-async function gather(stage: Stage, databases: readonly Database[], { target }: Fault): Promise<Record<'holder' | 'victim', Host>> {
-  const leader = stage.host(await stage.until('there is a leader', async () => (await stage.api.call('status', {})).mesh?.leader ?? undefined));
+async function gather(
+  stage: Stage,
+  databases: readonly Database[],
+  { target }: Fault,
+): Promise<Record<'holder' | 'victim', Host>> {
+  const leader = stage.host(
+    await stage.until('there is a leader', async () => (await stage.api.call('status', {})).mesh?.leader ?? undefined),
+  );
   const fitting = [await stage.holderOf(services[0] ?? ''), ...stage.lab.hosts];
-  const holder = fitting.find((host) => target === 'holder' || (host === leader) === (target === 'leading holder')) ?? leader;
+  const holder =
+    fitting.find((host) => target === 'holder' || (host === leader) === (target === 'leading holder')) ?? leader;
   const bring = async ({ service, engine }: Database): Promise<void> => {
     if ((await stage.holderOf(service)) === holder) return;
     await stage.until(`${service} moves`, () => stage.move(service, holder.name));
@@ -104,7 +128,13 @@ async function inject({ lab }: Stage, kind: Fault['kind'], host: Host): Promise<
 }
 
 /** The clients can reach the holder in a partition too, and keep trying it after its return. */
-async function suffer(stage: Stage, databases: readonly Database[], holder: Host, victim: Host, { kind, isBrief, isSoon }: Fault): Promise<Effect[]> {
+async function suffer(
+  stage: Stage,
+  databases: readonly Database[],
+  holder: Host,
+  victim: Host,
+  { kind, isBrief, isSoon }: Fault,
+): Promise<Effect[]> {
   const runs = databases.map((database) => ({ database, client: new Client(database.engine, stage.lab.hosts) }));
   const allCommit = (what: string, matches: (commit: Commit) => boolean): Promise<boolean> =>
     stage.until(what, () => runs.every(({ client }) => client.commits.some(matches)), 100);
@@ -119,17 +149,29 @@ async function suffer(stage: Stage, databases: readonly Database[], holder: Host
   const recover = async ({ database, client }: (typeof runs)[number]): Promise<Effect> => {
     await stage.replicated(database.service);
     const settledAt = Date.now();
-    await stage.until(`${database.service} answers again`, () => client.commits.some(({ sentAt }) => sentAt > settledAt), 100);
+    await stage.until(
+      `${database.service} answers again`,
+      () => client.commits.some(({ sentAt }) => sentAt > settledAt),
+      100,
+    );
     await client.stop();
     return judge(stage, database, client.commits, holder, startedAt);
   };
   return Promise.all(runs.map(recover));
 }
 
-async function judge(stage: Stage, database: Database, commits: readonly Commit[], holder: Host, startedAt: number): Promise<Effect> {
+async function judge(
+  stage: Stage,
+  database: Database,
+  commits: readonly Commit[],
+  holder: Host,
+  startedAt: number,
+): Promise<Effect> {
   const { service, engine, held: earlier, reported } = database;
   const ask = async (sql: string): Promise<string[]> => query(engine, await stage.holderOf(service), sql);
-  const rows = new Set((await stage.until(`${service} lists its rows`, () => ask('select id from commits;'))).map(Number));
+  const rows = new Set(
+    (await stage.until(`${service} lists its rows`, () => ask('select id from commits;'))).map(Number),
+  );
   const isIntact = (await stage.until(`${service} is checked`, () => ask(engine.check))).join() === 'ok';
   const allLosses = lossesOf(await stage.viewOf(service));
   const losses = allLosses.filter(({ since }) => !reported.includes(since));
@@ -137,10 +179,14 @@ async function judge(stage: Stage, database: Database, commits: readonly Commit[
   database.reported = allLosses.map(({ since }) => since);
   const violations = violationsOf({ earlier, commits, rows, isIntact, losses });
   const lostRuns = runsOf(commits).map((run) => run.filter(({ id }) => !rows.has(id)));
-  for (const last of lostRuns.flatMap((run) => run.slice(-1))) if (!(await isKept(service, last))) violations.push('loss not kept');
+  for (const last of lostRuns.flatMap((run) => run.slice(-1)))
+    if (!(await isKept(service, last))) violations.push('loss not kept');
   if (violations.length > 0) {
-    const keyOf = (commit: Commit | undefined): string => (commit === undefined ? '' : `${commit.host.name} ${rows.has(commit.id) ? 'kept' : 'lost'}`);
-    const edges = commits.filter((commit, index) => [index - 1, index + 1].some((other) => keyOf(commits[other]) !== keyOf(commit)));
+    const keyOf = (commit: Commit | undefined): string =>
+      commit === undefined ? '' : `${commit.host.name} ${rows.has(commit.id) ? 'kept' : 'lost'}`;
+    const edges = commits.filter((commit, index) =>
+      [index - 1, index + 1].some((other) => keyOf(commits[other]) !== keyOf(commit)),
+    );
     say(
       `${service}: ${JSON.stringify({ startedAt, isIntact, losses, edges: edges.map((commit) => `${keyOf(commit)} ${commit.acknowledgedAt - startedAt}`) })}`,
     );
@@ -151,7 +197,9 @@ async function judge(stage: Stage, database: Database, commits: readonly Commit[
     engine: engine.name,
     failovers: losses.length,
     downMs: elsewhere === undefined ? null : elsewhere.acknowledgedAt - startedAt,
-    pauseMs: Math.max(...commits.map((commit, index) => commit.acknowledgedAt - (commits[index - 1] ?? commit).acknowledgedAt)),
+    pauseMs: Math.max(
+      ...commits.map((commit, index) => commit.acknowledgedAt - (commits[index - 1] ?? commit).acknowledgedAt),
+    ),
     lostMs: (last?.acknowledgedAt ?? 0) - (first?.sentAt ?? 0),
     lostAfterMs: Math.max(0, (last?.acknowledgedAt ?? 0) - startedAt),
     statedMs: losses[0]?.maxMs ?? 0,
@@ -162,8 +210,14 @@ async function judge(stage: Stage, database: Database, commits: readonly Commit[
 /** Whether a snapshot of unreplicated changes on its node has that commit. */
 function isKept(service: string, { id, host }: Commit): Promise<boolean> {
   const look = async (): Promise<boolean> => {
-    const paths = globSync(`${service}.*/snapshots/*-unreplicated`, { cwd: host.path(POOL) }).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
-    return paths.length > 0 && (await runCommand(['grep', '-rqF', noteOf(id), ...paths.slice(0, 2).map((path) => host.path(`${POOL}/${path}`))])).code === 0;
+    const paths = globSync(`${service}.*/snapshots/*-unreplicated`, { cwd: host.path(POOL) }).sort((a, b) =>
+      b.localeCompare(a, 'en', { numeric: true }),
+    );
+    return (
+      paths.length > 0 &&
+      (await runCommand(['grep', '-rqF', noteOf(id), ...paths.slice(0, 2).map((path) => host.path(`${POOL}/${path}`))]))
+        .code === 0
+    );
   };
   return waitFor('the changes are kept', { withinMs: KEPT_WITHIN_MS, everyMs: 2_000 }, look).then(
     () => true,

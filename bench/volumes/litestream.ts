@@ -15,7 +15,8 @@ interface Kill {
   readonly memoryBytes: number;
 }
 
-export const residentBytes = (pid: number | undefined): number => 1_024 * Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+export const residentBytes = (pid: number | undefined): number =>
+  1_024 * Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
 
 export function measureLitestream(program: string): Promise<Kill[]> {
   return Promise.all(Array.from({ length: KILLS }, () => kill(program)));

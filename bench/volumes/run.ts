@@ -19,7 +19,8 @@ const SERVICES = ['pg', 'lite'];
 const SETTLING_SECONDS = 180;
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-const spread = (values: readonly number[]): string => `${seconds(median(values))} (at most ${seconds(Math.max(...values))})`;
+const spread = (values: readonly number[]): string =>
+  `${seconds(median(values))} (at most ${seconds(Math.max(...values))})`;
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
 
 function tableOf(headings: readonly string[], rows: readonly (readonly (number | string)[])[]): string {
@@ -34,7 +35,9 @@ export async function runFailover({ brief, rounds }: SuiteOptions): Promise<Suit
   await measuredInLab('bench/volumes/faults.ts', file, String(brief ? 1 : rounds), 'timed', ...SERVICES);
   const cuts = readOutcomes(file);
   const effects = cuts.flatMap(({ effects, isSoon }) => effects.map((effect) => ({ ...effect, isSoon })));
-  const rows = [...Map.groupBy(effects, ({ engine, isSoon }) => `${engine}${isSoon ? ", just after a standby's return" : ''}`)].map(([name, group]) => [
+  const rows = [
+    ...Map.groupBy(effects, ({ engine, isSoon }) => `${engine}${isSoon ? ", just after a standby's return" : ''}`),
+  ].map(([name, group]) => [
     name,
     group.length,
     spread(group.map(({ downMs }) => downMs ?? Number.NaN)),
@@ -42,7 +45,10 @@ export async function runFailover({ brief, rounds }: SuiteOptions): Promise<Suit
     group.flatMap(({ violations }) => violations).length,
   ]);
   const peer = `lost ${spread(litestream.map(({ lostMs }) => lostMs))}, ${megabytes(median(litestream.map(({ memoryBytes }) => memoryBytes)))}`;
-  return { figures: { cuts, litestream }, table: `${tableOf(['Power cut', 'Count', 'Until it answers', 'Lost', 'Violations'], rows)}Litestream: ${peer}` };
+  return {
+    figures: { cuts, litestream },
+    table: `${tableOf(['Power cut', 'Count', 'Until it answers', 'Lost', 'Violations'], rows)}Litestream: ${peer}`,
+  };
 }
 
 /** A run that was interrupted continues, if the executable is the same. */
@@ -50,7 +56,8 @@ export async function runFaults({ brief }: SuiteOptions): Promise<SuiteResult> {
   const count = brief ? 3 : FAULTS;
   const file = join(DIST, `volume-faults-${hash('sha256', readFileSync(robonetProgram())).slice(0, 12)}.jsonl`);
   await debianImages();
-  const runMesh = (service: string): Promise<unknown> => measuredInLab('bench/volumes/faults.ts', file, String(count), 'mixed', service);
+  const runMesh = (service: string): Promise<unknown> =>
+    measuredInLab('bench/volumes/faults.ts', file, String(count), 'mixed', service);
   const results = readOutcomes(file).length >= count ? [] : await Promise.allSettled(SERVICES.map(runMesh));
   const figures = readOutcomes(file);
   if (figures.length < count) throw results.find((result) => result.status === 'rejected')?.reason;
@@ -64,19 +71,31 @@ export async function runFaults({ brief }: SuiteOptions): Promise<SuiteResult> {
       seconds(Math.max(...effects.map(({ lostAfterMs }) => lostAfterMs))),
     ];
   });
-  return { figures, table: tableOf(['fault', 'count', 'no recovery', ...VIOLATIONS, 'acknowledged after the fault, at most'], rows) };
+  return {
+    figures,
+    table: tableOf(['fault', 'count', 'no recovery', ...VIOLATIONS, 'acknowledged after the fault, at most'], rows),
+  };
 }
 
 export async function runSize({ brief }: SuiteOptions): Promise<SuiteResult> {
-  const figures = (await measuredInLab('bench/volumes/size.ts', ...(brief ? ['20', '200'] : ['1000', '10000']))) as SizeFigures;
+  const figures = (await measuredInLab(
+    'bench/volumes/size.ts',
+    ...(brief ? ['20', '200'] : ['1000', '10000']),
+  )) as SizeFigures;
   const { small, large, pausesMs, smallMs, largeMs } = figures;
   const times = `${smallMs.toFixed(0)} ms at ${small} MB, ${largeMs.toFixed(0)} ms at ${large} MB; ratio ${(largeMs / smallMs).toFixed(2)}`;
-  return { figures, table: `Pause during a move of ${small} MB: ${spread(pausesMs)}\nReplication of one change: ${times}` };
+  return {
+    figures,
+    table: `Pause during a move of ${small} MB: ${spread(pausesMs)}\nReplication of one change: ${times}`,
+  };
 }
 
 export async function runPgbench({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
   await debianImages();
-  const figures = (await measuredInLab('bench/volumes/pgbench.ts', ...(brief ? ['1', '4'] : [String(rounds), '8']))) as PgbenchFigures;
+  const figures = (await measuredInLab(
+    'bench/volumes/pgbench.ts',
+    ...(brief ? ['1', '4'] : [String(rounds), '8']),
+  )) as PgbenchFigures;
   const [plain, replicated] = [median(figures.plain), median(figures.replicated)];
   // The machine's speed drifts, so each round is compared with its own neighbour.
   const ratios = figures.replicated.map((rate, round) => rate / (figures.plain[round] ?? NaN));
@@ -88,7 +107,11 @@ export async function runPgbench({ brief, rounds }: SuiteOptions): Promise<Suite
 }
 
 export async function runCost({ brief, idleSeconds = brief ? 10 : 70 }: SuiteOptions): Promise<SuiteResult> {
-  const figures = (await measuredInLab('bench/volumes/cost.ts', String(idleSeconds), String(brief ? 10 : SETTLING_SECONDS))) as CostFigures;
+  const figures = (await measuredInLab(
+    'bench/volumes/cost.ts',
+    String(idleSeconds),
+    String(brief ? 10 : SETTLING_SECONDS),
+  )) as CostFigures;
   const { periodMs, commits, busy, idle } = figures;
   const rowsOf = (state: string, usages: readonly Usage[]): (number | string)[][] =>
     usages.map(({ writtenBytes, journalLines, cpuMs, memoryBytes }, index) => [
@@ -98,6 +121,9 @@ export async function runCost({ brief, idleSeconds = brief ? 10 : 70 }: SuiteOpt
       `${((100 * cpuMs) / periodMs).toFixed(1)} %`,
       megabytes(memoryBytes),
     ]);
-  const table = tableOf(['SQLite', 'Bytes written per second', 'Journal lines', 'CPU', 'Memory'], [...rowsOf('busy', busy), ...rowsOf('idle', idle)]);
+  const table = tableOf(
+    ['SQLite', 'Bytes written per second', 'Journal lines', 'CPU', 'Memory'],
+    [...rowsOf('busy', busy), ...rowsOf('idle', idle)],
+  );
   return { figures, table: `${table}Commits while busy: ${commits.join(' and ')}` };
 }

@@ -34,7 +34,13 @@ await Stage.run(['a', 'b'], 'machine', async (stage): Promise<SizeFigures> => {
   }
   // The first also deletes the snapshots that were taken while the databases grew.
   samples.shift();
-  return { small, large, pausesMs, smallMs: median(samples.map(([ms]) => ms)), largeMs: median(samples.map(([, ms]) => ms)) };
+  return {
+    small,
+    large,
+    pausesMs,
+    smallMs: median(samples.map(([ms]) => ms)),
+    largeMs: median(samples.map(([, ms]) => ms)),
+  };
 });
 
 async function create(stage: Stage, { service, engine, megabytes }: Database): Promise<void> {
@@ -57,8 +63,12 @@ async function move(stage: Stage): Promise<number[]> {
       await stage.replicated('db');
       const [from, start] = [await stage.holderOf('db'), Date.now()];
       await stage.move('db', from.name === 'a' ? 'b' : 'a');
-      const first = await stage.until('db answers', () => client.commits.find(({ host, acknowledgedAt }) => host !== from && acknowledgedAt > start));
-      pausesMs.push(first.acknowledgedAt - (client.commits.findLast(({ host }) => host === from)?.acknowledgedAt ?? Number.NaN));
+      const first = await stage.until('db answers', () =>
+        client.commits.find(({ host, acknowledgedAt }) => host !== from && acknowledgedAt > start),
+      );
+      pausesMs.push(
+        first.acknowledgedAt - (client.commits.findLast(({ host }) => host === from)?.acknowledgedAt ?? Number.NaN),
+      );
       say(`db moved, with a pause of ${pausesMs.at(-1)} ms`);
     }
   } finally {
@@ -72,7 +82,11 @@ async function move(stage: Stage): Promise<number[]> {
 /** From the start of a snapshot until the standby has it, which is the copy's age at that moment. The wait for the next round does not count. */
 async function replicate(stage: Stage, { service, engine, megabytes }: Database): Promise<number> {
   const ids = Array.from({ length: ROWS_PER_MB }, (_, index) => (index + 1) * megabytes).join();
-  await query(engine, await stage.holderOf(service), `update rows set content = randomblob(${ROW_BYTES}) where id in (${ids});`);
+  await query(
+    engine,
+    await stage.holderOf(service),
+    `update rows set content = randomblob(${ROW_BYTES}) where id in (${ids});`,
+  );
   const changedAt = performance.now();
   const ageIfNewer = async (): Promise<number | false> => {
     const waitedMs = performance.now() - changedAt;

@@ -19,7 +19,8 @@ const WAIT_MS_MAX = 240_000;
 /** `machine`: a folder on this machine's disk. `counted`: an ext4 of its own, whose writes can be counted. `memory`: the lab's tmpfs. */
 type Disks = 'counted' | 'machine' | 'memory';
 
-export const say = (text: string): void => void process.stderr.write(`volumes, after ${(performance.now() / 1_000).toFixed(0)} s: ${text}\n`);
+export const say = (text: string): void =>
+  void process.stderr.write(`volumes, after ${(performance.now() / 1_000).toFixed(0)} s: ${text}\n`);
 
 export const apiOf = (host: Host): AgentClient => createClient(host.path(SOCKET_PATH));
 
@@ -31,13 +32,19 @@ export class Stage {
   }
 
   /** Prints what `measure` returns. The node `a` takes the commands. */
-  static async run(names: readonly ['a', ...string[]], disks: Disks, measure: (stage: Stage) => Promise<unknown>): Promise<void> {
+  static async run(
+    names: readonly ['a', ...string[]],
+    disks: Disks,
+    measure: (stage: Stage) => Promise<unknown>,
+  ): Promise<void> {
     const [lab, folder] = [await Lab.up(), await mkdtemp(join(cacheFolder(), 'bench-volumes-'))];
     try {
       const programs = { robonet: robonetProgram() };
       const alterationsOf = (name: string): ((root: string) => Promise<void>)[] =>
         disks === 'memory' ? [] : [(root) => mountDisk(disks, join(folder, name), root)];
-      const hosts = await lab.addHosts(names.map((name) => ({ name, kind: 'full', programs, alterations: alterationsOf(name) })));
+      const hosts = await lab.addHosts(
+        names.map((name) => ({ name, kind: 'full', programs, alterations: alterationsOf(name) })),
+      );
       const [stage, others] = [new Stage(lab), hosts.slice(1)];
       const founder = stage.host('a');
       await runChecked(['ip', 'address', 'add', '10.77.0.2/24', 'dev', lab.bridge]);
@@ -75,21 +82,40 @@ export class Stage {
 
   async pushPostgres(): Promise<void> {
     const stdin = await readFile((await debianImages()).postgres);
-    await this.until('the image is stored', () => this.host('a').check(['robonet', 'image', 'push', '-'], { stdin }), 2_000);
+    await this.until(
+      'the image is stored',
+      () => this.host('a').check(['robonet', 'image', 'push', '-'], { stdin }),
+      2_000,
+    );
     say('the image is stored');
   }
 
   /** Resolves once it has the table `commits`, with the row 0. On one node, its volume is a plain folder. */
   async startDatabase(service: string, engine: Engine, names: readonly string[]): Promise<void> {
-    const words = ['robonet', 'service', 'run', service, ...names.flatMap((name) => ['--on', name]), ...engine.words(names.length === 1 ? ',copies=1' : '')];
+    const words = [
+      'robonet',
+      'service',
+      'run',
+      service,
+      ...names.flatMap((name) => ['--on', name]),
+      ...engine.words(names.length === 1 ? ',copies=1' : ''),
+    ];
     const { code, stderr } = await this.host('a').run(words, { timeoutMs: WAIT_MS_MAX });
     // On an overloaded machine the first start can outlast the lease. The node then starts it again.
     if (code !== 0) say(stderr);
-    const table = "create table if not exists commits (id integer primary key, note text); insert into commits values (0, '') on conflict do nothing;";
+    const table =
+      "create table if not exists commits (id integer primary key, note text); insert into commits values (0, '') on conflict do nothing;";
     await this.until(`${service} answers`, async () =>
-      query(engine, await this.holderOf(service), engine.name === SQLITE.name ? `pragma journal_mode=wal; ${table}` : table),
+      query(
+        engine,
+        await this.holderOf(service),
+        engine.name === SQLITE.name ? `pragma journal_mode=wal; ${table}` : table,
+      ),
     );
-    await this.until(`${service} has its standbys`, async () => (await this.viewOf(service)).copies.length === names.length - 1);
+    await this.until(
+      `${service} has its standbys`,
+      async () => (await this.viewOf(service)).copies.length === names.length - 1,
+    );
     await this.replicated(service);
     say(`${service} is ready`);
   }
@@ -114,7 +140,11 @@ export class Stage {
     const look = async (): Promise<VolumeView> => {
       const waitedMs = performance.now() - start;
       const view = await this.viewOf(service);
-      if (view.state === 'ready' && view.copies.every(({ isOnline, ageMs }) => isOnline && (ageMs ?? Infinity) < waitedMs)) return view;
+      if (
+        view.state === 'ready' &&
+        view.copies.every(({ isOnline, ageMs }) => isOnline && (ageMs ?? Infinity) < waitedMs)
+      )
+        return view;
       throw new Error(JSON.stringify(view));
     };
     return this.until(`${service} is replicated`, look, 500, withinMs);

@@ -5,7 +5,12 @@ const hosts = { a: { name: 'a' }, b: { name: 'b' } };
 
 /** One letter for each commit names its node. A capital marks a commit that is lost. */
 function judged(history, losses, changes = {}) {
-  const commits = [...history].map((letter, index) => ({ id: index + 1, host: hosts[letter.toLowerCase()], sentAt: index, acknowledgedAt: index }));
+  const commits = [...history].map((letter, index) => ({
+    id: index + 1,
+    host: hosts[letter.toLowerCase()],
+    sentAt: index,
+    acknowledgedAt: index,
+  }));
   const rows = new Set([0, ...commits.filter(({ id }) => /[a-z]/.test(history[id - 1])).map(({ id }) => id)]);
   return violationsOf({ earlier: [], commits, rows, isIntact: true, losses, ...changes });
 }

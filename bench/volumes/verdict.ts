@@ -29,9 +29,13 @@ export function violationsOf({ earlier, commits, rows, isIntact, losses }: Evide
   const isLost = ({ id }: Commit): boolean => !rows.has(id);
   const isStated = ({ host, sentAt, acknowledgedAt }: Commit): boolean =>
     losses.some(({ node, since, maxMs }) => node === host.name && acknowledgedAt >= since && sentAt <= since + maxMs);
-  const hasGap = (run: readonly Commit[]): boolean => run.some(isLost) && !run.slice(run.findIndex(isLost)).every(isLost);
+  const hasGap = (run: readonly Commit[]): boolean =>
+    run.some(isLost) && !run.slice(run.findIndex(isLost)).every(isLost);
   // Each change of the writer needs its own failover, away from that node.
-  const unexplained = losses.reduce((rest, { node }) => (rest[0]?.[0]?.host.name === node ? rest.slice(1) : rest), runs.slice(0, -1));
+  const unexplained = losses.reduce(
+    (rest, { node }) => (rest[0]?.[0]?.host.name === node ? rest.slice(1) : rest),
+    runs.slice(0, -1),
+  );
   const found: Partial<Record<Violation, boolean>> = {
     corrupt: !isIntact || runs.some(hasGap) || !earlier.filter(isLost).every(isStated),
     'two writers': unexplained.length > 0,

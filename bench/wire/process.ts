@@ -27,7 +27,10 @@ export interface Measure {
 const [, , role, name, address] = process.argv;
 const made = new Map<number, readonly Payload[]>();
 const system = systems.find((candidate) => candidate.name === name);
-assert(system !== undefined && process.send !== undefined, 'the runner starts this process with a known system and an IPC channel');
+assert(
+  system !== undefined && process.send !== undefined,
+  'the runner starts this process with a known system and an IPC channel',
+);
 const tell = (message: unknown): void => void process.send?.(message);
 
 if (role === 'server') {
@@ -56,7 +59,12 @@ async function measure(client: ClientHandle, wanted: Measure): Promise<Phase> {
 }
 
 /** Closed loop: `inFlight` callers, each starting its next call when the last one is answered. */
-async function drive(client: ClientHandle, objects: readonly Payload[], inFlight: number, forMs: number): Promise<Phase> {
+async function drive(
+  client: ClientHandle,
+  objects: readonly Payload[],
+  inFlight: number,
+  forMs: number,
+): Promise<Phase> {
   const latencies: number[] = [];
   const cpu = process.cpuUsage();
   const start = performance.now();
@@ -78,8 +86,15 @@ async function drive(client: ClientHandle, objects: readonly Payload[], inFlight
   const wallMs = performance.now() - start;
   const used = process.cpuUsage(cpu);
   latencies.sort((a, b) => a - b);
-  const quantile = (share: number): number => latencies[Math.min(latencies.length - 1, Math.floor(latencies.length * share))] ?? Number.NaN;
-  return { calls: latencies.length, wallMs, cpuUs: used.user + used.system, p50Ms: quantile(0.5), p99Ms: quantile(0.99) };
+  const quantile = (share: number): number =>
+    latencies[Math.min(latencies.length - 1, Math.floor(latencies.length * share))] ?? Number.NaN;
+  return {
+    calls: latencies.length,
+    wallMs,
+    cpuUs: used.user + used.system,
+    p50Ms: quantile(0.5),
+    p99Ms: quantile(0.99),
+  };
 }
 
 /** CPU of this process and of the broker it started, if any. */

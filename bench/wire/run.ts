@@ -55,7 +55,8 @@ export async function runWire(options: WireOptions): Promise<readonly WireRow[]>
         client.send({ ...wanted, warmUpMs: 0, measureMs: options.measureMs } satisfies Measure);
         const phase = await answer<Phase>(client);
         const serverUs = (await serverCpu(server)) - cpuStart;
-        if (serverUs <= 0 || cpuStart < cpuBefore) throw new Error(`${system.name}: the server's CPU clock did not move`);
+        if (serverUs <= 0 || cpuStart < cpuBefore)
+          throw new Error(`${system.name}: the server's CPU clock did not move`);
         const key = JSON.stringify([system.name, wanted.bytes, wanted.inFlight]);
         samples.set(key, [...(samples.get(key) ?? []), { ...phase, totalCpuUs: phase.cpuUs + serverUs }]);
       }

@@ -9,27 +9,46 @@ interface Comparison {
 }
 
 export async function runTransfer(rounds: number): Promise<Comparison> {
-  const figures = (await measuredInLab('bench/work/transfer.ts', '500', String(rounds))) as Record<'robonet' | 'scp', number>;
+  const figures = (await measuredInLab('bench/work/transfer.ts', '500', String(rounds))) as Record<
+    'robonet' | 'scp',
+    number
+  >;
   const { robonet, scp } = figures;
-  return { figures, table: `500 MB from a new member: file get ${robonet.toFixed(0)} MB/s, scp ${scp.toFixed(0)} MB/s, ratio ${(robonet / scp).toFixed(2)}` };
+  return {
+    figures,
+    table: `500 MB from a new member: file get ${robonet.toFixed(0)} MB/s, scp ${scp.toFixed(0)} MB/s, ratio ${(robonet / scp).toFixed(2)}`,
+  };
 }
 
 export async function runMapFiles(rounds: number, isBrief: boolean): Promise<Comparison> {
   const tree = await baseTree(undefined, ['parallel', 'rsync']);
   const files = isBrief ? '12' : '200';
-  const figures = (await measuredInLab('bench/work/map-files.ts', tree, files, '5', isBrief ? '1' : String(rounds))) as Record<'robonet' | 'parallel', number>;
+  const figures = (await measuredInLab(
+    'bench/work/map-files.ts',
+    tree,
+    files,
+    '5',
+    isBrief ? '1' : String(rounds),
+  )) as Record<'robonet' | 'parallel', number>;
   const { robonet, parallel } = figures;
   const times = `map ${robonet.toFixed(1)} s, GNU parallel ${parallel.toFixed(1)} s, ratio ${(parallel / robonet).toFixed(2)}`;
   return { figures, table: `${files} files of 5 MB to three nodes and back: ${times}` };
 }
 
 export async function runOnAll(rounds: number): Promise<Comparison> {
-  const figures = (await measuredInLab('bench/work/run-all.ts', String(rounds))) as readonly { how: string; ms: number }[];
+  const figures = (await measuredInLab('bench/work/run-all.ts', String(rounds))) as readonly {
+    how: string;
+    ms: number;
+  }[];
   return { figures, table: figures.map(({ how, ms }) => `${how}: ${String(ms)} ms`).join('\n') };
 }
 
 export async function runTaskCpu(rounds: number): Promise<Comparison> {
-  const figures = (await measuredInLab('bench/work/task-cpu.ts', releasedProgram('robonet'), String(rounds))) as readonly {
+  const figures = (await measuredInLab(
+    'bench/work/task-cpu.ts',
+    releasedProgram('robonet'),
+    String(rounds),
+  )) as readonly {
     sandbox: string;
     currentMs: number;
     releasedMs: number;

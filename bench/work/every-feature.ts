@@ -63,7 +63,9 @@ async function runApproved({ socket, otherVoterSockets }: Mesh, words: readonly 
   while ((await Promise.race([running.ended, sleep(APPROVAL_POLL_MS)])) === undefined) {
     const [, request] = /robonet approve (\w+)/.exec(running.stderr()) ?? [];
     if (request === undefined) continue;
-    await Promise.all((await otherVoterSockets()).map((voter) => runCommand([robonetProgram(), '--socket', voter, 'approve', request])));
+    await Promise.all(
+      (await otherVoterSockets()).map((voter) => runCommand([robonetProgram(), '--socket', voter, 'approve', request])),
+    );
     break;
   }
   return running.ended;

@@ -33,7 +33,11 @@ try {
     await cluster.start(port);
     const isMember = async (): Promise<boolean> => (await cluster.clientOf(port).call('status', {})).mesh !== null;
     // A handshake can time out while all agents share this machine's processors.
-    await waitFor(`${port.name} has joined`, { withinMs: JOINED_MS_MAX }, async () => (await isMember()) || cluster.join(port).then(() => true));
+    await waitFor(
+      `${port.name} has joined`,
+      { withinMs: JOINED_MS_MAX },
+      async () => (await isMember()) || cluster.join(port).then(() => true),
+    );
     await calm(CALM_MS_MAX.join, CALM_LOOK_MS);
     if ((index + 1) % 5 === 0) process.stderr.write(`scatter: ${String(index + 1)} have joined\n`);
   }
@@ -54,9 +58,14 @@ try {
   process.stderr.write(`scatter: ${JSON.stringify(rows)}\n`);
   const otherVoterSockets = async (): Promise<string[]> => {
     const voters = (await client.call('status', {})).nodes.filter(({ voter, self }) => voter && !self);
-    return ports.filter((port) => voters.some(({ name }) => name === port.name)).map((port) => cluster.clientOf(port).path);
+    return ports
+      .filter((port) => voters.some(({ name }) => name === port.name))
+      .map((port) => cluster.clientOf(port).path);
   };
-  const uses = await useEveryFeature({ socket: client.path, otherVoterSockets, rest: () => calm(CALM_MS_MAX.command, COMMAND_LOOK_MS) }, LAB_DIRECTORY);
+  const uses = await useEveryFeature(
+    { socket: client.path, otherVoterSockets, rest: () => calm(CALM_MS_MAX.command, COMMAND_LOOK_MS) },
+    LAB_DIRECTORY,
+  );
   process.stdout.write(`${JSON.stringify({ rows, idleCores, uses } satisfies Scatter)}\n`);
 } finally {
   await cluster.stop();
@@ -121,7 +130,8 @@ async function runAll(client: AgentClient): Promise<number> {
   const ends = await Promise.all(
     tasks.map(async (started) => {
       let task: typeof started | null = started;
-      while (task !== null && !isOver(task)) ({ task } = await client.call('task-read', { task: task.id, offset: task.outputBytes, waitMs: 10_000 }));
+      while (task !== null && !isOver(task))
+        ({ task } = await client.call('task-read', { task: task.id, offset: task.outputBytes, waitMs: 10_000 }));
       return task?.exitCode;
     }),
   );

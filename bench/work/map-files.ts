@@ -8,7 +8,8 @@ const [, , base = '', files = '200', megabytes = '5', rounds = '3'] = process.ar
 const NAMES = ['a', 'b', 'c'];
 /** For each command: a minute, and two seconds a file. */
 const timeoutMs = 60_000 + 2_000 * Number(files);
-const say = (text: string): void => void process.stderr.write(`${(performance.now() / 1_000).toFixed(0).padStart(4)} s  ${text}\n`);
+const say = (text: string): void =>
+  void process.stderr.write(`${(performance.now() / 1_000).toFixed(0).padStart(4)} s  ${text}\n`);
 const lab = await Lab.up(say);
 try {
   const programs = { robonet: robonetProgram() };
@@ -28,7 +29,8 @@ try {
   await waitForMembers(laptop, ['laptop', ...NAMES]);
   say('the mesh is up');
   // The clean-up of one parallel job removes the folder if it is empty, just as the next job copies into it.
-  for (const { address } of boards) await shell(`ssh -o StrictHostKeyChecking=accept-new admin@${address} 'mkdir in; touch in/keep'`);
+  for (const { address } of boards)
+    await shell(`ssh -o StrictHostKeyChecking=accept-new admin@${address} 'mkdir in; touch in/keep'`);
   const transfer = '-j 2 --transferfile {} --return {.}.out --cleanup';
   const commands = {
     robonet: `robonet map ${NAMES.map((name) => `--on ${name}`).join(' ')} ${transfer} -- cp {} {.}.out`,

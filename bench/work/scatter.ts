@@ -39,7 +39,8 @@ export async function runScatter({ nodes, rounds, say }: ScatterOptions): Promis
 export async function runFanOut({ brief, nodes = brief ? 20 : 100, rounds, say }: SuiteOptions): Promise<SuiteResult> {
   const small = await runScatter({ nodes: 10, rounds, say });
   const large = await runScatter({ nodes, rounds, say });
-  const cost = ({ cpuMs, nodes, answered }: ScatterRow): string => `${cpuMs.toFixed(0)} ms at ${String(nodes)} nodes (${String(answered)} answered)`;
+  const cost = ({ cpuMs, nodes, answered }: ScatterRow): string =>
+    `${cpuMs.toFixed(0)} ms at ${String(nodes)} nodes (${String(answered)} answered)`;
   // Agents that share processors take longer for more nodes, so their background work would otherwise count twice.
   const aboveIdle = ({ cpuMs, ms }: ScatterRow, { idleCores }: Scatter): number => cpuMs - idleCores * ms;
   const lines = large.rows.flatMap((row) =>
@@ -54,6 +55,8 @@ export async function runFanOut({ brief, nodes = brief ? 20 : 100, rounds, say }
       }),
   );
   const idle = `idle, cores in use: ${large.idleCores.toFixed(2)} ÷ ${small.idleCores.toFixed(2)}`;
-  const failed = [...small.uses, ...large.uses].flatMap(({ command, failure }) => (failure === null ? [] : [`FAILED ${command}: ${failure}`]));
+  const failed = [...small.uses, ...large.uses].flatMap(({ command, failure }) =>
+    failure === null ? [] : [`FAILED ${command}: ${failure}`],
+  );
   return { figures: { small, large }, table: [...lines, idle, ...failed].join('\n') };
 }

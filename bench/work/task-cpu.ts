@@ -37,8 +37,13 @@ try {
 }
 
 async function startMesh(name: string, robonet: string): Promise<Record<'laptop' | 'light' | 'booted', Host>> {
-  const add = (role: string, kind: 'light' | 'booted'): Promise<Host> => lab.addHost({ name: `${name}-${role}`, kind, programs: { robonet } });
-  const [laptop, light, booted] = await Promise.all([add('laptop', 'light'), add('light', 'light'), add('booted', 'booted')]);
+  const add = (role: string, kind: 'light' | 'booted'): Promise<Host> =>
+    lab.addHost({ name: `${name}-${role}`, kind, programs: { robonet } });
+  const [laptop, light, booted] = await Promise.all([
+    add('laptop', 'light'),
+    add('light', 'light'),
+    add('booted', 'booted'),
+  ]);
   await found(laptop, { name });
   await adopt(laptop, [light, booted]);
   await waitForMembers(laptop, [laptop.name, light.name, booted.name]);
@@ -52,11 +57,20 @@ async function measure(laptop: Host, executor: Host): Promise<number> {
   const pids = processes.filter(({ command }) => command.includes('robonet')).map(({ pid }) => pid);
   const client = createClient(laptop.path('/run/robonet/agent.sock'));
   const command = { command: ['true'], environment: {}, timeoutMs: 60_000, memoryBytes: null, input: false };
-  const scheduling = { needs: '', prefers: '', on: executor.name, owner: 'bench', priority: 'normal', repeatable: false, dryRun: false } as const;
+  const scheduling = {
+    needs: '',
+    prefers: '',
+    on: executor.name,
+    owner: 'bench',
+    priority: 'normal',
+    repeatable: false,
+    dryRun: false,
+  } as const;
   const [before, startedAt] = [processorMs(pids), performance.now()];
   for (let count = 0; count < TASKS; count += 1) {
     let { task } = await client.call('run', { ...command, ...scheduling });
-    while (task !== null && !isOver(task)) ({ task } = await client.call('task-read', { task: task.id, offset: task.outputBytes, waitMs: 10_000 }));
+    while (task !== null && !isOver(task))
+      ({ task } = await client.call('task-read', { task: task.id, offset: task.outputBytes, waitMs: 10_000 }));
     if (task?.exitCode !== 0) throw new Error(`a task ended as ${JSON.stringify(task)}`);
   }
   const after = processorMs(pids);

@@ -28,7 +28,8 @@ try {
       const startedAt = performance.now();
       await laptop.check(commands[system], { timeoutMs: 600_000 });
       rates[system].push((1_000 * Number(megabytes)) / (performance.now() - startedAt));
-      if (!(await laptop.check(['cksum', TARGET])).startsWith(`${digest} `)) throw new Error(`${system} delivered different data`);
+      if (!(await laptop.check(['cksum', TARGET])).startsWith(`${digest} `))
+        throw new Error(`${system} delivered different data`);
       await laptop.check(['rm', TARGET]);
     }
   process.stdout.write(`${JSON.stringify({ robonet: median(rates.robonet), scp: median(rates.scp) })}\n`);

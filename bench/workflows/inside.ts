@@ -7,7 +7,10 @@ const CONCURRENCY = 100;
 
 const [, , rounds = '1', size] = process.argv;
 /** Each run is a chain of empty steps. */
-const LOADS = [size === 'brief' ? { runs: 20, steps: 10 } : { runs: 50, steps: 20 }, { runs: 1, steps: size === 'brief' ? 10 : 50 }];
+const LOADS = [
+  size === 'brief' ? { runs: 20, steps: 10 } : { runs: 50, steps: 20 },
+  { runs: 1, steps: size === 'brief' ? 10 : 50 },
+];
 const folder = mkdtempSync(resolve('dist/bench-workflows-'));
 const mesh = new Mesh(folder);
 
@@ -15,7 +18,8 @@ async function executeChains(runs: number, count: number): Promise<void> {
   const client = mesh.client(0);
   const steps = Array.from(
     { length: count },
-    (_, index) => [`s${String(index)}`, { pool: 'empty', after: index === 0 ? [] : [`s${String(index - 1)}`] }] as const,
+    (_, index) =>
+      [`s${String(index)}`, { pool: 'empty', after: index === 0 ? [] : [`s${String(index - 1)}`] }] as const,
   );
   await client.call('workflows.apply', { definition: { name: 'chain', steps: Object.fromEntries(steps) } });
   const execute = async (): Promise<void> => {
@@ -39,7 +43,8 @@ try {
   // Warm-up.
   await (size === 'brief' ? executeChains(10, 5) : executeChains(25, 20));
   const figures = LOADS.map((load) => ({ ...load, rates: [] as number[] }));
-  for (let round = 0; round < Number(rounds); round += 1) for (const { runs, steps, rates } of figures) rates.push(await rate(runs, steps));
+  for (let round = 0; round < Number(rounds); round += 1)
+    for (const { runs, steps, rates } of figures) rates.push(await rate(runs, steps));
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 } finally {
   await mesh.stop();

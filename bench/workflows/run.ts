@@ -7,9 +7,13 @@ import type { SuiteOptions, SuiteResult } from '#bench/suite.ts';
 type Figures = readonly { readonly runs: number; readonly steps: number; readonly rates: readonly number[] }[];
 
 export async function run({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
-  const figures = (await measuredInLab('bench/workflows/inside.ts', ...(brief ? ['1', 'brief'] : [String(rounds)]))) as Figures;
+  const figures = (await measuredInLab(
+    'bench/workflows/inside.ts',
+    ...(brief ? ['1', 'brief'] : [String(rounds)]),
+  )) as Figures;
   const lines = figures.map(
-    ({ runs, steps, rates }) => `Steps a second, ${String(runs)} × ${String(steps)} steps, median of ${String(rates.length)}: ${median(rates).toFixed(0)}`,
+    ({ runs, steps, rates }) =>
+      `Steps a second, ${String(runs)} × ${String(steps)} steps, median of ${String(rates.length)}: ${median(rates).toFixed(0)}`,
   );
   return { figures, table: lines.join('\n') };
 }

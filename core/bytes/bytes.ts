@@ -92,15 +92,21 @@ export function hex(bytes: Uint8Array): string {
 export function fromHex(text: string): Uint8Array | undefined {
   if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) return undefined;
   const out = new Uint8Array(text.length / 2);
-  for (let index = 0; index < out.length; index += 1) out[index] = Number.parseInt(text.slice(index * 2, index * 2 + 2), 16);
+  for (let index = 0; index < out.length; index += 1)
+    out[index] = Number.parseInt(text.slice(index * 2, index * 2 + 2), 16);
   return out;
 }
 
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
 /** Encodes ten bits per lookup, because identities are encoded often. */
-const BASE32_PAIRS: readonly string[] = Array.from({ length: 1_024 }, (_, value) => BASE32.charAt(value >> 5) + BASE32.charAt(value & 31));
+const BASE32_PAIRS: readonly string[] = Array.from(
+  { length: 1_024 },
+  (_, value) => BASE32.charAt(value >> 5) + BASE32.charAt(value & 31),
+);
 /** Value of a digit by its character code. */
-const BASE32_VALUES: readonly number[] = Array.from({ length: 128 }, (_, code) => BASE32.indexOf(String.fromCharCode(code)));
+const BASE32_VALUES: readonly number[] = Array.from({ length: 128 }, (_, code) =>
+  BASE32.indexOf(String.fromCharCode(code)),
+);
 
 /** RFC 4648 base32, lower case, without padding. */
 export function base32(bytes: Uint8Array): string {

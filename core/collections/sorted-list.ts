@@ -38,7 +38,11 @@ export class SortedList<Item> {
 
   /** In order, leaving out the items before `first`. The set must not change meanwhile. */
   *values(first?: Item): Generator<Item> {
-    for (let { index, offset } = first === undefined ? { index: 0, offset: 0 } : this.#find(first); index < this.#chunks.length; index += 1, offset = 0)
+    for (
+      let { index, offset } = first === undefined ? { index: 0, offset: 0 } : this.#find(first);
+      index < this.#chunks.length;
+      index += 1, offset = 0
+    )
       for (const chunk = this.#chunks[index] ?? []; offset < chunk.length; offset += 1) yield chunk[offset] as Item;
   }
 

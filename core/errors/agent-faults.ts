@@ -186,7 +186,8 @@ export const agentFaults = {
   'RN-AGENT-022': {
     title: 'the seed file is invalid',
     why: 'robonet.yaml has an unknown key or an invalid value, or is not YAML. The message names the line.',
-    effect: 'Nothing was changed. A board with this seed boots without joining, and reports the error on its screen and on the LAN.',
+    effect:
+      'Nothing was changed. A board with this seed boots without joining, and reports the error on its screen and on the LAN.',
     changedNothing: true,
     next: 'Correct the line, check the file with `robonet seed check FILE`, and boot the board again.',
     retry: 'never',

@@ -3,7 +3,15 @@ import { afterEarlierSteps, defineErrors, Fault, faultFromReport } from '#core/e
 import { errorReport } from '#core/node/command-line/report.ts';
 
 const { 'RN-TEST-001': kind } = defineErrors({
-  'RN-TEST-001': { title: 'full', why: '', effect: 'The file is as it was.', changedNothing: true, next: 'Make room.', retry: 'later', exit: 75 },
+  'RN-TEST-001': {
+    title: 'full',
+    why: '',
+    effect: 'The file is as it was.',
+    changedNothing: true,
+    next: 'Make room.',
+    retry: 'later',
+    exit: 75,
+  },
 });
 
 test('changedNothing belongs to the effect, whatever its words', () => {
@@ -20,5 +28,7 @@ test('a report carries the flag, and one of release 0.1.0 is read by its effect'
   const report = errorReport(new Fault(kind, 'no room'));
   expect(faultFromReport(report).changedNothing).toBe(true);
   expect(faultFromReport({ ...report, code: 'RN-CLI-001', changedNothing: false }).changedNothing).toBe(false);
-  expect(faultFromReport({ ...report, effect: 'Nothing was stored.', changedNothing: undefined }).changedNothing).toBe(true);
+  expect(faultFromReport({ ...report, effect: 'Nothing was stored.', changedNothing: undefined }).changedNothing).toBe(
+    true,
+  );
 });

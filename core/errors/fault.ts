@@ -13,8 +13,12 @@ export interface DeclaredError extends FaultEntry {
   readonly code: `RN-${string}`;
 }
 
-export function defineErrors<Code extends DeclaredError['code']>(entries: Readonly<Record<Code, FaultEntry>>): Readonly<Record<Code, DeclaredError>> {
-  return Object.fromEntries(Object.entries<FaultEntry>(entries).map(([code, entry]) => [code, { ...entry, code }])) as Record<Code, DeclaredError>;
+export function defineErrors<Code extends DeclaredError['code']>(
+  entries: Readonly<Record<Code, FaultEntry>>,
+): Readonly<Record<Code, DeclaredError>> {
+  return Object.fromEntries(
+    Object.entries<FaultEntry>(entries).map(([code, entry]) => [code, { ...entry, code }]),
+  ) as Record<Code, DeclaredError>;
 }
 
 /** Thrown only by code that does I/O. Pure code returns its failures. */
@@ -36,7 +40,13 @@ export class Fault extends Error {
   constructor(
     kind: FaultCode | DeclaredError,
     message: string,
-    particulars: { effect?: string; changedNothing?: boolean; next?: string; retry?: FaultEntry['retry']; cause?: unknown } = {},
+    particulars: {
+      effect?: string;
+      changedNothing?: boolean;
+      next?: string;
+      retry?: FaultEntry['retry'];
+      cause?: unknown;
+    } = {},
   ) {
     super(message, particulars.cause === undefined ? undefined : { cause: particulars.cause });
     const entry: DeclaredError = typeof kind === 'string' ? { ...catalogue[kind], code: kind } : kind;
@@ -75,9 +85,14 @@ export function faultFromReport(report: unknown): Fault {
   const exit = Object.values(EXIT).find((known) => known === fields['exit'] && known !== EXIT.ok);
   const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
   // Agents of release 0.1.0 send no flag.
-  const changedNothing = typeof fields['changedNothing'] === 'boolean' ? fields['changedNothing'] : /^Nothing (?:was|has) /.test(effect);
-  if (isFaultCode(code)) return new Fault(code, message, { effect, changedNothing, next, retry: retry ?? catalogue[code].retry });
+  const changedNothing =
+    typeof fields['changedNothing'] === 'boolean' ? fields['changedNothing'] : /^Nothing (?:was|has) /.test(effect);
+  if (isFaultCode(code))
+    return new Fault(code, message, { effect, changedNothing, next, retry: retry ?? catalogue[code].retry });
   if (code.startsWith('RN-') && exit !== undefined && retry !== undefined)
-    return new Fault({ code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, next, retry, exit }, message);
+    return new Fault(
+      { code: `RN-${code.slice(3)}`, title: message, why: '', effect, changedNothing, next, retry, exit },
+      message,
+    );
   return new Fault('RN-AGENT-009', `the agent reports ${code === '' ? 'an error' : code}: ${message}`);
 }

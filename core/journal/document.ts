@@ -19,5 +19,7 @@ export function unwrapDocument(checksum: Checksum, bytes: Uint8Array): Uint8Arra
   const body = bytes.subarray(0, bytes.length - 4);
   const whole = view.getUint32(bytes.length - 4) === checksum.crc32(body);
   const length = bytes.length - TAIL_BYTES;
-  return whole && view.getUint32(length) === MAGIC && view.getUint32(length + 4) === length ? bytes.subarray(0, length) : undefined;
+  return whole && view.getUint32(length) === MAGIC && view.getUint32(length + 4) === length
+    ? bytes.subarray(0, length)
+    : undefined;
 }

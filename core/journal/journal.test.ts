@@ -10,7 +10,8 @@ import { encodeSlot, selectSlot } from './two-slot.ts';
 const crypto = createNodeCrypto();
 const payload = fc.uint8Array({ minLength: 1, maxLength: 60 });
 const payloads = fc.array(payload, { minLength: 1, maxLength: 8 });
-const journalOf = (records: readonly Uint8Array[]): Uint8Array => concat(...records.map((record) => encodeRecord(crypto, record)));
+const journalOf = (records: readonly Uint8Array[]): Uint8Array =>
+  concat(...records.map((record) => encodeRecord(crypto, record)));
 const text = (records: readonly Uint8Array[]): string[] => records.map(hex);
 
 describe('recovery of a journal', () => {
@@ -19,7 +20,11 @@ describe('recovery of a journal', () => {
       fc.property(payloads, (records) => {
         const bytes = journalOf(records);
         const recovery = recoverJournal(crypto, bytes);
-        expect([text(recovery.records), recovery.validBytes, recovery.state]).toEqual([text(records), bytes.length, 'clean']);
+        expect([text(recovery.records), recovery.validBytes, recovery.state]).toEqual([
+          text(records),
+          bytes.length,
+          'clean',
+        ]);
       }),
     );
   });
@@ -34,7 +39,8 @@ describe('recovery of a journal', () => {
           // What was written last is there, what was written first is not: disks may do that within one append.
           const torn = concat(kept, new Uint8Array(hole + 1 - kept.length), bytes.subarray(hole + 1));
           const recovery = recoverJournal(crypto, torn);
-          if (hex(torn) !== hex(bytes)) expect([text(recovery.records), recovery.state]).toEqual([text(before), 'torn']);
+          if (hex(torn) !== hex(bytes))
+            expect([text(recovery.records), recovery.state]).toEqual([text(before), 'torn']);
         }
       }),
       { numRuns: 50 },
@@ -42,10 +48,14 @@ describe('recovery of a journal', () => {
   });
 
   test('batches that do not fit into one record are several', () => {
-    const large = [RECORD_BYTES_MAX - 4, 10, 20, RECORD_BYTES_MAX, 5].map((bytes, index) => new Uint8Array(bytes).fill(index + 1));
+    const large = [RECORD_BYTES_MAX - 4, 10, 20, RECORD_BYTES_MAX, 5].map((bytes, index) =>
+      new Uint8Array(bytes).fill(index + 1),
+    );
     const records = encodeBatches(crypto, large);
     expect(records.length).toBe(4);
-    expect(recoverJournal(crypto, concat(...records)).records.map((record) => record.length)).toEqual(large.map((record) => record.length));
+    expect(recoverJournal(crypto, concat(...records)).records.map((record) => record.length)).toEqual(
+      large.map((record) => record.length),
+    );
   });
 
   test('cut at any byte, the whole records before the cut survive and the rest is a torn tail', () => {
@@ -110,7 +120,12 @@ describe('recovery of a journal', () => {
   });
 
   test('noise is never taken for records beyond chance, and never throws', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => recoverJournal(crypto, noise).validBytes <= noise.length));
+    fc.assert(
+      fc.property(
+        fc.uint8Array({ maxLength: 300 }),
+        (noise) => recoverJournal(crypto, noise).validBytes <= noise.length,
+      ),
+    );
   });
 });
 
@@ -119,12 +134,22 @@ describe('two slots', () => {
   const recent = encodeSlot(crypto, 7, Uint8Array.of(7));
 
   test('nothing there: the first value goes to slot a', () => {
-    expect(selectSlot(crypto, undefined, undefined)).toEqual({ current: undefined, damaged: [], next: { slot: 'a', generation: 1 } });
+    expect(selectSlot(crypto, undefined, undefined)).toEqual({
+      current: undefined,
+      damaged: [],
+      next: { slot: 'a', generation: 1 },
+    });
   });
 
   test('the larger generation counts, and the next value goes to the other slot', () => {
-    expect(selectSlot(crypto, old, recent)).toMatchObject({ current: { slot: 'b', generation: 7 }, next: { slot: 'a', generation: 8 } });
-    expect(selectSlot(crypto, recent, old)).toMatchObject({ current: { slot: 'a', generation: 7 }, next: { slot: 'b', generation: 8 } });
+    expect(selectSlot(crypto, old, recent)).toMatchObject({
+      current: { slot: 'b', generation: 7 },
+      next: { slot: 'a', generation: 8 },
+    });
+    expect(selectSlot(crypto, recent, old)).toMatchObject({
+      current: { slot: 'a', generation: 7 },
+      next: { slot: 'b', generation: 8 },
+    });
   });
 
   test('an interrupted write of the newer slot leaves the older value, whatever was written of it', () => {
@@ -146,6 +171,9 @@ describe('two slots', () => {
   });
 
   test('both damaged: there is no value, and that is told apart from "never written"', () => {
-    expect(selectSlot(crypto, new Uint8Array(20), new Uint8Array(0))).toMatchObject({ current: undefined, damaged: ['a', 'b'] });
+    expect(selectSlot(crypto, new Uint8Array(20), new Uint8Array(0))).toMatchObject({
+      current: undefined,
+      damaged: ['a', 'b'],
+    });
   });
 });

@@ -21,7 +21,10 @@ export function recordChecksum(checksum: Checksum, payload: Uint8Array, flag: 0 
 
 /** A record as it is stored. Empty payloads do not exist: eight zero bytes must never be a valid record. */
 export function encodeRecord(checksum: Checksum, payload: Uint8Array): Uint8Array {
-  assert(payload.length > 0 && payload.length <= RECORD_BYTES_MAX, `a record has 1 to ${String(RECORD_BYTES_MAX)} bytes`);
+  assert(
+    payload.length > 0 && payload.length <= RECORD_BYTES_MAX,
+    `a record has 1 to ${String(RECORD_BYTES_MAX)} bytes`,
+  );
   return concat(u32(payload.length), u32(recordChecksum(checksum, payload)), payload);
 }
 

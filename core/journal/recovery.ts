@@ -22,7 +22,12 @@ export function recoverJournal(checksum: Checksum, bytes: Uint8Array): Recovery 
   let offset = 0;
   while (offset < bytes.length) {
     const record = recordAt(checksum, bytes, view, offset);
-    if (record === undefined) return { records, validBytes: offset, state: followedByRecord(checksum, bytes, view, offset + 1) ? 'corrupt' : 'torn' };
+    if (record === undefined)
+      return {
+        records,
+        validBytes: offset,
+        state: followedByRecord(checksum, bytes, view, offset + 1) ? 'corrupt' : 'torn',
+      };
     records.push(...record.payloads);
     offset += record.bytes;
   }

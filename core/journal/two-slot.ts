@@ -23,19 +23,27 @@ export interface SlotSelection {
 /** The stored form: magic, generation, length, CRC-32 over all of it but itself, payload. */
 export function encodeSlot(checksum: Checksum, generation: number, payload: Uint8Array): Uint8Array {
   assert(payload.length <= SLOT_BYTES_MAX, `a slot holds at most ${String(SLOT_BYTES_MAX)} bytes`);
-  assert(Number.isInteger(generation) && generation > 0 && generation <= 0xffff_ffff, 'generations are positive 32-bit numbers');
+  assert(
+    Number.isInteger(generation) && generation > 0 && generation <= 0xffff_ffff,
+    'generations are positive 32-bit numbers',
+  );
   const head = concat(u32(MAGIC), u32(generation), u32(payload.length));
   return concat(head, u32(checksum.crc32(payload, checksum.crc32(head))), payload);
 }
 
 /** Decodes a slot; undefined if it is damaged. */
-export function decodeSlot(checksum: Checksum, bytes: Uint8Array): { readonly generation: number; readonly payload: Uint8Array } | undefined {
+export function decodeSlot(
+  checksum: Checksum,
+  bytes: Uint8Array,
+): { readonly generation: number; readonly payload: Uint8Array } | undefined {
   if (bytes.length < HEAD_BYTES || bytes.length > HEAD_BYTES + SLOT_BYTES_MAX) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const payload = bytes.subarray(HEAD_BYTES);
   const generation = view.getUint32(4);
   if (view.getUint32(0) !== MAGIC || generation === 0 || view.getUint32(8) !== payload.length) return undefined;
-  return view.getUint32(12) === checksum.crc32(payload, checksum.crc32(bytes.subarray(0, 12))) ? { generation, payload } : undefined;
+  return view.getUint32(12) === checksum.crc32(payload, checksum.crc32(bytes.subarray(0, 12)))
+    ? { generation, payload }
+    : undefined;
 }
 
 /** Selects the current slot. Undefined bytes mean that the file does not exist. */
@@ -45,9 +53,11 @@ export function selectSlot(checksum: Checksum, a: Uint8Array | undefined, b: Uin
   const damaged: SlotName[] = [];
   if (a !== undefined && slotA === undefined) damaged.push('a');
   if (b !== undefined && slotB === undefined) damaged.push('b');
-  if (slotA === undefined && slotB === undefined) return { current: undefined, damaged, next: { slot: 'a', generation: 1 } };
+  if (slotA === undefined && slotB === undefined)
+    return { current: undefined, damaged, next: { slot: 'a', generation: 1 } };
   // The second value went to the other slot, so from then on both exist.
-  const [newest, other] = slotB === undefined || (slotA !== undefined && slotA.generation > slotB.generation) ? [slotA, b] : [slotB, a];
+  const [newest, other] =
+    slotB === undefined || (slotA !== undefined && slotA.generation > slotB.generation) ? [slotA, b] : [slotB, a];
   if (other === undefined && newest !== undefined && newest.generation > 1) damaged.push(newest === slotA ? 'b' : 'a');
   const useA = slotB === undefined || (slotA !== undefined && slotA.generation > slotB.generation);
   const value = useA ? slotA : slotB;

@@ -18,4 +18,10 @@ export function decodeRmp(bytes: Uint8Array, mode: RmpMode = 'open'): RmpDecoded
 }
 
 // Stateless for the restricted profile: without records there are no structures to remember.
-const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: false, int64AsType: 'number', copyBuffers: false, moreTypes: false });
+const unpackr = new Unpackr({
+  useRecords: false,
+  mapsAsObjects: false,
+  int64AsType: 'number',
+  copyBuffers: false,
+  moreTypes: false,
+});

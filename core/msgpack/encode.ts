@@ -41,7 +41,12 @@ export function writeRmp(writer: RmpWriter, value: RmpInput, depth = 0): void {
 }
 
 /** A map of those keys that have a value. */
-function writeMap(writer: RmpWriter, keys: string[], itemOf: (key: string) => RmpInput | undefined, depth: number): void {
+function writeMap(
+  writer: RmpWriter,
+  keys: string[],
+  itemOf: (key: string) => RmpInput | undefined,
+  depth: number,
+): void {
   const present = keys.filter((key) => itemOf(key) !== undefined);
   writer.mapHead(present.length);
   for (const key of inByteOrder(present)) {

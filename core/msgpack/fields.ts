@@ -11,7 +11,10 @@ export function mapOf(value: RmpValue | undefined): RmpMap | undefined {
 }
 
 /** The value as a list. */
-export function listOf(value: RmpValue | undefined, countMax = Number.MAX_SAFE_INTEGER): readonly RmpValue[] | undefined {
+export function listOf(
+  value: RmpValue | undefined,
+  countMax = Number.MAX_SAFE_INTEGER,
+): readonly RmpValue[] | undefined {
   return isList(value) && value.length <= countMax ? value : undefined;
 }
 

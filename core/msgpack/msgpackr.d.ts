@@ -5,7 +5,13 @@
 declare module 'msgpackr/unpack' {
   /** A decoder of msgpack. */
   export class Unpackr {
-    constructor(options: { useRecords: false; mapsAsObjects: false; int64AsType: 'number'; copyBuffers: false; moreTypes: false });
+    constructor(options: {
+      useRecords: false;
+      mapsAsObjects: false;
+      int64AsType: 'number';
+      copyBuffers: false;
+      moreTypes: false;
+    });
     unpack(bytes: Uint8Array): unknown;
   }
 }

@@ -161,7 +161,14 @@ export class RmpReader {
   skipBin(): number | undefined {
     const start = this.#at;
     const head = this.#bytes[start];
-    const size = head === 0xc4 ? this.#sized(1, -1) : head === 0xc5 ? this.#sized(2, 0xff) : head === 0xc6 ? this.#sized(4, 0xffff) : undefined;
+    const size =
+      head === 0xc4
+        ? this.#sized(1, -1)
+        : head === 0xc5
+          ? this.#sized(2, 0xff)
+          : head === 0xc6
+            ? this.#sized(4, 0xffff)
+            : undefined;
     if (size === undefined || this.#at + size > this.#bytes.length) {
       this.#at = start;
       return undefined;

@@ -11,7 +11,9 @@ import type { RmpInput } from './value.ts';
 import { RmpWriter } from './writer.ts';
 
 const forbidden = ['__proto__', 'constructor', 'prototype'];
-const key = fc.string({ unit: 'binary', maxLength: 12 }).filter((text) => !forbidden.includes(text) && textOf(utf8(text)) === text);
+const key = fc
+  .string({ unit: 'binary', maxLength: 12 })
+  .filter((text) => !forbidden.includes(text) && textOf(utf8(text)) === text);
 const value: fc.Arbitrary<RmpInput> = fc.letrec<{ node: RmpInput }>((tie) => ({
   node: fc.oneof(
     { maxDepth: 4, withCrossShrink: true },
@@ -95,7 +97,8 @@ describe('the scanner', () => {
         const larger = new Uint8Array(bytes.length + 64).fill(0xc0);
         larger.set(bytes, 32);
         expect(scanRmp(larger.subarray(32, 32 + bytes.length)).kind).toBe('ok');
-        for (let length = 0; length < bytes.length; length += 1) expect(scanRmp(larger.subarray(32, 32 + length)).kind).toBe('refused');
+        for (let length = 0; length < bytes.length; length += 1)
+          expect(scanRmp(larger.subarray(32, 32 + length)).kind).toBe('refused');
       }),
       { numRuns: 50 },
     );
@@ -103,7 +106,10 @@ describe('the scanner', () => {
 
   test('W-2 agrees with the platform about UTF-8', () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 8 }), (bytes) => (malformedUtf8At(bytes, 0, bytes.length) === -1) === (textOf(bytes) !== undefined)),
+      fc.property(
+        fc.uint8Array({ maxLength: 8 }),
+        (bytes) => (malformedUtf8At(bytes, 0, bytes.length) === -1) === (textOf(bytes) !== undefined),
+      ),
       { numRuns: 20_000 },
     );
   });
@@ -149,7 +155,9 @@ describe('reading and writing by position', () => {
         });
         const isScalar =
           scanned.kind === 'ok' &&
-          ((typeof scanned.value === 'number' && scanned.value >= 0) || typeof scanned.value === 'string' || scanned.value instanceof Uint8Array);
+          ((typeof scanned.value === 'number' && scanned.value >= 0) ||
+            typeof scanned.value === 'string' ||
+            scanned.value instanceof Uint8Array);
         return accepted === isScalar;
       }),
       { numRuns: 20_000 },

@@ -211,7 +211,8 @@ class Scan {
       if (length > KEY_BYTES_MAX) return this.#refuse('key-too-long', offset);
       const keyEnd = this.#str(offset, keyStart, length);
       if (keyEnd < 0) return -1;
-      if (previousEnd >= 0 && !this.#ascends(previousStart, previousEnd, keyStart, keyEnd)) return this.#refuse('key-order', offset);
+      if (previousEnd >= 0 && !this.#ascends(previousStart, previousEnd, keyStart, keyEnd))
+        return this.#refuse('key-order', offset);
       if (this.#isForbidden(keyStart, length)) return this.#refuse('key-forbidden', offset);
       previousStart = keyStart;
       previousEnd = keyEnd;
@@ -242,11 +243,15 @@ class Scan {
 
   /** `__proto__`, `constructor`, `prototype`: refused even though a `Map` would hold them, because they end up in objects somewhere. */
   #isForbidden(start: number, length: number): boolean {
-    return (length === 9 && (this.#spells(start, '__proto__') || this.#spells(start, 'prototype'))) || (length === 11 && this.#spells(start, 'constructor'));
+    return (
+      (length === 9 && (this.#spells(start, '__proto__') || this.#spells(start, 'prototype'))) ||
+      (length === 11 && this.#spells(start, 'constructor'))
+    );
   }
 
   #spells(start: number, ascii: string): boolean {
-    for (let index = 0; index < ascii.length; index += 1) if (this.#bytes[start + index] !== ascii.charCodeAt(index)) return false;
+    for (let index = 0; index < ascii.length; index += 1)
+      if (this.#bytes[start + index] !== ascii.charCodeAt(index)) return false;
     return true;
   }
 }

@@ -58,17 +58,25 @@ export function setOf<Item>(codec: Codec<Item>): Codec<ReadonlySet<Item>> {
 /** Keeps insertion order. */
 export function mapOf<Key, Value>(keys: Codec<Key>, values: Codec<Value>): Codec<ReadonlyMap<Key, Value>> {
   return {
-    write: (map, version) => new Map([...map].map(([key, value]) => [keys.write(key, version), values.write(value, version)])),
-    read: (stored) => (stored instanceof Map ? new Map([...stored].map(([key, value]) => [keys.read(key), values.read(value)])) : mismatch()),
+    write: (map, version) =>
+      new Map([...map].map(([key, value]) => [keys.write(key, version), values.write(value, version)])),
+    read: (stored) =>
+      stored instanceof Map
+        ? new Map([...stored].map(([key, value]) => [keys.read(key), values.read(value)]))
+        : mismatch(),
   };
 }
 
 /** An object with a stored key for each property. Reading ignores unknown keys. */
-export function record<Value extends object>(fields: { readonly [Name in keyof Required<Value>]: Field<Value[Name]> }): Codec<Value> {
+export function record<Value extends object>(fields: {
+  readonly [Name in keyof Required<Value>]: Field<Value[Name]>;
+}): Codec<Value> {
   const all = Object.entries(fields as Readonly<Record<string, Field<unknown>>>);
   return {
-    write: (value, version) => Object.fromEntries(all.map(([name, [key, codec]]) => [key, codec.write(Reflect.get(value, name), version)])),
-    read: (stored) => Object.fromEntries(all.map(([name, [key, codec]]) => [name, codec.read(storedField(stored, key))])) as Value,
+    write: (value, version) =>
+      Object.fromEntries(all.map(([name, [key, codec]]) => [key, codec.write(Reflect.get(value, name), version)])),
+    read: (stored) =>
+      Object.fromEntries(all.map(([name, [key, codec]]) => [name, codec.read(storedField(stored, key))])) as Value,
   };
 }
 
@@ -96,7 +104,11 @@ export function union<Value extends { readonly kind: string }>(cases: {
 }
 
 /** A type stored as another one. `decode` returns undefined to reject a value. */
-export function converted<Value, Stored>(codec: Codec<Stored>, encode: (value: Value) => Stored, decode: (stored: Stored) => Value | undefined): Codec<Value> {
+export function converted<Value, Stored>(
+  codec: Codec<Stored>,
+  encode: (value: Value) => Stored,
+  decode: (stored: Stored) => Value | undefined,
+): Codec<Value> {
   return {
     write: (value, version) => codec.write(encode(value), version),
     read: (stored) => decode(codec.read(stored)) ?? mismatch(),

@@ -19,7 +19,11 @@ export const BYTES: Shape<Uint8Array> = {
 };
 
 /** A list of at most `countMax` items. Memory is allocated per item read, never from the claimed count. */
-export function readList<Item>(reader: RmpReader, countMax: number, read: (reader: RmpReader) => Item | undefined): readonly Item[] | undefined {
+export function readList<Item>(
+  reader: RmpReader,
+  countMax: number,
+  read: (reader: RmpReader) => Item | undefined,
+): readonly Item[] | undefined {
   const count = reader.arrayHead();
   if (count === undefined || count > countMax || count > reader.bytesLeft) return undefined;
   const items = new Array<Item>(count);

@@ -28,7 +28,8 @@ test('a value survives, as what it was; cut or lengthened bytes are none', () =>
     const bytes = encodeStructure(value);
     expect(decodeStructure(bytes)).toEqual(value);
     expect(decodeStructure(Uint8Array.of(...bytes.subarray(0, 100), ...bytes.subarray(100), 0xc0))).toBe(undefined);
-    for (let length = 0; length < Math.min(200, bytes.length); length += 1) expect(decodeStructure(bytes.subarray(0, length))).toBe(undefined);
+    for (let length = 0; length < Math.min(200, bytes.length); length += 1)
+      expect(decodeStructure(bytes.subarray(0, length))).toBe(undefined);
   }
 });
 

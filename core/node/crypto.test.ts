@@ -28,9 +28,12 @@ describe('X25519', () => {
     expect([hex(crypto.dh(alice, bob.publicKey)!), hex(crypto.dh(bob, alice.publicKey)!)]).toEqual([shared, shared]);
   });
 
-  test.each(vectors.x25519LowOrder.map((vector) => [vector.name, vector.u] as const))('a low-order public key gives no secret: %s', (_name, u) => {
-    expect(crypto.dh(crypto.dhKey(new Uint8Array(32).fill(7)), bytes(u))).toBeUndefined();
-  });
+  test.each(vectors.x25519LowOrder.map((vector) => [vector.name, vector.u] as const))(
+    'a low-order public key gives no secret: %s',
+    (_name, u) => {
+      expect(crypto.dh(crypto.dhKey(new Uint8Array(32).fill(7)), bytes(u))).toBeUndefined();
+    },
+  );
 
   test('a public key of another length gives no secret', () => {
     expect(crypto.dh(crypto.dhKey(new Uint8Array(32).fill(7)), new Uint8Array(31))).toBeUndefined();
@@ -82,7 +85,9 @@ describe('ChaCha20-Poly1305', () => {
 });
 
 test.each(vectors.hkdf.map((vector) => [vector.name, vector] as const))('HKDF %s', (_name, vector) => {
-  expect(hex(crypto.hkdf(bytes(vector.secret), bytes(vector.salt), bytes(vector.info), vector.okm.length / 2))).toBe(vector.okm);
+  expect(hex(crypto.hkdf(bytes(vector.secret), bytes(vector.salt), bytes(vector.info), vector.okm.length / 2))).toBe(
+    vector.okm,
+  );
 });
 
 test.each(vectors.hmac.map((vector) => [vector.name, vector] as const))('HMAC %s', (_name, vector) => {

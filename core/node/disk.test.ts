@@ -74,7 +74,10 @@ describe('replacing a file', () => {
   });
 
   test('a disk that gives back something else is a fault', () => {
-    const lying: DiskCalls = { ...fs, readSync: ((_descriptor: number, buffer: Uint8Array) => buffer.fill(7).length) as typeof fs.readSync };
+    const lying: DiskCalls = {
+      ...fs,
+      readSync: ((_descriptor: number, buffer: Uint8Array) => buffer.fill(7).length) as typeof fs.readSync,
+    };
     expect(
       caught(() => {
         replaceFile(at('f'), utf8('truth'), 0o600, lying);
@@ -107,7 +110,8 @@ describe('what stands in place of a file', () => {
   test('a link to nowhere, a folder and a device are refused', () => {
     fs.symlinkSync(at('nowhere'), at('link'));
     fs.mkdirSync(at('folder'));
-    for (const path of [at('link'), at('folder'), '/dev/null']) expect(caught(() => readWholeFile(path, 100))).toEqual(fault('RN-MESH-101'));
+    for (const path of [at('link'), at('folder'), '/dev/null'])
+      expect(caught(() => readWholeFile(path, 100))).toEqual(fault('RN-MESH-101'));
   });
 
   test('a link or file in place of a folder is refused; a folder is made with its parents', () => {

@@ -68,7 +68,12 @@ export function readWholeFile(path: string, bytesMax: number, calls: DiskCalls =
 }
 
 /** Replaces a file's contents atomically and durably. */
-export function replaceFile(path: string, contents: Uint8Array, mode: number = STATE_FILE_MODE, calls: DiskCalls = fs): void {
+export function replaceFile(
+  path: string,
+  contents: Uint8Array,
+  mode: number = STATE_FILE_MODE,
+  calls: DiskCalls = fs,
+): void {
   attempt('write', path, () => {
     refuseUnlessPlain(path, calls);
     const temporary = `${path}.new`;
@@ -134,7 +139,8 @@ export function openForAppend(path: string, calls: DiskCalls = fs): number {
 /** All bytes behind an open plain file. */
 export function readAll(path: string, descriptor: number, bytesMax: number, calls: DiskCalls = fs): Uint8Array {
   const { size } = calls.fstatSync(descriptor);
-  if (size > bytesMax) throw new Fault('RN-MESH-104', `${path} has ${String(size)} bytes; the limit is ${String(bytesMax)}`);
+  if (size > bytesMax)
+    throw new Fault('RN-MESH-104', `${path} has ${String(size)} bytes; the limit is ${String(bytesMax)}`);
   const bytes = new Uint8Array(size);
   let offset = 0;
   while (offset < size) {
@@ -146,10 +152,21 @@ export function readAll(path: string, descriptor: number, bytesMax: number, call
 }
 
 /** Write everything, also where the kernel takes it in pieces; `position` defaults to where the file is. */
-export function writeAll(descriptor: number, bytes: Uint8Array, calls: DiskCalls = fs, position: number | null = null): void {
+export function writeAll(
+  descriptor: number,
+  bytes: Uint8Array,
+  calls: DiskCalls = fs,
+  position: number | null = null,
+): void {
   let offset = 0;
   while (offset < bytes.length) {
-    offset += calls.writeSync(descriptor, bytes, offset, bytes.length - offset, position === null ? null : position + offset);
+    offset += calls.writeSync(
+      descriptor,
+      bytes,
+      offset,
+      bytes.length - offset,
+      position === null ? null : position + offset,
+    );
   }
 }
 
@@ -158,12 +175,21 @@ export function attempt<T>(verb: 'read' | 'write', path: string, action: () => T
   try {
     return action();
   } catch (error) {
-    if (!(error instanceof Error) || isFault(error) || !('code' in error) || typeof error.code !== 'string') throw error;
-    throw new Fault(faultFor(verb, error.code), `${path} cannot be ${verb === 'read' ? 'read' : 'written'}: ${error.code}`, { cause: error });
+    if (!(error instanceof Error) || isFault(error) || !('code' in error) || typeof error.code !== 'string')
+      throw error;
+    throw new Fault(
+      faultFor(verb, error.code),
+      `${path} cannot be ${verb === 'read' ? 'read' : 'written'}: ${error.code}`,
+      { cause: error },
+    );
   }
 }
 
-const REFUSALS: Readonly<Partial<Record<string, string>>> = { ENOSPC: 'is full', EDQUOT: 'is full', EROFS: 'is read-only' };
+const REFUSALS: Readonly<Partial<Record<string, string>>> = {
+  ENOSPC: 'is full',
+  EDQUOT: 'is full',
+  EROFS: 'is read-only',
+};
 
 /** Why a disk refused a write, as in "the disk is full"; undefined for any other error. */
 export function diskRefusalOf(error: unknown): string | undefined {

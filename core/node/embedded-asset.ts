@@ -10,7 +10,8 @@ export function embeddedAsset(name: string): Uint8Array | undefined {
   try {
     return new Uint8Array(getRawAsset(name));
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ERR_SINGLE_EXECUTABLE_APPLICATION_ASSET_NOT_FOUND') return undefined;
+    if (error instanceof Error && 'code' in error && error.code === 'ERR_SINGLE_EXECUTABLE_APPLICATION_ASSET_NOT_FOUND')
+      return undefined;
     throw error;
   }
 }

@@ -1,6 +1,15 @@
 /** How the agent and the provisioner install Podman, and btrfs-progs for the copies of volumes. */
 
-export const PODMAN_PACKAGES = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'nftables', 'btrfs-progs'];
+export const PODMAN_PACKAGES = [
+  'podman',
+  'crun',
+  'netavark',
+  'aardvark-dns',
+  'catatonit',
+  'iptables',
+  'nftables',
+  'btrfs-progs',
+];
 
 /** A shell script for root. A package list that cannot be refreshed may still do. */
 export const INSTALL_PODMAN = `export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8

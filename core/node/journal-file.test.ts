@@ -10,7 +10,11 @@ function start() {
   const folder = fs.mkdtempSync(join(tmpdir(), 'journal-'));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
   const [syncs, done] = [[], []];
-  const open = () => openJournal(join(folder, 'log'), createNodeCrypto(), { ...fs, fdatasync: (descriptor, end) => syncs.push({ descriptor, end }) });
+  const open = () =>
+    openJournal(join(folder, 'log'), createNodeCrypto(), {
+      ...fs,
+      fdatasync: (descriptor, end) => syncs.push({ descriptor, end }),
+    });
   const { journal } = open();
   return {
     journal,

@@ -9,7 +9,16 @@ import { encodeBatches } from '#core/journal/record.ts';
 import { type Recovery, recoverJournal, salvageRecords } from '#core/journal/recovery.ts';
 import { concat } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { type DiskCalls, attempt, moveAside, openForAppend, readAll, readWholeFile, replaceFile, writeAll } from './disk.ts';
+import {
+  type DiskCalls,
+  attempt,
+  moveAside,
+  openForAppend,
+  readAll,
+  readWholeFile,
+  replaceFile,
+  writeAll,
+} from './disk.ts';
 
 /** Called once records are durable, or with the fault that prevented it. */
 type Durable = (fault: unknown) => void;
@@ -46,7 +55,14 @@ export function openJournal(path: string, checksum: Checksum, calls: DiskCalls =
     const behind = salvage ? salvageRecords(checksum, bytes, recovery.validBytes) : [];
     const records = [...recovery.records, ...behind];
     journal.rewrite(records);
-    return { journal, records, state: 'corrupt', bytesLost, movedTo, unreadableAt: salvage ? recovery.records.length : null };
+    return {
+      journal,
+      records,
+      state: 'corrupt',
+      bytesLost,
+      movedTo,
+      unreadableAt: salvage ? recovery.records.length : null,
+    };
   }
   if (recovery.state === 'torn') {
     attempt('write', path, () => {
@@ -194,7 +210,8 @@ export class JournalFile {
     try {
       attempt('write', this.path, action);
     } catch (error) {
-      this.#fault = error instanceof Fault ? error : new Fault('RN-MESH-102', `${this.path} cannot be written`, { cause: error });
+      this.#fault =
+        error instanceof Fault ? error : new Fault('RN-MESH-102', `${this.path} cannot be written`, { cause: error });
       throw error;
     }
   }

@@ -11,14 +11,19 @@ const NEEDS_ESCAPE = /\p{Cc}|‛(?=[0-9A-F]{2})/gu;
 const CHARACTER_BYTES = [1, 2, 3, 4];
 
 const escaped = (bytes: Buffer): string => bytes.toString('hex').toUpperCase().replaceAll(/../g, '‛$&');
-const escapedText = (text: string): string => text.replaceAll(NEEDS_ESCAPE, (character) => escaped(Buffer.from(character)));
+const escapedText = (text: string): string =>
+  text.replaceAll(NEEDS_ESCAPE, (character) => escaped(Buffer.from(character)));
 
 export function encodePath(path: Buffer | string): string {
   if (typeof path === 'string' || isUtf8(path)) return escapedText(path.toString());
   let [result, start] = ['', 0];
   for (let at = 0; at < path.length;) {
     const length = CHARACTER_BYTES.find((count) => isUtf8(path.subarray(at, at + count)));
-    if (length === undefined) [result, start] = [result + escapedText(path.toString('utf8', start, at)) + escaped(path.subarray(at, at + 1)), at + 1];
+    if (length === undefined)
+      [result, start] = [
+        result + escapedText(path.toString('utf8', start, at)) + escaped(path.subarray(at, at + 1)),
+        at + 1,
+      ];
     at += length ?? 1;
   }
   return result + escapedText(path.toString('utf8', start));
@@ -27,7 +32,11 @@ export function encodePath(path: Buffer | string): string {
 /** A part that `encodePath` cannot have written is taken literally, so no escape becomes a slash, a dot or NUL. */
 export function bytesOf(path: string): Buffer {
   const parts = path.split(/(\/)/).map((part) => {
-    const decoded = Buffer.concat(part.split(ESCAPED).map((piece, index) => (index % 2 === 1 ? Buffer.from(piece.slice(1), 'hex') : Buffer.from(piece))));
+    const decoded = Buffer.concat(
+      part
+        .split(ESCAPED)
+        .map((piece, index) => (index % 2 === 1 ? Buffer.from(piece.slice(1), 'hex') : Buffer.from(piece))),
+    );
     return encodePath(decoded) === part && !decoded.includes(0) ? decoded : Buffer.from(part);
   });
   return Buffer.concat(parts);
@@ -35,7 +44,9 @@ export function bytesOf(path: string): Buffer {
 
 /** Does not follow a link. Undefined if nothing is there. */
 export function statIfExists(path: string): Promise<Stats | undefined> {
-  return lstat(bytesOf(path)).catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)));
+  return lstat(bytesOf(path)).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? undefined : Promise.reject(error),
+  );
 }
 
 export async function namesIn(folder: string): Promise<string[]> {

@@ -8,7 +8,8 @@ import { type FileSignature, readPublicKeys, readSignature, SIGNED_HASH, signatu
 
 const folder = mkdtempSync(join(tmpdir(), 'minisign-'));
 const path = (name: string): string => join(folder, name);
-const minisign = (...words: readonly string[]): string => execFileSync('minisign', [...words], { cwd: folder, encoding: 'utf8' });
+const minisign = (...words: readonly string[]): string =>
+  execFileSync('minisign', [...words], { cwd: folder, encoding: 'utf8' });
 const digest = (text: string): Uint8Array => createHash(SIGNED_HASH).update(text).digest();
 
 const release = 'a release '.repeat(1_000);
@@ -33,14 +34,17 @@ test("a signature of Debian's minisign holds, and names its key as the tool does
 });
 
 test('the number of a key is written without zeros in front, as the tool does', () => {
-  const text = 'untrusted comment: minisign public key 30A5DE118C401DD\nRWTdAcQY4V0KA6BpxPVuWUVr5PCflhiajPVRfDffJseO1mfKrn67AM69\n';
+  const text =
+    'untrusted comment: minisign public key 30A5DE118C401DD\nRWTdAcQY4V0KA6BpxPVuWUVr5PCflhiajPVRfDffJseO1mfKrn67AM69\n';
   expect(readPublicKeys(text).map(({ id }) => id)).toEqual(['30A5DE118C401DD']);
 });
 
 test('nothing but the signed file, comment and key will do', () => {
   expect(signatureFault(keys, signature, digest(release.slice(1)))).toContain('truncated, corrupted or modified');
   expect(signatureFault(keys, { ...signature, comment: 'robonet 9.9.9' }, digest(release))).toContain('comment');
-  expect(signatureFault(readPublicKeys(readFileSync(path('other.pub'), 'utf8')), signature, digest(release))).toContain(`made with the key ${signature.keyId}`);
+  expect(signatureFault(readPublicKeys(readFileSync(path('other.pub'), 'utf8')), signature, digest(release))).toContain(
+    `made with the key ${signature.keyId}`,
+  );
   const both = readPublicKeys(readFileSync(path('other.pub'), 'utf8') + readFileSync(path('own.pub'), 'utf8'));
   expect(both).toHaveLength(2);
   expect(signatureFault(both, signature, digest(release))).toBeUndefined();

@@ -35,7 +35,10 @@ export function readPublicKeys(text: string): readonly ReleaseKey[] {
   return text.split('\n').flatMap((line) => {
     const bytes = decoded(line, KEY_BYTES);
     if (bytes === undefined || bytes.toString('latin1', 0, ID_AT) !== 'Ed') return [];
-    const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x: base64url(bytes.subarray(CONTENT_AT)) } });
+    const key = createPublicKey({
+      format: 'jwk',
+      key: { kty: 'OKP', crv: 'Ed25519', x: base64url(bytes.subarray(CONTENT_AT)) },
+    });
     return [{ id: idOf(bytes), key }];
   });
 }
@@ -45,17 +48,32 @@ export function readSignature(text: string): FileSignature | string {
   const [, first = '', comment = '', last = ''] = text.split(/\r?\n/);
   const bytes = decoded(first, SIGNATURE_BYTES);
   const commentSignature = decoded(last, SIGNATURE_BYTES - CONTENT_AT);
-  if (bytes === undefined || commentSignature === undefined || !comment.startsWith(COMMENT)) return 'it is not a minisign signature';
+  if (bytes === undefined || commentSignature === undefined || !comment.startsWith(COMMENT))
+    return 'it is not a minisign signature';
   const form = bytes.toString('latin1', 0, ID_AT);
-  if (form !== 'ED') return form === 'Ed' ? 'it is a legacy signature; sign with minisign 0.9 or newer' : 'it is not a minisign signature';
-  return { keyId: idOf(bytes), signature: bytes.subarray(CONTENT_AT), comment: comment.slice(COMMENT.length), commentSignature };
+  if (form !== 'ED')
+    return form === 'Ed'
+      ? 'it is a legacy signature; sign with minisign 0.9 or newer'
+      : 'it is not a minisign signature';
+  return {
+    keyId: idOf(bytes),
+    signature: bytes.subarray(CONTENT_AT),
+    comment: comment.slice(COMMENT.length),
+    commentSignature,
+  };
 }
 
 /** Why the signature is invalid for a file with this digest; undefined if it is valid. */
-export function signatureFault(keys: readonly ReleaseKey[], signature: FileSignature, digest: Uint8Array): string | undefined {
+export function signatureFault(
+  keys: readonly ReleaseKey[],
+  signature: FileSignature,
+  digest: Uint8Array,
+): string | undefined {
   const key = keys.find(({ id }) => id === signature.keyId)?.key;
-  if (key === undefined) return `it was made with the key ${signature.keyId}, but the trusted key is ${keys.map(({ id }) => id).join(', ')}`;
-  if (!verify(null, digest, key, signature.signature)) return 'the file does not match its signature: it is truncated, corrupted or modified';
+  if (key === undefined)
+    return `it was made with the key ${signature.keyId}, but the trusted key is ${keys.map(({ id }) => id).join(', ')}`;
+  if (!verify(null, digest, key, signature.signature))
+    return 'the file does not match its signature: it is truncated, corrupted or modified';
   const said = Buffer.concat([signature.signature, Buffer.from(signature.comment, 'utf8')]);
   return verify(null, said, key, signature.commentSignature) ? undefined : 'its comment was altered';
 }

@@ -19,7 +19,11 @@ function race(outcomes) {
   const open = (address) => {
     const socket = Object.assign(new EventEmitter(), { address, destroy: () => destroyed.push(address) });
     const [delayMs, code] = outcomes[address];
-    setTimeout(() => (code === undefined ? socket.emit('connect') : socket.emit('error', Object.assign(new Error(code), { code }))), delayMs);
+    setTimeout(
+      () =>
+        code === undefined ? socket.emit('connect') : socket.emit('error', Object.assign(new Error(code), { code })),
+      delayMs,
+    );
     return socket;
   };
   const result = connectFirst(Object.keys(outcomes), open).then(
@@ -53,9 +57,15 @@ test('a certificate that the machine trusts is accepted, for its own name only',
   const folder = mkdtempSync(join(tmpdir(), 'outgoing-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [key, cert] = [join(folder, 'key'), join(folder, 'cert')];
-  const options = 'req -x509 -newkey ed25519 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost'.split(' ');
+  const options = 'req -x509 -newkey ed25519 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost'.split(
+    ' ',
+  );
   execFileSync('openssl', [...options, '-keyout', key, '-out', cert], { stdio: 'ignore' });
-  const port = await listening(createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, ({ headers }, response) => response.end(headers.host)));
+  const port = await listening(
+    createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, ({ headers }, response) =>
+      response.end(headers.host),
+    ),
+  );
   const script = `import { sendOutgoing } from '${import.meta.dirname}/outgoing.ts';
     for (const host of ['localhost', '127.0.0.1'])
       console.log(await sendOutgoing(new URL('https://' + host + ':${port}'), { method: 'GET', signal: AbortSignal.timeout(20000) }).then((r) => r.resume().statusCode, (e) => e.code));`;
@@ -67,17 +77,29 @@ test('a certificate that the machine trusts is accepted, for its own name only',
 test('a server that falls silent fails the request, before or in its response', async () => {
   const port = await listening(createServer(({ url }, response) => url === '/half' && response.write('half')));
   for (const path of ['', 'half']) {
-    const sent = sendOutgoing(new URL(`http://127.0.0.1:${port}/${path}`), { method: 'GET', signal: AbortSignal.timeout(20_000), idleMs: 200 });
+    const sent = sendOutgoing(new URL(`http://127.0.0.1:${port}/${path}`), {
+      method: 'GET',
+      signal: AbortSignal.timeout(20_000),
+      idleMs: 200,
+    });
     await expect(sent.then(text)).rejects.toThrow('no response');
   }
 });
 
 test('the proxy variables are read as curl reads them', () => {
-  const variables = { ALL_PROXY: 'proxy:3128', HTTP_PROXY: 'http://ignored', no_proxy: 'home.arpa, .lan,192.168.0.0/16,fd00::/8,10.0.0.1,10.0.0.0/99' };
+  const variables = {
+    ALL_PROXY: 'proxy:3128',
+    HTTP_PROXY: 'http://ignored',
+    no_proxy: 'home.arpa, .lan,192.168.0.0/16,fd00::/8,10.0.0.1,10.0.0.0/99',
+  };
   const proxied = ['ntfy.sh', 'nothome.arpa', 'plan', '10.0.0.2', '2001:db8::1'];
   const direct = ['home.arpa', 'nas.home.arpa', 'nas.lan.', '192.168.1.9', 'fd00::1', '10.0.0.1'];
-  expect([...proxied, ...direct].filter((host) => proxyFor(host, false, variables) === 'http://proxy:3128/')).toEqual(proxied);
-  expect(() => proxyFor('ntfy.sh', true, { https_proxy: 'socks5://me:secret@proxy' })).toThrow(/^https_proxy must name an http/);
+  expect([...proxied, ...direct].filter((host) => proxyFor(host, false, variables) === 'http://proxy:3128/')).toEqual(
+    proxied,
+  );
+  expect(() => proxyFor('ntfy.sh', true, { https_proxy: 'socks5://me:secret@proxy' })).toThrow(
+    /^https_proxy must name an http/,
+  );
 });
 
 test('the proxy variables apply, except to this machine', async () => {

@@ -25,10 +25,14 @@ export interface OutgoingRequest {
 /** Without the brackets of an IPv6 address. */
 export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');
 
-export const isLoopback = (host: string): boolean => host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
+export const isLoopback = (host: string): boolean =>
+  host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
 /** One request on its own connection. Redirects are returned, not followed. It avoids `fetch`, which would stay in the agent's memory. */
-export async function sendOutgoing(url: URL, { method, headers, body, signal, isDirect = false, idleMs }: OutgoingRequest): Promise<IncomingMessage> {
+export async function sendOutgoing(
+  url: URL,
+  { method, headers, body, signal, isDirect = false, idleMs }: OutgoingRequest,
+): Promise<IncomingMessage> {
   const [host, isTls] = [hostOf(url), url.protocol === 'https:'];
   const { request, Agent } = isTls ? await import('node:https') : await import('node:http');
   const tls = isTls ? { secureContext: await systemTrust() } : {};
@@ -41,13 +45,21 @@ export async function sendOutgoing(url: URL, { method, headers, body, signal, is
     const route =
       proxy === undefined
         ? await directRoute(host, Number(url.port || (isTls ? 443 : 80)), isTls, either)
-        : { agent: new Agent({ proxyEnv: { http_proxy: proxy, https_proxy: proxy }, autoSelectFamilyAttemptTimeout: 3000, ...tls }) };
+        : {
+            agent: new Agent({
+              proxyEnv: { http_proxy: proxy, https_proxy: proxy },
+              autoSelectFamilyAttemptTimeout: 3000,
+              ...tls,
+            }),
+          };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request(url, { method, headers, signal: either, ...route }, resolve)
         .on('error', (error) => reject(causeOf(error)))
         .end(body);
     });
-    return idleMs === undefined ? response : response.setTimeout(idleMs, () => response.destroy(new Error('no response')));
+    return idleMs === undefined
+      ? response
+      : response.setTimeout(idleMs, () => response.destroy(new Error('no response')));
   } catch (error) {
     throw silent.signal.aborted ? new Error('no response') : error;
   } finally {
@@ -55,10 +67,20 @@ export async function sendOutgoing(url: URL, { method, headers, body, signal, is
   }
 }
 
-async function directRoute(host: string, port: number, isTls: boolean, signal: AbortSignal): Promise<{ defaultPort: number; createConnection(): Socket }> {
+async function directRoute(
+  host: string,
+  port: number,
+  isTls: boolean,
+  signal: AbortSignal,
+): Promise<{ defaultPort: number; createConnection(): Socket }> {
   const tls = isTls ? { ...(await import('node:tls')), secureContext: await systemTrust() } : undefined;
   const socket = await connectOutgoing(host, port, signal);
-  const secured = tls?.connect({ socket, host, secureContext: tls.secureContext, ...(isIP(host) === 0 && { servername: host }) });
+  const secured = tls?.connect({
+    socket,
+    host,
+    secureContext: tls.secureContext,
+    ...(isIP(host) === 0 && { servername: host }),
+  });
   return { defaultPort: isTls ? 443 : 80, createConnection: () => secured ?? socket };
 }
 
@@ -68,7 +90,9 @@ export async function connectOutgoing(host: string, port: number, signal: AbortS
   const settled = new AbortController();
   const aborted = once(signal, 'abort', { signal: settled.signal }).then(() => Promise.reject(signal.reason as Error));
   const found = await Promise.race([lookup(host, { all: true }), aborted]).finally(() => settled.abort());
-  const [first = [], second = []] = [true, false].map((isPreferred) => found.filter(({ family }) => (family === found[0]?.family) === isPreferred));
+  const [first = [], second = []] = [true, false].map((isPreferred) =>
+    found.filter(({ family }) => (family === found[0]?.family) === isPreferred),
+  );
   const alternating = Array.from({ length: ATTEMPTS_MAX / 2 }, (_, index) => [first[index], second[index]]).flat();
   return connectFirst(
     alternating.flatMap((entry) => entry?.address ?? []),
@@ -108,7 +132,11 @@ export function connectFirst(addresses: readonly string[], open: (address: strin
 
 /** A missing IPv6 route is rarely the real cause. */
 function mostSpecific(errors: readonly NodeJS.ErrnoException[]): Error {
-  return errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ?? errors[0] ?? new Error('the name has no address');
+  return (
+    errors.find(({ code }) => code !== 'ENETUNREACH' && code !== 'EADDRNOTAVAIL') ??
+    errors[0] ??
+    new Error('the name has no address')
+  );
 }
 
 function causeOf(error: Error): Error {
@@ -120,5 +148,7 @@ let trust: SecureContext | undefined;
 /** Node's own certificate authorities, and those that the owner has installed on the machine. Read once. */
 export async function systemTrust(): Promise<SecureContext> {
   const { createSecureContext, getCACertificates } = await import('node:tls');
-  return (trust ??= createSecureContext({ ca: [...new Set([...getCACertificates('default'), ...getCACertificates('system')])] }));
+  return (trust ??= createSecureContext({
+    ca: [...new Set([...getCACertificates('default'), ...getCACertificates('system')])],
+  }));
 }

@@ -5,7 +5,8 @@ import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
 /** Every machine with containers has the same addresses on these. */
-const CONTAINER_INTERFACE = /^(?:(?:cni-)?podman\d+|docker\d+|docker_gwbridge|br-[\da-f]{12}|cni\d+|lx[cd]br\d+|incusbr\d+)$/;
+const CONTAINER_INTERFACE =
+  /^(?:(?:cni-)?podman\d+|docker\d+|docker_gwbridge|br-[\da-f]{12}|cni\d+|lx[cd]br\d+|incusbr\d+)$/;
 
 export const isContainerInterface = (name: string): boolean => CONTAINER_INTERFACE.test(name);
 
@@ -14,7 +15,9 @@ export function fixedInterfaces(interfaces: Interfaces = networkInterfaces()): R
   const isSingle = ({ netmask }: NetworkInterfaceInfo): boolean => netmask === '255.255.255.255';
   const isFloating = (info: NetworkInterfaceInfo, all: readonly NetworkInterfaceInfo[]): boolean =>
     isSingle(info) && inNetworks(all.flatMap((other) => (isSingle(other) ? [] : (other.cidr ?? []))))(info.address);
-  return Object.fromEntries(Object.entries(interfaces).map(([name, all = []]) => [name, all.filter((info) => !isFloating(info, all))]));
+  return Object.fromEntries(
+    Object.entries(interfaces).map(([name, all = []]) => [name, all.filter((info) => !isFloating(info, all))]),
+  );
 }
 
 /** A test for membership in any of these networks, written as `10.0.0.0/8` or as one address. */

@@ -2,15 +2,22 @@
 import { BlockList, isIP } from 'node:net';
 
 /** Undefined for a direct connection. `host` has no brackets. */
-export function proxyFor(host: string, isTls: boolean, variables: Readonly<Record<string, string | undefined>>): string | undefined {
+export function proxyFor(
+  host: string,
+  isTls: boolean,
+  variables: Readonly<Record<string, string | undefined>>,
+): string | undefined {
   // curl ignores HTTP_PROXY in capitals.
-  const name = [...(isTls ? ['https_proxy', 'HTTPS_PROXY'] : ['http_proxy']), 'all_proxy', 'ALL_PROXY'].find((each) => variables[each]);
+  const name = [...(isTls ? ['https_proxy', 'HTTPS_PROXY'] : ['http_proxy']), 'all_proxy', 'ALL_PROXY'].find(
+    (each) => variables[each],
+  );
   const exceptions = (variables['no_proxy'] || variables['NO_PROXY'] || '').split(/[\s,]+/);
   if (name === undefined || exceptions.some((entry) => covers(entry, host))) return undefined;
   const typed = variables[name] ?? '';
   const proxy = URL.parse(typed.includes('://') ? typed : `http://${typed}`);
   // The value may hold a password.
-  if (proxy === null || !/^https?:$/.test(proxy.protocol)) throw new Error(`${name} must name an http:// or https:// proxy`);
+  if (proxy === null || !/^https?:$/.test(proxy.protocol))
+    throw new Error(`${name} must name an http:// or https:// proxy`);
   return proxy.href;
 }
 

@@ -19,11 +19,17 @@ describe('a file named by a person', () => {
   it('is read whole up to the bound, and refused one byte beyond it', () => {
     expect(readTextFile(join(folder, 'full'), 100)).toEqual({ kind: 'text', text: 'ä'.repeat(50) });
     expect(readTextFile(join(folder, 'empty'), 100)).toEqual({ kind: 'text', text: '' });
-    expect(readTextFile(join(folder, 'full'), 99)).toMatchObject({ kind: 'problem', why: expect.stringContaining('the limit of 99 B') });
+    expect(readTextFile(join(folder, 'full'), 99)).toMatchObject({
+      kind: 'problem',
+      why: expect.stringContaining('the limit of 99 B'),
+    });
   });
 
   it('that never ends is given up at the bound', () => {
-    expect(readTextFile('/dev/zero', 1_000)).toMatchObject({ kind: 'problem', why: expect.stringContaining('larger than the limit') });
+    expect(readTextFile('/dev/zero', 1_000)).toMatchObject({
+      kind: 'problem',
+      why: expect.stringContaining('larger than the limit'),
+    });
   });
 
   it.each([
@@ -32,7 +38,11 @@ describe('a file named by a person', () => {
     ['sub', 'a folder', false],
     ['loop', 'form a loop', false],
   ])('%s is refused in words', (name, words, missing) => {
-    expect(readTextFile(join(folder, name), 100)).toMatchObject({ kind: 'problem', why: expect.stringContaining(words), missing });
+    expect(readTextFile(join(folder, name), 100)).toMatchObject({
+      kind: 'problem',
+      why: expect.stringContaining(words),
+      missing,
+    });
     expect(readTextFile('', 100).kind).toBe('problem');
   });
 

@@ -3,7 +3,9 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { formatBytes } from '#core/terminal/size.ts';
 import { decodeText } from './text-encoding.ts';
 
-export type TextFile = { readonly kind: 'text'; readonly text: string } | { readonly kind: 'problem'; readonly why: string; readonly missing: boolean };
+export type TextFile =
+  | { readonly kind: 'text'; readonly text: string }
+  | { readonly kind: 'problem'; readonly why: string; readonly missing: boolean };
 
 const reasons: ReadonlyMap<string, string> = new Map([
   ['ENOENT', 'there is no such file'],
@@ -32,13 +34,15 @@ export function readTextFile(path: string, bytesMax: number): TextFile {
     for (;;) {
       const count = readSync(descriptor, bytes, length, bytes.length - length, null);
       length += count;
-      if (length > bytesMax) return { kind: 'problem', why: `it is larger than the limit of ${formatBytes(bytesMax)}`, missing: false };
+      if (length > bytesMax)
+        return { kind: 'problem', why: `it is larger than the limit of ${formatBytes(bytesMax)}`, missing: false };
       if (count === 0) return { kind: 'text', text: decodeText(bytes.subarray(0, length)) };
     }
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
     // Standard input was closed, as by `command <&-`.
-    if (error.code === 'EBADF' || error.code === 'EAGAIN') return { kind: 'problem', why: 'it cannot be read', missing: false };
+    if (error.code === 'EBADF' || error.code === 'EAGAIN')
+      return { kind: 'problem', why: 'it cannot be read', missing: false };
     return { kind: 'problem', why: fileTrouble(error), missing: error.code === 'ENOENT' };
   } finally {
     if (descriptor !== undefined && descriptor !== 0) closeSync(descriptor);

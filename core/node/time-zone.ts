@@ -6,7 +6,8 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 /** The machine's zone now. Node itself reads it only once, at start. */
 export function systemTimeZone(link: string = '/etc/localtime'): string {
-  const isLinked = process.env['TZ'] === undefined && lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  const isLinked =
+    process.env['TZ'] === undefined && lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   const linked = isLinked ? /zoneinfo\/(?:posix\/)?(.+)$/.exec(readlinkSync(link))?.[1] : undefined;
   if (linked !== undefined && isTimeZone(linked)) return linked;
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
@@ -26,14 +27,18 @@ export function isTimeZone(name: string): boolean {
 
 /** Local time minus UTC at an instant. */
 export function zoneOffset(zone: string, instant: Millis): Millis {
-  const [, sign, hours = 0, minutes = 0, seconds = 0] = /GMT([+-])(\d+):(\d+)(?::(\d+))?/.exec(formatOf(zone).format(instant)) ?? [];
+  const [, sign, hours = 0, minutes = 0, seconds = 0] =
+    /GMT([+-])(\d+):(\d+)(?::(\d+))?/.exec(formatOf(zone).format(instant)) ?? [];
   return (sign === '-' ? -1 : 1) * SECOND * (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds));
 }
 
 /** A local time that occurs twice gives the first; one that is skipped moves forward by the length of the gap. */
 export function instantOf(zone: string, local: Millis): Millis {
   const before = zoneOffset(zone, local - DAY);
-  return local - ([before, zoneOffset(zone, local + DAY)].find((offset) => zoneOffset(zone, local - offset) === offset) ?? before);
+  return (
+    local -
+    ([before, zoneOffset(zone, local + DAY)].find((offset) => zoneOffset(zone, local - offset) === offset) ?? before)
+  );
 }
 
 function formatOf(timeZone: string): Intl.DateTimeFormat {

@@ -22,7 +22,11 @@ export interface TwoSlotFile {
 /** Open `<path>.a` and `<path>.b`. */
 export function openTwoSlot(path: string, checksum: Checksum, calls: DiskCalls = fs): TwoSlotFile {
   const names: Readonly<Record<SlotName, string>> = { a: `${path}.a`, b: `${path}.b` };
-  const selection = selectSlot(checksum, readWholeFile(names.a, SLOT_FILE_BYTES_MAX, calls), readWholeFile(names.b, SLOT_FILE_BYTES_MAX, calls));
+  const selection = selectSlot(
+    checksum,
+    readWholeFile(names.a, SLOT_FILE_BYTES_MAX, calls),
+    readWholeFile(names.b, SLOT_FILE_BYTES_MAX, calls),
+  );
   let { next } = selection;
   let value = selection.current?.payload;
   return {

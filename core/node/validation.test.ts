@@ -46,7 +46,11 @@ test.each([
   ['--label=', { labels: [''] }, 'invalid --label: it is empty'],
   ['-- sleep --timeout 1', { timeoutMs: 5 }, 'invalid timeout: expected at least 1s'],
 ])('the error for `%s` names what was typed', (typed, value, message) => {
-  expect(nameFlag(new Fault('RN-AGENT-008', problemOf(value)), verb, typed.split(' '))).toMatchObject({ code: 'RN-AGENT-008', exit: 64, message });
+  expect(nameFlag(new Fault('RN-AGENT-008', problemOf(value)), verb, typed.split(' '))).toMatchObject({
+    code: 'RN-AGENT-008',
+    exit: 64,
+    message,
+  });
 });
 
 test('a setting without a description gets a plain message', () => {

@@ -3,7 +3,13 @@ import type * as z from 'zod';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 
-const TYPE_NAMES: Readonly<Record<string, string>> = { string: 'text', int: 'a whole number', number: 'a number', boolean: 'true or false', array: 'a list' };
+const TYPE_NAMES: Readonly<Record<string, string>> = {
+  string: 'text',
+  int: 'a whole number',
+  number: 'a number',
+  boolean: 'true or false',
+  array: 'a list',
+};
 const SIZE_UNITS: Readonly<Record<string, string>> = { string: ' characters', array: ' items' };
 const FORMAT_NAMES: Readonly<Record<string, string>> = {
   url: 'a URL such as http://host:8080',
@@ -15,10 +21,16 @@ const FORMAT_NAMES: Readonly<Record<string, string>> = {
 /** The message of a violation for which nothing more specific is known. */
 export const WRONG_FORM = 'it does not have the expected form';
 
-export type Checked<Value> = { readonly kind: 'valid'; readonly value: Value } | { readonly kind: 'invalid'; readonly problem: string };
+export type Checked<Value> =
+  | { readonly kind: 'valid'; readonly value: Value }
+  | { readonly kind: 'invalid'; readonly problem: string };
 
 /** The problem reads "invalid FIELD: …". `whole` names the value where no single field is at fault. */
-export function check<Schema extends z.ZodType>(schema: Schema, value: unknown, whole: string): Checked<z.output<Schema>> {
+export function check<Schema extends z.ZodType>(
+  schema: Schema,
+  value: unknown,
+  whole: string,
+): Checked<z.output<Schema>> {
   const checked = schema.safeParse(value, { error: describeValue });
   if (checked.success) return { kind: 'valid', value: checked.data };
   const { path, message } = firstIssue(checked.error.issues);
@@ -62,7 +74,9 @@ function amount(limit: number | bigint, origin: string, path: readonly PropertyK
 function firstIssue([issue]: readonly z.core.$ZodIssue[]): Pick<z.core.$ZodIssue, 'path' | 'message'> {
   if (issue === undefined) return { path: [], message: WRONG_FORM };
   if (issue.code !== 'invalid_union' || issue.message !== WRONG_FORM) return issue;
-  const [only, ...others] = issue.errors.filter((issues) => !issues.some(({ code, path }) => code === 'invalid_type' && path.length === 0));
+  const [only, ...others] = issue.errors.filter(
+    (issues) => !issues.some(({ code, path }) => code === 'invalid_type' && path.length === 0),
+  );
   if (only === undefined || others.length > 0) return issue;
   const inner = firstIssue(only);
   return { path: [...issue.path, ...inner.path], message: inner.message };

@@ -10,12 +10,17 @@ export interface HostPort {
 /** A TCP port between 1 and 65 535. */
 export function parsePort(text: string): Parsed<number> {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
-  return port >= 1 && port <= 65_535 ? parsed(port) : problem(`'${text}' is not a port; write a number from 1 to 65535`);
+  return port >= 1 && port <= 65_535
+    ? parsed(port)
+    : problem(`'${text}' is not a port; write a number from 1 to 65535`);
 }
 
 /** Whether a text is a host name of letters, digits, `-`, `_` and dots, or an IPv4 address. */
 export function isHostName(text: string): boolean {
-  return text.length <= 253 && /^(?!-)[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,62})(?:\.[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,62}))*\.?$/.test(text);
+  return (
+    text.length <= 253 &&
+    /^(?!-)[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,62})(?:\.[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,62}))*\.?$/.test(text)
+  );
 }
 
 /** Whether a text looks like an IPv6 address, with or without a zone. */
@@ -33,11 +38,18 @@ export function parseHostPort(text: string): Parsed<HostPort> {
   return rest.length > 0 ? problem(expected) : withPort(host, port, isHostName, expected);
 }
 
-function withPort(host: string, port: string | undefined, valid: (host: string) => boolean, expected: string): Parsed<HostPort> {
+function withPort(
+  host: string,
+  port: string | undefined,
+  valid: (host: string) => boolean,
+  expected: string,
+): Parsed<HostPort> {
   if (!valid(host)) return problem(expected);
   if (port === undefined) return parsed({ host, port: undefined });
   const number = parsePort(port);
-  return number.kind === 'value' ? parsed({ host, port: number.value }) : problem(`'${text(host, port)}': ${number.problem}`);
+  return number.kind === 'value'
+    ? parsed({ host, port: number.value })
+    : problem(`'${text(host, port)}': ${number.problem}`);
 }
 
 function text(host: string, port: string): string {

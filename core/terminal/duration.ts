@@ -19,7 +19,8 @@ export function parseDuration(text: string): Parsed<Millis> {
   if (/^\d+(\.\d+)?$/.test(trimmed)) return parsed(Math.round(Number(trimmed) * SECOND));
   if (!/^(\d+(\.\d+)?(ms|s|min|m|h|d|w))+$/.test(trimmed)) return problem(expected);
   let total = 0;
-  for (const [, number, unit] of trimmed.matchAll(/(\d+(?:\.\d+)?)(ms|s|min|m|h|d|w)/g)) total += Number(number) * (UNITS.get(unit ?? '') ?? 0);
+  for (const [, number, unit] of trimmed.matchAll(/(\d+(?:\.\d+)?)(ms|s|min|m|h|d|w)/g))
+    total += Number(number) * (UNITS.get(unit ?? '') ?? 0);
   return Number.isSafeInteger(Math.round(total)) ? parsed(Math.round(total)) : problem(expected);
 }
 
@@ -37,7 +38,8 @@ export function formatDuration(span: Millis): string {
 
 /** An exact span as a user would type it: `500ms`, `90s`, `24h`, `30d`. */
 export function formatLimit(span: Millis): string {
-  const unit = ['d', 'h', 'm', 's'].find((name) => span % (UNITS.get(name) ?? 1) === 0 && (name !== 'd' || span > DAY)) ?? 'ms';
+  const unit =
+    ['d', 'h', 'm', 's'].find((name) => span % (UNITS.get(name) ?? 1) === 0 && (name !== 'd' || span > DAY)) ?? 'ms';
   return span === 0 ? '0' : `${String(span / (UNITS.get(unit) ?? 1))}${unit}`;
 }
 

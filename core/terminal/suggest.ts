@@ -9,7 +9,10 @@ const BEGINNING_CHARACTERS_MIN = 4;
 /** The only candidate that starts with `word`, or else the one with the smallest edit distance; undefined if none is close. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   const all = [...candidates];
-  const begun = word.length < BEGINNING_CHARACTERS_MIN ? [] : all.filter((candidate) => candidate.toLowerCase().startsWith(word.toLowerCase()));
+  const begun =
+    word.length < BEGINNING_CHARACTERS_MIN
+      ? []
+      : all.filter((candidate) => candidate.toLowerCase().startsWith(word.toLowerCase()));
   return begun.length === 1 ? begun[0] : fewestSlips(word, all);
 }
 
@@ -36,8 +39,13 @@ export function editDistance(a: string, b: string): number {
     const current = [row];
     for (let column = 1; column <= b.length; column += 1) {
       const same = a[row - 1] === b[column - 1];
-      let cost = Math.min((previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1, (previous[column - 1] ?? 0) + (same ? 0 : 1));
-      if (row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1]) cost = Math.min(cost, (beforePrevious[column - 2] ?? 0) + 1);
+      let cost = Math.min(
+        (previous[column] ?? 0) + 1,
+        (current[column - 1] ?? 0) + 1,
+        (previous[column - 1] ?? 0) + (same ? 0 : 1),
+      );
+      if (row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1])
+        cost = Math.min(cost, (beforePrevious[column - 2] ?? 0) + 1);
       current.push(cost);
     }
     beforePrevious = previous;

@@ -34,7 +34,9 @@ export function renderTable(
   rows: readonly (readonly string[])[],
   heading: (text: string) => string = (text) => text,
 ): readonly string[] {
-  const widths = columns.map((column, index) => rows.reduce((width, row) => Math.max(width, stringWidth(row[index] ?? '')), stringWidth(column.heading)));
+  const widths = columns.map((column, index) =>
+    rows.reduce((width, row) => Math.max(width, stringWidth(row[index] ?? '')), stringWidth(column.heading)),
+  );
   const line = (cells: readonly string[]): string =>
     columns
       .map((column, index) => pad(cells[index] ?? '', widths[index] ?? 0, column.align))
@@ -44,7 +46,10 @@ export function renderTable(
 }
 
 /** Lines of "name  value" pairs with the values aligned. */
-export function renderPairs(pairs: readonly (readonly [name: string, value: string])[], indent = ''): readonly string[] {
+export function renderPairs(
+  pairs: readonly (readonly [name: string, value: string])[],
+  indent = '',
+): readonly string[] {
   const width = Math.max(0, ...pairs.map(([name]) => stringWidth(name)));
   return pairs.map(([name, value]) => `${indent}${pad(name, width)}${GAP}${value}`.trimEnd());
 }

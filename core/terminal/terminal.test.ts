@@ -51,7 +51,15 @@ describe('durations', () => {
     expect(parseDuration(text)).toMatchObject({ kind: 'problem', problem: expect.stringContaining('1h30m') });
   });
   it('are short in tables', () => {
-    expect([0, 420, 4_250, 61_000, 240_000, 8_000_000, 400_000_000].map(formatDuration)).toEqual(['0 ms', '420 ms', '4.3 s', '61 s', '4 min', '2 h', '5 d']);
+    expect([0, 420, 4_250, 61_000, 240_000, 8_000_000, 400_000_000].map(formatDuration)).toEqual([
+      '0 ms',
+      '420 ms',
+      '4.3 s',
+      '61 s',
+      '4 min',
+      '2 h',
+      '5 d',
+    ]);
     expect(formatRelative(1_000, 1_200)).toBe('just now');
     expect(formatRelative(1_000, 13_000)).toBe('12 s ago');
     expect(formatRelative(200_000, 1_000)).toBe('in 3 min');
@@ -72,7 +80,13 @@ describe('sizes', () => {
     expect(parseBytes('big').kind).toBe('problem');
   });
   it('are short in tables', () => {
-    expect([96, 1_024, 1_536, 157_286_400, 8 * 2 ** 30].map(formatBytes)).toEqual(['96 B', '1 KiB', '1.5 KiB', '150 MiB', '8 GiB']);
+    expect([96, 1_024, 1_536, 157_286_400, 8 * 2 ** 30].map(formatBytes)).toEqual([
+      '96 B',
+      '1 KiB',
+      '1.5 KiB',
+      '150 MiB',
+      '8 GiB',
+    ]);
   });
 });
 
@@ -85,9 +99,12 @@ describe('addresses', () => {
   ])('%s', (text, host, port) => {
     expect(parseHostPort(text)).toEqual({ kind: 'value', value: { host, port } });
   });
-  it.each(['-oProxyCommand=x', 'a b', '$(reboot)', 'host:99999', 'host:', 'a;b', '', '[x]:1'])('%j never reaches a shell', (text) => {
-    expect(parseHostPort(text).kind).toBe('problem');
-  });
+  it.each(['-oProxyCommand=x', 'a b', '$(reboot)', 'host:99999', 'host:', 'a;b', '', '[x]:1'])(
+    '%j never reaches a shell',
+    (text) => {
+      expect(parseHostPort(text).kind).toBe('problem');
+    },
+  );
   it('round-trip', () => {
     expect(formatHostPort('fe80::1', 1)).toBe('[fe80::1]:1');
     expect(parsePort('0').kind).toBe('problem');

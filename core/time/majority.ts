@@ -11,9 +11,16 @@ export interface WallClock {
 }
 
 /** The clocks with which the most others agree; between equal groups, those with network time. If they disagree, there is no majority. */
-export function majorityClocks<Clock extends WallClock>(clocks: readonly Clock[], toleranceMs: Millis): readonly Clock[] {
+export function majorityClocks<Clock extends WallClock>(
+  clocks: readonly Clock[],
+  toleranceMs: Millis,
+): readonly Clock[] {
   const set = clocks.filter(({ wall }) => wall >= EARLIEST_WALL);
-  const weights = set.map((one) => set.filter(({ wall }) => Math.abs(wall - one.wall) <= toleranceMs).length + (one.hasNetworkTime === true ? 0.5 : 0));
+  const weights = set.map(
+    (one) =>
+      set.filter(({ wall }) => Math.abs(wall - one.wall) <= toleranceMs).length +
+      (one.hasNetworkTime === true ? 0.5 : 0),
+  );
   const heaviest = Math.max(...weights);
   return set.filter((_, index) => weights[index] === heaviest);
 }

@@ -7,7 +7,12 @@ import type { AdmissionWay, MembershipRecord } from './membership-record.ts';
 import { effectiveRole, type Member, memberOf, type Registry, tokenOf } from './registry.ts';
 import { roleLevelMax } from './roles.ts';
 
-const KIND_BY_WAY: Readonly<Record<AdmissionWay['kind'], AdmissionKind>> = { genesis: 'verified', approval: 'verified', token: 'invited', open: 'unattended' };
+const KIND_BY_WAY: Readonly<Record<AdmissionWay['kind'], AdmissionKind>> = {
+  genesis: 'verified',
+  approval: 'verified',
+  token: 'invited',
+  open: 'unattended',
+};
 
 export function admissionOf(member: Member): AdmissionKind {
   return member.admission ?? KIND_BY_WAY[member.way.kind];
@@ -36,7 +41,8 @@ export function loweredAdmission(registry: Registry, { way, voter }: MembershipR
 export function verifiedMember(registry: Registry, member: Member, by: Aid): Member | string {
   if (admissionGivenBy(registry, by) !== 'verified')
     return `${memberOf(registry, by)?.name ?? fingerprintOf(by)} is not verified itself; run \`robonet node verify ${member.name}\` on a verified member`;
-  if (member.suspended !== null) return `another machine also used the invitation of ${member.name}; first run \`robonet approve ${member.fingerprint}\``;
+  if (member.suspended !== null)
+    return `another machine also used the invitation of ${member.name}; first run \`robonet approve ${member.fingerprint}\``;
   return { ...member, admission: 'verified', role: member.role === 'quarantine' ? 'member' : member.role };
 }
 

@@ -30,12 +30,20 @@ function record(name: string, more: Partial<MembershipRecord> = {}, key = ada.si
 const aid = fc.constantFrom('ada', 'bob', 'cy', 'dee').map(aidOf);
 const tokenId = fc.constantFrom('one', 'two').map((name) => bytesFor(name, 8));
 const change: fc.Arbitrary<LedgerChange> = fc.oneof(
-  fc.record({ kind: fc.constant('admit' as const), record: fc.constantFrom('bob', 'cy', 'dee').map((name) => record(name)) }),
   fc.record({
     kind: fc.constant('admit' as const),
-    record: fc.constantFrom('bob', 'cy').map((name) => record(name, { way: { kind: 'token', tokenId: bytesFor('one', 8) } })),
+    record: fc.constantFrom('bob', 'cy', 'dee').map((name) => record(name)),
   }),
-  fc.record({ kind: fc.constant('promote' as const), record: fc.constantFrom('bob', 'cy').map((name) => record(name, { way: { kind: 'open' } })) }),
+  fc.record({
+    kind: fc.constant('admit' as const),
+    record: fc
+      .constantFrom('bob', 'cy')
+      .map((name) => record(name, { way: { kind: 'token', tokenId: bytesFor('one', 8) } })),
+  }),
+  fc.record({
+    kind: fc.constant('promote' as const),
+    record: fc.constantFrom('bob', 'cy').map((name) => record(name, { way: { kind: 'open' } })),
+  }),
   fc.record({
     kind: fc.constant('token' as const),
     tokenId,
@@ -50,10 +58,20 @@ const change: fc.Arbitrary<LedgerChange> = fc.oneof(
   fc.record({ kind: fc.constant('suspend' as const), aid, other: aid, tokenId }),
   fc.record({ kind: fc.constant('confirm' as const), aid, by: aid }),
   // Half of the removals are proper ones, so that some take place in every run.
-  fc.record({ kind: fc.constant('remove' as const), aid, how: fc.constantFrom('leave' as const, 'forget' as const), by: aid }),
-  fc.constantFrom('bob', 'cy').map((name) => ({ kind: 'remove' as const, aid: aidOf(name), how: 'leave' as const, by: aidOf(name) })),
+  fc.record({
+    kind: fc.constant('remove' as const),
+    aid,
+    how: fc.constantFrom('leave' as const, 'forget' as const),
+    by: aid,
+  }),
+  fc
+    .constantFrom('bob', 'cy')
+    .map((name) => ({ kind: 'remove' as const, aid: aidOf(name), how: 'leave' as const, by: aidOf(name) })),
   fc.record({ kind: fc.constant('rename' as const), aid, name: fc.constantFrom('kitchen', 'ADA', 'bob', '', 'a b') }),
-  fc.record({ kind: fc.constant('setting' as const), admission: fc.constantFrom('closed' as const, 'approve' as const, 'token' as const, 'open' as const) }),
+  fc.record({
+    kind: fc.constant('setting' as const),
+    admission: fc.constantFrom('closed' as const, 'approve' as const, 'token' as const, 'open' as const),
+  }),
 );
 
 const committed = (changes: readonly LedgerChange[]): readonly CommittedEntry[] => [
@@ -110,13 +128,25 @@ describe('the ledger folded into the registry', () => {
       [{ kind: 'genesis', genesis: mesh.bytes }, 'a mesh has one genesis'],
       [{ kind: 'admit', record: record('ada') }, 'is already a member'],
       [{ kind: 'admit', record: record('bob', { meshId: bytesFor('other', 32) }) }, 'is that of another mesh'],
-      [{ kind: 'admit', record: record('bob', { voter: aidOf('bob') }, identityOf('bob').signKey) }, 'not signed by a voter'],
+      [
+        { kind: 'admit', record: record('bob', { voter: aidOf('bob') }, identityOf('bob').signKey) },
+        'not signed by a voter',
+      ],
       [{ kind: 'admit', record: record('bob', {}, identityOf('bob').signKey) }, 'does not bear the signature'],
-      [{ kind: 'admit', record: record('bob', { way: { kind: 'open' }, role: 'quarantine' }) }, 'admitted only to quarantine'],
+      [
+        { kind: 'admit', record: record('bob', { way: { kind: 'open' }, role: 'quarantine' }) },
+        'admitted only to quarantine',
+      ],
       [{ kind: 'admit', record: record('bob', { way: { kind: 'genesis' } }) }, 'is not a founder'],
-      [{ kind: 'admit', record: record('bob', { way: { kind: 'token', tokenId: bytesFor('no', 8) } }) }, 'there is no invitation'],
+      [
+        { kind: 'admit', record: record('bob', { way: { kind: 'token', tokenId: bytesFor('no', 8) } }) },
+        'there is no invitation',
+      ],
       [{ kind: 'token-revoke', tokenId: bytesFor('no', 8), by: aidOf('ada') }, 'there is no invitation'],
-      [{ kind: 'suspend', aid: aidOf('ada'), other: aidOf('bob'), tokenId: bytesFor('no', 8) }, 'a voter cannot be suspended'],
+      [
+        { kind: 'suspend', aid: aidOf('ada'), other: aidOf('bob'), tokenId: bytesFor('no', 8) },
+        'a voter cannot be suspended',
+      ],
       [{ kind: 'confirm', aid: aidOf('ada'), by: aidOf('ada') }, 'is not suspended'],
       [{ kind: 'remove', aid: aidOf('bob'), how: 'leave', by: aidOf('bob') }, 'is not a member'],
       [{ kind: 'rename', aid: aidOf('ada'), name: 'ada' }, 'is called ada already'],
@@ -135,7 +165,10 @@ describe('the ledger folded into the registry', () => {
       { kind: 'remove', body: new Uint8Array([0xc1]) },
       { kind: 'token', body: encodeChange({ kind: 'confirm', aid: aidOf('ada'), by: aidOf('ada') }).body },
     ])
-      expect(applyEntry(crypto, before, { index: 2, at: WALL, ...entry })).toEqual({ registry: { ...before, index: 2 }, effect: { kind: 'foreign' } });
+      expect(applyEntry(crypto, before, { index: 2, at: WALL, ...entry })).toEqual({
+        registry: { ...before, index: 2 },
+        effect: { kind: 'foreign' },
+      });
   });
 
   test('A-23: a ledger begins with the genesis of the mesh it is expected to be', () => {
@@ -175,7 +208,9 @@ describe('the ledger folded into the registry', () => {
       why: expect.stringContaining('as observer at most'),
     });
     expect(tokenOf(home.registry, token.tokenId)!.usedBy).toEqual([]);
-    expect(home.commit({ kind: 'admit', record: record('bob', { way, role: 'observer', at: home.wall }) }).kind).toBe('admitted');
+    expect(home.commit({ kind: 'admit', record: record('bob', { way, role: 'observer', at: home.wall }) }).kind).toBe(
+      'admitted',
+    );
     expect(tokenOf(home.registry, token.tokenId)!.usedBy).toEqual([aidOf('bob')]);
   });
 
@@ -195,11 +230,15 @@ describe('the ledger folded into the registry', () => {
 
   test('A-22: names decided at once are made different by the ledger, the same everywhere', () => {
     const home = new TestMesh();
-    for (const who of ['bob', 'cy', 'dee']) home.commit({ kind: 'admit', record: record(who, { name: 'raspberrypi' }) });
+    for (const who of ['bob', 'cy', 'dee'])
+      home.commit({ kind: 'admit', record: record(who, { name: 'raspberrypi' }) });
     const names = [...home.registry.members.values()].map(({ name }) => name);
     expect(names.slice(0, 2)).toEqual(['ada', 'raspberrypi']);
     expect(new Set(names).size).toBe(4);
-    expect(home.commit({ kind: 'rename', aid: aidOf('cy'), name: 'Ada' })).toMatchObject({ kind: 'renamed', member: { name: expect.stringMatching(/^Ada-/) } });
+    expect(home.commit({ kind: 'rename', aid: aidOf('cy'), name: 'Ada' })).toMatchObject({
+      kind: 'renamed',
+      member: { name: expect.stringMatching(/^Ada-/) },
+    });
     expect(isNameTaken(home.registry, 'ada', aidOf('ada'))).toBe(false);
   });
 
@@ -209,18 +248,21 @@ describe('the ledger folded into the registry', () => {
     const bob = memberOf(home.registry, aidOf('bob'))!;
     for (const typed of ['bob', ' BOB ', bob.fingerprint, bob.fingerprint.toLowerCase().replaceAll('-', ''), bob.text])
       expect(findMember(home.registry, typed), typed).toBe(bob);
-    for (const typed of ['', 'bo', bob.fingerprint.slice(0, 9), bob.text.slice(0, 20)]) expect(findMember(home.registry, typed), typed).toBeUndefined();
+    for (const typed of ['', 'bo', bob.fingerprint.slice(0, 9), bob.text.slice(0, 20)])
+      expect(findMember(home.registry, typed), typed).toBeUndefined();
     expect(votersOf(home.registry).map(({ name }) => name)).toEqual(['ada']);
   });
 
   test('A-28: a mesh makes room for new invitations by forgetting closed ones, never open ones', () => {
     const home = new TestMesh();
-    for (let index = 0; index < LIMITS.tokensOpenMax; index += 1) home.invite({ expiresInMs: 60_000 }, `token ${index}`);
+    for (let index = 0; index < LIMITS.tokensOpenMax; index += 1)
+      home.invite({ expiresInMs: 60_000 }, `token ${index}`);
     expect(() => home.invite({}, 'one more')).toThrow('256 invitations are open');
     home.wall += 60_000;
     home.invite({}, 'one more');
     for (let round = 0; round < 4; round += 1) {
-      for (let index = 0; index < LIMITS.tokensOpenMax - 1; index += 1) home.invite({ expiresInMs: 60_000 }, `token ${round} ${index}`);
+      for (let index = 0; index < LIMITS.tokensOpenMax - 1; index += 1)
+        home.invite({ expiresInMs: 60_000 }, `token ${round} ${index}`);
       home.wall += 60_000;
     }
     expect(home.registry.tokens.all.length).toBeLessThanOrEqual(LIMITS.tokensKeptMax);
@@ -245,7 +287,13 @@ describe('the ledger folded into the registry', () => {
       home.registry = { ...home.registry, mesh };
       expect(home.commit({ kind: 'admit', record: made }).kind).toBe('admitted');
     }
-    expect(home.commit({ kind: 'admit', record: record('bob') })).toMatchObject({ kind: 'void', why: 'the mesh has 1024 members; 1024 are allowed' });
-    expect(home.judge('bob', { kind: 'request' }, { meshTag: null })).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED' });
+    expect(home.commit({ kind: 'admit', record: record('bob') })).toMatchObject({
+      kind: 'void',
+      why: 'the mesh has 1024 members; 1024 are allowed',
+    });
+    expect(home.judge('bob', { kind: 'request' }, { meshTag: null })).toMatchObject({
+      kind: 'refuse',
+      code: 'NOT_PERMITTED',
+    });
   });
 });

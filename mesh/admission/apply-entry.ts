@@ -10,7 +10,15 @@ import { type Aid, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import type { Rotation } from '#mesh/hcth/establishment-events.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import { grantedMember, loweredAdmission, verifiedMember } from './admission-kind.ts';
-import { type BanChange, type ChangeKind, decodeChange, type LedgerChange, type ResolveChange, type ResolvedMachines, type TokenChange } from './entries.ts';
+import {
+  type BanChange,
+  type ChangeKind,
+  decodeChange,
+  type LedgerChange,
+  type ResolveChange,
+  type ResolvedMachines,
+  type TokenChange,
+} from './entries.ts';
 import { type Mesh, verifyGenesis } from './genesis.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { type MembershipRecord, type VoterKeys, verifyMembershipRecord } from './membership-record.ts';
@@ -47,12 +55,28 @@ export interface CommittedEntry {
 /** What an entry did. */
 export type EntryEffect =
   | { readonly kind: 'invited' | 'token-revoked'; readonly token: TokenState }
-  | { readonly kind: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted'; readonly member: Member }
+  | {
+      readonly kind: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted';
+      readonly member: Member;
+    }
   /** The member's older keys are no longer valid. */
-  | { readonly kind: 'rotated'; readonly member: Member; readonly rotation: Rotation; readonly events: readonly SignedObject[] }
+  | {
+      readonly kind: 'rotated';
+      readonly member: Member;
+      readonly rotation: Rotation;
+      readonly events: readonly SignedObject[];
+    }
   | { readonly kind: 'removed'; readonly member: Member; readonly removed: RemovedIdentity }
-  | { readonly kind: 'barred'; /** The banned member; null if it was not a member. */ readonly member: Member | null; readonly removed: RemovedIdentity }
-  | { readonly kind: 'unbarred'; /** The restored member. */ readonly member: Member | null; readonly removed: RemovedIdentity }
+  | {
+      readonly kind: 'barred';
+      /** The banned member; null if it was not a member. */ readonly member: Member | null;
+      readonly removed: RemovedIdentity;
+    }
+  | {
+      readonly kind: 'unbarred';
+      /** The restored member. */ readonly member: Member | null;
+      readonly removed: RemovedIdentity;
+    }
   | { readonly kind: 'settled'; readonly member: Member; readonly machines: ResolvedMachines | null }
   | { readonly kind: 'setting' | 'scored' }
   /** Its keys are recorded, so its signatures can be verified from now on. */
@@ -122,7 +146,10 @@ export function foldEntries(
       continue;
     }
     if (entry.kind !== 'genesis' || entry.index !== 1)
-      return { kind: 'bad', why: `the ledger begins with entry ${entry.index} of kind ${entry.kind}, not with its genesis` };
+      return {
+        kind: 'bad',
+        why: `the ledger begins with entry ${entry.index} of kind ${entry.kind}, not with its genesis`,
+      };
     const verdict = verifyGenesis(crypto, entry.body, expectedMeshId);
     if (verdict.kind === 'bad') return verdict;
     registry = foundRegistry(verdict.mesh);
@@ -131,12 +158,20 @@ export function foldEntries(
 }
 
 /** Applies a committed entry. Applying one twice has no effect. */
-export function applyEntry(crypto: CryptoPort, registry: Registry, entry: CommittedEntry, voterKeys: VoterKeys = voterKeysOf(registry)): Applied {
+export function applyEntry(
+  crypto: CryptoPort,
+  registry: Registry,
+  entry: CommittedEntry,
+  voterKeys: VoterKeys = voterKeysOf(registry),
+): Applied {
   const change = decodeChange(entry.kind, entry.body);
   if (entry.index <= registry.index)
     return {
       registry,
-      effect: change === undefined ? { kind: 'foreign' } : { kind: 'void', change: change.kind, why: `entry ${entry.index} was applied before` },
+      effect:
+        change === undefined
+          ? { kind: 'foreign' }
+          : { kind: 'void', change: change.kind, why: `entry ${entry.index} was applied before` },
     };
   const next: Registry = { ...registry, index: entry.index };
   if (change === undefined) return { registry: next, effect: { kind: 'foreign' } };
@@ -152,10 +187,18 @@ export function applyDecision(
   voterKeys: VoterKeys = voterKeysOf(registry),
 ): Applied {
   const applied = applyChange(crypto, registry, change, entry, voterKeys);
-  return typeof applied === 'string' ? { registry, effect: { kind: 'void', change: change.kind, why: applied } } : applied;
+  return typeof applied === 'string'
+    ? { registry, effect: { kind: 'void', change: change.kind, why: applied } }
+    : applied;
 }
 
-function applyChange(crypto: CryptoPort, registry: Registry, change: LedgerChange, entry: CommittedEntry, voterKeys: VoterKeys): Applied | string {
+function applyChange(
+  crypto: CryptoPort,
+  registry: Registry,
+  change: LedgerChange,
+  entry: CommittedEntry,
+  voterKeys: VoterKeys,
+): Applied | string {
   switch (change.kind) {
     case 'genesis':
       return 'a mesh has one genesis';
@@ -178,11 +221,17 @@ function applyChange(crypto: CryptoPort, registry: Registry, change: LedgerChang
     case 'suspend': {
       const suspended = { other: change.other, tokenId: change.tokenId, since: entry.at };
       return onMember(registry, change.aid, 'suspended', (member) =>
-        member.voter ? 'a voter cannot be suspended' : member.suspended === null ? { ...member, suspended } : 'it is already suspended',
+        member.voter
+          ? 'a voter cannot be suspended'
+          : member.suspended === null
+            ? { ...member, suspended }
+            : 'it is already suspended',
       );
     }
     case 'confirm':
-      return onMember(registry, change.aid, 'confirmed', (member) => (member.suspended === null ? 'it is not suspended' : { ...member, suspended: null }));
+      return onMember(registry, change.aid, 'confirmed', (member) =>
+        member.suspended === null ? 'it is not suspended' : { ...member, suspended: null },
+      );
     case 'verify':
       return onMember(registry, change.aid, 'verified', (member) => verifiedMember(registry, member, change.by));
     case 'grant':
@@ -200,7 +249,9 @@ function applyChange(crypto: CryptoPort, registry: Registry, change: LedgerChang
       return applyRemoval(registry, { ...change, how: 'close' }, entry);
     case 'rotate': {
       const sealed = sealRotations(crypto, registry, change.aid, change.events, entry.at);
-      return typeof sealed === 'string' ? sealed : { registry: sealed.registry, effect: { kind: 'rotated', ...sealed.seal, events: change.events } };
+      return typeof sealed === 'string'
+        ? sealed
+        : { registry: sealed.registry, effect: { kind: 'rotated', ...sealed.seal, events: change.events } };
     }
     case 'voter':
       return applyVoter(crypto, registry, change.aid, change.events);
@@ -236,7 +287,9 @@ function applyToken(registry: Registry, change: TokenChange, at: Millis): Applie
     usedBy: [],
     unattended: change.unattended === true,
   };
-  const tokens = registry.tokens.trimmed(LIMITS.tokensKeptMax - 1, (old) => tokenStanding(old, at) !== 'open').with(token);
+  const tokens = registry.tokens
+    .trimmed(LIMITS.tokensKeptMax - 1, (old) => tokenStanding(old, at) !== 'open')
+    .with(token);
   return { registry: { ...registry, tokens }, effect: { kind: 'invited', token } };
 }
 
@@ -248,7 +301,12 @@ function applyRevocation(registry: Registry, tokenId: Uint8Array, at: Millis): A
   return { registry: withToken(registry, revoked), effect: { kind: 'token-revoked', token: revoked } };
 }
 
-function applyAdmission(registry: Registry, record: MembershipRecord, bytes: Uint8Array, entry: CommittedEntry): Applied | string {
+function applyAdmission(
+  registry: Registry,
+  record: MembershipRecord,
+  bytes: Uint8Array,
+  entry: CommittedEntry,
+): Applied | string {
   const { aid, way } = record;
   const fingerprint = fingerprintOf(aid);
   const present = memberOf(registry, aid);
@@ -261,18 +319,21 @@ function applyAdmission(registry: Registry, record: MembershipRecord, bytes: Uin
   if (present !== undefined) return `${fingerprint} is already a member`;
   const removal = removalOf(registry, aid);
   if (removal !== undefined) return `${fingerprint} ${removalWords(removal)} and is never admitted again`;
-  if (registry.members.size >= LIMITS.membersMax) return `the mesh has ${registry.members.size} members; ${LIMITS.membersMax} are allowed`;
+  if (registry.members.size >= LIMITS.membersMax)
+    return `the mesh has ${registry.members.size} members; ${LIMITS.membersMax} are allowed`;
   if (registry.members.size + registry.removed.size >= LIMITS.identitiesMax)
     return `the mesh has had ${LIMITS.identitiesMax} members in all; no more are allowed`;
   if (registry.admission === 'closed') return 'the mesh is closed';
-  if (way.kind === 'open' && (registry.admission !== 'open' || record.role !== 'quarantine')) return 'an unverified machine can be admitted only to quarantine';
+  if (way.kind === 'open' && (registry.admission !== 'open' || record.role !== 'quarantine'))
+    return 'an unverified machine can be admitted only to quarantine';
   let admitting = registry;
   if (way.kind === 'token') {
     const token = tokenOf(registry, way.tokenId);
     if (token === undefined) return `there is no invitation ${hex(way.tokenId)}`;
     const standing = tokenStanding(token, record.at);
     if (standing !== 'open') return `invitation ${token.text} is ${standing}`;
-    if (lesserRole(record.role, token.role) !== record.role) return `invitation ${token.text} admits as ${token.role} at most`;
+    if (lesserRole(record.role, token.role) !== record.role)
+      return `invitation ${token.text} admits as ${token.role} at most`;
     admitting = withToken(registry, { ...token, usedBy: [...token.usedBy, aid] });
   }
   const member: Member = {
@@ -298,32 +359,52 @@ function applyAdmission(registry: Registry, record: MembershipRecord, bytes: Uin
 
 function applyPromotion(registry: Registry, record: MembershipRecord, bytes: Uint8Array, at: Millis): Applied | string {
   const since = registry.promotedAt === null ? Number.POSITIVE_INFINITY : at - registry.promotedAt;
-  if (since < LIMITS.promotionMsMin) return `the last promotion is ${Math.round(since / 1_000)} s ago; one in ${LIMITS.promotionMsMin / 1_000} s is allowed`;
+  if (since < LIMITS.promotionMsMin)
+    return `the last promotion is ${Math.round(since / 1_000)} s ago; one in ${LIMITS.promotionMsMin / 1_000} s is allowed`;
   if (record.role !== 'member' || record.way.kind !== 'open') return 'a promotion leads from quarantine to member';
   const applied = onMember(registry, record.aid, 'promoted', (member) =>
-    member.role !== 'quarantine' ? 'it is not in quarantine' : member.suspended !== null ? 'it is suspended' : { ...member, role: record.role, record: bytes },
+    member.role !== 'quarantine'
+      ? 'it is not in quarantine'
+      : member.suspended !== null
+        ? 'it is suspended'
+        : { ...member, role: record.role, record: bytes },
   );
   return typeof applied === 'string' ? applied : { ...applied, registry: { ...applied.registry, promotedAt: at } };
 }
 
-function applyVoter(crypto: CryptoPort, registry: Registry, aid: Aid, events: readonly SignedObject[]): Applied | string {
+function applyVoter(
+  crypto: CryptoPort,
+  registry: Registry,
+  aid: Aid,
+  events: readonly SignedObject[],
+): Applied | string {
   const member = memberOf(registry, aid);
   if (member === undefined) return `${fingerprintOf(aid)} is not a member`;
   if (member.suspended !== null) return `${member.name} is suspended`;
   const verdict = verifyEstablishment(crypto, events);
-  if (verdict.kind === 'bad' || !bytesEqual(verdict.established.aid, aid)) return `the keys shown for ${member.name} are not its own`;
+  if (verdict.kind === 'bad' || !bytesEqual(verdict.established.aid, aid))
+    return `the keys shown for ${member.name} are not its own`;
   // Reject both replaced keys and keys whose rotation is not committed.
-  if (!bytesEqual(verdict.established.head, member.establishment)) return `the keys shown for ${member.name} are not those that the ledger knows`;
-  return { registry: { ...registry, voterLogs: new Map(registry.voterLogs).set(member.text, verdict.established) }, effect: { kind: 'voter-known', member } };
+  if (!bytesEqual(verdict.established.head, member.establishment))
+    return `the keys shown for ${member.name} are not those that the ledger knows`;
+  return {
+    registry: { ...registry, voterLogs: new Map(registry.voterLogs).set(member.text, verdict.established) },
+    effect: { kind: 'voter-known', member },
+  };
 }
 
 type Removal = Pick<RemovedIdentity, 'aid' | 'how' | 'successor' | 'by'>;
 
-function applyRemoval(registry: Registry, { aid, how, successor, by }: Removal, entry: CommittedEntry): Applied | string {
+function applyRemoval(
+  registry: Registry,
+  { aid, how, successor, by }: Removal,
+  entry: CommittedEntry,
+): Applied | string {
   const member = memberOf(registry, aid);
   if (member === undefined) return `${fingerprintOf(aid)} is not a member`;
   if (how === 'leave' && !bytesEqual(by, aid)) return 'only the node itself can leave';
-  if (how !== 'leave' && member.voter) return `a node cannot be ${how === 'close' ? 'closed' : 'forgotten'} while it is a voter`;
+  if (how !== 'leave' && member.voter)
+    return `a node cannot be ${how === 'close' ? 'closed' : 'forgotten'} while it is a voter`;
   if (successor !== null && bytesEqual(successor, aid)) return 'a node cannot replace itself';
   const removed: RemovedIdentity = {
     aid: member.aid,
@@ -339,7 +420,10 @@ function applyRemoval(registry: Registry, { aid, how, successor, by }: Removal, 
   };
   const members = new Map(registry.members);
   members.delete(member.text);
-  return { registry: { ...registry, members, removed: new Map(registry.removed).set(member.text, removed) }, effect: { kind: 'removed', member, removed } };
+  return {
+    registry: { ...registry, members, removed: new Map(registry.removed).set(member.text, removed) },
+    effect: { kind: 'removed', member, removed },
+  };
 }
 
 function applyBan(registry: Registry, change: BanChange, entry: CommittedEntry): Applied | string {
@@ -366,23 +450,35 @@ function applyBan(registry: Registry, change: BanChange, entry: CommittedEntry):
   };
   const members = new Map(registry.members);
   if (member !== null) members.delete(member.text);
-  return { registry: { ...registry, members, removed: new Map(registry.removed).set(aidText(aid), removed) }, effect: { kind: 'barred', member, removed } };
+  return {
+    registry: { ...registry, members, removed: new Map(registry.removed).set(aidText(aid), removed) },
+    effect: { kind: 'barred', member, removed },
+  };
 }
 
 /** Lifting a ban restores the membership, but not its earned trust. A conviction cannot be lifted. */
 function applyUnban(registry: Registry, aid: Aid): Applied | string {
   const barred = removalOf(registry, aid);
   if (barred?.bar == null) return `${fingerprintOf(aid)} is not barred`;
-  if (barred.bar.cause === 'equivocation') return `${barred.name} signed conflicting statements, so the ban is permanent; it needs a new identity`;
+  if (barred.bar.cause === 'equivocation')
+    return `${barred.name} signed conflicting statements, so the ban is permanent; it needs a new identity`;
   const removed = new Map(registry.removed);
   removed.delete(aidText(aid));
   const { former } = barred.bar;
-  if (former === null) return { registry: { ...registry, removed }, effect: { kind: 'unbarred', member: null, removed: barred } };
+  if (former === null)
+    return { registry: { ...registry, removed }, effect: { kind: 'unbarred', member: null, removed: barred } };
   const member = { ...former, name: uniqueNodeName(former.name, aid, (key) => isNameTaken(registry, key)) };
-  return { registry: withMember({ ...registry, removed }, member), effect: { kind: 'unbarred', member, removed: barred } };
+  return {
+    registry: withMember({ ...registry, removed }, member),
+    effect: { kind: 'unbarred', member, removed: barred },
+  };
 }
 
-function applyResolution(registry: Registry, { aid, machines }: ResolveChange, entry: CommittedEntry): Applied | string {
+function applyResolution(
+  registry: Registry,
+  { aid, machines }: ResolveChange,
+  entry: CommittedEntry,
+): Applied | string {
   const member = memberOf(registry, aid);
   if (member === undefined) return `${fingerprintOf(aid)} is not a member`;
   if (machines === null) return { registry, effect: { kind: 'settled', member, machines } };
@@ -406,7 +502,9 @@ function onMember(
   const member = memberOf(registry, aid);
   if (member === undefined) return `${fingerprintOf(aid)} is not a member`;
   const changed = change(member);
-  return typeof changed === 'string' ? changed : { registry: withMember(registry, changed), effect: { kind, member: changed } };
+  return typeof changed === 'string'
+    ? changed
+    : { registry: withMember(registry, changed), effect: { kind, member: changed } };
 }
 
 function withMember(registry: Registry, member: Member): Registry {

@@ -84,7 +84,12 @@ export type LedgerChange =
   | { readonly kind: 'promote'; /** The record that replaces the former. */ readonly record: Uint8Array }
   /** A voter's signed trust scores (mesh-scores.ts). */
   | { readonly kind: 'scores'; readonly report: Uint8Array }
-  | { readonly kind: 'suspend'; readonly aid: Aid; /** The other machine that used the same token. */ readonly other: Aid; readonly tokenId: Uint8Array }
+  | {
+      readonly kind: 'suspend';
+      readonly aid: Aid;
+      /** The other machine that used the same token. */ readonly other: Aid;
+      readonly tokenId: Uint8Array;
+    }
   | { readonly kind: 'confirm'; readonly aid: Aid; readonly by: Aid }
   | { readonly kind: 'remove'; readonly aid: Aid; readonly how: 'leave' | 'forget'; readonly by: Aid }
   /** Permanently closes an identity whose keys are lost. `successor` is its replacement, if any. */
@@ -182,7 +187,13 @@ function encodeBody(change: LedgerChange): Uint8Array {
     case 'unbar':
       return encodeFields({ a: change.aid, b: change.by, q: change.certificate ?? undefined });
     case 'settle':
-      return encodeFields({ a: change.aid, c: change.machines?.copy, o: change.machines?.original, b: change.by, q: change.certificate ?? undefined });
+      return encodeFields({
+        a: change.aid,
+        c: change.machines?.copy,
+        o: change.machines?.original,
+        b: change.by,
+        q: change.certificate ?? undefined,
+      });
     case 'rename':
       return encodeFields({ a: change.aid, n: change.name });
     case 'setting':
@@ -223,13 +234,20 @@ function readChange(kind: string, fields: Fields): LedgerChange | undefined {
         role: fields.oneOf('c', ROLES),
         label: fields.optional('l', (present) => present.text('l', LIMITS.labelCharactersMax)) ?? null,
         hardware: fields.optional('hw', (present) => present.text('hw', LIMITS.tokenTextCharactersMax)) ?? null,
-        ...(fields.optional('k', (present) => present.oneOf('k', ['unattended'])) === undefined ? {} : { unattended: true }),
+        ...(fields.optional('k', (present) => present.oneOf('k', ['unattended'])) === undefined
+          ? {}
+          : { unattended: true }),
         by: fields.bytes('b', 32),
       };
     case 'token-revoke':
       return { kind, tokenId: fields.bytes('t', TOKEN_ID_BYTES), by: fields.bytes('b', 32) };
     case 'suspend':
-      return { kind, aid: fields.bytes('a', 32), other: fields.bytes('o', 32), tokenId: fields.bytes('t', TOKEN_ID_BYTES) };
+      return {
+        kind,
+        aid: fields.bytes('a', 32),
+        other: fields.bytes('o', 32),
+        tokenId: fields.bytes('t', TOKEN_ID_BYTES),
+      };
     case 'grant': {
       const named = fields.list('g', GRANTS.length);
       const grants = GRANTS.filter((grant) => named.includes(grant));
@@ -244,7 +262,12 @@ function readChange(kind: string, fields: Fields): LedgerChange | undefined {
     case 'remove':
       return { kind, aid: fields.bytes('a', 32), how: fields.oneOf('h', HOW), by: fields.bytes('b', 32) };
     case 'close':
-      return { kind, aid: fields.bytes('a', 32), successor: fields.optional('r', (present) => present.bytes('r', 32)) ?? null, by: fields.bytes('b', 32) };
+      return {
+        kind,
+        aid: fields.bytes('a', 32),
+        successor: fields.optional('r', (present) => present.bytes('r', 32)) ?? null,
+        by: fields.bytes('b', 32),
+      };
     case 'rotate':
     case 'voter':
       return { kind, aid: fields.bytes('a', 32), events: readEvents(fields) };
@@ -266,7 +289,9 @@ function readChange(kind: string, fields: Fields): LedgerChange | undefined {
       return {
         kind,
         aid: fields.bytes('a', 32),
-        machines: fields.optional('c', (present) => ({ copy: present.bytes('c', 32), original: present.bytes('o', 32) })) ?? null,
+        machines:
+          fields.optional('c', (present) => ({ copy: present.bytes('c', 32), original: present.bytes('o', 32) })) ??
+          null,
         by: fields.bytes('b', 32),
         certificate: readCertificate(fields),
       };

@@ -11,7 +11,10 @@ const mesh = meshOf();
 function signedBy(body: Uint8Array, names: readonly string[]): Uint8Array {
   const s = names.map((name) => {
     const { established, signKey } = identityOf(name);
-    return { e: established.events.map((event) => ({ b: event.body, s: event.sig })), s: crypto.sign(signKey, utf8('HCTH1:gen\0'), body) };
+    return {
+      e: established.events.map((event) => ({ b: event.body, s: event.sig })),
+      s: crypto.sign(signKey, utf8('HCTH1:gen\0'), body),
+    };
   });
   return encodeFields({ b: body, s });
 }
@@ -40,12 +43,24 @@ describe('the genesis', () => {
 
   test('C-73: it names the timing where that is not the usual one, and only there', () => {
     const signers = [{ ...identityOf('ada'), name: 'ada' }];
-    const made = (timing?: 'lan' | 'sdcard') => makeGenesis(crypto, { ...mesh.genesis, trustProfile: 'home', timing }, signers, mesh.genesis.random, WALL);
+    const made = (timing?: 'lan' | 'sdcard') =>
+      makeGenesis(crypto, { ...mesh.genesis, trustProfile: 'home', timing }, signers, mesh.genesis.random, WALL);
     expect(made('lan')).toMatchObject({ mesh: { genesis: { timing: 'lan' } } });
     expect(made()).toMatchObject({ mesh: { genesis: { timing: 'sdcard' } } });
     expect(made('sdcard')).toEqual(made());
-    const body = { v: 1, n: 'home', f: [{ a: aidOf('ada'), n: 'ada' }], q: 1, tp: 'home', ad: 'open', r: mesh.genesis.random, at: WALL };
-    const verdicts = ['lan', 'sdcard', 'fast'].map((tm) => verifyGenesis(crypto, signedBy(encodeFields({ ...body, tm }), ['ada'])).kind);
+    const body = {
+      v: 1,
+      n: 'home',
+      f: [{ a: aidOf('ada'), n: 'ada' }],
+      q: 1,
+      tp: 'home',
+      ad: 'open',
+      r: mesh.genesis.random,
+      at: WALL,
+    };
+    const verdicts = ['lan', 'sdcard', 'fast'].map(
+      (tm) => verifyGenesis(crypto, signedBy(encodeFields({ ...body, tm }), ['ada'])).kind,
+    );
     expect(verdicts).toEqual(['valid', 'bad', 'bad']);
   });
 
@@ -54,8 +69,14 @@ describe('the genesis', () => {
     expect(both.founders.map(({ aid }) => aid)).toEqual([aidOf('ada'), aidOf('bob')]);
     const body = readBody(both.bytes);
     expect(verifyGenesis(crypto, signedBy(body, ['ada', 'bob'])).kind).toBe('valid');
-    expect(verifyGenesis(crypto, signedBy(body, ['ada']))).toEqual({ kind: 'bad', why: '2 founders, but 1 signatures' });
-    expect(verifyGenesis(crypto, signedBy(body, ['ada', 'eve']))).toEqual({ kind: 'bad', why: 'founder 2 shows the establishment log of another identity' });
+    expect(verifyGenesis(crypto, signedBy(body, ['ada']))).toEqual({
+      kind: 'bad',
+      why: '2 founders, but 1 signatures',
+    });
+    expect(verifyGenesis(crypto, signedBy(body, ['ada', 'eve']))).toEqual({
+      kind: 'bad',
+      why: 'founder 2 shows the establishment log of another identity',
+    });
     expect(verifyGenesis(crypto, signedBy(body, ['bob', 'ada'])).kind).toBe('bad');
   });
 
@@ -84,7 +105,13 @@ describe('the genesis', () => {
       [4, 'bad'],
     ] as const) {
       const signers = ['ada', 'bob', 'cy'].map((name) => ({ ...identityOf(name), name }));
-      const verdict = makeGenesis(crypto, { name: 'home', admission: 'approve', trustProfile: 'home', quorum }, signers, bytesFor('genesis', 16), WALL);
+      const verdict = makeGenesis(
+        crypto,
+        { name: 'home', admission: 'approve', trustProfile: 'home', quorum },
+        signers,
+        bytesFor('genesis', 16),
+        WALL,
+      );
       expect(verdict.kind, `quorum ${quorum}`).toBe(kind);
       if (verdict.kind === 'bad') expect(verdict.why).toBe(`a quorum of ${quorum} is outside 2 … 3 for 3 voters`);
     }
@@ -114,7 +141,10 @@ describe('the genesis', () => {
       bytesFor('genesis', 16),
       WALL,
     );
-    expect(verdict).toMatchObject({ kind: 'valid', mesh: { genesis: { founders: [{ name: 'Ada-s-Pi' }], admission: 'open', trustProfile: 'lab' } } });
+    expect(verdict).toMatchObject({
+      kind: 'valid',
+      mesh: { genesis: { founders: [{ name: 'Ada-s-Pi' }], admission: 'open', trustProfile: 'lab' } },
+    });
   });
 });
 

@@ -14,7 +14,15 @@ import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import { MESH_VERSION_MAX } from '#mesh/wire/mesh-version.ts';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { isNodeName, meshNameFault, nodeNameOf } from './names.ts';
-import { ADMISSION_MODES, type AdmissionMode, type Timing, TIMINGS, TRUST_PROFILES, type TrustProfile, usualTiming } from './roles.ts';
+import {
+  ADMISSION_MODES,
+  type AdmissionMode,
+  type Timing,
+  TIMINGS,
+  TRUST_PROFILES,
+  type TrustProfile,
+  usualTiming,
+} from './roles.ts';
 
 /** A founder's identity and name. */
 export interface Founder {
@@ -79,7 +87,9 @@ export interface FoundingChoices {
 export const GENESIS_RANDOM_BYTES = 16;
 
 /** A mesh, or why there is none. */
-export type GenesisVerdict = { readonly kind: 'valid'; readonly mesh: Mesh } | { readonly kind: 'bad'; readonly why: string };
+export type GenesisVerdict =
+  | { readonly kind: 'valid'; readonly mesh: Mesh }
+  | { readonly kind: 'bad'; readonly why: string };
 
 const ID_LABEL = labelled('HCTH1:mesh');
 const SIGN_LABEL = labelled(LABELS.genesis);
@@ -122,24 +132,29 @@ export function makeGenesis(
 /** Check the bytes of a genesis, down to every founder's signature; optionally that it is the mesh one was told to join. */
 export function verifyGenesis(crypto: CryptoPort, bytes: Uint8Array, expected?: Uint8Array): GenesisVerdict {
   const bad = (why: string): GenesisVerdict => ({ kind: 'bad', why });
-  if (bytes.length > LIMITS.genesisBytesMax) return bad(`a genesis of ${bytes.length} bytes exceeds the limit of ${LIMITS.genesisBytesMax}`);
+  if (bytes.length > LIMITS.genesisBytesMax)
+    return bad(`a genesis of ${bytes.length} bytes exceeds the limit of ${LIMITS.genesisBytesMax}`);
   const outer = readFields(bytes);
   const body = outer.blob('b', LIMITS.genesisBytesMax);
   const signatures = outer.list('s', LIMITS.foundersMax).map((value) => readSignature(outer, new Fields(value)));
   if (outer.fault !== undefined) return bad(`the genesis does not decode: ${outer.fault}`);
   const id = meshIdOf(crypto, body);
   if (expected !== undefined && !bytesEqual(id, expected))
-    return bad(`the genesis is that of mesh ${hex(id.subarray(0, TAG_BYTES))}, not of mesh ${hex(expected.subarray(0, TAG_BYTES))}`);
+    return bad(
+      `the genesis is that of mesh ${hex(id.subarray(0, TAG_BYTES))}, not of mesh ${hex(expected.subarray(0, TAG_BYTES))}`,
+    );
   const genesis = readGenesis(body);
   if (typeof genesis === 'string') return bad(genesis);
-  if (signatures.length !== genesis.founders.length) return bad(`${genesis.founders.length} founders, but ${signatures.length} signatures`);
+  if (signatures.length !== genesis.founders.length)
+    return bad(`${genesis.founders.length} founders, but ${signatures.length} signatures`);
   const founders: Established[] = [];
   for (const [index, founder] of genesis.founders.entries()) {
     const signature = signatures[index];
     const verdict = verifyEstablishment(crypto, signature?.events ?? []);
     if (verdict.kind === 'bad') return bad(`founder ${index + 1}: ${verdict.why}`);
     const { established } = verdict;
-    if (!bytesEqual(established.aid, founder.aid)) return bad(`founder ${index + 1} shows the establishment log of another identity`);
+    if (!bytesEqual(established.aid, founder.aid))
+      return bad(`founder ${index + 1} shows the establishment log of another identity`);
     if (signature === undefined || !crypto.verify(established.signKey, signature.sig, SIGN_LABEL, body))
       return bad(`founder ${index + 1} has not signed the genesis`);
     founders.push(established);
@@ -176,7 +191,8 @@ function readGenesis(body: Uint8Array): Genesis | string {
   if (founders.length === 0) return 'a mesh has at least one founder';
   if (new Set(founders.map(({ aid }) => hex(aid))).size !== founders.length) return 'a founder is named twice';
   const [least, most] = [quorumMin(founders.length), founders.length];
-  if (genesis.quorum < least || genesis.quorum > most) return `a quorum of ${genesis.quorum} is outside ${least} … ${most} for ${most} voters`;
+  if (genesis.quorum < least || genesis.quorum > most)
+    return `a quorum of ${genesis.quorum} is outside ${least} … ${most} for ${most} voters`;
   return genesis;
 }
 
@@ -186,7 +202,10 @@ function readFounder(outer: Fields, fields: Fields): Founder {
   return founder;
 }
 
-function readSignature(outer: Fields, fields: Fields): { readonly events: readonly EstablishmentEvent[]; readonly sig: Uint8Array } {
+function readSignature(
+  outer: Fields,
+  fields: Fields,
+): { readonly events: readonly EstablishmentEvent[]; readonly sig: Uint8Array } {
   const events = fields.list('e', HCTH_LIMITS.establishmentEventsMax).map((value) => {
     const event = new Fields(value);
     const signed = { body: event.blob('b', HCTH_LIMITS.signedBodyBytesMax), sig: event.bytes('s', 64) };

@@ -6,7 +6,14 @@ import { findToken, type InvitationOrder, makeInvitation } from './invitation.ts
 import { tokenOf, tokenStanding } from './registry.ts';
 import { parseToken, tokenPsk } from './token.ts';
 
-const ORDER: InvitationOrder = { role: 'member', uses: 1, expiresInMs: 3_600_000, label: 'pi in the shed', hardware: null, peers: [] };
+const ORDER: InvitationOrder = {
+  role: 'member',
+  uses: 1,
+  expiresInMs: 3_600_000,
+  label: 'pi in the shed',
+  hardware: null,
+  peers: [],
+};
 
 describe('an invitation', () => {
   test('A-6: its bearer and the voter come to the same key; the ledger holds neither key nor secret', () => {
@@ -23,15 +30,20 @@ describe('an invitation', () => {
 
   test('what cannot be granted is refused with the bounds', () => {
     const { registry, wall } = new TestMesh();
-    const refused = (order: Partial<InvitationOrder>) => makeInvitation(crypto, registry, { ...ORDER, ...order }, aidOf('ada'), wall, bytesFor('r', 40));
+    const refused = (order: Partial<InvitationOrder>) =>
+      makeInvitation(crypto, registry, { ...ORDER, ...order }, aidOf('ada'), wall, bytesFor('r', 40));
     expect(refused({}).kind).toBe('invited');
     expect(refused({ uses: 0 })).toMatchObject({ kind: 'refuse', why: 'an invitation can have 1 to 1000 uses, not 0' });
     expect(refused({ uses: 1.5 }).kind).toBe('refuse');
-    expect(refused({ expiresInMs: 59_999 })).toMatchObject({ why: 'an invitation can be valid for 60 to 2592000 s, not 60 s' });
+    expect(refused({ expiresInMs: 59_999 })).toMatchObject({
+      why: 'an invitation can be valid for 60 to 2592000 s, not 60 s',
+    });
     expect(refused({ expiresInMs: Number.NaN }).kind).toBe('refuse');
     expect(refused({ role: 'quarantine' }).kind).toBe('refuse');
     expect(refused({ hardware: '' }).kind).toBe('refuse');
-    expect(makeInvitation(crypto, new TestMesh('closed').registry, ORDER, aidOf('ada'), wall, bytesFor('r', 40))).toMatchObject({
+    expect(
+      makeInvitation(crypto, new TestMesh('closed').registry, ORDER, aidOf('ada'), wall, bytesFor('r', 40)),
+    ).toMatchObject({
       kind: 'refuse',
       code: 'NOT_PERMITTED',
     });

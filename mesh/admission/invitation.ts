@@ -39,7 +39,14 @@ export type InvitationOutcome =
   | { readonly kind: 'refuse'; readonly code: 'NOT_PERMITTED'; readonly why: string };
 
 /** Creates an invitation, using the voter's clock. `by` is the requesting member. */
-export function makeInvitation(crypto: CryptoPort, registry: Registry, order: InvitationOrder, by: Aid, wall: Millis, random: Uint8Array): InvitationOutcome {
+export function makeInvitation(
+  crypto: CryptoPort,
+  registry: Registry,
+  order: InvitationOrder,
+  by: Aid,
+  wall: Millis,
+  random: Uint8Array,
+): InvitationOutcome {
   assert(random.length === INVITATION_RANDOM_BYTES, `an invitation takes ${INVITATION_RANDOM_BYTES} random bytes`);
   const why = faultOf(registry, order, wall);
   if (why !== undefined) return { kind: 'refuse', code: 'NOT_PERMITTED', why };
@@ -63,23 +70,39 @@ export function makeInvitation(crypto: CryptoPort, registry: Registry, order: In
   const label = order.label === null ? null : order.label.slice(0, LIMITS.labelCharactersMax);
   return {
     kind: 'invited',
-    change: { kind: 'token', tokenId, expiresAt, uses, role, label, hardware, by, ...(order.unattended === true ? { unattended: true } : {}) },
+    change: {
+      kind: 'token',
+      tokenId,
+      expiresAt,
+      uses,
+      role,
+      label,
+      hardware,
+      by,
+      ...(order.unattended === true ? { unattended: true } : {}),
+    },
     token,
     text: encodeToken(token),
     psk: tokenPsk(crypto, token),
   };
 }
 
-function faultOf(registry: Registry, { role, uses, expiresInMs, hardware }: InvitationOrder, wall: Millis): string | undefined {
+function faultOf(
+  registry: Registry,
+  { role, uses, expiresInMs, hardware }: InvitationOrder,
+  wall: Millis,
+): string | undefined {
   if (registry.admission === 'closed') return 'the mesh is closed: it admits no new machines';
   if (role === 'quarantine') return 'an invitation cannot have the role quarantine';
-  if (!Number.isInteger(uses) || uses < 1 || uses > LIMITS.tokenUsesMax) return `an invitation can have 1 to ${LIMITS.tokenUsesMax} uses, not ${uses}`;
+  if (!Number.isInteger(uses) || uses < 1 || uses > LIMITS.tokenUsesMax)
+    return `an invitation can have 1 to ${LIMITS.tokenUsesMax} uses, not ${uses}`;
   if (!(expiresInMs >= LIMITS.tokenLifeMsMin && expiresInMs <= LIMITS.tokenLifeMsMax))
     return `an invitation can be valid for ${LIMITS.tokenLifeMsMin / 1_000} to ${LIMITS.tokenLifeMsMax / 1_000} s, not ${Math.round(expiresInMs / 1_000)} s`;
   if (hardware !== null && (hardware === '' || hardware.length > LIMITS.tokenTextCharactersMax))
     return `a serial number has 1 … ${LIMITS.tokenTextCharactersMax} characters`;
   const open = openTokenCount(registry, wall);
-  if (open >= LIMITS.tokensOpenMax) return `${open} invitations are open; ${LIMITS.tokensOpenMax} are allowed: revoke some with "robonet invite revoke"`;
+  if (open >= LIMITS.tokensOpenMax)
+    return `${open} invitations are open; ${LIMITS.tokensOpenMax} are allowed: revoke some with "robonet invite revoke"`;
   return undefined;
 }
 

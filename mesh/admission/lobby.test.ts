@@ -20,7 +20,8 @@ const stranger = (index: number): LobbyRequest => ({ ...request('x'), aid: bytes
 describe('the lobby', () => {
   test('A-15: sixteen machines wait; the seventeenth is told when a place may be free', () => {
     const lobby = new Lobby();
-    for (let index = 0; index < 16; index += 1) expect(lobby.enter(stranger(index), at(index * 1_000)).kind).toBe('waiting');
+    for (let index = 0; index < 16; index += 1)
+      expect(lobby.enter(stranger(index), at(index * 1_000)).kind).toBe('waiting');
     expect(lobby.enter(stranger(16), at(16_000))).toEqual({ kind: 'full', retryAfterMs: LIMITS.lobbyMsMax - 16_000 });
     expect(lobby.enter(stranger(3), at(17_000)).kind).toBe('waiting');
     expect(lobby.entries).toHaveLength(16);
@@ -65,7 +66,9 @@ describe('the lobby', () => {
     });
     expect(lobby.standing(aidOf('bob'), at(3)).kind).toBe('approved');
     lobby.reopen(aidOf('bob'));
-    expect(lobby.standing(aidOf('bob'), at(4)).kind, 'what the mesh could not decide is asked for again').toBe('waiting');
+    expect(lobby.standing(aidOf('bob'), at(4)).kind, 'what the mesh could not decide is asked for again').toBe(
+      'waiting',
+    );
   });
 
   test('A-17: an approval outlives a lost connection, not the ten minutes', () => {
@@ -79,8 +82,15 @@ describe('the lobby', () => {
   test('A-18: a denied machine is refused with the reason for ten minutes, and may ask again after', () => {
     const lobby = new Lobby();
     lobby.enter(request('bob'), at(0));
-    expect(lobby.deny(fingerprintOf(aidOf('bob')), 'not mine', at(1_000))).toMatchObject({ kind: 'denied', entry: { name: 'bob' } });
-    expect(lobby.enter(request('bob'), at(2_000))).toEqual({ kind: 'denied', reason: 'not mine', retryAfterMs: 599_000 });
+    expect(lobby.deny(fingerprintOf(aidOf('bob')), 'not mine', at(1_000))).toMatchObject({
+      kind: 'denied',
+      entry: { name: 'bob' },
+    });
+    expect(lobby.enter(request('bob'), at(2_000))).toEqual({
+      kind: 'denied',
+      reason: 'not mine',
+      retryAfterMs: 599_000,
+    });
     expect(lobby.entries).toEqual([]);
     expect(lobby.enter(request('bob'), at(601_000)).kind).toBe('waiting');
   });
@@ -93,7 +103,11 @@ describe('the lobby', () => {
   });
 
   test('A-15: whatever happens, the lobby stays within its bounds', () => {
-    const step = fc.record({ who: fc.nat(90), what: fc.constantFrom('enter', 'deny', 'approve', 'renew', 'remove', 'expire'), wait: fc.nat(120_000) });
+    const step = fc.record({
+      who: fc.nat(90),
+      what: fc.constantFrom('enter', 'deny', 'approve', 'renew', 'remove', 'expire'),
+      wait: fc.nat(120_000),
+    });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const lobby = new Lobby();

@@ -69,9 +69,11 @@ export class Lobby {
   standing(aid: Aid, now: Instant): LobbyStanding {
     const text = aidText(aid);
     const denial = this.#denied.get(text);
-    if (denial !== undefined && denial.until > now.mono) return { kind: 'denied', reason: denial.reason, retryAfterMs: denial.until - now.mono };
+    if (denial !== undefined && denial.until > now.mono)
+      return { kind: 'denied', reason: denial.reason, retryAfterMs: denial.until - now.mono };
     const waiting = this.#waiting.get(text);
-    if (waiting !== undefined && waiting.deadline > now.mono) return { kind: waiting.entry.approvedBy === null ? 'waiting' : 'approved', entry: waiting.entry };
+    if (waiting !== undefined && waiting.deadline > now.mono)
+      return { kind: waiting.entry.approvedBy === null ? 'waiting' : 'approved', entry: waiting.entry };
     const alive = [...this.#waiting.values()].filter(({ deadline }) => deadline > now.mono);
     if (alive.length < LIMITS.lobbyEntriesMax) return { kind: 'absent' };
     return { kind: 'full', retryAfterMs: Math.min(...alive.map(({ deadline }) => deadline)) - now.mono };
@@ -85,10 +87,12 @@ export class Lobby {
     const before = standing.kind === 'absent' ? undefined : standing.entry;
     if (before === undefined) {
       this.#waiting.delete(text);
-      for (const [key, { deadline }] of this.#waiting) if (deadline <= now.mono && this.#waiting.size >= LIMITS.lobbyEntriesMax) this.#waiting.delete(key);
+      for (const [key, { deadline }] of this.#waiting)
+        if (deadline <= now.mono && this.#waiting.size >= LIMITS.lobbyEntriesMax) this.#waiting.delete(key);
     }
     this.#denied.delete(text);
-    const capabilities = request.capabilities.length <= LIMITS.lobbyCapabilitiesBytesMax ? request.capabilities : new Uint8Array(0);
+    const capabilities =
+      request.capabilities.length <= LIMITS.lobbyCapabilitiesBytesMax ? request.capabilities : new Uint8Array(0);
     const entry: LobbyEntry = {
       ...request,
       capabilities,
@@ -106,7 +110,10 @@ export class Lobby {
     const text = aidText(aid);
     const waiting = this.#waiting.get(text);
     if (waiting === undefined || waiting.deadline <= now.mono) return;
-    this.#waiting.set(text, { entry: { ...waiting.entry, expiresAt: now.wall + LIMITS.lobbyMsMax }, deadline: now.mono + LIMITS.lobbyMsMax });
+    this.#waiting.set(text, {
+      entry: { ...waiting.entry, expiresAt: now.wall + LIMITS.lobbyMsMax },
+      deadline: now.mono + LIMITS.lobbyMsMax,
+    });
   }
 
   /** Approves the machine with this fingerprint. */
@@ -122,7 +129,8 @@ export class Lobby {
   /** Clears an approval whose admission could not be committed, so that it must be approved again. */
   reopen(aid: Aid): void {
     const waiting = this.#waiting.get(aidText(aid));
-    if (waiting !== undefined) this.#waiting.set(aidText(aid), { ...waiting, entry: { ...waiting.entry, approvedBy: null } });
+    if (waiting !== undefined)
+      this.#waiting.set(aidText(aid), { ...waiting, entry: { ...waiting.entry, approvedBy: null } });
   }
 
   /** Denies a machine. It is then refused without review for a while. */

@@ -24,16 +24,23 @@ describe('promotion out of quarantine', () => {
     const decision = decidePromotion(home.registry, scores(3_000, 3_500), home.wall);
     expect(decision).toMatchObject({ kind: 'promote', member: { name: 'cy' } });
     if (decision.kind !== 'promote') throw new Error('promoted');
-    expect(home.commit(promotion(crypto, home.ada.signKey, home.registry, decision.member, aidOf('ada'), home.wall))).toMatchObject({
+    expect(
+      home.commit(promotion(crypto, home.ada.signKey, home.registry, decision.member, aidOf('ada'), home.wall)),
+    ).toMatchObject({
       kind: 'promoted',
       member: { role: 'member' },
     });
     home.wall += 3_599_999;
     expect(decidePromotion(home.registry, scores(9_000, 9_000), home.wall)).toEqual({ kind: 'none', retryAfterMs: 1 });
     const bob = memberOf(home.registry, aidOf('bob'))!;
-    expect(home.commit(promotion(crypto, home.ada.signKey, home.registry, bob, aidOf('ada'), home.wall))).toMatchObject({ kind: 'void', change: 'promote' });
+    expect(home.commit(promotion(crypto, home.ada.signKey, home.registry, bob, aidOf('ada'), home.wall))).toMatchObject(
+      { kind: 'void', change: 'promote' },
+    );
     home.wall += 1;
-    expect(decidePromotion(home.registry, scores(9_000, 9_000), home.wall)).toMatchObject({ kind: 'promote', member: { name: 'bob' } });
+    expect(decidePromotion(home.registry, scores(9_000, 9_000), home.wall)).toMatchObject({
+      kind: 'promote',
+      member: { name: 'bob' },
+    });
   });
 
   test('A-20: members, strangers and the suspended are not promoted', () => {
@@ -53,8 +60,15 @@ describe('leaving and being forgotten', () => {
     const home = new TestMesh();
     home.join('bob');
     home.join('cy');
-    expect(decideRemoval(home.registry, aidOf('bob'), aidOf('bob'))).toMatchObject({ kind: 'remove', change: { how: 'leave' }, lastVoter: false });
-    expect(decideRemoval(home.registry, aidOf('bob'), aidOf('cy'))).toMatchObject({ kind: 'remove', change: { how: 'forget' } });
+    expect(decideRemoval(home.registry, aidOf('bob'), aidOf('bob'))).toMatchObject({
+      kind: 'remove',
+      change: { how: 'leave' },
+      lastVoter: false,
+    });
+    expect(decideRemoval(home.registry, aidOf('bob'), aidOf('cy'))).toMatchObject({
+      kind: 'remove',
+      change: { how: 'forget' },
+    });
     expect(decideRemoval(home.registry, aidOf('bob'), aidOf('eve')).kind).toBe('refuse');
     expect(decideRemoval(home.registry, aidOf('eve'), aidOf('ada')).kind).toBe('refuse');
     expect(home.commit({ kind: 'remove', aid: aidOf('bob'), how: 'leave', by: aidOf('cy') })).toMatchObject({
@@ -66,7 +80,10 @@ describe('leaving and being forgotten', () => {
   test('A-46: a voter is forgotten by nobody; when the last one leaves that is said beforehand', () => {
     const home = new TestMesh();
     home.join('bob');
-    expect(decideRemoval(home.registry, aidOf('ada'), aidOf('bob'))).toMatchObject({ kind: 'refuse', why: expect.stringContaining('voter') });
+    expect(decideRemoval(home.registry, aidOf('ada'), aidOf('bob'))).toMatchObject({
+      kind: 'refuse',
+      why: expect.stringContaining('voter'),
+    });
     expect(home.commit({ kind: 'remove', aid: aidOf('ada'), how: 'forget', by: aidOf('bob') }).kind).toBe('void');
     const decision = decideRemoval(home.registry, aidOf('ada'), aidOf('ada'));
     expect(decision).toMatchObject({ kind: 'remove', lastVoter: true });

@@ -19,7 +19,8 @@ export function decideRemoval(registry: Registry, aid: Aid, by: Aid): RemovalDec
   const member = memberOf(registry, aid);
   if (member === undefined) return refuse(`${fingerprintOf(aid)} is not a member`);
   const how = bytesEqual(aid, by) ? 'leave' : 'forget';
-  if (how === 'forget' && memberOf(registry, by) === undefined) return refuse(`${fingerprintOf(by)} is not a member and cannot remove members`);
+  if (how === 'forget' && memberOf(registry, by) === undefined)
+    return refuse(`${fingerprintOf(by)} is not a member and cannot remove members`);
   if (how === 'forget' && member.voter) return refuse(stillVotes(registry, member));
   const lastVoter = member.voter && votersOf(registry).length === 1;
   return { kind: 'remove', change: { kind: 'remove', aid, how, by }, member, lastVoter };
@@ -30,21 +31,24 @@ export function decideClosing(registry: Registry, aid: Aid, successor: Aid | nul
   const refuse = (why: string): RemovalDecision => ({ kind: 'refuse', code: 'NOT_PERMITTED', why });
   const member = memberOf(registry, aid);
   if (member === undefined) return refuse(`${fingerprintOf(aid)} is not a member`);
-  if (bytesEqual(aid, by)) return refuse('this is the local node; use `robonet leave`, or `robonet identity rotate` for a new key');
+  if (bytesEqual(aid, by))
+    return refuse('this is the local node; use `robonet leave`, or `robonet identity rotate` for a new key');
   if (member.voter) return refuse(stillVotes(registry, member));
   if (successor !== null && bytesEqual(successor, aid)) return refuse(`${member.name} cannot replace itself`);
   return { kind: 'remove', change: { kind: 'close', aid, successor, by }, member, lastVoter: false };
 }
 
 function stillVotes(registry: Registry, { name }: Member): string {
-  if (votersOf(registry).length === 1) return `${name} is the only voter of this mesh; the mesh would be read-only without it`;
+  if (votersOf(registry).length === 1)
+    return `${name} is the only voter of this mesh; the mesh would be read-only without it`;
   return `${name} is a voter; first run \`robonet voters remove ${name}\``;
 }
 
 /** Finds a suspended member by its complete fingerprint, for `approve`. */
 export function findSuspended(registry: Registry, typed: string): Member | undefined {
   const fingerprint = parseFingerprint(typed);
-  for (const member of registry.members.values()) if (member.suspended !== null && member.fingerprint === fingerprint) return member;
+  for (const member of registry.members.values())
+    if (member.suspended !== null && member.fingerprint === fingerprint) return member;
   return undefined;
 }
 
@@ -55,15 +59,28 @@ export interface Candidate {
 }
 
 /** The next member to promote, or when to check again (null: not until a score has risen). */
-export type PromotionDecision = { readonly kind: 'promote'; readonly member: Member } | { readonly kind: 'none'; readonly retryAfterMs: Millis | null };
+export type PromotionDecision =
+  | { readonly kind: 'promote'; readonly member: Member }
+  | { readonly kind: 'none'; readonly retryAfterMs: Millis | null };
 
 /** In an `open` mesh, promotes at most one quarantined member per hour, the highest score first. */
 export function decidePromotion(registry: Registry, candidates: readonly Candidate[], wall: Millis): PromotionDecision {
   let best: { readonly member: Member; readonly score: number } | undefined;
   for (const { aid, score } of candidates) {
     const member = memberOf(registry, aid);
-    if (member === undefined || member.role !== 'quarantine' || member.suspended !== null || score < LIMITS.promotionScoreMin) continue;
-    if (best === undefined || score > best.score || (score === best.score && member.admittedIndex < best.member.admittedIndex)) best = { member, score };
+    if (
+      member === undefined ||
+      member.role !== 'quarantine' ||
+      member.suspended !== null ||
+      score < LIMITS.promotionScoreMin
+    )
+      continue;
+    if (
+      best === undefined ||
+      score > best.score ||
+      (score === best.score && member.admittedIndex < best.member.admittedIndex)
+    )
+      best = { member, score };
   }
   if (best === undefined) return { kind: 'none', retryAfterMs: null };
   const wait = registry.promotedAt === null ? 0 : registry.promotedAt + LIMITS.promotionMsMin - wall;
@@ -71,7 +88,14 @@ export function decidePromotion(registry: Registry, candidates: readonly Candida
 }
 
 /** Sign a promotion: the record that replaces the member's former one. */
-export function promotion(crypto: CryptoPort, key: SignKey, registry: Registry, member: Member, voter: Aid, wall: Millis): LedgerChange {
+export function promotion(
+  crypto: CryptoPort,
+  key: SignKey,
+  registry: Registry,
+  member: Member,
+  voter: Aid,
+  wall: Millis,
+): LedgerChange {
   const { aid, establishment, name, way } = member;
   return {
     kind: 'promote',

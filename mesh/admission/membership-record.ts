@@ -40,7 +40,9 @@ export interface MembershipRecord {
 /** All signing keys that a voter has had; `undefined` for an identity that is no voter. */
 export type VoterKeys = (voter: Aid) => readonly Uint8Array[] | undefined;
 
-export type RecordVerdict = { readonly kind: 'valid'; readonly record: MembershipRecord } | { readonly kind: 'bad'; readonly why: string };
+export type RecordVerdict =
+  | { readonly kind: 'valid'; readonly record: MembershipRecord }
+  | { readonly kind: 'bad'; readonly why: string };
 
 const WAYS = ['genesis', 'token', 'approval', 'open'] as const;
 
@@ -66,7 +68,12 @@ export function makeMembershipRecord(crypto: CryptoPort, key: SignKey, record: M
 }
 
 /** Check a record against the mesh it must belong to and the keys of that mesh's voters. */
-export function verifyMembershipRecord(crypto: CryptoPort, bytes: Uint8Array, meshId: Uint8Array, voterKeys: VoterKeys): RecordVerdict {
+export function verifyMembershipRecord(
+  crypto: CryptoPort,
+  bytes: Uint8Array,
+  meshId: Uint8Array,
+  voterKeys: VoterKeys,
+): RecordVerdict {
   const bad = (why: string): RecordVerdict => ({ kind: 'bad', why });
   const signed = openSigned(bytes);
   const record = signed === undefined ? undefined : readRecord(signed.body);

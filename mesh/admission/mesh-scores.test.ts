@@ -16,7 +16,12 @@ const mesh = meshOf(NAMES);
 const textOf = (name: string): string => aidText(aidOf(name));
 
 /** What a voter says of members, in ten-thousandths. */
-function said(voter: string, scores: Readonly<Record<string, number>>, more: Partial<ScoreReport> = {}, signer = voter): Uint8Array {
+function said(
+  voter: string,
+  scores: Readonly<Record<string, number>>,
+  more: Partial<ScoreReport> = {},
+  signer = voter,
+): Uint8Array {
   return makeScoreReport(crypto, identityOf(signer).signKey, {
     meshId: mesh.id,
     by: aidOf(voter),
@@ -27,11 +32,19 @@ function said(voter: string, scores: Readonly<Record<string, number>>, more: Par
   });
 }
 
-function after(registry: Registry, ...reports: readonly Uint8Array[]): { readonly registry: Registry; readonly whys: readonly string[] } {
+function after(
+  registry: Registry,
+  ...reports: readonly Uint8Array[]
+): { readonly registry: Registry; readonly whys: readonly string[] } {
   const whys: string[] = [];
   let folded = registry;
   for (const body of reports) {
-    const applied = applyEntry(crypto, folded, { index: folded.index + 1, kind: 'scores', body, at: WALL + folded.index });
+    const applied = applyEntry(crypto, folded, {
+      index: folded.index + 1,
+      kind: 'scores',
+      body,
+      at: WALL + folded.index,
+    });
     folded = applied.registry;
     if (applied.effect.kind === 'void') whys.push(applied.effect.why);
   }
@@ -46,7 +59,12 @@ describe('the vectors of scores', () => {
   test.each(vectors.accepted)('T-29: $name', ({ hex: bytes, value }) => {
     const { said: report } = readScoreReport(fromHex(bytes)!)!;
     const { by, incarnation, serial, scores } = report;
-    expect({ by: hex(by), incarnation, serial, scores: Object.fromEntries(scores.map(({ aid, score }) => [hex(aid), score])) }).toEqual(value);
+    expect({
+      by: hex(by),
+      incarnation,
+      serial,
+      scores: Object.fromEntries(scores.map(({ aid, score }) => [hex(aid), score])),
+    }).toEqual(value);
     expect(after(founded, fromHex(bytes)!).whys).toEqual([]);
   });
 
@@ -57,18 +75,32 @@ describe('the vectors of scores', () => {
 
 describe('T-29: the mesh score', () => {
   test('is the lower median of what the present voters say, the member itself excepted', () => {
-    const { registry } = after(foundRegistry(mesh), said('ada', { eve: 9_000, ada: 10_000 }), said('bob', { eve: 2_000 }), said('cy', { eve: 5_000 }));
+    const { registry } = after(
+      foundRegistry(mesh),
+      said('ada', { eve: 9_000, ada: 10_000 }),
+      said('bob', { eve: 2_000 }),
+      said('cy', { eve: 5_000 }),
+    );
     expect(meshScoreOf(registry, textOf('eve'))).toBe(5_000);
     expect(meshScoreOf(registry, textOf('ada')), 'nobody scores itself').toBe(null);
-    expect(meshScoreOf(after(registry, said('dee', { eve: 9_000 })).registry, textOf('eve')), 'the lower of the two in the middle').toBe(5_000);
-    expect(meshScoreOf(withVoters(registry, ['ada', 'bob'].map(textOf), WALL), textOf('eve')), 'who votes no more says nothing').toBe(2_000);
+    expect(
+      meshScoreOf(after(registry, said('dee', { eve: 9_000 })).registry, textOf('eve')),
+      'the lower of the two in the middle',
+    ).toBe(5_000);
+    expect(
+      meshScoreOf(withVoters(registry, ['ada', 'bob'].map(textOf), WALL), textOf('eve')),
+      'who votes no more says nothing',
+    ).toBe(2_000);
   });
 
   test('fewer than half of the voters cannot move it out of what the honest ones say', () => {
     const score = fc.integer({ min: 0, max: 10_000 });
     fc.assert(
       fc.property(fc.tuple(score, score, score), score, (honest, lie) => {
-        const { registry } = after(foundRegistry(mesh), ...[lie, ...honest].map((ada, at) => said(NAMES[at + 1] ?? '', { ada })));
+        const { registry } = after(
+          foundRegistry(mesh),
+          ...[lie, ...honest].map((ada, at) => said(NAMES[at + 1] ?? '', { ada })),
+        );
         const counted = meshScoreOf(registry, textOf('ada')) ?? Number.NaN;
         expect(counted).toBeGreaterThanOrEqual(Math.min(...honest));
         expect(counted).toBeLessThanOrEqual(Math.max(...honest));
@@ -94,7 +126,11 @@ describe('T-29: the mesh score', () => {
   });
 
   test('remembers when it fell, and not when it rose', () => {
-    const risen = after(foundRegistry(mesh), said('ada', { eve: 5_000 }), said('ada', { eve: 9_000 }, { serial: 2 })).registry;
+    const risen = after(
+      foundRegistry(mesh),
+      said('ada', { eve: 5_000 }),
+      said('ada', { eve: 9_000 }, { serial: 2 }),
+    ).registry;
     expect(risen.scores.fellAt.size).toBe(0);
     const fallen = after(risen, said('ada', { eve: 6_000 }, { serial: 3 })).registry;
     expect(fallen.scores.fellAt.get(textOf('eve'))).toBe(WALL + risen.index);

@@ -14,14 +14,24 @@ import type { Registry } from './registry.ts';
 import { readScoreReport } from './score-report.ts';
 
 /** The registry with the report of a voter in it, or why it changes nothing. */
-export function applyScores(crypto: CryptoPort, registry: Registry, report: Uint8Array, at: Millis, voterKeys: VoterKeys): Registry | string {
+export function applyScores(
+  crypto: CryptoPort,
+  registry: Registry,
+  report: Uint8Array,
+  at: Millis,
+  voterKeys: VoterKeys,
+): Registry | string {
   const read = readScoreReport(report);
   if (read === undefined || !bytesEqual(read.said.meshId, registry.mesh.id)) return 'the scores are malformed';
   const { object, said } = read;
-  if (voterKeys(said.by)?.some((key) => verifyObject(crypto, key, LABELS.scores, object)) !== true) return 'the scores are not signed by a voter';
+  if (voterKeys(said.by)?.some((key) => verifyObject(crypto, key, LABELS.scores, object)) !== true)
+    return 'the scores are not signed by a voter';
   const voter = aidText(said.by);
   const known = registry.scores.reports.get(voter);
-  if (known !== undefined && (said.incarnation < known.incarnation || (said.incarnation === known.incarnation && said.serial <= known.serial)))
+  if (
+    known !== undefined &&
+    (said.incarnation < known.incarnation || (said.incarnation === known.incarnation && said.serial <= known.serial))
+  )
     return 'the scores are old';
   const scores = new Map([...(known?.scores ?? [])].filter(([text]) => registry.members.has(text)));
   for (const { aid, score } of said.scores) if (registry.members.has(aidText(aid))) scores.set(aidText(aid), score);

@@ -13,7 +13,9 @@ describe('names', () => {
       return name;
     });
     expect(names[0]).toBe('raspberrypi');
-    expect(names.slice(1)).toEqual(['bob', 'cy', 'dee'].map((who) => `raspberrypi-${fingerprintOf(aidOf(who)).slice(0, 4).toLowerCase()}`));
+    expect(names.slice(1)).toEqual(
+      ['bob', 'cy', 'dee'].map((who) => `raspberrypi-${fingerprintOf(aidOf(who)).slice(0, 4).toLowerCase()}`),
+    );
     expect(new Set(names).size).toBe(4);
   });
 
@@ -26,7 +28,8 @@ describe('names', () => {
       fc.property(fc.string({ unit: 'binary', maxLength: 80 }), fc.nat(3), (wanted, takenCount) => {
         const aid = aidOf('bob');
         const taken = new Set<string>();
-        for (let round = 0; round < takenCount; round += 1) taken.add(uniqueNodeName(wanted, aid, (key) => taken.has(key)).toLowerCase());
+        for (let round = 0; round < takenCount; round += 1)
+          taken.add(uniqueNodeName(wanted, aid, (key) => taken.has(key)).toLowerCase());
         const name = uniqueNodeName(wanted, aid, (key) => taken.has(key));
         expect(isNodeName(name)).toBe(true);
         expect(taken.has(name.toLowerCase())).toBe(false);

@@ -11,11 +11,15 @@ const NODE_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/;
 /** What is wrong with a mesh's name; `undefined` where nothing is. */
 export function meshNameFault(name: string): string | undefined {
   if (name.length === 0) return 'the mesh name is empty';
-  if (name.length > LIMITS.meshNameCharactersMax) return `the name has ${name.length} characters; ${LIMITS.meshNameCharactersMax} are allowed`;
+  if (name.length > LIMITS.meshNameCharactersMax)
+    return `the name has ${name.length} characters; ${LIMITS.meshNameCharactersMax} are allowed`;
   const odd = Array.from(name).find((character) => !/[A-Za-z0-9 ._-]/.test(character));
-  if (odd !== undefined) return `the name contains ${JSON.stringify(odd)}; letters A–Z, digits, space, ".", "_" and "-" are allowed`;
-  if (!/^[A-Za-z0-9]/.test(name) || !/[A-Za-z0-9]$/.test(name)) return 'the name must begin and end with a letter or a digit';
-  if (/^(?:[0-9a-fA-F]{16}|[0-9a-fA-F]{64})$/.test(name)) return 'the name looks like a mesh tag; include a letter after F';
+  if (odd !== undefined)
+    return `the name contains ${JSON.stringify(odd)}; letters A–Z, digits, space, ".", "_" and "-" are allowed`;
+  if (!/^[A-Za-z0-9]/.test(name) || !/[A-Za-z0-9]$/.test(name))
+    return 'the name must begin and end with a letter or a digit';
+  if (/^(?:[0-9a-fA-F]{16}|[0-9a-fA-F]{64})$/.test(name))
+    return 'the name looks like a mesh tag; include a letter after F';
   return undefined;
 }
 

@@ -15,7 +15,10 @@ describe('admission by token', () => {
     const { token } = home.invite({ expiresInMs: 60_000 });
     const approach = { kind: 'token', tokenId: token.tokenId } as const;
     home.wall = token.expiresAt - 1;
-    expect(home.judge('bob', approach)).toMatchObject({ kind: 'admit', draft: { role: 'member', name: 'bob', way: { kind: 'token' } } });
+    expect(home.judge('bob', approach)).toMatchObject({
+      kind: 'admit',
+      draft: { role: 'member', name: 'bob', way: { kind: 'token' } },
+    });
     home.wall = token.expiresAt;
     expect(home.judge('bob', approach)).toMatchObject({ kind: 'refuse', code: 'TOKEN_EXPIRED' });
     home.wall = token.expiresAt + 2_500;
@@ -31,9 +34,14 @@ describe('admission by token', () => {
     const { token } = home.invite();
     const approach = { kind: 'token', tokenId: token.tokenId } as const;
     const [first, second] = [home.judge('bob', approach), home.judge('eve', approach)];
-    if (first.kind !== 'admit' || second.kind !== 'admit') throw new Error('both are admitted before either is committed');
+    if (first.kind !== 'admit' || second.kind !== 'admit')
+      throw new Error('both are admitted before either is committed');
     expect(home.commit(home.sign(first)).kind).toBe('admitted');
-    expect(home.commit(home.sign(second))).toMatchObject({ kind: 'void', change: 'admit', why: expect.stringMatching(/ is used$/) });
+    expect(home.commit(home.sign(second))).toMatchObject({
+      kind: 'void',
+      change: 'admit',
+      why: expect.stringMatching(/ is used$/),
+    });
     expect([...home.registry.members.values()].map(({ name }) => name)).toEqual(['ada', 'bob']);
   });
 
@@ -62,7 +70,11 @@ describe('admission by token', () => {
     const approach = { kind: 'token', tokenId: token.tokenId } as const;
     home.admit('bob', approach);
     const decision = home.judge('eve', approach);
-    expect(decision).toMatchObject({ kind: 'refuse', code: 'TOKEN_USED', alarm: { code: 'TOKEN_REUSED', first: aidOf('bob'), second: aidOf('eve') } });
+    expect(decision).toMatchObject({
+      kind: 'refuse',
+      code: 'TOKEN_USED',
+      alarm: { code: 'TOKEN_REUSED', first: aidOf('bob'), second: aidOf('eve') },
+    });
     if (decision.kind !== 'refuse') throw new Error('refused');
     expect(decision.alarm!.text).toContain(fingerprintOf(aidOf('bob')));
     expect(decision.alarm!.text).toContain(fingerprintOf(aidOf('eve')));
@@ -91,7 +103,10 @@ describe('admission by token', () => {
   test('A-11: an unknown token is bad; a revoked one is over', () => {
     const home = new TestMesh();
     const { token } = home.invite();
-    expect(home.judge('bob', { kind: 'token', tokenId: bytesFor('unknown', 8) })).toMatchObject({ kind: 'refuse', code: 'TOKEN_BAD' });
+    expect(home.judge('bob', { kind: 'token', tokenId: bytesFor('unknown', 8) })).toMatchObject({
+      kind: 'refuse',
+      code: 'TOKEN_BAD',
+    });
     expect(home.commit({ kind: 'token-revoke', tokenId: token.tokenId, by: aidOf('ada') }).kind).toBe('token-revoked');
     expect(home.judge('bob', { kind: 'token', tokenId: token.tokenId })).toMatchObject({
       kind: 'refuse',
@@ -109,7 +124,10 @@ describe('admission by token', () => {
     ] as const) {
       const home = new TestMesh();
       const { token } = home.invite({ role: ceiling });
-      expect(home.judge('bob', { kind: 'token', tokenId: token.tokenId }, { role: wanted })).toMatchObject({ kind: 'admit', draft: { role: granted } });
+      expect(home.judge('bob', { kind: 'token', tokenId: token.tokenId }, { role: wanted })).toMatchObject({
+        kind: 'admit',
+        draft: { role: granted },
+      });
     }
   });
 
@@ -117,7 +135,10 @@ describe('admission by token', () => {
     const home = new TestMesh();
     const { token } = home.invite({ hardware: '10000000abcdef01' });
     const approach = { kind: 'token', tokenId: token.tokenId } as const;
-    expect(home.judge('bob', approach, { hardware: '10000000abcdef02' })).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED' });
+    expect(home.judge('bob', approach, { hardware: '10000000abcdef02' })).toMatchObject({
+      kind: 'refuse',
+      code: 'NOT_PERMITTED',
+    });
     expect(home.judge('bob', approach)).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED' });
     expect(home.judge('bob', approach, { hardware: '10000000abcdef01' }).kind).toBe('admit');
   });
@@ -129,14 +150,20 @@ describe('the four modes', () => {
     const { token } = home.invite();
     home.commit({ kind: 'setting', admission: 'closed' });
     expect(home.judge('bob', request)).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED' });
-    expect(home.judge('bob', { kind: 'token', tokenId: token.tokenId })).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED' });
+    expect(home.judge('bob', { kind: 'token', tokenId: token.tokenId })).toMatchObject({
+      kind: 'refuse',
+      code: 'NOT_PERMITTED',
+    });
     expect(home.judge('ada', asMember).kind).toBe('member');
   });
 
   test('A-15: in an approving mesh a request leads to the lobby, and past it once a person has approved', () => {
     const home = new TestMesh('approve');
     expect(home.judge('bob', request)).toEqual({ kind: 'lobby' });
-    home.lobby.enter({ aid: aidOf('bob'), name: 'bob', role: 'member', address: '', machine: '', capabilities: new Uint8Array(0) }, home.now);
+    home.lobby.enter(
+      { aid: aidOf('bob'), name: 'bob', role: 'member', address: '', machine: '', capabilities: new Uint8Array(0) },
+      home.now,
+    );
     expect(home.judge('bob', request)).toEqual({ kind: 'lobby' });
     home.lobby.approve(fingerprintOf(aidOf('bob')), aidOf('ada'), home.now);
     expect(home.admit('bob', request, { role: 'voter' })).toMatchObject({
@@ -149,7 +176,14 @@ describe('the four modes', () => {
     const home = new TestMesh('approve');
     for (let index = 0; index < 16; index += 1)
       home.lobby.enter(
-        { aid: bytesFor(`stranger ${index}`, 32), name: 'x', role: 'member', address: '', machine: '', capabilities: new Uint8Array(0) },
+        {
+          aid: bytesFor(`stranger ${index}`, 32),
+          name: 'x',
+          role: 'member',
+          address: '',
+          machine: '',
+          capabilities: new Uint8Array(0),
+        },
         home.now,
       );
     expect(home.judge('bob', request)).toMatchObject({ kind: 'refuse', code: 'LOBBY_FULL', retryAfterMs: 600_000 });
@@ -157,7 +191,10 @@ describe('the four modes', () => {
 
   test('A-18: a denied machine is refused with APPROVAL_DENIED', () => {
     const home = new TestMesh('approve');
-    home.lobby.enter({ aid: aidOf('bob'), name: 'bob', role: 'member', address: '', machine: '', capabilities: new Uint8Array(0) }, home.now);
+    home.lobby.enter(
+      { aid: aidOf('bob'), name: 'bob', role: 'member', address: '', machine: '', capabilities: new Uint8Array(0) },
+      home.now,
+    );
     home.lobby.deny(fingerprintOf(aidOf('bob')), 'not mine', home.now);
     expect(home.judge('bob', request)).toMatchObject({
       kind: 'refuse',
@@ -168,12 +205,19 @@ describe('the four modes', () => {
   });
 
   test('A-19: a mesh that admits by token refuses requests', () => {
-    expect(new TestMesh('token').judge('bob', request)).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED', why: expect.stringContaining('invite') });
+    expect(new TestMesh('token').judge('bob', request)).toMatchObject({
+      kind: 'refuse',
+      code: 'NOT_PERMITTED',
+      why: expect.stringContaining('invite'),
+    });
   });
 
   test('A-20: an open mesh admits whoever asks, into quarantine', () => {
     const home = new TestMesh('open');
-    expect(home.admit('bob', request, { role: 'voter' })).toMatchObject({ kind: 'admitted', member: { role: 'quarantine', way: { kind: 'open' } } });
+    expect(home.admit('bob', request, { role: 'voter' })).toMatchObject({
+      kind: 'admitted',
+      member: { role: 'quarantine', way: { kind: 'open' } },
+    });
   });
 });
 
@@ -191,8 +235,12 @@ describe('who is never admitted', () => {
 
   test('A-25: whoever looks for another mesh is told so; zeros mean whichever mesh', () => {
     const home = new TestMesh('open');
-    expect(home.judge('bob', request, { meshTag: bytesFor('other', 8) })).toMatchObject({ kind: 'refuse', code: 'MESH_MISMATCH' });
-    for (const meshTag of [null, new Uint8Array(8), home.mesh.tag]) expect(home.judge('bob', request, { meshTag }).kind).toBe('admit');
+    expect(home.judge('bob', request, { meshTag: bytesFor('other', 8) })).toMatchObject({
+      kind: 'refuse',
+      code: 'MESH_MISMATCH',
+    });
+    for (const meshTag of [null, new Uint8Array(8), home.mesh.tag])
+      expect(home.judge('bob', request, { meshTag }).kind).toBe('admit');
   });
 
   test('A-25: only nodes are admitted, and only members come as members', () => {
@@ -203,8 +251,14 @@ describe('who is never admitted', () => {
       { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(0), facts: new Map() },
       'operator',
     );
-    expect(home.judge('x', request, { established: identity.established })).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED' });
+    expect(home.judge('x', request, { established: identity.established })).toMatchObject({
+      kind: 'refuse',
+      code: 'NOT_PERMITTED',
+    });
     expect(home.judge('bob', asMember)).toMatchObject({ kind: 'refuse', code: 'NOT_PERMITTED' });
-    expect(home.judge('ada', asMember, { established: identityOf('ada').established })).toMatchObject({ kind: 'member', member: { voter: true } });
+    expect(home.judge('ada', asMember, { established: identityOf('ada').established })).toMatchObject({
+      kind: 'member',
+      member: { voter: true },
+    });
   });
 });

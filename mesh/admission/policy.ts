@@ -28,7 +28,10 @@ import {
 import { lesserRole, type Role } from './roles.ts';
 
 /** How the machine connects: HELLO's mode 0, 1 or 2. */
-export type ConnectionMode = { readonly kind: 'member' } | { readonly kind: 'token'; readonly tokenId: Uint8Array } | { readonly kind: 'request' };
+export type ConnectionMode =
+  | { readonly kind: 'member' }
+  | { readonly kind: 'token'; readonly tokenId: Uint8Array }
+  | { readonly kind: 'request' };
 
 /** A machine that the handshake has authenticated. */
 export interface Applicant {
@@ -76,7 +79,14 @@ export interface TokenAlarm {
 /** The codes with which admission refuses. */
 export type AdmissionRefusal = Extract<
   RefusalCode,
-  'TOKEN_BAD' | 'TOKEN_EXPIRED' | 'TOKEN_USED' | 'NOT_PERMITTED' | 'MESH_MISMATCH' | 'LOBBY_FULL' | 'IDENTITY_BARRED' | 'APPROVAL_DENIED'
+  | 'TOKEN_BAD'
+  | 'TOKEN_EXPIRED'
+  | 'TOKEN_USED'
+  | 'NOT_PERMITTED'
+  | 'MESH_MISMATCH'
+  | 'LOBBY_FULL'
+  | 'IDENTITY_BARRED'
+  | 'APPROVAL_DENIED'
 >;
 
 /** A refusal, with when to retry (null: retrying will not help). */
@@ -107,13 +117,23 @@ export function decideAdmission(applicant: Applicant, state: AdmissionState): Ad
     return refuse('MESH_MISMATCH', `${fingerprint} looks for mesh ${hex(wanted)}, this is ${hex(registry.mesh.tag)}`);
   const removal = removalOf(registry, aid);
   if (removal !== undefined)
-    return refuse('IDENTITY_BARRED', `${fingerprint} (${removal.name}) ${removalWords(removal)}; it needs a new identity to join again`);
+    return refuse(
+      'IDENTITY_BARRED',
+      `${fingerprint} (${removal.name}) ${removalWords(removal)}; it needs a new identity to join again`,
+    );
   const machine = bannedMachine(registry, established.binding);
-  if (machine !== undefined) return refuse('IDENTITY_BARRED', `${fingerprint} runs on the machine of ${machine.name}, which ${removalWords(machine)}`);
+  if (machine !== undefined)
+    return refuse(
+      'IDENTITY_BARRED',
+      `${fingerprint} runs on the machine of ${machine.name}, which ${removalWords(machine)}`,
+    );
   const member = memberOf(registry, aid);
   if (member !== undefined) return { kind: 'member', member };
   if (established.identityKind !== 'node')
-    return refuse('NOT_PERMITTED', `${fingerprint} is an identity of kind ${established.identityKind}; only nodes are admitted`);
+    return refuse(
+      'NOT_PERMITTED',
+      `${fingerprint} is an identity of kind ${established.identityKind}; only nodes are admitted`,
+    );
   if (registry.members.size >= LIMITS.membersMax)
     return refuse('NOT_PERMITTED', `the mesh has ${registry.members.size} members; ${LIMITS.membersMax} are allowed`);
   if (approach.kind === 'member') return refuse('NOT_PERMITTED', `${fingerprint} is not a member; it must join first`);
@@ -122,20 +142,44 @@ export function decideAdmission(applicant: Applicant, state: AdmissionState): Ad
 }
 
 /** Sign what was decided; the result is proposed to the ledger. */
-export function admission(crypto: CryptoPort, key: SignKey, registry: Registry, draft: AdmissionDraft, voter: Aid, wall: Millis): LedgerChange {
-  return { kind: 'admit', record: makeMembershipRecord(crypto, key, { ...draft, meshId: registry.mesh.id, voter, at: wall, basis: registry.index }) };
+export function admission(
+  crypto: CryptoPort,
+  key: SignKey,
+  registry: Registry,
+  draft: AdmissionDraft,
+  voter: Aid,
+  wall: Millis,
+): LedgerChange {
+  return {
+    kind: 'admit',
+    record: makeMembershipRecord(crypto, key, {
+      ...draft,
+      meshId: registry.mesh.id,
+      voter,
+      at: wall,
+      basis: registry.index,
+    }),
+  };
 }
 
 /**
  * Whether a handshake may begin with this token id, before any authentication. A used token passes, because only the handshake shows whether this is a second
  * user or the first one after a power cut.
  */
-export function judgeTokenNumber(registry: Registry, tokenId: Uint8Array, wall: Millis): { readonly kind: 'go'; readonly token: TokenState } | Refused {
+export function judgeTokenNumber(
+  registry: Registry,
+  tokenId: Uint8Array,
+  wall: Millis,
+): { readonly kind: 'go'; readonly token: TokenState } | Refused {
   const token = tokenOf(registry, tokenId);
   if (token === undefined) return refuse('TOKEN_BAD', `this mesh has made no invitation ${hex(tokenId)}`);
   const standing = tokenStanding(token, wall);
   if (standing === 'revoked') return refuse('TOKEN_EXPIRED', `invitation ${token.text} has been revoked`);
-  if (standing === 'expired') return refuse('TOKEN_EXPIRED', `invitation ${token.text} expired ${Math.ceil((wall - token.expiresAt) / 1_000)} s ago`);
+  if (standing === 'expired')
+    return refuse(
+      'TOKEN_EXPIRED',
+      `invitation ${token.text} expired ${Math.ceil((wall - token.expiresAt) / 1_000)} s ago`,
+    );
   return { kind: 'go', token };
 }
 
@@ -166,11 +210,20 @@ function byRequest(applicant: Applicant, { registry, lobby, now }: AdmissionStat
     case 'approve': {
       const standing = lobby.standing(applicant.established.aid, now);
       if (standing.kind === 'approved' && standing.entry.approvedBy !== null)
-        return admit(applicant, registry, lesserRole(applicant.role, 'member'), { kind: 'approval', by: standing.entry.approvedBy });
+        return admit(applicant, registry, lesserRole(applicant.role, 'member'), {
+          kind: 'approval',
+          by: standing.entry.approvedBy,
+        });
       if (standing.kind === 'denied')
-        return { ...refuse('APPROVAL_DENIED', `an operator denied this request: ${standing.reason}`), retryAfterMs: standing.retryAfterMs };
+        return {
+          ...refuse('APPROVAL_DENIED', `an operator denied this request: ${standing.reason}`),
+          retryAfterMs: standing.retryAfterMs,
+        };
       if (standing.kind === 'full')
-        return { ...refuse('LOBBY_FULL', `${LIMITS.lobbyEntriesMax} machines already wait for approval`), retryAfterMs: standing.retryAfterMs };
+        return {
+          ...refuse('LOBBY_FULL', `${LIMITS.lobbyEntriesMax} machines already wait for approval`),
+          retryAfterMs: standing.retryAfterMs,
+        };
       return { kind: 'lobby' };
     }
     case 'token':
@@ -181,7 +234,16 @@ function byRequest(applicant: Applicant, { registry, lobby, now }: AdmissionStat
 
 function admit({ established, name }: Applicant, registry: Registry, role: Role, way: AdmissionWay): AdmissionDecision {
   const { aid, head } = established;
-  return { kind: 'admit', draft: { aid, establishment: head, role, name: uniqueNodeName(name, aid, (key) => isNameTaken(registry, key)), way } };
+  return {
+    kind: 'admit',
+    draft: {
+      aid,
+      establishment: head,
+      role,
+      name: uniqueNodeName(name, aid, (key) => isNameTaken(registry, key)),
+      way,
+    },
+  };
 }
 
 // With a multi-use token, an excess use does not show which user stole it.
@@ -189,7 +251,12 @@ function reuseAlarm(token: TokenState, second: Aid, { registry, levelOf }: Admis
   const [first] = token.usedBy;
   if (first === undefined || token.uses !== 1) return null;
   const member = memberOf(registry, first);
-  const suspends = member !== undefined && !member.voter && member.suspended === null && member.admission !== 'verified' && levelOf(first) < 2;
+  const suspends =
+    member !== undefined &&
+    !member.voter &&
+    member.suspended === null &&
+    member.admission !== 'verified' &&
+    levelOf(first) < 2;
   const what = suspends
     ? `${member.name} (${fingerprintOf(first)}) is suspended until an operator approves it`
     : `${member?.name ?? 'the first'} (${fingerprintOf(first)}) ${(member?.suspended ?? null) === null ? 'stays as it is' : 'is suspended already'}`;

@@ -8,7 +8,16 @@ import type { Established } from '#mesh/hcth/establishment.ts';
 import { fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { type VoterKeys, verifyMembershipRecord } from './membership-record.ts';
-import { bannedMachine, effectiveRole, type Member, memberOf, type Registry, removalOf, removalWords, voterKeysOf } from './registry.ts';
+import {
+  bannedMachine,
+  effectiveRole,
+  type Member,
+  memberOf,
+  type Registry,
+  removalOf,
+  removalWords,
+  voterKeysOf,
+} from './registry.ts';
 import type { Role } from './roles.ts';
 
 /** A member and how it was proved, or a refusal. */
@@ -43,24 +52,49 @@ export function judgePresentedRecord(
     };
   const machine = bannedMachine(registry, peer.binding);
   if (machine !== undefined)
-    return { kind: 'refuse', code: 'IDENTITY_BARRED', why: `${fingerprint} runs on the machine of ${machine.name}, which ${removalWords(machine)}` };
+    return {
+      kind: 'refuse',
+      code: 'IDENTITY_BARRED',
+      why: `${fingerprint} runs on the machine of ${machine.name}, which ${removalWords(machine)}`,
+    };
   const member = memberOf(registry, peer.aid);
   if (member !== undefined) {
     const continues = peer.digests.some((digest) => bytesEqual(digest, member.establishment));
     if (continues) return { kind: 'member', role: effectiveRole(member), name: member.name, by: 'ledger' };
     // The ledger knows of the rotation even where this node has never met the member.
     return usesReplacedKey(member, peer)
-      ? { kind: 'refuse', code: 'IDENTITY_STALE', why: `${fingerprint} uses the key of rotation ${peer.rotations}, which a later rotation has replaced` }
-      : { kind: 'refuse', code: 'IDENTITY_BAD', why: `${fingerprint} shows keys that do not continue those it was admitted with` };
+      ? {
+          kind: 'refuse',
+          code: 'IDENTITY_STALE',
+          why: `${fingerprint} uses the key of rotation ${peer.rotations}, which a later rotation has replaced`,
+        }
+      : {
+          kind: 'refuse',
+          code: 'IDENTITY_BAD',
+          why: `${fingerprint} shows keys that do not continue those it was admitted with`,
+        };
   }
-  if (record === null) return { kind: 'refuse', code: 'NOT_PERMITTED', why: `${fingerprint} is not a member and carries no membership record` };
+  if (record === null)
+    return {
+      kind: 'refuse',
+      code: 'NOT_PERMITTED',
+      why: `${fingerprint} is not a member and carries no membership record`,
+    };
   const verdict = verifyMembershipRecord(crypto, record, registry.mesh.id, voterKeys);
   if (verdict.kind === 'bad') return { kind: 'refuse', code: 'NOT_PERMITTED', why: `${fingerprint}: ${verdict.why}` };
   const { aid, establishment, role, name } = verdict.record;
   if (!bytesEqual(aid, peer.aid))
-    return { kind: 'refuse', code: 'NOT_PERMITTED', why: `${fingerprint} carries the membership record of ${fingerprintOf(aid)}` };
+    return {
+      kind: 'refuse',
+      code: 'NOT_PERMITTED',
+      why: `${fingerprint} carries the membership record of ${fingerprintOf(aid)}`,
+    };
   if (!peer.digests.some((digest) => bytesEqual(digest, establishment)))
-    return { kind: 'refuse', code: 'IDENTITY_BAD', why: `${fingerprint} shows keys that do not continue those it was admitted with` };
+    return {
+      kind: 'refuse',
+      code: 'IDENTITY_BAD',
+      why: `${fingerprint} shows keys that do not continue those it was admitted with`,
+    };
   return { kind: 'member', role, name, by: 'record' };
 }
 

@@ -10,9 +10,12 @@ const SAID_MAX = 8;
 /** The differences in words, most important first; empty where people would notice nothing. */
 export function registryDifference(from: Registry, to: Registry, wall: Millis): readonly string[] {
   const said: string[] = [];
-  for (const [text, { name, bar }] of from.removed) if (bar !== null && to.removed.get(text)?.bar == null) said.push(`${name} is not barred`);
-  for (const [text, { name, bar }] of to.removed) if (bar !== null && from.removed.get(text)?.bar == null) said.push(`${name} is barred`);
-  for (const [text, { name }] of from.members) if (!to.members.has(text) && to.removed.get(text)?.bar == null) said.push(`${name} is not a member`);
+  for (const [text, { name, bar }] of from.removed)
+    if (bar !== null && to.removed.get(text)?.bar == null) said.push(`${name} is not barred`);
+  for (const [text, { name, bar }] of to.removed)
+    if (bar !== null && from.removed.get(text)?.bar == null) said.push(`${name} is barred`);
+  for (const [text, { name }] of from.members)
+    if (!to.members.has(text) && to.removed.get(text)?.bar == null) said.push(`${name} is not a member`);
   for (const [text, { name, role }] of to.members) {
     const before = from.members.get(text);
     if (before === undefined) said.push(`${name} is a member`);

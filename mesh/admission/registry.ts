@@ -5,7 +5,14 @@
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
-import { type Aid, aidText, type AidText, fingerprintOf, parseAid, parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import {
+  type Aid,
+  aidText,
+  type AidText,
+  fingerprintOf,
+  parseAid,
+  parseFingerprint,
+} from '#mesh/hcth/identity-text.ts';
 import type { AdmissionKind, Grant } from '#mesh/wire/access-names.ts';
 import type { Mesh } from './genesis.ts';
 import type { BanCause, BannedBindingKind } from './entries.ts';
@@ -139,13 +146,15 @@ export function findMember(registry: Registry, typed: string): Member | undefine
   const fingerprint = parseFingerprint(who);
   const key = nameKey(who);
   // A name is never a complete fingerprint (names.ts), so at most one of the two applies.
-  for (const member of registry.members.values()) if (member.fingerprint === fingerprint || nameKey(member.name) === key) return member;
+  for (const member of registry.members.values())
+    if (member.fingerprint === fingerprint || nameKey(member.name) === key) return member;
   return undefined;
 }
 
 /** Whether a member other than `except` has this name. */
 export function isNameTaken(registry: Registry, key: string, except?: Aid): boolean {
-  for (const member of registry.members.values()) if (nameKey(member.name) === key && !(except !== undefined && bytesEqual(member.aid, except))) return true;
+  for (const member of registry.members.values())
+    if (nameKey(member.name) === key && !(except !== undefined && bytesEqual(member.aid, except))) return true;
   return false;
 }
 
@@ -159,7 +168,9 @@ export function removalWords(removed: RemovedIdentity): string {
   if (removed.how === 'leave') return 'has left the mesh';
   if (removed.how === 'forget') return 'was removed from the mesh';
   if (removed.bar !== null) return `is banned (${removed.bar.reason})`;
-  return removed.successor === null ? 'is closed' : `is closed; ${fingerprintOf(removed.successor)} has taken its place`;
+  return removed.successor === null
+    ? 'is closed'
+    : `is closed; ${fingerprintOf(removed.successor)} has taken its place`;
 }
 
 /** Why an identity will not be admitted again; `undefined` where it may be. */
@@ -168,7 +179,10 @@ export function removalOf(registry: Registry, aid: Aid): RemovedIdentity | undef
 }
 
 /** The ban that covers this machine's hardware binding, under any identity. */
-export function bannedMachine(registry: Registry, binding: { readonly kind: string; readonly digest: Uint8Array }): RemovedIdentity | undefined {
+export function bannedMachine(
+  registry: Registry,
+  binding: { readonly kind: string; readonly digest: Uint8Array },
+): RemovedIdentity | undefined {
   for (const removed of registry.removed.values()) {
     const barred = removed.bar?.binding;
     if (barred != null && barred.kind === binding.kind && bytesEqual(barred.digest, binding.digest)) return removed;
@@ -206,7 +220,9 @@ export function voterKeysOf(registry: Registry): VoterKeys {
 
 /** The registry with the voters that the log's configuration names from then on. */
 export function withVoters(registry: Registry, voters: readonly AidText[], at: Millis): Registry {
-  const members = new Map([...registry.members].map(([text, member]) => [text, { ...member, voter: voters.includes(text) }]));
+  const members = new Map(
+    [...registry.members].map(([text, member]) => [text, { ...member, voter: voters.includes(text) }]),
+  );
   return { ...registry, members, votedAt: voters.length > votersOf(registry).length ? at : registry.votedAt };
 }
 

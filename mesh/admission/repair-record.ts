@@ -28,7 +28,13 @@ export interface RepairRecord {
 }
 
 export function encodeRepair({ heir, membership, voters, lost, reason }: RepairRecord): Uint8Array {
-  return encodeFields({ e: heir.events.map(({ body, sig }) => ({ b: body, s: sig })), m: membership, v: [...voters], l: [...lost], r: reason });
+  return encodeFields({
+    e: heir.events.map(({ body, sig }) => ({ b: body, s: sig })),
+    m: membership,
+    v: [...voters],
+    l: [...lost],
+    r: reason,
+  });
 }
 
 /** Undefined if the body is malformed or its keys are invalid. */

@@ -75,14 +75,18 @@ describe('the vectors of establishment logs with rotations', () => {
 
   test.each(rotations.vectors)('$rule: $name', ({ events, error }) => {
     const verdict = verifyEstablishment(crypto, open(events));
-    if (error === undefined) expect(verdict).toMatchObject({ kind: 'valid', established: { rotations: events.length - 1 } });
+    if (error === undefined)
+      expect(verdict).toMatchObject({ kind: 'valid', established: { rotations: events.length - 1 } });
     else expect(verdict).toMatchObject({ kind: 'bad', at: events.length - 1, why: expect.stringContaining(error) });
   });
 
   test('H-7: two valid logs with different events at one place are a conflict', () => {
     const [a, b] = rotations.conflict.logs.map(({ events }) => verifyEstablishment(crypto, open(events)));
     if (a?.kind !== 'valid' || b?.kind !== 'valid') throw new Error('both are valid by themselves');
-    expect(relateEstablishment(a.established, b.established)).toMatchObject({ kind: 'conflict', at: rotations.conflict.at });
+    expect(relateEstablishment(a.established, b.established)).toMatchObject({
+      kind: 'conflict',
+      at: rotations.conflict.at,
+    });
   });
 });
 
@@ -90,7 +94,11 @@ describe('the vectors of next keys', () => {
   test.each(nextKeys.accepted)('H-64: $name is read', ({ text, value }) => {
     const read = parseNextKey(crypto, text);
     if (read.kind !== 'key') throw new Error(read.why);
-    expect({ fingerprint: nextKeyFingerprint(read.key), rotation: read.key.rotation, seed: hex(read.key.seed) }).toEqual(value);
+    expect({
+      fingerprint: nextKeyFingerprint(read.key),
+      rotation: read.key.rotation,
+      seed: hex(read.key.seed),
+    }).toEqual(value);
     expect(nextKeyText(crypto, aidOf('ada'), read.key.rotation, read.key.seed).length).toBe(99);
   });
 

@@ -40,13 +40,28 @@ export const NO_SCORES: MeshScores = { reports: new Map(), fellAt: new Map() };
 const ITEM_BYTES = 34;
 
 /** Signs a report, as the body of a `scores` entry. */
-export function makeScoreReport(crypto: CryptoPort, key: SignKey, { meshId, by, incarnation, serial, scores }: ScoreReport): Uint8Array {
-  const items = scores.slice(0, LIMITS.scoresPerEntryMax).map(({ aid, score }) => concat(aid, Uint8Array.of(score >> 8, score & 255)));
-  return packObject(signObject(crypto, key, LABELS.scores, encodeFields({ v: 1, m: meshId, a: by, i: incarnation, n: serial, s: concat(...items) })));
+export function makeScoreReport(
+  crypto: CryptoPort,
+  key: SignKey,
+  { meshId, by, incarnation, serial, scores }: ScoreReport,
+): Uint8Array {
+  const items = scores
+    .slice(0, LIMITS.scoresPerEntryMax)
+    .map(({ aid, score }) => concat(aid, Uint8Array.of(score >> 8, score & 255)));
+  return packObject(
+    signObject(
+      crypto,
+      key,
+      LABELS.scores,
+      encodeFields({ v: 1, m: meshId, a: by, i: incarnation, n: serial, s: concat(...items) }),
+    ),
+  );
 }
 
 /** Decodes a report without verifying it; undefined if malformed. */
-export function readScoreReport(packed: Uint8Array): { readonly object: SignedObject; readonly said: ScoreReport } | undefined {
+export function readScoreReport(
+  packed: Uint8Array,
+): { readonly object: SignedObject; readonly said: ScoreReport } | undefined {
   const object = unpackObject(packed, LIMITS.entryBytesMax);
   const said = object === undefined ? undefined : readBody(object.body);
   return object === undefined || said === undefined ? undefined : { object, said };
@@ -63,6 +78,9 @@ function readBody(body: Uint8Array): ScoreReport | undefined {
     const item = packed.subarray(at * ITEM_BYTES, (at + 1) * ITEM_BYTES);
     return { aid: item.slice(0, 32), score: (item[32] ?? 0) * 256 + (item[33] ?? 0) };
   });
-  fields.require(packed.length % ITEM_BYTES === 0 && scores.length > 0 && scores.every(({ score }) => score <= 10_000), 'the scores are malformed');
+  fields.require(
+    packed.length % ITEM_BYTES === 0 && scores.length > 0 && scores.every(({ score }) => score <= 10_000),
+    'the scores are malformed',
+  );
   return fields.sound ? { meshId, by, incarnation, serial, scores } : undefined;
 }

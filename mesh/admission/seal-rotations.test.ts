@@ -16,7 +16,13 @@ import { VoterLog } from './voter-log.ts';
 function rotated(identity: Identity, times = 1): Identity {
   let now = identity;
   for (let round = 0; round < times; round += 1) {
-    const next = rotateIdentity(crypto, now.established, now.nextSeed!, now.signKey, bytesFor(`round ${round}`, ROTATION_RANDOM_BYTES));
+    const next = rotateIdentity(
+      crypto,
+      now.established,
+      now.nextSeed!,
+      now.signKey,
+      bytesFor(`round ${round}`, ROTATION_RANDOM_BYTES),
+    );
     if (next.kind !== 'rotated') throw new Error(next.why);
     now = next.identity;
   }
@@ -33,12 +39,22 @@ describe('rotations in the ledger', () => {
     const twice = rotated(bob, 2);
     const change = decideSeal(mesh.registry, twice.established);
     expect(change?.events).toHaveLength(2);
-    expect(mesh.commit(change!)).toMatchObject({ kind: 'rotated', member: { name: 'bob' }, rotation: { number: 2, cause: 'planned' } });
-    expect(memberOf(mesh.registry, aidOf('bob'))).toMatchObject({ establishment: twice.established.head, rotatedAt: mesh.wall, name: 'bob', role: 'member' });
+    expect(mesh.commit(change!)).toMatchObject({
+      kind: 'rotated',
+      member: { name: 'bob' },
+      rotation: { number: 2, cause: 'planned' },
+    });
+    expect(memberOf(mesh.registry, aidOf('bob'))).toMatchObject({
+      establishment: twice.established.head,
+      rotatedAt: mesh.wall,
+      name: 'bob',
+      role: 'member',
+    });
     const judge = (identity: Identity) => judgePresentedRecord(crypto, mesh.registry, identity.established, null);
     expect(judge(twice)).toMatchObject({ kind: 'member' });
     expect(judge(rotated(bob, 3))).toMatchObject({ kind: 'member' });
-    for (const times of [0, 1]) expect(judge(rotated(bob, times))).toMatchObject({ kind: 'refuse', code: 'IDENTITY_STALE' });
+    for (const times of [0, 1])
+      expect(judge(rotated(bob, times))).toMatchObject({ kind: 'refuse', code: 'IDENTITY_STALE' });
     expect(judgePresentedRecord(crypto, before, bob.established, null)).toMatchObject({ kind: 'member' });
     expect(decideSeal(mesh.registry, twice.established)).toBe(undefined);
   });
@@ -47,9 +63,18 @@ describe('rotations in the ledger', () => {
     const mesh = new TestMesh();
     mesh.join('bob');
     mesh.commit(decideSeal(mesh.registry, rotated(bob).established)!);
-    const other = rotateIdentity(crypto, bob.established, bob.nextSeed!, null, bytesFor('other', ROTATION_RANDOM_BYTES));
+    const other = rotateIdentity(
+      crypto,
+      bob.established,
+      bob.nextSeed!,
+      null,
+      bytesFor('other', ROTATION_RANDOM_BYTES),
+    );
     if (other.kind !== 'rotated') throw new Error(other.why);
-    expect(judgePresentedRecord(crypto, mesh.registry, other.identity.established, null)).toMatchObject({ kind: 'refuse', code: 'IDENTITY_BAD' });
+    expect(judgePresentedRecord(crypto, mesh.registry, other.identity.established, null)).toMatchObject({
+      kind: 'refuse',
+      code: 'IDENTITY_BAD',
+    });
     expect(decideSeal(mesh.registry, other.identity.established)).toBe(undefined);
     expect(mesh.commit({ kind: 'rotate', aid: aidOf('bob'), events: [other.event] })).toMatchObject({
       kind: 'void',
@@ -60,7 +85,10 @@ describe('rotations in the ledger', () => {
   test('A-40: rotations of strangers, of somebody else, out of order or signed by another key change nothing', () => {
     const mesh = new TestMesh();
     mesh.join('bob');
-    const [one, two] = [rotated(bob), rotated(bob, 2)].map(({ established }) => established.events.at(-1)!) as [never, never];
+    const [one, two] = [rotated(bob), rotated(bob, 2)].map(({ established }) => established.events.at(-1)!) as [
+      never,
+      never,
+    ];
     const { established } = bob;
     const unsigned = {
       ...makeRotation(crypto, bob.signKey, null, {
@@ -99,7 +127,10 @@ describe('rotations in the ledger', () => {
       staticKey: bytesFor('s', 32),
       nextDigest: bytesFor('n', 32),
     });
-    expect(mesh.commit({ kind: 'rotate', aid: aidOf('ada'), events: [forged] })).toMatchObject({ kind: 'void', why: expect.stringContaining('does not hold') });
+    expect(mesh.commit({ kind: 'rotate', aid: aidOf('ada'), events: [forged] })).toMatchObject({
+      kind: 'void',
+      why: expect.stringContaining('does not hold'),
+    });
     expect(keyNow()).toEqual(mesh.ada.signKey.publicKey);
     mesh.commit(decideSeal(mesh.registry, after.established)!);
     expect(keyNow()).toEqual(after.signKey.publicKey);
@@ -133,7 +164,11 @@ describe('rotations in the ledger', () => {
     mesh.join('bob');
     const many = rotated(bob, 20);
     const counts: number[] = [];
-    for (let change = decideSeal(mesh.registry, many.established); change !== undefined; change = decideSeal(mesh.registry, many.established)) {
+    for (
+      let change = decideSeal(mesh.registry, many.established);
+      change !== undefined;
+      change = decideSeal(mesh.registry, many.established)
+    ) {
       counts.push(change.events.length);
       expect(encodeChange(change).body.length).toBeLessThanOrEqual(3_072);
       mesh.commit(change);
@@ -149,19 +184,29 @@ describe('closed identities', () => {
     mesh.join('cy');
     const decision = decideClosing(mesh.registry, aidOf('bob'), aidOf('cy'), aidOf('ada'));
     if (decision.kind !== 'remove') throw new Error(decision.why);
-    expect(mesh.commit(decision.change)).toMatchObject({ kind: 'removed', removed: { how: 'close', successor: aidOf('cy'), at: mesh.wall } });
+    expect(mesh.commit(decision.change)).toMatchObject({
+      kind: 'removed',
+      removed: { how: 'close', successor: aidOf('cy'), at: mesh.wall },
+    });
     expect(judgePresentedRecord(crypto, mesh.registry, bob.established, null)).toMatchObject({
       kind: 'refuse',
       code: 'IDENTITY_BARRED',
       why: expect.stringContaining('has taken its place'),
     });
     const { token } = mesh.invite();
-    expect(mesh.judge('bob', { kind: 'token', tokenId: token.tokenId })).toMatchObject({ kind: 'refuse', code: 'IDENTITY_BARRED' });
+    expect(mesh.judge('bob', { kind: 'token', tokenId: token.tokenId })).toMatchObject({
+      kind: 'refuse',
+      code: 'IDENTITY_BARRED',
+    });
     expect(decideClosing(mesh.registry, aidOf('ada'), null, aidOf('cy')).kind).toBe('refuse');
     expect(decideClosing(mesh.registry, aidOf('cy'), null, aidOf('cy')).kind).toBe('refuse');
     expect(decideClosing(mesh.registry, aidOf('bob'), null, aidOf('ada')).kind).toBe('refuse');
-    expect(mesh.commit({ kind: 'close', aid: aidOf('ada'), successor: null, by: aidOf('cy') })).toMatchObject({ kind: 'void' });
-    expect(mesh.commit({ kind: 'close', aid: aidOf('cy'), successor: aidOf('cy'), by: aidOf('ada') })).toMatchObject({ kind: 'void' });
+    expect(mesh.commit({ kind: 'close', aid: aidOf('ada'), successor: null, by: aidOf('cy') })).toMatchObject({
+      kind: 'void',
+    });
+    expect(mesh.commit({ kind: 'close', aid: aidOf('cy'), successor: aidOf('cy'), by: aidOf('ada') })).toMatchObject({
+      kind: 'void',
+    });
   });
 
   test('A-40, A-41: both entries read back as written, and a malformed one is none', () => {
@@ -175,8 +220,12 @@ describe('closed identities', () => {
       expect([again.kind, hex(again.body)]).toEqual([kind, hex(body)]);
       expect(decodeChange(kind, body.subarray(0, -1))).toBe(undefined);
     }
-    expect(decodeChange('rotate', encodeChange({ kind: 'rotate', aid: aidOf('bob'), events: [] }).body)).toBe(undefined);
+    expect(decodeChange('rotate', encodeChange({ kind: 'rotate', aid: aidOf('bob'), events: [] }).body)).toBe(
+      undefined,
+    );
     const nine = Array.from({ length: 9 }, () => bob.established.events[0]!);
-    expect(decodeChange('rotate', encodeChange({ kind: 'rotate', aid: aidOf('bob'), events: nine }).body)).toBe(undefined);
+    expect(decodeChange('rotate', encodeChange({ kind: 'rotate', aid: aidOf('bob'), events: nine }).body)).toBe(
+      undefined,
+    );
   });
 });

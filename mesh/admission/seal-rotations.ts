@@ -16,10 +16,18 @@ import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { type Member, memberOf, type Registry } from './registry.ts';
 
 /** A registry with the rotations sealed, or why they are not. */
-export type SealOutcome = { readonly registry: Registry; readonly seal: { readonly member: Member; readonly rotation: Rotation } } | string;
+export type SealOutcome =
+  | { readonly registry: Registry; readonly seal: { readonly member: Member; readonly rotation: Rotation } }
+  | string;
 
 /** Fold the rotations of one member. */
-export function sealRotations(crypto: CryptoPort, registry: Registry, aid: Aid, events: readonly SignedObject[], at: Millis): SealOutcome {
+export function sealRotations(
+  crypto: CryptoPort,
+  registry: Registry,
+  aid: Aid,
+  events: readonly SignedObject[],
+  at: Millis,
+): SealOutcome {
   const member = memberOf(registry, aid);
   if (member === undefined) return `${fingerprintOf(aid)} is not a member`;
   let head = member.establishment;
@@ -29,7 +37,8 @@ export function sealRotations(crypto: CryptoPort, registry: Registry, aid: Aid, 
     const rotation = decodeRotation(event.body);
     if (rotation === undefined || !bytesEqual(rotation.aid, aid) || !bytesEqual(rotation.previous, head))
       return `a rotation does not continue the keys of ${member.name} that the ledger knows`;
-    if (!verifyObject(crypto, rotation.signKey, LABELS.rotation, event)) return `a rotation of ${member.name} is not signed by the key it reveals`;
+    if (!verifyObject(crypto, rotation.signKey, LABELS.rotation, event))
+      return `a rotation of ${member.name} is not signed by the key it reveals`;
     former.push(head);
     head = objectDigest(crypto, LABELS.rotation, event.body);
     last = rotation;
@@ -48,7 +57,11 @@ export function sealRotations(crypto: CryptoPort, registry: Registry, aid: Aid, 
 }
 
 /** The log after all of the events; `undefined` where one does not continue it. */
-export function extendByAll(crypto: CryptoPort, log: Established, events: readonly SignedObject[]): Established | undefined {
+export function extendByAll(
+  crypto: CryptoPort,
+  log: Established,
+  events: readonly SignedObject[],
+): Established | undefined {
   let extended = log;
   for (const event of events) {
     const verdict = extendEstablishment(crypto, extended, event);
@@ -59,7 +72,10 @@ export function extendByAll(crypto: CryptoPort, log: Established, events: readon
 }
 
 /** The rotations of a verified key log that the ledger lacks; undefined if it has them all, or has a different log. */
-export function decideSeal(registry: Registry, log: Established): Extract<LedgerChange, { kind: 'rotate' }> | undefined {
+export function decideSeal(
+  registry: Registry,
+  log: Established,
+): Extract<LedgerChange, { kind: 'rotate' }> | undefined {
   const member = memberOf(registry, log.aid);
   const known = member === undefined ? -1 : log.digests.findIndex((digest) => bytesEqual(digest, member.establishment));
   const events = known < 0 ? [] : log.events.slice(known + 1, known + 1 + LIMITS.rotationsPerEntryMax);

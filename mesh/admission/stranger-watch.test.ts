@@ -2,13 +2,17 @@ import { describe, expect, test } from 'vitest';
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts';
 import { type Machine, StrangerWatch } from './stranger-watch.ts';
 
-const at = (mono: number): { readonly mono: number; readonly wall: number } => ({ mono, wall: 1_800_000_000_000 + mono });
+const at = (mono: number): { readonly mono: number; readonly wall: number } => ({
+  mono,
+  wall: 1_800_000_000_000 + mono,
+});
 const from = (address: string, mac: string | null = null): Machine => ({ key: mac ?? address, mac, address });
 
 describe('many identities of one machine', () => {
   test('A-27 are one alert, a little after the fifth, that names the machine and all its addresses', () => {
     const watch = new StrangerWatch();
-    for (let index = 0; index < 50; index += 1) watch.identity(from(`10.0.0.${index % 4}`, '02:00:00:00:00:aa'), `rn1-${index}`, at(index * 10));
+    for (let index = 0; index < 50; index += 1)
+      watch.identity(from(`10.0.0.${index % 4}`, '02:00:00:00:00:aa'), `rn1-${index}`, at(index * 10));
     watch.turnedAway(from('10.0.0.9', '02:00:00:00:00:aa'), at(600));
     expect(watch.wakeAt).toBe(40 + LIMITS.strangerAlertDelayMs);
     expect(watch.tick(at(700))).toEqual([]);
@@ -40,9 +44,11 @@ describe('many identities of one machine', () => {
   test('A-27 remembers a bounded number of machines, and an alert is the last to go', () => {
     const watch = new StrangerWatch();
     for (let index = 0; index < 6; index += 1) watch.identity(from('guilty'), `rn1-${index}`, at(index));
-    for (let index = 0; index < LIMITS.strangerMachinesMax * 3; index += 1) watch.identity(from(`other ${index}`), 'rn1', at(100 + index));
+    for (let index = 0; index < LIMITS.strangerMachinesMax * 3; index += 1)
+      watch.identity(from(`other ${index}`), 'rn1', at(100 + index));
     expect(watch.alerts).toHaveLength(1);
-    for (let index = 0; index < LIMITS.strangerIdentitiesMax * 2; index += 1) watch.identity(from('guilty'), `rn1-x${index}`, at(1_000));
+    for (let index = 0; index < LIMITS.strangerIdentitiesMax * 2; index += 1)
+      watch.identity(from('guilty'), `rn1-x${index}`, at(1_000));
     expect(watch.alerts[0]?.identities).toBe(LIMITS.strangerIdentitiesMax);
   });
 

@@ -75,7 +75,8 @@ export class StrangerWatch {
         group.announceAt = NEVER;
         due.push(viewOf(group));
       }
-      if (now.mono - group.lastMono >= (isAlert(group) ? LIMITS.strangerAlertKeptMs : LIMITS.strangerWindowMs)) this.#groups.delete(key);
+      if (now.mono - group.lastMono >= (isAlert(group) ? LIMITS.strangerAlertKeptMs : LIMITS.strangerWindowMs))
+        this.#groups.delete(key);
     }
     return due;
   }
@@ -115,7 +116,10 @@ export class StrangerWatch {
     let least: { readonly key: string; readonly group: Group } | undefined;
     for (const [key, group] of this.#groups) {
       const isLess = least === undefined || group.identities.size < least.group.identities.size;
-      const isOlder = least !== undefined && group.identities.size === least.group.identities.size && group.lastMono < least.group.lastMono;
+      const isOlder =
+        least !== undefined &&
+        group.identities.size === least.group.identities.size &&
+        group.lastMono < least.group.lastMono;
       if (isLess || isOlder) least = { key, group };
     }
     if (least !== undefined) this.#groups.delete(least.key);

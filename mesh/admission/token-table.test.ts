@@ -18,7 +18,8 @@ test('a table holds what a Map would, in its order, and those before it stay as 
       });
       for (const { table, model } of history) {
         expect(table.all).toEqual([...model.values()]);
-        for (const text of [...NUMBERS, 'no number']) expect([table.has(text), table.get(text)]).toEqual([model.has(text), model.get(text)]);
+        for (const text of [...NUMBERS, 'no number'])
+          expect([table.has(text), table.get(text)]).toEqual([model.has(text), model.get(text)]);
       }
     }),
   );

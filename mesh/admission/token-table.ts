@@ -37,7 +37,9 @@ export class TokenTable<Token extends { readonly text: string }> {
   /** A copy reduced towards `countMax` by dropping the oldest invitations for which `mayGo` holds. */
   trimmed(countMax: number, mayGo: (token: Token) => boolean): TokenTable<Token> {
     const at = this.all.length > countMax ? this.all.findIndex(mayGo) : -1;
-    return at < 0 ? this : new TokenTable(this.all.toSpliced(at, 1), this.#marks.toSpliced(at, 1)).trimmed(countMax, mayGo);
+    return at < 0
+      ? this
+      : new TokenTable(this.all.toSpliced(at, 1), this.#marks.toSpliced(at, 1)).trimmed(countMax, mayGo);
   }
 
   #placeOf(text: string): number {

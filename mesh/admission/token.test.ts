@@ -67,19 +67,27 @@ describe('the token text', () => {
     expect(parseToken(' \n')).toMatchObject({ fault: 'empty' });
     expect(parseToken('hello')).toMatchObject({ fault: 'no-token' });
     expect(parseToken('rn1abc')).toMatchObject({ fault: 'no-token' });
-    expect(parseToken(text.replace('rnj1', 'rnj2'))).toMatchObject({ fault: 'other-version', why: expect.stringContaining('rnj2') });
+    expect(parseToken(text.replace('rnj1', 'rnj2'))).toMatchObject({
+      fault: 'other-version',
+      why: expect.stringContaining('rnj2'),
+    });
     expect(parseToken('x'.repeat(5_000))).toMatchObject({ fault: 'too-long' });
   });
 
   test('A-5: a character that does not belong there is named by its place', () => {
     const at = 20;
-    expect(parseToken(`${text.slice(0, at)}%${text.slice(at + 1)}`)).toMatchObject({ fault: 'damaged', at, why: expect.stringContaining('character 21 ') });
+    expect(parseToken(`${text.slice(0, at)}%${text.slice(at + 1)}`)).toMatchObject({
+      fault: 'damaged',
+      at,
+      why: expect.stringContaining('character 21 '),
+    });
     expect(parseToken(`${text}AAAA`)).toMatchObject({ fault: 'damaged', at: text.length - 1 });
   });
 
   test('A-5: a token with a field too many, too few or out of bounds is damaged', () => {
     const fields = { m: token.meshId, n: 'home', t: token.tokenId, k: token.secret, x: 1, u: 1, c: 'member', p: [] };
-    const parse = (more: Record<string, unknown>) => parseToken(`rnj1.${base64url(encodeFields({ ...fields, ...more } as typeof fields))}`);
+    const parse = (more: Record<string, unknown>) =>
+      parseToken(`rnj1.${base64url(encodeFields({ ...fields, ...more } as typeof fields))}`);
     expect(parse({}).kind).toBe('token');
     for (const more of [
       { zz: 1 },
@@ -99,7 +107,8 @@ describe('the token text', () => {
       fc.property(fc.integer({ min: 5, max: text.length - 1 }), fc.constantFrom('%', 'A', '_', ''), (at, put) => {
         const outcome = parseToken(text.slice(0, at) + put + text.slice(at + 1));
         if (outcome.kind !== 'malformed') return;
-        for (let start = 5; start + 8 <= text.length; start += 1) expect(outcome.why).not.toContain(text.slice(start, start + 8));
+        for (let start = 5; start + 8 <= text.length; start += 1)
+          expect(outcome.why).not.toContain(text.slice(start, start + 8));
       }),
     );
   });

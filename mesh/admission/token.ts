@@ -70,21 +70,42 @@ export function encodeToken(token: Token): string {
 
 /** Parses a pasted token, ignoring white space such as line breaks. */
 export function parseToken(pasted: string): TokenOutcome {
-  const bad = (fault: TokenFault, at: number | null, why: string): TokenOutcome => ({ kind: 'malformed', fault, at, why });
+  const bad = (fault: TokenFault, at: number | null, why: string): TokenOutcome => ({
+    kind: 'malformed',
+    fault,
+    at,
+    why,
+  });
   const text = pasted.replace(/\s+/g, '');
   const end = text.length;
   if (end === 0) return bad('empty', 0, 'there is no invitation: the text is empty');
   if (end > LIMITS.tokenCharactersMax)
-    return bad('too-long', null, `a text of ${end} characters is longer than an invitation can be (${LIMITS.tokenCharactersMax})`);
+    return bad(
+      'too-long',
+      null,
+      `a text of ${end} characters is longer than an invitation can be (${LIMITS.tokenCharactersMax})`,
+    );
   const version = /^(rnj\d{1,4})\./.exec(text)?.[1];
-  const truncated = (): TokenOutcome => bad('truncated', end, `the invitation ends too early, after ${end} characters; copy all of it`);
-  if (version === undefined) return PREFIX.startsWith(text) ? truncated() : bad('no-token', 0, `this is not an invitation: invitations begin with "${PREFIX}"`);
+  const truncated = (): TokenOutcome =>
+    bad('truncated', end, `the invitation ends too early, after ${end} characters; copy all of it`);
+  if (version === undefined)
+    return PREFIX.startsWith(text)
+      ? truncated()
+      : bad('no-token', 0, `this is not an invitation: invitations begin with "${PREFIX}"`);
   if (version !== VERSION)
-    return bad('other-version', 0, `the invitation has version ${version}, this agent reads ${VERSION}; update the older of the two agents`);
+    return bad(
+      'other-version',
+      0,
+      `the invitation has version ${version}, this agent reads ${VERSION}; update the older of the two agents`,
+    );
   const encoded = text.slice(PREFIX.length);
   const foreign = encoded.search(/[^A-Za-z0-9_-]/);
   if (foreign >= 0)
-    return bad('damaged', PREFIX.length + foreign, `character ${PREFIX.length + foreign + 1} of the invitation does not belong there; copy it again`);
+    return bad(
+      'damaged',
+      PREFIX.length + foreign,
+      `character ${PREFIX.length + foreign + 1} of the invitation does not belong there; copy it again`,
+    );
   const whole = fromBase64url(encoded);
   // A cut inside a group of four characters leaves bits that no encoder writes: see how far the groups before it reach.
   const bytes = whole ?? fromBase64url(encoded.slice(0, Math.floor((encoded.length - 1) / 4) * 4));
@@ -97,7 +118,11 @@ export function parseToken(pasted: string): TokenOutcome {
   const fields = new Fields(decoded.value);
   const token = readToken(fields);
   if (fields.sound && whole !== undefined) return { kind: 'token', token };
-  return bad('damaged', null, `the invitation is damaged (${fields.fault ?? 'its last character is wrong'}); copy it again`);
+  return bad(
+    'damaged',
+    null,
+    `the invitation is damaged (${fields.fault ?? 'its last character is wrong'}); copy it again`,
+  );
 }
 
 /** The key that both ends of an enrolment handshake mix in; bound to the mesh and to the token's number. */

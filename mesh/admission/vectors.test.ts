@@ -15,7 +15,13 @@ describe('the vectors of tokens', () => {
     const outcome = parseToken(text);
     if (outcome.kind !== 'token') throw new Error(outcome.why);
     const { token } = outcome;
-    expect({ ...token, meshId: hex(token.meshId), tokenId: hex(token.tokenId), secret: hex(token.secret), pins: token.pins.map(hex) }).toEqual(value);
+    expect({
+      ...token,
+      meshId: hex(token.meshId),
+      tokenId: hex(token.tokenId),
+      secret: hex(token.secret),
+      pins: token.pins.map(hex),
+    }).toEqual(value);
     expect(hex(tokenPsk(crypto, token))).toBe(psk);
   });
 
@@ -60,7 +66,10 @@ describe('the vectors of membership records', () => {
   });
 
   test.each(recordVectors.refused)('$rule: a record $name is refused', ({ hex: bytes, error }) => {
-    expect(verifyMembershipRecord(crypto, fromHex(bytes)!, meshId, keys)).toMatchObject({ kind: 'bad', why: expect.stringContaining(error) });
+    expect(verifyMembershipRecord(crypto, fromHex(bytes)!, meshId, keys)).toMatchObject({
+      kind: 'bad',
+      why: expect.stringContaining(error),
+    });
   });
 });
 
@@ -100,9 +109,13 @@ describe('the vector of a whole ledger', () => {
     const folded = foldEntries(crypto, entries, fromHex(ledger.meshId)!);
     if (folded.kind === 'bad') throw new Error(folded.why);
     const { members, removed, tokens, admission } = folded.registry;
-    expect([...members.values()].map(({ text, name, role, voter }) => ({ aid: text, name, role, voter }))).toEqual(ledger.members);
+    expect([...members.values()].map(({ text, name, role, voter }) => ({ aid: text, name, role, voter }))).toEqual(
+      ledger.members,
+    );
     expect([...removed.values()].map(({ aid, name, how }) => ({ aid: hex(aid), name, how }))).toEqual(ledger.removed);
-    expect(tokens.all.map(({ text, uses, usedBy, revokedAt }) => ({ id: text, uses, usedBy: usedBy.map(hex), revokedAt }))).toEqual(ledger.tokens);
+    expect(
+      tokens.all.map(({ text, uses, usedBy, revokedAt }) => ({ id: text, uses, usedBy: usedBy.map(hex), revokedAt })),
+    ).toEqual(ledger.tokens);
     expect(admission).toBe(ledger.admission);
   });
 });

@@ -13,15 +13,25 @@ import { voterKeysOf } from './registry.ts';
 /** What an entry comes to, gate by gate. */
 type Judged =
   | { readonly gate: 'form' | 'signature' | 'body' }
-  | { readonly gate: 'ledger'; readonly change: LedgerChange; readonly effect: EntryEffect; readonly registry: Registry };
+  | {
+      readonly gate: 'ledger';
+      readonly change: LedgerChange;
+      readonly effect: EntryEffect;
+      readonly registry: Registry;
+    };
 
-const birth = verifyGenesis(crypto, unpackEntry(crypto, fromHex(verdicts.entries[0]!.entry)!)!.entry.body, fromHex(verdicts.meshId)!);
+const birth = verifyGenesis(
+  crypto,
+  unpackEntry(crypto, fromHex(verdicts.entries[0]!.entry)!)!.entry.body,
+  fromHex(verdicts.meshId)!,
+);
 if (birth.kind === 'bad') throw new Error(birth.why);
 
 function judge(registry: Registry, packed: string): Judged {
   const sealed = unpackEntry(crypto, fromHex(packed)!);
   if (sealed === undefined) return { gate: 'form' };
-  if (!(voterKeysOf(registry)(sealed.entry.voter) ?? []).some((key) => verifyEntry(crypto, key, sealed))) return { gate: 'signature' };
+  if (!(voterKeysOf(registry)(sealed.entry.voter) ?? []).some((key) => verifyEntry(crypto, key, sealed)))
+    return { gate: 'signature' };
   const change = decodeChange(sealed.entry.kind, sealed.entry.body);
   if (change === undefined) return { gate: 'body' };
   return { gate: 'ledger', change, ...applyEntry(crypto, registry, sealed.entry) };
@@ -41,7 +51,9 @@ function registryAfter(count: number): Registry {
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return hex(value);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).flatMap(([key, inner]) => (key === 'kind' && 'by' in value ? [] : [[key, plain(inner)]])));
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, inner]) => (key === 'kind' && 'by' in value ? [] : [[key, plain(inner)]])),
+  );
 }
 
 describe('the vectors of bars, liftings and settlements', () => {
@@ -57,13 +69,16 @@ describe('the vectors of bars, liftings and settlements', () => {
     }
   });
 
-  test.each(verdicts.entries.map((vector, index) => ({ ...vector, index })).slice(4))('$rule: $kind $name decides and does what it says', (vector) => {
-    const judged = judge(registryAfter(vector.index), vector.entry);
-    if (judged.gate !== 'ledger') throw new Error(judged.gate);
-    expect(judged.effect.kind).toBe(vector.effect);
-    expect(judged.change.kind).toBe(vector.kind);
-    expect(plain(judged.change)).toEqual(vector.value);
-  });
+  test.each(verdicts.entries.map((vector, index) => ({ ...vector, index })).slice(4))(
+    '$rule: $kind $name decides and does what it says',
+    (vector) => {
+      const judged = judge(registryAfter(vector.index), vector.entry);
+      if (judged.gate !== 'ledger') throw new Error(judged.gate);
+      expect(judged.effect.kind).toBe(vector.effect);
+      expect(judged.change.kind).toBe(vector.kind);
+      expect(plain(judged.change)).toEqual(vector.value);
+    },
+  );
 
   test.each(verdicts.refused)('$rule: $name is stopped at the $at', ({ entry, after, at, why }) => {
     const registry = registryAfter(after);
@@ -78,7 +93,9 @@ describe('the vectors of bars, liftings and settlements', () => {
 
   test('H-42, H-43, H-46: all of it folds into these bars and these machines', () => {
     const registry = registryAfter(verdicts.entries.length);
-    expect([...registry.removed.values()].map(({ aid, how, bar }) => ({ aid: hex(aid), how, cause: bar?.cause ?? null }))).toEqual(verdicts.barred);
+    expect(
+      [...registry.removed.values()].map(({ aid, how, bar }) => ({ aid: hex(aid), how, cause: bar?.cause ?? null })),
+    ).toEqual(verdicts.barred);
     expect(Object.fromEntries([...registry.settled].map(([boot, { is }]) => [boot, is]))).toEqual(verdicts.settled);
   });
 

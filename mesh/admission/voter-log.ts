@@ -54,7 +54,9 @@ export class VoterLog {
     const meshId = recordClaimed(repair.membership)?.meshId ?? new Uint8Array(0);
     const admitted = verifyMembershipRecord(this.#crypto, repair.membership, meshId, (aid) => known(aid)?.signKeys);
     const head = known(voter)?.head ?? (admitted.kind === 'valid' ? admitted.record.establishment : undefined);
-    return head !== undefined && repair.heir.digests.some((digest) => bytesEqual(digest, head)) ? repair.heir : undefined;
+    return head !== undefined && repair.heir.digests.some((digest) => bytesEqual(digest, head))
+      ? repair.heir
+      : undefined;
   }
 
   #tookRepair(entry: Entry): void {
@@ -96,7 +98,11 @@ export class VoterLog {
     if (change?.kind !== 'voter') return;
     const verdict = verifyEstablishment(this.#crypto, change.events);
     const known = this.#logs.get(aidText(change.aid));
-    if (verdict.kind === 'valid' && bytesEqual(verdict.established.aid, change.aid) && (known?.rotations ?? -1) < verdict.established.rotations)
+    if (
+      verdict.kind === 'valid' &&
+      bytesEqual(verdict.established.aid, change.aid) &&
+      (known?.rotations ?? -1) < verdict.established.rotations
+    )
       this.#logs.set(aidText(change.aid), verdict.established);
   }
 

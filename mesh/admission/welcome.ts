@@ -8,7 +8,12 @@ import type { Established } from '#mesh/hcth/establishment.ts';
 import { type Aid, fingerprintOf } from '#mesh/hcth/identity-text.ts';
 import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import { type Mesh, verifyGenesis } from './genesis.ts';
-import { genesisVoterKeys, type MembershipRecord, type VoterKeys, verifyMembershipRecord } from './membership-record.ts';
+import {
+  genesisVoterKeys,
+  type MembershipRecord,
+  type VoterKeys,
+  verifyMembershipRecord,
+} from './membership-record.ts';
 
 /** What a joining machine knows beforehand. */
 export interface Expectation {
@@ -27,12 +32,30 @@ export interface Expectation {
 
 /** A mesh to belong to, or why not. Refused means: keep nothing, close the connection. */
 export type WelcomeVerdict =
-  | { readonly kind: 'welcome'; readonly mesh: Mesh; readonly record: MembershipRecord; readonly recordBytes: Uint8Array }
-  | { readonly kind: 'refuse'; readonly code: Extract<RefusalCode, 'MESH_MISMATCH' | 'IDENTITY_BAD'>; readonly why: string };
+  | {
+      readonly kind: 'welcome';
+      readonly mesh: Mesh;
+      readonly record: MembershipRecord;
+      readonly recordBytes: Uint8Array;
+    }
+  | {
+      readonly kind: 'refuse';
+      readonly code: Extract<RefusalCode, 'MESH_MISMATCH' | 'IDENTITY_BAD'>;
+      readonly why: string;
+    };
 
 /** Verifies the genesis and the membership record of a WELCOME against the expected mesh. */
-export function verifyMembership(crypto: CryptoPort, genesis: Uint8Array, record: Uint8Array, expected: Expectation): WelcomeVerdict {
-  const refuse = (code: 'MESH_MISMATCH' | 'IDENTITY_BAD', why: string): WelcomeVerdict => ({ kind: 'refuse', code, why });
+export function verifyMembership(
+  crypto: CryptoPort,
+  genesis: Uint8Array,
+  record: Uint8Array,
+  expected: Expectation,
+): WelcomeVerdict {
+  const refuse = (code: 'MESH_MISMATCH' | 'IDENTITY_BAD', why: string): WelcomeVerdict => ({
+    kind: 'refuse',
+    code,
+    why,
+  });
   const { self, meshId, meshTag, pins, host, hostVotes = false } = expected;
   const birth = verifyGenesis(crypto, genesis, meshId ?? undefined);
   if (birth.kind === 'bad') return refuse('MESH_MISMATCH', birth.why);
@@ -49,7 +72,10 @@ export function verifyMembership(crypto: CryptoPort, genesis: Uint8Array, record
   const verdict = verifyMembershipRecord(crypto, record, mesh.id, founderKeys(mesh, host, hostVotes));
   if (verdict.kind === 'bad') return refuse('IDENTITY_BAD', verdict.why);
   if (!bytesEqual(verdict.record.aid, self.aid))
-    return refuse('IDENTITY_BAD', `the membership record is that of ${fingerprintOf(verdict.record.aid)}, not of this machine`);
+    return refuse(
+      'IDENTITY_BAD',
+      `the membership record is that of ${fingerprintOf(verdict.record.aid)}, not of this machine`,
+    );
   if (!self.digests.some((digest) => bytesEqual(digest, verdict.record.establishment)))
     return refuse('IDENTITY_BAD', 'the membership record names keys that this machine never had');
   return { kind: 'welcome', mesh, record: verdict.record, recordBytes: record.slice() };
@@ -58,5 +84,8 @@ export function verifyMembership(crypto: CryptoPort, genesis: Uint8Array, record
 /** The founders' keys, using the key log that the host has just proved for the host. */
 function founderKeys(mesh: Mesh, host: Established | null, hostVotes: boolean): VoterKeys {
   const born = genesisVoterKeys(mesh);
-  return (voter) => (host !== null && bytesEqual(host.aid, voter) && (hostVotes || born(voter) !== undefined) ? [host.signKey] : born(voter));
+  return (voter) =>
+    host !== null && bytesEqual(host.aid, voter) && (hostVotes || born(voter) !== undefined)
+      ? [host.signKey]
+      : born(voter);
 }

@@ -39,7 +39,10 @@ export interface CommittedApproval {
 
 /** An effect of an entry. Expirations come before the entry's own effect. */
 export type ApprovalEffect =
-  | { readonly kind: 'requested' | 'confirmed' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped'; readonly state: RequestState }
+  | {
+      readonly kind: 'requested' | 'confirmed' | 'certified' | 'vetoed' | 'expired' | 'done' | 'stopped';
+      readonly state: RequestState;
+    }
   | { readonly kind: 'outcome'; readonly state: RequestState; readonly outcome: Outcome }
   | { readonly kind: 'void'; readonly entry: string; readonly why: string };
 
@@ -49,12 +52,18 @@ export interface AppliedApproval {
 }
 
 /** Applies a committed entry of any kind. Applying one twice has no effect. */
-export function applyApproval(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, entry: CommittedApproval): AppliedApproval {
+export function applyApproval(
+  crypto: CryptoPort,
+  approvals: Approvals,
+  electorate: Electorate,
+  entry: CommittedApproval,
+): AppliedApproval {
   if (entry.index <= approvals.index) return { approvals, effects: [] };
   const passed = letPass({ ...approvals, index: entry.index }, entry);
   const applied = applyOwn(crypto, passed.approvals, electorate, entry);
   if (applied === undefined) return passed;
-  if (typeof applied === 'string') return { ...passed, effects: [...passed.effects, { kind: 'void', entry: entry.kind, why: applied }] };
+  if (typeof applied === 'string')
+    return { ...passed, effects: [...passed.effects, { kind: 'void', entry: entry.kind, why: applied }] };
   return { approvals: applied.approvals, effects: [...passed.effects, ...applied.effects] };
 }
 
@@ -64,7 +73,8 @@ function letPass(approvals: Approvals, { index, at }: CommittedApproval): Applie
   const effects: ApprovalEffect[] = [];
   for (const state of approvals.requests.values()) {
     const late = state.phase === 'open' && (index > state.request.notAfterIndex || at > state.at + LIMITS.validityMs);
-    const unfinished = state.phase === 'certified' && state.decided !== null && at > state.decided.at + LIMITS.executeMsMax;
+    const unfinished =
+      state.phase === 'certified' && state.decided !== null && at > state.decided.at + LIMITS.executeMsMax;
     if (!late && !unfinished) continue;
     const phase = late ? 'expired' : 'stopped';
     const changed = { ...state, phase } as const;
@@ -76,15 +86,24 @@ function letPass(approvals: Approvals, { index, at }: CommittedApproval): Applie
 
 type Outcomes = AppliedApproval | string | undefined;
 
-function applyOwn(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, entry: CommittedApproval): Outcomes {
+function applyOwn(
+  crypto: CryptoPort,
+  approvals: Approvals,
+  electorate: Electorate,
+  entry: CommittedApproval,
+): Outcomes {
   switch (entry.kind) {
     case APPROVAL_ENTRIES.request: {
       const asked = decodeRequestEntry(crypto, entry.body);
-      return asked === undefined ? 'the request does not decode' : applyRequest(crypto, approvals, electorate, asked, entry);
+      return asked === undefined
+        ? 'the request does not decode'
+        : applyRequest(crypto, approvals, electorate, asked, entry);
     }
     case APPROVAL_ENTRIES.commit: {
       const set = decodeDecisions(entry.body);
-      return set === undefined ? 'the certificate does not decode' : applyCommit(crypto, approvals, electorate, set, entry);
+      return set === undefined
+        ? 'the certificate does not decode'
+        : applyCommit(crypto, approvals, electorate, set, entry);
     }
     case APPROVAL_ENTRIES.veto: {
       const set = decodeDecisions(entry.body);
@@ -92,11 +111,16 @@ function applyOwn(crypto: CryptoPort, approvals: Approvals, electorate: Electora
     }
     case APPROVAL_ENTRIES.outcome: {
       const outcome = unpackOutcome(entry.body);
-      return outcome === undefined ? 'the outcome does not decode' : applyOutcome(crypto, approvals, electorate, outcome);
+      return outcome === undefined
+        ? 'the outcome does not decode'
+        : applyOutcome(crypto, approvals, electorate, outcome);
     }
     case APPROVAL_ENTRIES.endorsement: {
       const endorsement = decodeEndorsement(entry.body);
-      const state = endorsement === undefined ? 'the endorsement does not decode' : endorse(crypto, approvals, electorate, endorsement);
+      const state =
+        endorsement === undefined
+          ? 'the endorsement does not decode'
+          : endorse(crypto, approvals, electorate, endorsement);
       if (typeof state === 'string') return state;
       const kind = endorsement?.action === 'confirm' ? 'confirmed' : state.phase === 'vetoed' ? 'vetoed' : 'stopped';
       return { approvals: withRequest(approvals, state), effects: [{ kind, state }] };
@@ -125,9 +149,12 @@ export function requestFault(
     return `${order.operation} is not a high-risk command in this mesh version`;
   if (!bytesEqual(request.meshId, electorate.meshId)) return 'it is a request of another mesh';
   if (approvals.requests.has(hex(request.id))) return `request ${requestText(request.id)} was seen before`;
-  if (approvals.replayFloor > 0 && request.notAfterIndex <= approvals.replayFloor) return `request ${requestText(request.id)} is too old`;
-  if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request)) return `${fingerprintOf(request.initiator)} is no member that has signed it`;
-  if (electorate.keyOf(request.host) === undefined) return `${fingerprintOf(request.host)}, where the request was made, is not a member`;
+  if (approvals.replayFloor > 0 && request.notAfterIndex <= approvals.replayFloor)
+    return `request ${requestText(request.id)} is too old`;
+  if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request))
+    return `${fingerprintOf(request.initiator)} is no member that has signed it`;
+  if (electorate.keyOf(request.host) === undefined)
+    return `${fingerprintOf(request.host)}, where the request was made, is not a member`;
   if (request.notAfterIndex < index || request.notAfterIndex > index + validityEntries(electorate))
     return `it is good up to entry ${request.notAfterIndex}; here that can be ${index} to ${index + validityEntries(electorate)}`;
   if (operation.targets === 'some' ? order.targets.length === 0 : order.targets.length > 0)
@@ -140,7 +167,8 @@ export function requestFault(
   if (neededFor(approvals, order, voters) === null)
     return `an irreversible command needs two voters, and the mesh has ${voters} voter${voters === 1 ? '' : 's'}`;
   const open = openRequests(approvals);
-  if (open.length >= LIMITS.pendingMax) return `${open.length} requests are already pending; the limit is ${LIMITS.pendingMax}`;
+  if (open.length >= LIMITS.pendingMax)
+    return `${open.length} requests are already pending; the limit is ${LIMITS.pendingMax}`;
   const own = open.filter((state) => bytesEqual(state.request.initiator, request.initiator)).length;
   if (own >= LIMITS.pendingPerMemberMax)
     return `${own} requests of ${fingerprintOf(request.initiator)} are already pending; the limit is ${LIMITS.pendingPerMemberMax}`;
@@ -156,14 +184,26 @@ function argsFault(approvals: Approvals, order: RequestEntry['order'], electorat
   return settingFault(approvals, setting, electorate);
 }
 
-function settingFault({ operators }: Approvals, { command, quorum }: QuorumSetting, { voters, version = 1 }: Electorate): string | undefined {
+function settingFault(
+  { operators }: Approvals,
+  { command, quorum }: QuorumSetting,
+  { voters, version = 1 }: Electorate,
+): string | undefined {
   if (command !== ADMIN_QUORUM) return quorum === null ? undefined : quorumSettingFault(quorum, voters.length);
   if (version < 2) return 'this setting needs mesh version 2; upgrade every node first';
   const admins = adminCount(operators);
-  return (quorum ?? 0) > admins ? `the mesh has only ${admins} admin${admins === 1 ? '' : 's'}; add one with \`robonet operator add\`` : undefined;
+  return (quorum ?? 0) > admins
+    ? `the mesh has only ${admins} admin${admins === 1 ? '' : 's'}; add one with \`robonet operator add\``
+    : undefined;
 }
 
-function applyRequest(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, asked: RequestEntry, entry: CommittedApproval): Outcomes {
+function applyRequest(
+  crypto: CryptoPort,
+  approvals: Approvals,
+  electorate: Electorate,
+  asked: RequestEntry,
+  entry: CommittedApproval,
+): Outcomes {
   const fault = requestFault(crypto, approvals, electorate, asked, entry.index);
   if (fault !== undefined) return fault;
   const isOwn = operationOf(asked.order.operation)?.own === true;
@@ -177,7 +217,10 @@ function applyRequest(crypto: CryptoPort, approvals: Approvals, electorate: Elec
     confirmations: [],
     cancellation: null,
   };
-  const effects: ApprovalEffect[] = [{ kind: 'requested', state }, ...(isOwn ? [{ kind: 'done', state } as const] : [])];
+  const effects: ApprovalEffect[] = [
+    { kind: 'requested', state },
+    ...(isOwn ? [{ kind: 'done', state } as const] : []),
+  ];
   return { approvals: forget(withRequest(approvals, state), electorate), effects };
 }
 
@@ -189,18 +232,36 @@ export function neededForRequest(approvals: Approvals, order: RequestState['orde
   const needed = neededFor(approvals, order, voters);
   const setting = order.operation === 'quorum-set' ? readQuorumArgs(order.args) : undefined;
   if (needed === null || setting === undefined || setting.command === ADMIN_QUORUM) return needed;
-  const present = operationsOf(setting.command).map(({ name }) => neededFor(approvals, { operation: name }, voters) ?? needed);
+  const present = operationsOf(setting.command).map(
+    ({ name }) => neededFor(approvals, { operation: name }, voters) ?? needed,
+  );
   return Math.max(needed, ...present, Math.min(setting.quorum ?? 0, quorumRange(voters).most));
 }
 
-function applyCommit(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, set: DecisionSet, entry: CommittedApproval): Outcomes {
+function applyCommit(
+  crypto: CryptoPort,
+  approvals: Approvals,
+  electorate: Electorate,
+  set: DecisionSet,
+  entry: CommittedApproval,
+): Outcomes {
   const state = requestByDigest(approvals, set.digest);
   if (state === undefined) return 'nobody has asked for that';
   if (state.phase !== 'open') return `request ${requestText(state.request.id)} is ${state.phase} already`;
   const { request, order, at: requestedAt } = state;
   const needed = neededForRequest(approvals, order, electorate.voters.length);
   const { index, at, term } = entry;
-  const verdict = verifyCertificate({ crypto, request, order, certificate: set, electorate, needed, requestedAt, index, at });
+  const verdict = verifyCertificate({
+    crypto,
+    request,
+    order,
+    certificate: set,
+    electorate,
+    needed,
+    requestedAt,
+    index,
+    at,
+  });
   if (verdict.kind === 'refused') return verdict.why;
   const setting = order.operation === 'quorum-set' ? readQuorumArgs(order.args) : undefined;
   const outOfRange = setting === undefined ? undefined : settingFault(approvals, setting, electorate);
@@ -214,11 +275,20 @@ function applyCommit(crypto: CryptoPort, approvals: Approvals, electorate: Elect
     else quorums.set(setting.command, setting.quorum);
     next = { ...next, quorums };
   }
-  return { approvals: next, effects: [{ kind: 'certified', state: certified }, ...(byLog ? [{ kind: 'done', state: certified } as const] : [])] };
+  return {
+    approvals: next,
+    effects: [{ kind: 'certified', state: certified }, ...(byLog ? [{ kind: 'done', state: certified } as const] : [])],
+  };
 }
 
 /** Why a veto is invalid. It needs one manual denial, or so many denials that too few voters remain to approve (Q-10). */
-export function vetoFault(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, state: RequestState, set: DecisionSet): string | undefined {
+export function vetoFault(
+  crypto: CryptoPort,
+  approvals: Approvals,
+  electorate: Electorate,
+  state: RequestState,
+  set: DecisionSet,
+): string | undefined {
   const { request, order } = state;
   for (const decision of set.decisions) {
     const voter = voterOf(electorate, decision.voter);
@@ -228,14 +298,22 @@ export function vetoFault(crypto: CryptoPort, approvals: Approvals, electorate: 
     if (voter === undefined || !hasSay(order, decision.voter, electorate)) return `${who} has no say in it`;
     if (!verifyDecision(crypto, voter.signKey, decision)) return `the veto of ${who} does not bear its signature`;
   }
-  if (new Set(set.decisions.map(({ voter }) => aidText(voter))).size < set.decisions.length) return 'a voter is named twice';
+  if (new Set(set.decisions.map(({ voter }) => aidText(voter))).size < set.decisions.length)
+    return 'a voter is named twice';
   if (set.decisions.some(({ person }) => person)) return undefined;
   const needed = neededForRequest(approvals, order, electorate.voters.length);
-  const able = electorate.voters.filter(({ aid }) => hasSay(order, aid, electorate)).length - partiesOf(request, set.decisions);
+  const able =
+    electorate.voters.filter(({ aid }) => hasSay(order, aid, electorate)).length - partiesOf(request, set.decisions);
   return needed !== null && able >= needed ? `${able} can still approve it, ${needed} have to` : undefined;
 }
 
-function applyVeto(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, set: DecisionSet, { term, index, at }: CommittedApproval): Outcomes {
+function applyVeto(
+  crypto: CryptoPort,
+  approvals: Approvals,
+  electorate: Electorate,
+  set: DecisionSet,
+  { term, index, at }: CommittedApproval,
+): Outcomes {
   const state = requestByDigest(approvals, set.digest);
   if (state === undefined) return 'nobody has asked for that';
   if (state.phase !== 'open') return `request ${requestText(state.request.id)} is ${state.phase} already`;
@@ -253,8 +331,10 @@ function applyOutcome(crypto: CryptoPort, approvals: Approvals, electorate: Elec
   const { targets } = state.order;
   if (!targets.some((target) => bytesEqual(target, outcome.executor))) return `${who} is no target of it`;
   if (outcomeOf(state, outcome.executor) !== undefined) return `${who} has told its outcome already`;
-  if (outcome.term !== state.decided.term || outcome.index !== state.decided.index) return `${who} tells the outcome of another certificate`;
-  if (!verifyOutcome(crypto, electorate.keyOf(outcome.executor), outcome)) return `the outcome does not bear the signature of ${who}`;
+  if (outcome.term !== state.decided.term || outcome.index !== state.decided.index)
+    return `${who} tells the outcome of another certificate`;
+  if (!verifyOutcome(crypto, electorate.keyOf(outcome.executor), outcome))
+    return `the outcome does not bear the signature of ${who}`;
   const outcomes = new Map(state.outcomes).set(aidText(outcome.executor), outcome);
   // A failed step stops the rollout, because it would probably fail on the other nodes too (Q-12).
   const phase = outcome.result !== 'done' ? 'stopped' : outcomes.size === targets.length ? 'done' : 'certified';
@@ -276,7 +356,8 @@ function forget(approvals: Approvals, { version = 1 }: Electorate): Approvals {
   let { replayFloor } = approvals;
   for (const [id, { phase, request }] of approvals.requests) {
     if (surplus <= 0) break;
-    if (phase === 'open' || phase === 'certified' || (version < 2 && request.notAfterIndex >= approvals.index)) continue;
+    if (phase === 'open' || phase === 'certified' || (version < 2 && request.notAfterIndex >= approvals.index))
+      continue;
     if (version >= 2) replayFloor = Math.max(replayFloor, request.notAfterIndex);
     requests.delete(id);
     surplus -= 1;

@@ -26,7 +26,10 @@ const quorumSet = (command: 'agent-restart' | 'reboot' | 'service', quorum: numb
 });
 
 /** Three voters, one request that stands in the log. */
-function asked(order = restartOf('bob', 'cy'), voters = THREE): { log: ApprovalLog; entry: ReturnType<typeof requestOf> } {
+function asked(
+  order = restartOf('bob', 'cy'),
+  voters = THREE,
+): { log: ApprovalLog; entry: ReturnType<typeof requestOf> } {
   const log = new ApprovalLog(electorateOf(voters, ['guest']));
   const entry = requestOf('ada', order);
   expect(log.ask(entry)).toEqual(['requested']);
@@ -35,7 +38,8 @@ function asked(order = restartOf('bob', 'cy'), voters = THREE): { log: ApprovalL
 
 describe('the quorum', () => {
   test('Q-3: M of N with c liars is that of the table', () => {
-    const row = (liars: number): readonly (number | null)[] => [2, 3, 4, 5, 6, 7].map((voters) => approvalsNeeded(voters, liars));
+    const row = (liars: number): readonly (number | null)[] =>
+      [2, 3, 4, 5, 6, 7].map((voters) => approvalsNeeded(voters, liars));
     expect(row(0)).toEqual([2, 2, 3, 3, 4, 4]);
     expect(row(1)).toEqual([2, 3, 3, 4, 4, 5]);
     expect(row(2)).toEqual([null, 3, 4, 4, 5, 5]);
@@ -64,7 +68,9 @@ describe('the quorum', () => {
     expect(quorumSettingFault(1, 2)).toContain('only 2');
     expect(quorumSettingFault(2.5, 5)).toContain('3 to 5');
     const log = new ApprovalLog(electorateOf(FIVE));
-    expect(log.ask(requestOf('ada', quorumSet('reboot', 2)))).toEqual(['void: a quorum of 2 is out of range: with 5 voters it can be 3 to 5']);
+    expect(log.ask(requestOf('ada', quorumSet('reboot', 2)))).toEqual([
+      'void: a quorum of 2 is out of range: with 5 voters it can be 3 to 5',
+    ]);
   });
 
   test('Q-8: what lowers a quorum takes as many as the command took before', () => {
@@ -140,7 +146,9 @@ describe('what is signed', () => {
   test('Q-1: only a member asks, in this mesh, under its own key', () => {
     const log = new ApprovalLog(electorateOf(THREE));
     expect(log.ask(requestOf('stranger', restartOf('bob')))[0]).toContain('is no member that has signed it');
-    expect(log.ask(requestOf('ada', restartOf('bob'), { meshId: new Uint8Array(32) }))).toEqual(['void: it is a request of another mesh']);
+    expect(log.ask(requestOf('ada', restartOf('bob'), { meshId: new Uint8Array(32) }))).toEqual([
+      'void: it is a request of another mesh',
+    ]);
     const forged = requestOf('ada', restartOf('bob'), { initiator: aidOf('bob') });
     expect(log.ask(forged)[0]).toContain('is no member that has signed it');
   });
@@ -178,15 +186,24 @@ describe('a certificate', () => {
   test('Q-3: two of three distinct voters approve', () => {
     const { log, entry } = asked();
     expect(log.commit(entry, [decisionOf('ada', entry)])).toEqual(['void: 1 of 2 approvals']);
-    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('ada', entry, true, true)])).toEqual(['void: a voter is named twice']);
+    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('ada', entry, true, true)])).toEqual([
+      'void: a voter is named twice',
+    ]);
     expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('guest', entry)])[0]).toContain('is no voter');
     expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry, false)])[0]).toContain('is a no');
     const other = requestOf('ada', restartOf('bob', 'cy'), {}, 'another');
-    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', other)])).toEqual(['void: an approval is for another request']);
-    const forged = makeDecision(crypto, identityOf('ada').signKey, { ...decisionOf('bob', entry), voter: aidOf('bob') });
+    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', other)])).toEqual([
+      'void: an approval is for another request',
+    ]);
+    const forged = makeDecision(crypto, identityOf('ada').signKey, {
+      ...decisionOf('bob', entry),
+      voter: aidOf('bob'),
+    });
     expect(log.commit(entry, [decisionOf('ada', entry), forged])[0]).toContain('does not bear its signature');
     expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry)])).toEqual(['certified']);
-    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry)])[0]).toContain('is certified already');
+    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry)])[0]).toContain(
+      'is certified already',
+    );
   });
 
   test('Q-3: whoever asks and the node where it is asked are one party', () => {
@@ -209,7 +226,9 @@ describe('a certificate', () => {
     const log = new ApprovalLog(electorateOf(THREE));
     const entry = requestOf('ada', { operation: 'member-remove', args: Uint8Array.of(0xc0), targets: [aidOf('bob')] });
     log.ask(entry);
-    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry)])[0]).toContain('the command is against it');
+    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry)])[0]).toContain(
+      'the command is against it',
+    );
     expect(log.veto(entry, [decisionOf('bob', entry, false, true)])[0]).toContain('has no say in it');
     expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('cy', entry)])).toEqual(['certified', 'done']);
   });
@@ -219,14 +238,19 @@ describe('a certificate', () => {
     const entry = requestOf('ada', { operation: 'voter-remove', args: Uint8Array.of(0xc0), targets: [aidOf('bob')] });
     log.ask(entry);
     expect(log.commit(entry, [decisionOf('ada', entry)])).toEqual(['void: 1 of 2 approvals']);
-    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry, true, true)])).toEqual(['certified', 'done']);
+    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('bob', entry, true, true)])).toEqual([
+      'certified',
+      'done',
+    ]);
   });
 
   test('Q-6: some commands take a person', () => {
     const log = new ApprovalLog(electorateOf(THREE));
     const entry = requestOf('ada', { ...restartOf('bob'), operation: 'wipe' });
     log.ask(entry);
-    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('cy', entry)])).toEqual(['void: no person is among those that approved']);
+    expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('cy', entry)])).toEqual([
+      'void: no person is among those that approved',
+    ]);
     expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('cy', entry, true, true)])).toEqual(['certified']);
   });
 
@@ -234,13 +258,18 @@ describe('a certificate', () => {
     const late = asked();
     const both = (entry: ReturnType<typeof requestOf>) => [decisionOf('ada', entry), decisionOf('bob', entry)];
     late.log.at += 10 * MINUTE + SECOND;
-    expect(late.log.commit(late.entry, both(late.entry))).toEqual(['expired', expect.stringContaining('is expired already')]);
+    expect(late.log.commit(late.entry, both(late.entry))).toEqual([
+      'expired',
+      expect.stringContaining('is expired already'),
+    ]);
     const log = new ApprovalLog(electorateOf(THREE));
     const entry = requestOf('ada', restartOf('bob'), { notAfterIndex: 2 });
     log.ask(entry);
     log.append('noop', new Uint8Array(0));
     expect(log.commit(entry, both(entry))).toEqual(['expired', expect.stringContaining('is expired already')]);
-    expect(log.ask(requestOf('ada', restartOf('bob'), { notAfterIndex: 4 + LIMITS.validityEntries + 1 }, 'long'))[0]).toContain('it is good up to entry');
+    expect(
+      log.ask(requestOf('ada', restartOf('bob'), { notAfterIndex: 4 + LIMITS.validityEntries + 1 }, 'long'))[0],
+    ).toContain('it is good up to entry');
   });
 
   test('Q-9: a voter whose score in the log is too low does not count', () => {
@@ -257,7 +286,9 @@ describe('a certificate', () => {
     expect(log.veto(entry, [decisionOf('bob', entry, false, true)])).toEqual(['vetoed']);
     expect(log.commit(entry, [decisionOf('ada', entry), decisionOf('cy', entry)])[0]).toContain('is vetoed already');
     const two = asked();
-    expect(two.log.veto(two.entry, [decisionOf('bob', two.entry, false), decisionOf('cy', two.entry, false)])).toEqual(['vetoed']);
+    expect(two.log.veto(two.entry, [decisionOf('bob', two.entry, false), decisionOf('cy', two.entry, false)])).toEqual([
+      'vetoed',
+    ]);
   });
 
   test('Q-11: a request that was seen is never taken again, settled or not', () => {
@@ -283,7 +314,8 @@ describe('a certificate', () => {
 
   test('Q-20: who leaves says so itself, and needs nobody’s approval', () => {
     const log = new ApprovalLog(electorateOf(THREE, ['dee']));
-    const leave = (by: string, who: string) => requestOf(by, { operation: 'member-leave', args: Uint8Array.of(0xc0), targets: [aidOf(who)] });
+    const leave = (by: string, who: string) =>
+      requestOf(by, { operation: 'member-leave', args: Uint8Array.of(0xc0), targets: [aidOf(who)] });
     expect(log.ask(leave('ada', 'dee'))).toEqual(['void: only the node itself can request this']);
     expect(log.ask(leave('dee', 'dee'))).toEqual(['requested', 'done']);
     expect(new ApprovalLog(electorateOf(['ada'], ['dee'])).ask(leave('dee', 'dee'))).toEqual(['requested', 'done']);
@@ -292,12 +324,16 @@ describe('a certificate', () => {
   test('Q-14: requests that wait are few, of one member and in all', () => {
     const names = ['ada', 'bob', 'cy', 'dee', 'eve', 'fay'];
     const log = new ApprovalLog(electorateOf(names));
-    const asks = names.flatMap((name) => [1, 2, 3].map((number) => requestOf(name, restartOf('bob'), {}, `${name} ${number}`)));
+    const asks = names.flatMap((name) =>
+      [1, 2, 3].map((number) => requestOf(name, restartOf('bob'), {}, `${name} ${number}`)),
+    );
     const effects = asks.map((entry) => log.ask(entry)[0]);
     expect(effects.filter((effect) => effect === 'requested')).toHaveLength(LIMITS.pendingMax);
     expect(effects.at(-1)).toContain('16 requests are already pending');
     const few = new ApprovalLog(electorateOf(THREE));
-    expect([1, 2, 3, 4].map((number) => few.ask(requestOf('ada', restartOf('bob'), {}, `${number}`))[0])[3]).toContain('3 requests of');
+    expect([1, 2, 3, 4].map((number) => few.ask(requestOf('ada', restartOf('bob'), {}, `${number}`))[0])[3]).toContain(
+      '3 requests of',
+    );
   });
 });
 
@@ -339,10 +375,19 @@ describe('an executor', () => {
     const { log } = certified();
     const turn = (more: Partial<ExecutorKnowledge>) => nextRolloutStep(log.approvals, knows(log, 'bob', more));
     expect(turn({ fence: { term: 1, index: 2 } }).kind).toBe('acted');
-    expect(turn({ fence: { term: 1, index: 9 } })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('is not behind (1, 9)') as string });
+    expect(turn({ fence: { term: 1, index: 9 } })).toMatchObject({
+      kind: 'refuse',
+      why: expect.stringContaining('is not behind (1, 9)') as string,
+    });
     expect(turn({ fence: { term: 2, index: 1 } }).kind).toBe('refuse');
-    expect(turn({ sinceCertifiedMs: () => 61 * MINUTE })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('61 min ago') as string });
-    expect(turn({ sinceCertifiedMs: () => null })).toMatchObject({ kind: 'refuse', why: expect.stringContaining('no clock') as string });
+    expect(turn({ sinceCertifiedMs: () => 61 * MINUTE })).toMatchObject({
+      kind: 'refuse',
+      why: expect.stringContaining('61 min ago') as string,
+    });
+    expect(turn({ sinceCertifiedMs: () => null })).toMatchObject({
+      kind: 'refuse',
+      why: expect.stringContaining('no clock') as string,
+    });
     expect(turn({ sinceCertifiedMs: () => null, wall: WALL + MINUTE }).kind).toBe('execute');
     expect(turn({ sinceCertifiedMs: () => null, wall: WALL + 90 * MINUTE }).kind).toBe('refuse');
   });
@@ -350,10 +395,16 @@ describe('an executor', () => {
   test('Q-13: it believes nobody that it holds for contested, and no voter that is none any more', () => {
     const { log } = certified();
     const doubts = (name: string) =>
-      nextRolloutStep(log.approvals, knows(log, 'bob', { isDoubted: (aid) => aid.every((byte, at) => byte === aidOf(name)[at]) })).kind;
+      nextRolloutStep(
+        log.approvals,
+        knows(log, 'bob', { isDoubted: (aid) => aid.every((byte, at) => byte === aidOf(name)[at]) }),
+      ).kind;
     expect([doubts('cy'), doubts('ada'), doubts('guest')]).toEqual(['refuse', 'refuse', 'execute']);
     log.electorate = electorateOf(['ada', 'bob', 'dee'], ['cy']);
-    expect(nextRolloutStep(log.approvals, knows(log, 'bob'))).toMatchObject({ kind: 'refuse', why: expect.stringContaining('is no voter') as string });
+    expect(nextRolloutStep(log.approvals, knows(log, 'bob'))).toMatchObject({
+      kind: 'refuse',
+      why: expect.stringContaining('is no voter') as string,
+    });
   });
 
   test('Q-12: a round that is not done within an hour ends', () => {
@@ -376,7 +427,12 @@ describe('a voter’s own check', () => {
     isProven: () => false,
     wall: WALL,
   };
-  const judge = (entry: ReturnType<typeof requestOf>, voters: readonly string[], others: readonly string[] = [], more: Partial<VoterKnowledge> = {}) => {
+  const judge = (
+    entry: ReturnType<typeof requestOf>,
+    voters: readonly string[],
+    others: readonly string[] = [],
+    more: Partial<VoterKnowledge> = {},
+  ) => {
     const log = new ApprovalLog(electorateOf(voters, others));
     log.ask(entry);
     return judgeRequest(log.approvals, log.electorate, log.state(entry), { ...knowledge, ...more });
@@ -394,7 +450,10 @@ describe('a voter’s own check', () => {
     const three = requestOf('ada', restartOf('cy', 'm1', 'm2'));
     const members = Array.from({ length: 8 }, (_, index) => `m${index}`);
     expect(judge(three, THREE, members).says).toBe('approve');
-    expect(judge(three, THREE, members.slice(0, 6))).toEqual({ says: 'ask', why: ['it affects 3 of 9 members; more than 2 need manual approval'] });
+    expect(judge(three, THREE, members.slice(0, 6))).toEqual({
+      says: 'ask',
+      why: ['it affects 3 of 9 members; more than 2 need manual approval'],
+    });
   });
 
   test('Q-15: it lets no more voters go at once than can be spared', () => {
@@ -416,7 +475,10 @@ describe('a voter’s own check', () => {
   test('Q-15: who is gone is removed without a person, who is still there is not', () => {
     const remove = requestOf('ada', { ...restartOf('dee'), operation: 'member-remove' });
     expect(judge(remove, THREE, ['dee']).says).toBe('approve');
-    expect(judge(remove, THREE, ['dee'], { isUp: () => true })).toEqual({ says: 'ask', why: ['a command against an online member needs manual approval'] });
+    expect(judge(remove, THREE, ['dee'], { isUp: () => true })).toEqual({
+      says: 'ask',
+      why: ['a command against an online member needs manual approval'],
+    });
     expect(judge(one, THREE, [], { isUp: () => true }).says).toBe('approve');
   });
 
@@ -436,7 +498,10 @@ describe('a voter’s own check', () => {
     const convict = requestOf('ada', { ...restartOf('dee'), operation: 'member-convict' });
     expect(judge(convict, THREE, ['dee'], { isProven: () => true, isUp: () => true }).says).toBe('approve');
     expect(judge(convict, THREE, ['dee'], { personElsewhere: true }).says).toBe('ask');
-    expect(judge(requestOf('ada', { ...restartOf('bob'), operation: 'member-convict' }), THREE, [], { isProven: () => true }).says).toBe('refuse');
+    expect(
+      judge(requestOf('ada', { ...restartOf('bob'), operation: 'member-convict' }), THREE, [], { isProven: () => true })
+        .says,
+    ).toBe('refuse');
   });
 
   test('Q-15: it asks where many wait, or were approved lately', () => {
@@ -444,7 +509,10 @@ describe('a voter’s own check', () => {
     for (const name of ['ada', 'bob', 'cy']) busy.ask(requestOf(name, restartOf('cy')));
     const fourth = requestOf('dee', restartOf('cy'));
     busy.ask(fourth);
-    expect(judgeRequest(busy.approvals, busy.electorate, busy.state(fourth), knowledge)).toEqual({ says: 'ask', why: ['3 other requests are pending'] });
+    expect(judgeRequest(busy.approvals, busy.electorate, busy.state(fourth), knowledge)).toEqual({
+      says: 'ask',
+      why: ['3 other requests are pending'],
+    });
     const log = new ApprovalLog(electorateOf(THREE));
     for (let number = 0; number < LIMITS.approvedPerHourMax; number += 1) {
       const done = requestOf('ada', quorumSet('reboot', 2), {}, `${number}`);
@@ -452,8 +520,12 @@ describe('a voter’s own check', () => {
       log.commit(done, [decisionOf('ada', done), decisionOf('bob', done)]);
     }
     log.ask(one);
-    expect(judgeRequest(log.approvals, log.electorate, log.state(one), knowledge).why).toEqual(['10 were approved in the last hour']);
-    expect(judgeRequest(log.approvals, log.electorate, log.state(one), { ...knowledge, wall: WALL + 61 * MINUTE }).says).toBe('approve');
+    expect(judgeRequest(log.approvals, log.electorate, log.state(one), knowledge).why).toEqual([
+      '10 were approved in the last hour',
+    ]);
+    expect(
+      judgeRequest(log.approvals, log.electorate, log.state(one), { ...knowledge, wall: WALL + 61 * MINUTE }).says,
+    ).toBe('approve');
   });
 });
 
@@ -505,7 +577,9 @@ describe('collecting', () => {
     const key = identityOf('another key').signKey;
     const rotated = {
       ...log.electorate,
-      voters: voters.map((voter) => (voter.aid.join() === aidOf('bob').join() ? { ...voter, signKey: key.publicKey } : voter)),
+      voters: voters.map((voter) =>
+        voter.aid.join() === aidOf('bob').join() ? { ...voter, signKey: key.publicKey } : voter,
+      ),
     };
     expect(collector.of(log.state(entry), rotated)).toEqual([]);
     expect(collector.add(makeDecision(crypto, key, decisionOf('bob', entry)), rotated)).toBe(true);
@@ -539,22 +613,38 @@ describe('the state', () => {
   test('Q-18: the record verifies afterwards from the log alone, and no piece of it that was edited', () => {
     const { log, entry } = asked();
     const outcomeOf = (name: string) => {
-      const terms = { digest: entry.request.digest, executor: aidOf(name), result: 'done', why: '', term: 1, index: 2 } as const;
+      const terms = {
+        digest: entry.request.digest,
+        executor: aidOf(name),
+        result: 'done',
+        why: '',
+        term: 1,
+        index: 2,
+      } as const;
       return packOutcome(makeOutcome(crypto, identityOf(name).signKey, terms));
     };
     const pieces: readonly (readonly [string, Uint8Array])[] = [
       ['approval-request', encodeRequestEntry(entry)],
-      ['approval-commit', encodeDecisions({ digest: entry.request.digest, decisions: [decisionOf('ada', entry), decisionOf('cy', entry)] })],
+      [
+        'approval-commit',
+        encodeDecisions({
+          digest: entry.request.digest,
+          decisions: [decisionOf('ada', entry), decisionOf('cy', entry)],
+        }),
+      ],
       ['approval-outcome', outcomeOf('bob')],
       ['approval-outcome', outcomeOf('cy')],
     ];
     const read = (edited: number, at: number): readonly (readonly string[])[] => {
       const auditor = new ApprovalLog(log.electorate);
-      return pieces.map(([kind, body], piece) => auditor.append(kind, piece === edited ? body.map((byte, place) => (place === at ? byte ^ 1 : byte)) : body));
+      return pieces.map(([kind, body], piece) =>
+        auditor.append(kind, piece === edited ? body.map((byte, place) => (place === at ? byte ^ 1 : byte)) : body),
+      );
     };
     expect(read(-1, 0).flat()).toEqual(['requested', 'certified', 'outcome', 'outcome', 'done']);
     for (const [piece, [, body]] of pieces.entries())
-      for (let at = 0; at < body.length; at += 7) expect([piece, at, read(piece, at)[piece]?.[0]]).toEqual([piece, at, expect.stringMatching(/^void: /)]);
+      for (let at = 0; at < body.length; at += 7)
+        expect([piece, at, read(piece, at)[piece]?.[0]]).toEqual([piece, at, expect.stringMatching(/^void: /)]);
   });
 });
 
@@ -566,7 +656,10 @@ test('Q-19: every command of the catalogue says what it can do and what it takes
   }
   expect(operationOf('make-tea')).toBeUndefined();
   expect(() =>
-    makeRequest(crypto, identityOf('ada').signKey, requestOf('ada', restartOf('bob')).request, { ...restartOf('bob'), operation: 'make-tea' as 'wipe' }),
+    makeRequest(crypto, identityOf('ada').signKey, requestOf('ada', restartOf('bob')).request, {
+      ...restartOf('bob'),
+      operation: 'make-tea' as 'wipe',
+    }),
   ).toThrow('does not read back');
 });
 
@@ -578,7 +671,8 @@ test('Q-7, Q-11: at mesh version 2 a request outlasts a busy log, and a forgotte
   log.approvals = { ...log.approvals, index: 500_000 };
   expect(log.commit(first, [decisionOf('ada', first), decisionOf('cy', first)])).toEqual(['certified']);
   log.tell(first, 'bob');
-  for (let count = 0; count < 280; count += 1) expect(log.ask(request({ ...restartOf('ada'), operation: 'member-leave' }, `later ${count}`))).toContain('done');
+  for (let count = 0; count < 280; count += 1)
+    expect(log.ask(request({ ...restartOf('ada'), operation: 'member-leave' }, `later ${count}`))).toContain('done');
   expect(log.approvals.requests.size).toBe(272);
   expect(log.ask(first)[0]).toContain('is too old');
 });

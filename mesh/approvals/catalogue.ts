@@ -53,9 +53,31 @@ export const OPERATIONS: readonly Operation[] = [
   { name: 'folder-copy', what: 'copy new files from a folder', risk: 'none', ...onNodes },
   { name: 'member-leave', what: 'leave the mesh', risk: 'membership', ...inLog, targets: 'some', own: true },
   { name: 'member-remove', what: 'remove members', risk: 'membership', ...inLog, targets: 'some', against: true },
-  { name: 'member-close', what: 'close the identities of members', risk: 'membership', ...inLog, targets: 'some', against: true },
-  { name: 'member-bar', what: 'ban members permanently', risk: 'membership', ...inLog, targets: 'some', against: true, person: true },
-  { name: 'member-convict', what: 'ban members that signed conflicting statements', risk: 'membership', ...inLog, targets: 'some', against: true },
+  {
+    name: 'member-close',
+    what: 'close the identities of members',
+    risk: 'membership',
+    ...inLog,
+    targets: 'some',
+    against: true,
+  },
+  {
+    name: 'member-bar',
+    what: 'ban members permanently',
+    risk: 'membership',
+    ...inLog,
+    targets: 'some',
+    against: true,
+    person: true,
+  },
+  {
+    name: 'member-convict',
+    what: 'ban members that signed conflicting statements',
+    risk: 'membership',
+    ...inLog,
+    targets: 'some',
+    against: true,
+  },
   { name: 'member-unbar', what: 'unban members', risk: 'membership', ...inLog, targets: 'some', person: true },
   {
     name: 'member-settle',
@@ -77,7 +99,13 @@ export const OPERATIONS: readonly Operation[] = [
   { name: 'secret-export', what: 'export secrets', risk: 'irreversible', ...inLog, person: true },
   { name: 'federation-create', what: 'federate with another mesh', risk: 'policy', ...inLog, person: true },
   { name: 'federation-delete', what: 'end a federation', risk: 'policy', ...inLog, person: true },
-  { name: 'disaster-recovery', what: 'recover the mesh without its majority', risk: 'irreversible', ...inLog, person: true },
+  {
+    name: 'disaster-recovery',
+    what: 'recover the mesh without its majority',
+    risk: 'irreversible',
+    ...inLog,
+    person: true,
+  },
   { name: 'operator-add', what: 'add an operator', risk: 'policy', ...inLog, person: true, since: 2 },
   { name: 'operator-revoke', what: 'revoke an operator', risk: 'policy', ...inLog, person: true, since: 2 },
   { name: 'store-write', what: 'change protected keys', risk: 'policy', ...inLog, person: true, since: 2 },
@@ -109,7 +137,11 @@ export function operationsOf(name: string): readonly Operation[] {
 }
 
 export function commandNameOf(name: string): CommandName | undefined {
-  return operationOf(name)?.name ?? RISKS.find((risk) => risk === name) ?? (name === LOG_QUORUM || name === ADMIN_QUORUM ? name : undefined);
+  return (
+    operationOf(name)?.name ??
+    RISKS.find((risk) => risk === name) ??
+    (name === LOG_QUORUM || name === ADMIN_QUORUM ? name : undefined)
+  );
 }
 
 /** Whether a manual approval is needed: if the catalogue says so, and for every command that nodes execute in a single-voter mesh (ADR 0020). */

@@ -47,7 +47,9 @@ export type CertificateRefusal =
   | 'too-few'
   | 'no-person';
 
-export type CertificateVerdict = { readonly kind: 'approved' } | { readonly kind: 'refused'; readonly code: CertificateRefusal; readonly why: string };
+export type CertificateVerdict =
+  | { readonly kind: 'approved' }
+  | { readonly kind: 'refused'; readonly code: CertificateRefusal; readonly why: string };
 
 export interface CertificateCheck {
   /** The rule's id in docs/internals/protocols/approvals.md. */
@@ -57,7 +59,9 @@ export interface CertificateCheck {
 }
 
 /** Runs a check on each approval, and names the voter of the one that fails. */
-function each(fault: (decision: Decision, evidence: CertificateEvidence) => string | false | undefined): (evidence: CertificateEvidence) => string | undefined {
+function each(
+  fault: (decision: Decision, evidence: CertificateEvidence) => string | false | undefined,
+): (evidence: CertificateEvidence) => string | undefined {
   return (evidence) => {
     for (const decision of evidence.certificate.decisions) {
       const why = fault(decision, evidence);
@@ -80,12 +84,14 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
   {
     rule: 'Q-1',
     code: 'other-mesh',
-    fault: ({ request, electorate }) => (bytesEqual(request.meshId, electorate.meshId) ? undefined : 'the request belongs to another mesh'),
+    fault: ({ request, electorate }) =>
+      bytesEqual(request.meshId, electorate.meshId) ? undefined : 'the request belongs to another mesh',
   },
   {
     rule: 'Q-2',
     code: 'order-changed',
-    fault: ({ crypto, request, order }) => (isOrderOf(crypto, request, order) ? undefined : 'command, arguments or targets are not those that were approved'),
+    fault: ({ crypto, request, order }) =>
+      isOrderOf(crypto, request, order) ? undefined : 'command, arguments or targets are not those that were approved',
   },
   {
     rule: 'Q-2',
@@ -100,7 +106,8 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
     rule: 'Q-7',
     code: 'expired',
     fault: ({ request, index, at, requestedAt }) => {
-      if (index > request.notAfterIndex) return `the certificate is entry ${index}; entry ${request.notAfterIndex} was the last that it could be`;
+      if (index > request.notAfterIndex)
+        return `the certificate is entry ${index}; entry ${request.notAfterIndex} was the last that it could be`;
       const late = at - requestedAt - LIMITS.validityMs;
       return late > 0 ? `the certificate came ${Math.ceil(late / 1_000)} s too late` : undefined;
     },
@@ -109,18 +116,26 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
   {
     rule: 'Q-3',
     code: 'not-a-voter',
-    fault: each(({ voter }, { electorate }) => voterOf(electorate, voter) === undefined && 'does not count: it is no voter (any more)'),
+    fault: each(
+      ({ voter }, { electorate }) =>
+        voterOf(electorate, voter) === undefined && 'does not count: it is no voter (any more)',
+    ),
   },
   {
     rule: 'Q-5',
     code: 'no-say',
-    fault: each(({ voter }, { order, electorate }) => !hasSay(order, voter, electorate) && 'does not count: the command is against it'),
+    fault: each(
+      ({ voter }, { order, electorate }) =>
+        !hasSay(order, voter, electorate) && 'does not count: the command is against it',
+    ),
   },
   {
     rule: 'Q-3',
     code: 'named-twice',
     fault: ({ certificate }) =>
-      new Set(certificate.decisions.map(({ voter }) => aidText(voter))).size === certificate.decisions.length ? undefined : 'a voter is named twice',
+      new Set(certificate.decisions.map(({ voter }) => aidText(voter))).size === certificate.decisions.length
+        ? undefined
+        : 'a voter is named twice',
   },
   {
     rule: 'Q-3',
@@ -135,7 +150,11 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
     code: 'low-score',
     fault: each(({ voter }, { electorate }) => {
       const score = voterOf(electorate, voter)?.score ?? null;
-      return score !== null && score < electorate.scoreMin && `does not count: its score is ${score / 10_000}, ${electorate.scoreMin / 10_000} are needed`;
+      return (
+        score !== null &&
+        score < electorate.scoreMin &&
+        `does not count: its score is ${score / 10_000}, ${electorate.scoreMin / 10_000} are needed`
+      );
     }),
   },
   {
@@ -150,7 +169,8 @@ export const CERTIFICATE_CHECKS: readonly CertificateCheck[] = [
     rule: 'Q-6',
     code: 'no-person',
     fault: ({ order, certificate, electorate }) =>
-      takesPerson(operationOf(order.operation), electorate.voters.length) && !certificate.decisions.some(({ person }) => person)
+      takesPerson(operationOf(order.operation), electorate.voters.length) &&
+      !certificate.decisions.some(({ person }) => person)
         ? 'no person is among those that approved'
         : undefined,
   },
@@ -184,5 +204,9 @@ export function partiesOf(request: ApprovalRequest, decisions: readonly Decision
  * alone.
  */
 export function hasSay(order: Order, voter: Aid, { voters }: Pick<Electorate, 'voters'>): boolean {
-  return operationOf(order.operation)?.against !== true || voters.length <= 2 || !order.targets.some((target) => bytesEqual(target, voter));
+  return (
+    operationOf(order.operation)?.against !== true ||
+    voters.length <= 2 ||
+    !order.targets.some((target) => bytesEqual(target, voter))
+  );
 }

@@ -79,10 +79,16 @@ export class DecisionCollector {
       const all = this.of(state, electorate);
       const noes = all.filter(({ approves }) => !approves);
       const veto = { digest, decisions: noes };
-      if (noes.length > 0 && vetoFault(this.#crypto, approvals, electorate, state, veto) === undefined) return [{ kind: 'veto', state, set: veto }];
+      if (noes.length > 0 && vetoFault(this.#crypto, approvals, electorate, state, veto) === undefined)
+        return [{ kind: 'veto', state, set: veto }];
       const needed = neededForRequest(approvals, state.order, electorate.voters.length);
-      const yeses = all.filter(({ approves, voter }) => approves && (voterOf(electorate, voter)?.score ?? electorate.scoreMin) >= electorate.scoreMin);
-      const personMissing = takesPerson(operationOf(state.order.operation), electorate.voters.length) && !yeses.some(({ person }) => person);
+      const yeses = all.filter(
+        ({ approves, voter }) =>
+          approves && (voterOf(electorate, voter)?.score ?? electorate.scoreMin) >= electorate.scoreMin,
+      );
+      const personMissing =
+        takesPerson(operationOf(state.order.operation), electorate.voters.length) &&
+        !yeses.some(({ person }) => person);
       if (needed === null || personMissing || partiesOf(state.request, yeses) < needed) return [];
       return [{ kind: 'commit', state, set: { digest, decisions: yeses } }];
     });

@@ -59,7 +59,15 @@ export function openDecision(object: SignedObject): Decision | undefined {
   const approves = reader.uint(1);
   const person = reader.uint(1);
   const why = reader.str(LIMITS.reasonBytesMax);
-  if (id === undefined || digest === undefined || voter === undefined || approves === undefined || person === undefined || why === undefined) return undefined;
+  if (
+    id === undefined ||
+    digest === undefined ||
+    voter === undefined ||
+    approves === undefined ||
+    person === undefined ||
+    why === undefined
+  )
+    return undefined;
   return reader.atEnd ? { id, digest, voter, approves: approves === 1, person: person === 1, why, object } : undefined;
 }
 

@@ -24,7 +24,12 @@ export function endorsementMessage(action: Endorsement['action'], digest: Uint8A
   return concat(LABEL, digest, utf8(action));
 }
 
-export function signEndorsement(crypto: CryptoPort, key: SignKey, action: Endorsement['action'], digest: Uint8Array): Endorsement {
+export function signEndorsement(
+  crypto: CryptoPort,
+  key: SignKey,
+  action: Endorsement['action'],
+  digest: Uint8Array,
+): Endorsement {
   return { action, digest, key: key.publicKey, signature: crypto.sign(key, endorsementMessage(action, digest)) };
 }
 
@@ -41,27 +46,48 @@ export function encodeEndorsement({ action, digest, key, signature }: Endorsemen
 export function decodeEndorsement(body: Uint8Array): Endorsement | undefined {
   const reader = new RmpReader(body);
   if (reader.arrayHead() !== 4) return undefined;
-  const [action, digest, key, signature] = [reader.str(16), reader.bin(32)?.slice(), reader.bin(32)?.slice(), reader.bin(64)?.slice()];
-  if ((action !== 'confirm' && action !== 'cancel') || digest === undefined || key === undefined || signature === undefined) return undefined;
+  const [action, digest, key, signature] = [
+    reader.str(16),
+    reader.bin(32)?.slice(),
+    reader.bin(32)?.slice(),
+    reader.bin(64)?.slice(),
+  ];
+  if (
+    (action !== 'confirm' && action !== 'cancel') ||
+    digest === undefined ||
+    key === undefined ||
+    signature === undefined
+  )
+    return undefined;
   return reader.atEnd ? { action, digest, key, signature } : undefined;
 }
 
 /** The request after an endorsement, or why the endorsement is invalid. */
-export function endorse(crypto: CryptoPort, approvals: Approvals, electorate: Electorate, endorsement: Endorsement): RequestState | string {
+export function endorse(
+  crypto: CryptoPort,
+  approvals: Approvals,
+  electorate: Electorate,
+  endorsement: Endorsement,
+): RequestState | string {
   const { action, digest, key, signature } = endorsement;
   const state = requestByDigest(approvals, digest);
   if (state === undefined) return 'the request is unknown';
   const admin = adminOf(approvals.operators, key);
   const issuerKey = action === 'cancel' ? electorate.keyOf(state.request.initiator) : undefined;
   if (admin === undefined && (issuerKey === undefined || !bytesEqual(issuerKey, key)))
-    return action === 'cancel' ? 'only an admin or the node that issued a request can cancel it' : 'the key does not belong to an admin of this mesh';
+    return action === 'cancel'
+      ? 'only an admin or the node that issued a request can cancel it'
+      : 'the key does not belong to an admin of this mesh';
   if (!crypto.verify(key, signature, endorsementMessage(action, digest))) return 'the signature is invalid';
   const signer = { operator: admin?.name ?? null, key, signature };
   const id = requestText(state.request.id);
   if (action === 'cancel')
-    return isPending(state) ? { ...state, phase: state.phase === 'open' ? 'vetoed' : 'stopped', cancellation: signer } : `request ${id} has already ended`;
+    return isPending(state)
+      ? { ...state, phase: state.phase === 'open' ? 'vetoed' : 'stopped', cancellation: signer }
+      : `request ${id} has already ended`;
   // Voters approve routine commands before the signature arrives. It is recorded anyway, so that the audit names the person.
-  if (state.confirmations.some((earlier) => bytesEqual(earlier.key, key))) return `request ${id} already has this signature`;
+  if (state.confirmations.some((earlier) => bytesEqual(earlier.key, key)))
+    return `request ${id} already has this signature`;
   return { ...state, confirmations: [...state.confirmations, signer] };
 }
 

@@ -44,7 +44,12 @@ export interface VoterJudgement {
 /** Level T2. */
 const LEVEL_MIN = 2;
 
-export function judgeRequest(approvals: Approvals, electorate: Electorate, state: RequestState, knows: VoterKnowledge): VoterJudgement {
+export function judgeRequest(
+  approvals: Approvals,
+  electorate: Electorate,
+  state: RequestState,
+  knows: VoterKnowledge,
+): VoterJudgement {
   const { order } = state;
   if (order.operation === 'member-convict') return judgeEvidence(electorate, state, knows);
   const refuse: string[] = [];
@@ -57,8 +62,15 @@ export function judgeRequest(approvals: Approvals, electorate: Electorate, state
   const lost = quorumLoss(electorate, state);
   if (lost?.says === 'refuse') refuse.push(...lost.why);
   if (refuse.length > 0) return { says: 'refuse', why: refuse };
-  const ask = isResignation(state) && electorate.voters.length > 1 ? [] : [...(lost?.why ?? []), ...whyPerson(approvals, electorate, state, knows)];
-  return { says: ask.length === 0 || (knows.personElsewhere && adminsNeeded(approvals) === 1) || isConfirmed ? 'approve' : 'ask', why: ask };
+  const ask =
+    isResignation(state) && electorate.voters.length > 1
+      ? []
+      : [...(lost?.why ?? []), ...whyPerson(approvals, electorate, state, knows)];
+  return {
+    says:
+      ask.length === 0 || (knows.personElsewhere && adminsNeeded(approvals) === 1) || isConfirmed ? 'approve' : 'ask',
+    why: ask,
+  };
 }
 
 /** The objection to a request that takes away more voters than the mesh can spare. It is the same on every node. */
@@ -78,29 +90,46 @@ function isResignation({ order, request }: RequestState): boolean {
 
 /** A conviction for equivocation depends on the proof alone (SECU-10). Manual approval is not needed, and cannot replace the proof. */
 function judgeEvidence(electorate: Electorate, { order }: RequestState, knows: VoterKnowledge): VoterJudgement {
-  if (!hasSay(order, knows.self, electorate)) return { says: 'refuse', why: ['the command is against this node, which cannot vote on it'] };
-  return order.targets.every(knows.isProven) ? { says: 'approve', why: [] } : { says: 'ask', why: ['the proof that it cites is unknown here'] };
+  if (!hasSay(order, knows.self, electorate))
+    return { says: 'refuse', why: ['the command is against this node, which cannot vote on it'] };
+  return order.targets.every(knows.isProven)
+    ? { says: 'approve', why: [] }
+    : { says: 'ask', why: ['the proof that it cites is unknown here'] };
 }
 
 /** The reasons why manual approval is needed. One manual approval by a party other than the initiator satisfies all voters. */
-function whyPerson(approvals: Approvals, electorate: Electorate, { order, request }: RequestState, knows: VoterKnowledge): readonly string[] {
+function whyPerson(
+  approvals: Approvals,
+  electorate: Electorate,
+  { order, request }: RequestState,
+  knows: VoterKnowledge,
+): readonly string[] {
   const ask: string[] = [];
   const operation = operationOf(order.operation);
   const allowed = Math.max(1, Math.floor((electorate.memberCount * 3) / 10));
   if (order.targets.length > allowed)
-    ask.push(`it affects ${order.targets.length} of ${electorate.memberCount} members; more than ${allowed} need manual approval`);
-  const alive = operation?.against === true ? order.targets.filter((target) => !bytesEqual(target, request.initiator) && knows.isUp(target)).length : 0;
+    ask.push(
+      `it affects ${order.targets.length} of ${electorate.memberCount} members; more than ${allowed} need manual approval`,
+    );
+  const alive =
+    operation?.against === true
+      ? order.targets.filter((target) => !bytesEqual(target, request.initiator) && knows.isUp(target)).length
+      : 0;
   if (alive > 0) ask.push('a command against an online member needs manual approval');
   if (order.operation === 'policy-set') ask.push('admission changes need manual approval');
-  if (order.operation === 'quorum-set' && adminsNeeded(approvals) > 1) ask.push('one admin cannot change the approval policy');
-  if (order.operation === 'voter-add' && !order.targets.every(knows.mayVote)) ask.push('adding a voter with this little trust needs manual approval');
+  if (order.operation === 'quorum-set' && adminsNeeded(approvals) > 1)
+    ask.push('one admin cannot change the approval policy');
+  if (order.operation === 'voter-add' && !order.targets.every(knows.mayVote))
+    ask.push('adding a voter with this little trust needs manual approval');
   const others = openRequests(approvals).filter(({ request: other }) => !bytesEqual(other.id, request.id)).length;
   if (others >= LIMITS.pendingApproveMax) ask.push(`${others} other requests are pending`);
   const recent = [...approvals.requests.values()].filter(
-    ({ phase, decided, confirmations }) => phase !== 'vetoed' && confirmations.length === 0 && decided !== null && decided.at > knows.wall - HOUR,
+    ({ phase, decided, confirmations }) =>
+      phase !== 'vetoed' && confirmations.length === 0 && decided !== null && decided.at > knows.wall - HOUR,
   ).length;
   if (recent >= LIMITS.approvedPerHourMax) ask.push(`${recent} were approved in the last hour`);
-  if (takesPerson(operation, electorate.voters.length) && ask.length === 0) ask.push('this command needs manual approval');
+  if (takesPerson(operation, electorate.voters.length) && ask.length === 0)
+    ask.push('this command needs manual approval');
   return ask;
 }
 
@@ -109,6 +138,7 @@ function votersAtOnce(electorate: Electorate, { order }: RequestEntry): number {
   const operation = operationOf(order.operation);
   if (operation?.risk === 'none') return 0;
   const voters = order.targets.filter((target) => voterOf(electorate, target) !== undefined).length;
-  if (operation?.runs === 'in-turn') return order.operation === 'shutdown' || order.operation === 'wipe' ? voters : Math.min(voters, 1);
+  if (operation?.runs === 'in-turn')
+    return order.operation === 'shutdown' || order.operation === 'wipe' ? voters : Math.min(voters, 1);
   return operation?.against === true ? voters : 0;
 }

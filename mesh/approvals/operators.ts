@@ -50,7 +50,9 @@ export function decodeOperator(args: Uint8Array): Operator | undefined {
   if (reader.arrayHead() !== 3) return undefined;
   const [name, roleName, key] = [reader.str(NAME_BYTES_MAX), reader.str(16), reader.bin(32)?.slice()];
   const role = OPERATOR_ROLES.find((known) => known === roleName);
-  return name === undefined || role === undefined || key === undefined || !reader.atEnd ? undefined : { name, role, key };
+  return name === undefined || role === undefined || key === undefined || !reader.atEnd
+    ? undefined
+    : { name, role, key };
 }
 
 /** The operators after an order, or why the order is invalid. Other operations leave them unchanged. */
@@ -61,9 +63,12 @@ export function changeOperators(operators: Operators, { operation, args }: Order
   const id = hex(operator.key);
   const existing = operators.get(id);
   if (operation === 'operator-revoke')
-    return existing?.name === operator.name ? new Map([...operators].filter(([key]) => key !== id)) : `${operator.name} is not an operator`;
+    return existing?.name === operator.name
+      ? new Map([...operators].filter(([key]) => key !== id))
+      : `${operator.name} is not an operator`;
   if (existing !== undefined) return `this key already belongs to the operator ${existing.name}`;
-  if ([...operators.values()].some(({ name }) => name === operator.name)) return `an operator named ${operator.name} already exists`;
+  if ([...operators.values()].some(({ name }) => name === operator.name))
+    return `an operator named ${operator.name} already exists`;
   if (operators.size >= LIMITS.operatorsMax) return `a mesh has at most ${LIMITS.operatorsMax} operators`;
   return new Map(operators).set(id, operator);
 }

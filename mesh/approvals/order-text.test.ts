@@ -5,14 +5,23 @@ const DIGEST = '0123456789abcdef'.repeat(4);
 const feature = (name: string, input: unknown) => featureText({ name, input: JSON.stringify(input) }, 'attic');
 
 test('a grant shows the command and every right, without its token', () => {
-  expect(feature('tasks.grant-run', { grant: { user: 'pi', write: ['/srv', '/mnt'] }, secrets: {}, command: 'id -u', digest: DIGEST })).toBe(
-    'run "id -u" on attic (grant: user=pi write=/srv,/mnt)',
+  expect(
+    feature('tasks.grant-run', {
+      grant: { user: 'pi', write: ['/srv', '/mnt'] },
+      secrets: {},
+      command: 'id -u',
+      digest: DIGEST,
+    }),
+  ).toBe('run "id -u" on attic (grant: user=pi write=/srv,/mnt)');
+  expect(feature('tasks.grant-skill', { skill: 'snap', grant: {}, secrets: { PW: 'db' } })).toBe(
+    'grant rights to the skill snap on attic (secrets: PW=db)',
   );
-  expect(feature('tasks.grant-skill', { skill: 'snap', grant: {}, secrets: { PW: 'db' } })).toBe('grant rights to the skill snap on attic (secrets: PW=db)');
 });
 
 test('unexpected input is shown, and user text cannot pass for other fields', () => {
-  expect(feature('drills.inject', { id: '1', fault: 'split', observer: 'b', more: 1 })).toBe('run the drill split on attic (more: 1)');
+  expect(feature('drills.inject', { id: '1', fault: 'split', observer: 'b', more: 1 })).toBe(
+    'run the drill split on attic (more: 1)',
+  );
   expect(feature('tasks.grant-run', { command: 'id on shed (grant: {digest}', grant: { user: 'root' } })).toBe(
     'run "id on shed (grant: {digest}" on attic (grant: user=root)',
   );
@@ -23,9 +32,18 @@ test('unexpected input is shown, and user text cannot pass for other fields', ()
 test.each([
   ['put config/approved/changes/00000001', 'change the configuration'],
   ['2 writes: put services/trusted/definitions/web, put services/approved/web/a547', 'change the service web'],
-  ['2 writes: put plugins/trusted/greet, put plugins/approved/grants/1/2', 'install the plugin greet, change plugin permissions'],
-  ['6 writes: delete secrets/approved/db, delete-prefix secrets/nodes/rn1a/db/, delete-pre...', 'revoke the secret db (6 writes, not all shown)'],
-  ['2 writes: put config/approved/changes/00000001, put secrets/approved/db', 'change the configuration, set the secret db'],
+  [
+    '2 writes: put plugins/trusted/greet, put plugins/approved/grants/1/2',
+    'install the plugin greet, change plugin permissions',
+  ],
+  [
+    '6 writes: delete secrets/approved/db, delete-prefix secrets/nodes/rn1a/db/, delete-pre...',
+    'revoke the secret db (6 writes, not all shown)',
+  ],
+  [
+    '2 writes: put config/approved/changes/00000001, put secrets/approved/db',
+    'change the configuration, set the secret db',
+  ],
   ['put valves/approved/$&', 'change a protected key: put valves/approved/$&'],
 ])('the writes "%s" read "%s"', (summary, text) => {
   expect(storeWriteText(summary)).toBe(text);

@@ -4,19 +4,23 @@ import type { FeatureArgs } from './feature-args.ts';
 const DIGEST_SHOWN = 12;
 
 /** `{field}` takes a field of the input. `omitted` fields only link the request to the call that follows it. */
-const FEATURE_OPERATIONS: ReadonlyMap<string, { readonly text: string; readonly omitted?: readonly string[] }> = new Map([
-  ['tasks.grant-run', { text: 'run {command}', omitted: ['digest'] }],
-  ['tasks.grant-skill', { text: 'grant rights to the skill {skill}' }],
-  ['tasks.revoke-skill', { text: 'revoke the rights of the skill {skill}' }],
-  ['plugins.run-script', { text: 'run the script {digest}' }],
-  ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],
-]);
+const FEATURE_OPERATIONS: ReadonlyMap<string, { readonly text: string; readonly omitted?: readonly string[] }> =
+  new Map([
+    ['tasks.grant-run', { text: 'run {command}', omitted: ['digest'] }],
+    ['tasks.grant-skill', { text: 'grant rights to the skill {skill}' }],
+    ['tasks.revoke-skill', { text: 'revoke the rights of the skill {skill}' }],
+    ['plugins.run-script', { text: 'run the script {digest}' }],
+    ['drills.inject', { text: 'run the drill {fault}', omitted: ['id', 'observer'] }],
+  ]);
 
 const STORE_WRITES: readonly (readonly [RegExp, string])[] = [
   [/^\S+ config\/approved\/.*$/, 'change the configuration'],
   [/^put secrets\/approved\/(.+)$/, 'set the secret $1'],
   [/^delete(?:-prefix)? secrets\/(?:approved|nodes\/[^/]+)\/([^/]+)\/?$/, 'revoke the secret $1'],
-  [/^\S+ services\/(?:trusted\/(?:definitions|histories|placements|protected|active-approvals)|approved(?:\/_scopes)?)\/([^/]+).*$/, 'change the service $1'],
+  [
+    /^\S+ services\/(?:trusted\/(?:definitions|histories|placements|protected|active-approvals)|approved(?:\/_scopes)?)\/([^/]+).*$/,
+    'change the service $1',
+  ],
   [/^put plugins\/trusted\/(.+)$/, 'install the plugin $1'],
   [/^\S+ plugins\/approved\/grants\/.*$/, 'change plugin permissions'],
   [/^put plugins\/approved\/authors\/.*$/, 'change the trust in a plugin author'],
@@ -74,8 +78,13 @@ export function storeWriteText(summary: string): string {
 /** The words of a command that nodes carry out, such as a service name. */
 export function wordsText(operation: string, words: readonly string[]): string {
   const [path, digest, mode] = words;
-  if (operation !== 'file-put' || words.length !== 3 || digest === undefined || mode === undefined) return words.join(' ');
+  if (operation !== 'file-put' || words.length !== 3 || digest === undefined || mode === undefined)
+    return words.join(' ');
   const form =
-    mode === 'files' ? 'several files' : /^\d+$/.test(mode) ? `mode ${mode}` : mode.replace(/^folder:$/, "a folder's contents").replace(/^folder:/, 'folder ');
+    mode === 'files'
+      ? 'several files'
+      : /^\d+$/.test(mode)
+        ? `mode ${mode}`
+        : mode.replace(/^folder:$/, "a folder's contents").replace(/^folder:/, 'folder ');
   return `${path ?? ''}, ${form}, SHA-256 ${digest.slice(0, DIGEST_SHOWN)}`;
 }

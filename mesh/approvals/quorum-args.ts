@@ -25,5 +25,7 @@ export function readQuorumArgs(args: Uint8Array): QuorumSetting | undefined {
   if (reader.arrayHead() !== 2) return undefined;
   const command = commandNameOf(reader.str(32) ?? '');
   const quorum = reader.uint(LIMITS.votersMax);
-  return command === undefined || quorum === undefined || !reader.atEnd ? undefined : { command, quorum: quorum === 0 ? null : quorum };
+  return command === undefined || quorum === undefined || !reader.atEnd
+    ? undefined
+    : { command, quorum: quorum === 0 ? null : quorum };
 }

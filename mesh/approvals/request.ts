@@ -119,11 +119,32 @@ export function openRequest(crypto: CryptoPort, object: SignedObject): ApprovalR
   const reason = reader.str(LIMITS.reasonBytesMax);
   const notAfterIndex = reader.uint();
   const basis = reader.uint();
-  if (meshId === undefined || id === undefined || operation === undefined || targets === undefined || targetCount === undefined) return undefined;
+  if (
+    meshId === undefined ||
+    id === undefined ||
+    operation === undefined ||
+    targets === undefined ||
+    targetCount === undefined
+  )
+    return undefined;
   if (args === undefined || initiator === undefined || host === undefined || reason === undefined) return undefined;
   if (notAfterIndex === undefined || basis === undefined || !reader.atEnd) return undefined;
   const digest = objectDigest(crypto, LABELS.request, object.body);
-  return { meshId, id, operation, targetsDigest: targets, targetCount, argsDigest: args, initiator, host, reason, notAfterIndex, basis, digest, object };
+  return {
+    meshId,
+    id,
+    operation,
+    targetsDigest: targets,
+    targetCount,
+    argsDigest: args,
+    initiator,
+    host,
+    reason,
+    notAfterIndex,
+    basis,
+    digest,
+    object,
+  };
 }
 
 /** Whether the initiator's key signed it. */
@@ -151,7 +172,13 @@ export function decodeRequestEntry(crypto: CryptoPort, body: Uint8Array): Reques
   const request = object === undefined ? undefined : openRequest(crypto, object);
   const args = reader.bin()?.slice();
   const count = reader.arrayHead();
-  if (request === undefined || args === undefined || args.length > argsBytesMax(request.operation) || count === undefined || count > LIMITS.targetsMax)
+  if (
+    request === undefined ||
+    args === undefined ||
+    args.length > argsBytesMax(request.operation) ||
+    count === undefined ||
+    count > LIMITS.targetsMax
+  )
     return undefined;
   const targets: Aid[] = [];
   for (let index = 0; index < count; index += 1) {

@@ -49,25 +49,41 @@ export type RolloutStep =
 /** This node's next step. It runs one at a time, and starts another only when the log has the outcome of the last (Q-12). */
 export function nextRolloutStep(approvals: Approvals, knows: ExecutorKnowledge): RolloutStep {
   const { fence, self } = knows;
-  const pending = runningRequests(approvals).filter((state) => remainingTargets(state).some((target) => bytesEqual(target, self)));
-  const acted = pending.find(({ decided }) => decided?.index === (fence.current ?? fence.index) && decided.term <= fence.term);
+  const pending = runningRequests(approvals).filter((state) =>
+    remainingTargets(state).some((target) => bytesEqual(target, self)),
+  );
+  const acted = pending.find(
+    ({ decided }) => decided?.index === (fence.current ?? fence.index) && decided.term <= fence.term,
+  );
   if (acted !== undefined) return { kind: 'acted', state: acted };
   const state = pending.find((running) => {
     const next = running.order.targets.find((target) => outcomeOf(running, target) === undefined);
     return (
-      next !== undefined && bytesEqual(next, self) && !knows.isCancelled(running) && blockerOf(approvals, knows.electorate, running, knows.isUp) === undefined
+      next !== undefined &&
+      bytesEqual(next, self) &&
+      !knows.isCancelled(running) &&
+      blockerOf(approvals, knows.electorate, running, knows.isUp) === undefined
     );
   });
   if (state?.decided == null) return { kind: 'none' };
   const why = doubt(approvals, state, knows);
-  return why === undefined ? { kind: 'execute', state, fence: advance(fence, state.decided, pending) } : { kind: 'refuse', state, why };
+  return why === undefined
+    ? { kind: 'execute', state, fence: advance(fence, state.decided, pending) }
+    : { kind: 'refuse', state, why };
 }
 
 function advance(fence: Fence, step: Fence, pending: readonly RequestState[]): Fence {
   const wasDeferred = (index: number): boolean => fence.deferred?.includes(index) === true;
   const { term, index } = wasDeferred(step.index) ? fence : step;
-  const others = pending.flatMap(({ decided }) => (decided === null || decided.index === step.index ? [] : [decided.index]));
-  return { term, index, current: step.index, deferred: others.filter((other) => wasDeferred(other) || (other > fence.index && other < index)) };
+  const others = pending.flatMap(({ decided }) =>
+    decided === null || decided.index === step.index ? [] : [decided.index],
+  );
+  return {
+    term,
+    index,
+    current: step.index,
+    deferred: others.filter((other) => wasDeferred(other) || (other > fence.index && other < index)),
+  };
 }
 
 function doubt(approvals: Approvals, state: RequestState, knows: ExecutorKnowledge): string | undefined {
@@ -81,18 +97,32 @@ function doubt(approvals: Approvals, state: RequestState, knows: ExecutorKnowled
   const { crypto, electorate } = knows;
   if (runsConcurrently(electorate)) {
     // This node verified the certificate when it applied it. Votes that have moved since do not stop a rollout.
-    const gone = [request.initiator, ...certificate.decisions.map(({ voter }) => voter)].find((aid) => electorate.keyOf(aid) === undefined);
+    const gone = [request.initiator, ...certificate.decisions.map(({ voter }) => voter)].find(
+      (aid) => electorate.keyOf(aid) === undefined,
+    );
     if (gone !== undefined) return `${fingerprintOf(gone)}, which requested or approved it, is no longer a member`;
   } else {
-    const verdict = verifyCertificate({ crypto, request, order, certificate, electorate, needed, requestedAt, index, at });
+    const verdict = verifyCertificate({
+      crypto,
+      request,
+      order,
+      certificate,
+      electorate,
+      needed,
+      requestedAt,
+      index,
+      at,
+    });
     if (verdict.kind === 'refused') return verdict.why;
   }
   const doubted = certificate.decisions.find(({ voter }) => knows.isDoubted(voter));
   if (doubted !== undefined) return `${fingerprintOf(doubted.voter)}, which approved it, has an identity conflict`;
-  if (knows.isDoubted(request.initiator)) return `${fingerprintOf(request.initiator)}, which requested it, has an identity conflict`;
+  if (knows.isDoubted(request.initiator))
+    return `${fingerprintOf(request.initiator)}, which requested it, has an identity conflict`;
   const { wall } = knows;
   const since = knows.sinceCertifiedMs(index);
-  if (since === null && wall === null) return 'it was approved before this machine booted, and the machine has no clock to check its age';
+  if (since === null && wall === null)
+    return 'it was approved before this machine booted, and the machine has no clock to check its age';
   const age = Math.max(since ?? 0, wall === null ? 0 : wall - at);
   return age > LIMITS.executeMsMax
     ? `it was approved ${Math.round(age / 60_000)} min ago; a node must start within ${LIMITS.executeMsMax / 60_000} min`

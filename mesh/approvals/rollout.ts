@@ -10,7 +10,15 @@ import { type Approvals, outcomeOf, type RequestState } from './state.ts';
 import { readWords } from './word-args.ts';
 
 /** Operations that may take their target offline. Only one voter runs one at a time. */
-const DISRUPTIVE: ReadonlySet<OperationName> = new Set(['reboot', 'shutdown', 'wipe', 'agent-restart', 'agent-push', 'package-update', 'drain']);
+const DISRUPTIVE: ReadonlySet<OperationName> = new Set([
+  'reboot',
+  'shutdown',
+  'wipe',
+  'agent-restart',
+  'agent-push',
+  'package-update',
+  'drain',
+]);
 
 export type Blocker =
   | { readonly kind: 'request'; readonly earlier: RequestState }
@@ -30,7 +38,9 @@ export function runsConcurrently({ version = 1 }: Electorate): boolean {
 
 /** Approved requests with steps left, oldest certificate first. */
 export function runningRequests({ requests }: Approvals): readonly RequestState[] {
-  return [...requests.values()].filter(({ phase }) => phase === 'certified').sort((a, b) => (a.decided?.index ?? 0) - (b.decided?.index ?? 0));
+  return [...requests.values()]
+    .filter(({ phase }) => phase === 'certified')
+    .sort((a, b) => (a.decided?.index ?? 0) - (b.decided?.index ?? 0));
 }
 
 /** Targets that have reported no outcome, in order. */
@@ -39,25 +49,45 @@ export function remainingTargets(state: RequestState): readonly Aid[] {
 }
 
 /** What keeps the next target of an approved request from starting. */
-export function blockerOf(approvals: Approvals, electorate: Electorate, state: RequestState, isUp: (aid: Aid) => boolean): Blocker | undefined {
+export function blockerOf(
+  approvals: Approvals,
+  electorate: Electorate,
+  state: RequestState,
+  isUp: (aid: Aid) => boolean,
+): Blocker | undefined {
   const [target] = remainingTargets(state);
   if (target === undefined) return undefined;
   const { operation } = state.order;
   const isVoter = (aid: Aid): boolean => voterOf(electorate, aid) !== undefined;
   const conflicts = (other: RequestState): boolean =>
     !runsConcurrently(electorate) ||
-    (DISRUPTIVE.has(operation) && DISRUPTIVE.has(other.order.operation) && isVoter(target) && remainingTargets(other).some(isVoter)) ||
+    (DISRUPTIVE.has(operation) &&
+      DISRUPTIVE.has(other.order.operation) &&
+      isVoter(target) &&
+      remainingTargets(other).some(isVoter)) ||
     (subjectOf(other) === subjectOf(state) && remainingTargets(other).some((aid) => bytesEqual(aid, target)));
-  const earlier = runningRequests(approvals).find((other) => (other.decided?.index ?? 0) < (state.decided?.index ?? 0) && conflicts(other));
+  const earlier = runningRequests(approvals).find(
+    (other) => (other.decided?.index ?? 0) < (state.decided?.index ?? 0) && conflicts(other),
+  );
   if (earlier !== undefined) return { kind: 'request', earlier };
-  const offline = runsConcurrently(electorate) && !stopsMesh(state.order) ? votersAwaited(approvals, electorate, operation, target, isUp) : [];
+  const offline =
+    runsConcurrently(electorate) && !stopsMesh(state.order)
+      ? votersAwaited(approvals, electorate, operation, target, isUp)
+      : [];
   return offline.length === 0 ? undefined : { kind: 'quorum', offline };
 }
 
 /** The offline voters, if powering the target down now would lose quorum. With one or two voters a person has accepted that. */
-function votersAwaited(approvals: Approvals, { voters }: Electorate, operation: OperationName, target: Aid, isUp: (aid: Aid) => boolean): readonly Aid[] {
+function votersAwaited(
+  approvals: Approvals,
+  { voters }: Electorate,
+  operation: OperationName,
+  target: Aid,
+  isUp: (aid: Aid) => boolean,
+): readonly Aid[] {
   const others = voters.map(({ aid }) => aid).filter((aid) => !bytesEqual(aid, target));
-  if ((operation !== 'reboot' && operation !== 'shutdown') || voters.length <= 2 || others.length === voters.length) return [];
+  if ((operation !== 'reboot' && operation !== 'shutdown') || voters.length <= 2 || others.length === voters.length)
+    return [];
   const offline = others.filter((aid) => !isUp(aid));
   const quorum = Math.max(quorumRange(voters.length).least, approvals.quorums.get(LOG_QUORUM) ?? 0);
   return others.length - offline.length >= quorum ? [] : offline;

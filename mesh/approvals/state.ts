@@ -30,7 +30,12 @@ export interface RequestState {
   readonly at: Millis;
   readonly phase: Phase;
   /** The certificate or veto, with its log position. */
-  readonly decided: { readonly set: DecisionSet; readonly term: number; readonly index: number; readonly at: Millis } | null;
+  readonly decided: {
+    readonly set: DecisionSet;
+    readonly term: number;
+    readonly index: number;
+    readonly at: Millis;
+  } | null;
   /** By executor, in order of arrival. */
   readonly outcomes: ReadonlyMap<AidText, Outcome>;
   readonly confirmations: readonly Signer[];
@@ -53,7 +58,13 @@ export interface Approvals {
 const REQUEST_TEXT_MIN = 8;
 
 /** The initial state. */
-export const NO_APPROVALS: Approvals = { requests: new Map(), quorums: new Map(), operators: new Map(), replayFloor: 0, index: 0 };
+export const NO_APPROVALS: Approvals = {
+  requests: new Map(),
+  quorums: new Map(),
+  operators: new Map(),
+  replayFloor: 0,
+  index: 0,
+};
 
 /**
  * The approvals that a command needs with this many voters; null if it cannot be approved. A single voter decides alone, except for irreversible commands that
@@ -137,5 +148,8 @@ export function findRequest(approvals: Approvals, typed: string): RequestState |
 
 /** Marks a certified request whose change no longer applies. */
 export function withoutEffect(approvals: Approvals, state: RequestState): Approvals {
-  return { ...approvals, requests: new Map(approvals.requests).set(hex(state.request.id), { ...state, phase: 'stopped' }) };
+  return {
+    ...approvals,
+    requests: new Map(approvals.requests).set(hex(state.request.id), { ...state, phase: 'stopped' }),
+  };
 }

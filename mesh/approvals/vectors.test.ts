@@ -14,20 +14,41 @@ const kindOf = (kind: string): string => Object.entries(APPROVAL_ENTRIES).find((
 function stateAfter(count: number): Approvals {
   let approvals = NO_APPROVALS;
   for (const [at, { kind, body, at: wall }] of vectors.entries.slice(0, count).entries())
-    ({ approvals } = applyApproval(crypto, approvals, electorate, { index: at + 1, term: 1, kind: kindOf(kind), body: fromHex(body)!, at: wall }));
+    ({ approvals } = applyApproval(crypto, approvals, electorate, {
+      index: at + 1,
+      term: 1,
+      kind: kindOf(kind),
+      body: fromHex(body)!,
+      at: wall,
+    }));
   return approvals;
 }
 
 describe('the vectors of approvals', () => {
-  test.each(vectors.entries.map((vector, index) => ({ ...vector, index })))('$rule: $name', ({ index, kind, body, at, effects, state }) => {
-    const applied = applyApproval(crypto, stateAfter(index), electorate, { index: index + 1, term: 1, kind: kindOf(kind), body: fromHex(body)!, at });
-    expect(applied.effects.map((effect) => effect.kind)).toEqual(effects);
-    expect(hex(approvalsDigest(crypto, applied.approvals))).toBe(state);
-  });
+  test.each(vectors.entries.map((vector, index) => ({ ...vector, index })))(
+    '$rule: $name',
+    ({ index, kind, body, at, effects, state }) => {
+      const applied = applyApproval(crypto, stateAfter(index), electorate, {
+        index: index + 1,
+        term: 1,
+        kind: kindOf(kind),
+        body: fromHex(body)!,
+        at,
+      });
+      expect(applied.effects.map((effect) => effect.kind)).toEqual(effects);
+      expect(hex(approvalsDigest(crypto, applied.approvals))).toBe(state);
+    },
+  );
 
   test.each(vectors.refused)('$rule: $name changes nothing', ({ after, kind, body, at, why }) => {
     const before = stateAfter(after);
-    const applied = applyApproval(crypto, before, electorate, { index: after + 1, term: 1, kind: kindOf(kind), body: fromHex(body)!, at });
+    const applied = applyApproval(crypto, before, electorate, {
+      index: after + 1,
+      term: 1,
+      kind: kindOf(kind),
+      body: fromHex(body)!,
+      at,
+    });
     expect(applied.effects.at(-1)).toEqual({ kind: 'void', entry: kindOf(kind), why });
     if (at <= vectors.entries[0]!.at) expect(applied.approvals.requests).toEqual(before.requests);
   });
@@ -36,7 +57,10 @@ describe('the vectors of approvals', () => {
     const sha = (label: string, ...parts: string[]): string =>
       hex(crypto.sha256(concat(utf8(label), new Uint8Array(1)), ...parts.map((part) => fromHex(part)!)));
     const { hashed } = vectors;
-    expect([hashed.argsDigest, hashed.targetsDigest]).toEqual([sha('HCTH1:args', hashed.args), sha('HCTH1:targets', ...hashed.targets)]);
+    expect([hashed.argsDigest, hashed.targetsDigest]).toEqual([
+      sha('HCTH1:args', hashed.args),
+      sha('HCTH1:targets', ...hashed.targets),
+    ]);
     const request = decodeRequestEntry(crypto, fromHex(vectors.entries[0]!.body)!)!;
     expect(sha('HCTH1:req', hex(request.request.object.body))).toBe(hashed.request);
     expect(vectors.meshId).toBe(hex(MESH_ID));

@@ -47,7 +47,9 @@ export class Announcer {
   #newsFor({ site }: Neighbour, { name, summary }: Home, own: Aid): readonly SiteNews[] {
     const isOpen = site.exports.includes(TRANSIT);
     const self: SiteNews = { way: [own], name, summary: site.exports.includes(SUMMARY) ? summary : null, open: isOpen };
-    const others = [...this.#core.neighbours.values()].filter((other) => isOpen && other.line !== null && other.site.exports.includes(TRANSIT));
+    const others = [...this.#core.neighbours.values()].filter(
+      (other) => isOpen && other.line !== null && other.site.exports.includes(TRANSIT),
+    );
     return newsFor(self, site.aid, others.flatMap(({ news }) => news)); // oxfmt-ignore
   }
 
@@ -56,7 +58,9 @@ export class Announcer {
     const { own, neighbours } = this.#core;
     if (own === null) return undefined;
     if (neighbours.has(aidText(target))) return [own, target];
-    const ways = [...neighbours.values()].flatMap(({ news }) => news.map(({ way }) => way).filter((way) => bytesEqual(way.at(-1) ?? own, target)));
+    const ways = [...neighbours.values()].flatMap(({ news }) =>
+      news.map(({ way }) => way).filter((way) => bytesEqual(way.at(-1) ?? own, target)),
+    );
     const [shortest] = ways.toSorted((a, b) => a.length - b.length);
     return shortest === undefined ? undefined : [own, ...shortest];
   }
@@ -65,5 +69,7 @@ export class Announcer {
 /** Encodes as many announcements as fit one message. */
 function fitting(news: readonly SiteNews[]): Uint8Array {
   const body = encodeNews(news);
-  return body.length <= LIMITS.newsBytesMax || news.length < 2 ? body : fitting(news.slice(0, Math.ceil(news.length / 2)));
+  return body.length <= LIMITS.newsBytesMax || news.length < 2
+    ? body
+    : fitting(news.slice(0, Math.ceil(news.length / 2)));
 }

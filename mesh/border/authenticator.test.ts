@@ -3,7 +3,13 @@ import { expect, test } from 'vitest';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import { createRng } from '#core/random/random.ts';
 import { FEDERATION_LIMITS as LIMITS } from '#mesh/federation/limits.ts';
-import { type SiteKeys, type SiteKeysEvent, signSiteKeys, takeSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
+import {
+  type SiteKeys,
+  type SiteKeysEvent,
+  signSiteKeys,
+  takeSiteKeys,
+  writeSiteKeys,
+} from '#mesh/federation/site-keys.ts';
 import { NO_SITES } from '#mesh/federation/sites.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { crypto } from '#test/kit/identities.ts';
@@ -43,7 +49,10 @@ test('F-3: who is not known here has little looked at, once for each connection'
       return crypto.verify(...parts);
     },
   };
-  const core = new BorderCore({ crypto: counting, entropy: (count) => bytes(count, 0), rng: createRng('door'), handshakesPerSecond: 1 }, now);
+  const core = new BorderCore(
+    { crypto: counting, entropy: (count) => bytes(count, 0), rng: createRng('door'), handshakesPerSecond: 1 },
+    now,
+  );
   const own = { site: bytes(32, 9), number: 0, threshold: 1, keys: [bytes(32, 9)], digest: bytes(32, 9) };
   const summary = { cores: 0, memoryBytes: 0, storageBytes: 0, gpus: 0, skills: [] };
   core.home = { name: 'home', sites: { ...NO_SITES, seats: own }, summary, profile: TRUST_PROFILES.lab };
@@ -54,10 +63,16 @@ test('F-3: who is not known here has little looked at, once for each connection'
     send: ({ code }: { code: string }) => said.push(code),
     refuse: () => said.push('closed'),
   };
-  const newLine = (): SiteConnection => new SiteConnection(session as unknown as SiteConnection['session'], null, bytes(32, 0), 0); // as much of one as a meeting uses
+  const newLine = (): SiteConnection =>
+    new SiteConnection(session as unknown as SiteConnection['session'], null, bytes(32, 0), 0); // as much of one as a meeting uses
   const line = newLine();
   const meetings = new Authenticator(core, bytes(32, 8), () => undefined);
-  const body = encodeMeeting({ wanted: own.site, siteKeyLog: longHistory(), challenge: bytes(32, 1), name: 'stranger' });
+  const body = encodeMeeting({
+    wanted: own.site,
+    siteKeyLog: longHistory(),
+    challenge: bytes(32, 1),
+    name: 'stranger',
+  });
   meetings.onMeet(line, 1, body);
   meetings.onMeet(line, 2, body);
   expect(said).toEqual(['unknown-site', 'closed']);
@@ -68,7 +83,11 @@ test('F-3: who is not known here has little looked at, once for each connection'
   for (let count = 0; count < 5; count += 1) {
     const first = writeSiteKeys(null, [key.publicKey], bytes(16, count));
     const siteKeyLog = [{ body: first, words: [{ seat: 0, sig: signSiteKeys(crypto, key, first) }] }];
-    meetings.onMeet(newLine(), 1, encodeMeeting({ wanted: own.site, siteKeyLog, challenge: bytes(32, 1), name: 'many' }));
+    meetings.onMeet(
+      newLine(),
+      1,
+      encodeMeeting({ wanted: own.site, siteKeyLog, challenge: bytes(32, 1), name: 'many' }),
+    );
   }
   expect([meetings.applicants.size, core.out.events.length]).toEqual([6, 1]);
 });

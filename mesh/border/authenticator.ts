@@ -39,13 +39,17 @@ export class Authenticator {
     const { home } = this.#core;
     if (wanted === undefined || home === null) return line.session.close('SHUTDOWN');
     const { name, sites } = home;
-    line.call('site.meet', encodeMeeting({ wanted: wanted.site.aid, siteKeyLog: sites.siteKeyLog, challenge: line.challenge, name }));
+    line.call(
+      'site.meet',
+      encodeMeeting({ wanted: wanted.site.aid, siteKeyLog: sites.siteKeyLog, challenge: line.challenge, name }),
+    );
   }
 
   onMeet(line: SiteConnection, id: number, body: Uint8Array): void {
     const meeting = readMeeting(body);
     const { own, crypto } = this.#core;
-    if (meeting === undefined || line.hasMet || line.session.initiator) return this.#core.misbehaved(line, 'its introduction is malformed');
+    if (meeting === undefined || line.hasMet || line.session.initiator)
+      return this.#core.misbehaved(line, 'its introduction is malformed');
     line.hasMet = true;
     if (own === null || !bytesEqual(meeting.wanted, own)) return line.refuse(id, 'not-here');
     // The first key list identifies the mesh. Verify the rest only for a known mesh, because that is costly and anyone can send them.
@@ -79,7 +83,8 @@ export class Authenticator {
   onChallenge(line: SiteConnection, body: Uint8Array): void {
     const challenge = readChallenge(body);
     const wanted = this.#core.siteOf(line);
-    if (challenge === undefined || wanted === undefined) return this.#core.turnAway(line.session, 'IDENTITY_BAD', 'it gives no challenge');
+    if (challenge === undefined || wanted === undefined)
+      return this.#core.turnAway(line.session, 'IDENTITY_BAD', 'it gives no challenge');
     this.#requestSignatures(line, wanted.site.aid, challenge);
   }
 
@@ -106,7 +111,11 @@ export class Authenticator {
     const { seats, home } = this.#core;
     if (line === undefined || seats === null || line.session.state !== 'open') return;
     if (words.length < seats.threshold)
-      return this.#core.turnAway(line.session, 'QUORUM_UNREACHABLE', `only ${words.length} of this mesh's voters answered; ${seats.threshold} are needed`);
+      return this.#core.turnAway(
+        line.session,
+        'QUORUM_UNREACHABLE',
+        `only ${words.length} of this mesh's voters answered; ${seats.threshold} are needed`,
+      );
     if (line.session.initiator) return line.call('site.prove', encodeProof(words));
     const neighbour = line.claimed === null ? undefined : this.#core.neighbours.get(aidText(line.claimed.seats.site));
     if (line.proving === null || neighbour === undefined) return line.session.close('SHUTDOWN');
@@ -129,7 +138,11 @@ export class Authenticator {
       end === undefined ||
       !isBacked(crypto, seats, { line: end, to: own, challenge: line.challenge }, proof.words)
     )
-      return this.#core.turnAway(line.session, 'IDENTITY_BAD', 'another mesh answers there, or its signatures are invalid');
+      return this.#core.turnAway(
+        line.session,
+        'IDENTITY_BAD',
+        'another mesh answers there, or its signatures are invalid',
+      );
     this.#up(line, wanted);
   }
 
@@ -138,7 +151,9 @@ export class Authenticator {
     const wanted = this.#core.siteOf(line);
     if (wanted !== undefined) {
       wanted.why =
-        code === 'unknown-site' ? 'it does not know this mesh yet; its owner must run `robonet federation add`' : 'another mesh answers at its address';
+        code === 'unknown-site'
+          ? 'it does not know this mesh yet; its owner must run `robonet federation add`'
+          : 'another mesh answers at its address';
       wanted.failures = Math.max(wanted.failures, LIMITS.refusalsMin);
     }
     line.session.close('SHUTDOWN');

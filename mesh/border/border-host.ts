@@ -11,7 +11,16 @@ import { createIdentity, IDENTITY_RANDOM_BYTES } from '#mesh/hcth/create-identit
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
 import { HandshakeMemory } from '#mesh/session/handshake-memory.ts';
-import type { Ending, HelloVerdict, LocalIdentity, PeerIdentity, PeerVerdict, SessionHandle, SessionHost, Rejection } from '#mesh/session/host.ts';
+import type {
+  Ending,
+  HelloVerdict,
+  LocalIdentity,
+  PeerIdentity,
+  PeerVerdict,
+  SessionHandle,
+  SessionHost,
+  Rejection,
+} from '#mesh/session/host.ts';
 import { LEVEL_RATES } from '#mesh/session/limits.ts';
 import { passingLink } from '#mesh/session/passing-link.ts';
 import { type ReqInPlace, reqOf, type ResInPlace, resOf } from '#mesh/wire/codec/call.ts';
@@ -38,10 +47,22 @@ const ANCHOR = labelled('HCTH1:site');
 /** Creates an ephemeral identity for one run. */
 function passingIdentity(crypto: CryptoPort, entropy: Entropy): LocalIdentity {
   const nothing = new Uint8Array(32);
-  const { identity } = createIdentity(crypto, entropy(IDENTITY_RANDOM_BYTES), { kind: 'none', digest: nothing, secret: nothing, facts: new Map() });
+  const { identity } = createIdentity(crypto, entropy(IDENTITY_RANDOM_BYTES), {
+    kind: 'none',
+    digest: nothing,
+    secret: nothing,
+    facts: new Map(),
+  });
   const { established, signKey, staticKey } = identity;
   const { aid, head } = established;
-  const about = { aid, incarnation: 1, nonce: entropy(16), establishmentHead: head, previousBoot: nothing, previousStatement: nothing };
+  const about = {
+    aid,
+    incarnation: 1,
+    nonce: entropy(16),
+    establishmentHead: head,
+    previousBoot: nothing,
+    previousStatement: nothing,
+  };
   const bootObject = makeBoot(crypto, signKey, { ...about, why: 'first', software: 'robonet' });
   const boot = decodeBoot(bootObject.body);
   assert(boot !== undefined, 'a boot event of our own decodes');
@@ -66,13 +87,16 @@ export class BorderHost implements SessionHost {
   }
 
   onHello(_: SessionHandle, { mode }: Hello): HelloVerdict {
-    if (mode !== 2) return { kind: 'refuse', code: 'MESH_MISMATCH', why: 'this is the federation port; members use another port' };
+    if (mode !== 2)
+      return { kind: 'refuse', code: 'MESH_MISMATCH', why: 'this is the federation port; members use another port' };
     return { kind: 'go', psk: null, answerTag: NO_TAG };
   }
 
   onHelloAnswer(_: SessionHandle, { meshTag }: Hello): Rejection | undefined {
     const isMember = meshTag.some((byte) => byte !== 0);
-    return isMember ? { kind: 'refuse', code: 'MESH_MISMATCH', why: 'that is the member port of a mesh, not its federation port' } : undefined;
+    return isMember
+      ? { kind: 'refuse', code: 'MESH_MISMATCH', why: 'that is the member port of a mesh, not its federation port' }
+      : undefined;
   }
 
   maySpendHandshake(session: SessionHandle): boolean {
@@ -84,7 +108,9 @@ export class BorderHost implements SessionHost {
   }
 
   recognize(_: SessionHandle, once: Uint8Array): Rejection | undefined {
-    return this.#handshakes.recognize(once) === undefined ? undefined : { kind: 'refuse', code: 'HS_FAIL', why: 'a recorded handshake is replayed' };
+    return this.#handshakes.recognize(once) === undefined
+      ? undefined
+      : { kind: 'refuse', code: 'HS_FAIL', why: 'a recorded handshake is replayed' };
   }
 
   completedHandshake(session: SessionHandle, ephemeral: Uint8Array): void {

@@ -7,7 +7,10 @@ import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { crypto } from '#test/kit/identities.ts';
 import { SiteWorld, type TestSite } from '#test/kit/sites.ts';
 
-function pair(seed: string, exports?: readonly string[]): { readonly world: SiteWorld; readonly a: TestSite; readonly b: TestSite } {
+function pair(
+  seed: string,
+  exports?: readonly string[],
+): { readonly world: SiteWorld; readonly a: TestSite; readonly b: TestSite } {
   const world = new SiteWorld(crypto, seed);
   const [a, b] = [world.add('alpha'), world.add('beta')];
   world.federate(a, b, exports);
@@ -15,7 +18,8 @@ function pair(seed: string, exports?: readonly string[]): { readonly world: Site
   return { world, a, b };
 }
 
-const answerOf = ({ asked }: TestSite, id: string): unknown => asked.find((request) => request.id === id)?.answer?.content;
+const answerOf = ({ asked }: TestSite, id: string): unknown =>
+  asked.find((request) => request.id === id)?.answer?.content;
 
 describe('who is at the border', () => {
   test('F-1: each mesh is one peer to the other, and tells what it can do in all', () => {
@@ -23,7 +27,9 @@ describe('who is at the border', () => {
     world.run(10 * SECOND);
     const readings = a.border?.readings() ?? [];
     expect(readings).toHaveLength(1);
-    expect(readings[0]?.news).toEqual([expect.objectContaining({ name: 'beta', summary: expect.objectContaining({ cores: 4 }) as unknown })]);
+    expect(readings[0]?.news).toEqual([
+      expect.objectContaining({ name: 'beta', summary: expect.objectContaining({ cores: 4 }) as unknown }),
+    ]);
   });
 
   test('F-3: a mesh that was not added is refused, and stands on a list; it learns nothing', () => {
@@ -162,7 +168,11 @@ describe('letters', () => {
     const site = a.sites.known.values().next().value;
     const c = world.add('gamma');
     const way = [c.aid, b.aid];
-    const letter = encodeFederationMessage({ way, id: new Uint8Array(16), content: { kind: 'ask', job: 'drill', body: new Uint8Array(0) } });
+    const letter = encodeFederationMessage({
+      way,
+      id: new Uint8Array(16),
+      content: { kind: 'ask', job: 'drill', body: new Uint8Array(0) },
+    });
     if (site !== undefined) a.sites = { ...a.sites, known: new Map([[site.text, { ...site, waiting: [letter] }]]) };
     world.tellHome(a);
     world.run(5 * SECOND);
@@ -172,7 +182,11 @@ describe('letters', () => {
 });
 
 describe('meshes behind meshes', () => {
-  function chain(seed: string, count: number, exports: readonly string[]): { readonly world: SiteWorld; readonly meshes: readonly TestSite[] } {
+  function chain(
+    seed: string,
+    count: number,
+    exports: readonly string[],
+  ): { readonly world: SiteWorld; readonly meshes: readonly TestSite[] } {
     const world = new SiteWorld(crypto, seed);
     const meshes = Array.from({ length: count }, (_, at) => world.add(`mesh-${at}`, 1));
     for (const [at, mesh] of meshes.entries()) {
@@ -221,7 +235,11 @@ describe('meshes behind meshes', () => {
     expect(a.border?.wayTo(c.aid)).toBeUndefined();
     expect(a.border?.readings()[0]?.news.map(({ name }) => name)).toEqual(['mesh-1']);
     const id = '00'.repeat(16);
-    const letter = { way: [a.aid, b.aid, c.aid], id: new Uint8Array(16), content: { kind: 'ask', job: 'drill', body: new Uint8Array(0) } } as const;
+    const letter = {
+      way: [a.aid, b.aid, c.aid],
+      id: new Uint8Array(16),
+      content: { kind: 'ask', job: 'drill', body: new Uint8Array(0) },
+    } as const;
     world.apply(a, { kind: 'site-ask', letter, by: a.aid });
     world.runUntil(() => answerOf(a, id) !== undefined, 5 * SECOND);
     expect(answerOf(a, id)).toEqual({ kind: 'refused', why: 'no-way' });
@@ -232,7 +250,9 @@ describe('meshes behind meshes', () => {
     const { world, meshes } = chain('much', 4, ['transit', 'capability']);
     const [a, b] = meshes;
     if (a === undefined || b === undefined) throw new Error('four meshes');
-    const skills = Array.from({ length: 32 }, (_, at) => `${'a-skill-with-a-long-name-'.repeat(2).slice(0, 45)}-${at}`.slice(0, 48));
+    const skills = Array.from({ length: 32 }, (_, at) =>
+      `${'a-skill-with-a-long-name-'.repeat(2).slice(0, 45)}-${at}`.slice(0, 48),
+    );
     for (const mesh of meshes) {
       mesh.summary = { ...mesh.summary, skills };
       world.tellHome(mesh);
@@ -251,12 +271,15 @@ describe('meshes behind meshes', () => {
     const [first, last] = [meshes[0], meshes.at(-1)];
     if (first === undefined || last === undefined) throw new Error('seven meshes');
     const known = (): readonly (readonly string[])[] =>
-      meshes.map(({ border }) => (border?.readings() ?? []).flatMap(({ news }) => news.map(({ name }) => name)).toSorted());
+      meshes.map(({ border }) =>
+        (border?.readings() ?? []).flatMap(({ news }) => news.map(({ name }) => name)).toSorted(),
+      );
     expect(known()[0]).toEqual(['mesh-1', 'mesh-2', 'mesh-3', 'mesh-4']);
     world.federate(last, first, ['drill', 'transit']);
     world.run(MINUTE);
     for (const { border } of meshes)
-      for (const { news } of border?.readings() ?? []) for (const { way } of news) expect(new Set(way.map((aid) => aid.join())).size).toBe(way.length);
+      for (const { news } of border?.readings() ?? [])
+        for (const { way } of news) expect(new Set(way.map((aid) => aid.join())).size).toBe(way.length);
     const before = world.delivered;
     world.run(MINUTE);
     // Seven lines, a question and an answer each 15 s; no news is left to be told.

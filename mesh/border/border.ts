@@ -41,7 +41,9 @@ export class Border implements ConnectionHandlers {
     this.#core = new BorderCore(options, now);
     this.#host = new BorderHost(options.crypto, options.entropy, this);
     this.#gate = new ConnectionGate(options.handshakesPerSecond, now.mono);
-    this.#authenticator = new Authenticator(this.#core, this.#host.self.aid, (line, neighbour) => this.#up(line, neighbour));
+    this.#authenticator = new Authenticator(this.#core, this.#host.self.aid, (line, neighbour) =>
+      this.#up(line, neighbour),
+    );
     this.#transfer = new MessageTransfer(this.#core);
     this.#announcer = new Announcer(this.#core);
   }
@@ -107,13 +109,22 @@ export class Border implements ConnectionHandlers {
     const { home, lines, now, out } = this.#core;
     const source = remote.host;
     const isFull = home === null || lines.size >= LIMITS.linesMax;
-    if (isFull || this.#gate.arrive({ source, machine: source, known: false }, now.mono) !== undefined) out.close.push({ connection: id });
+    if (isFull || this.#gate.arrive({ source, machine: source, known: false }, now.mono) !== undefined)
+      out.close.push({ connection: id });
     else this.#open(id, remote, null);
   }
 
   #open(id: number, remote: Address, wanted: AidText | null): void {
     const { lines, now, entropy } = this.#core;
-    const options = { id, initiator: this.#dials.delete(id), remote, mode: 2, tokenId: null, psk: null, rates: LEVEL_RATES } as const;
+    const options = {
+      id,
+      initiator: this.#dials.delete(id),
+      remote,
+      mode: 2,
+      tokenId: null,
+      psk: null,
+      rates: LEVEL_RATES,
+    } as const;
     lines.set(id, new SiteConnection(new Session(this.#host, options, now.mono), wanted, entropy(32), now.mono));
   }
 
@@ -141,7 +152,8 @@ export class Border implements ConnectionHandlers {
   #dialDue(): void {
     if (this.#core.seats === null) return;
     for (const neighbour of this.#core.neighbours.values())
-      if (neighbour.line === null && neighbour.dialling === null && this.#core.now.mono >= neighbour.dialAt) this.#dial(neighbour);
+      if (neighbour.line === null && neighbour.dialling === null && this.#core.now.mono >= neighbour.dialAt)
+        this.#dial(neighbour);
   }
 
   #collect(session: Session): void {
@@ -179,12 +191,14 @@ export class Border implements ConnectionHandlers {
     const wasDialled = neighbour.dialling === id;
     if (wasDialled) neighbour.dialling = null;
     if (neighbour.line === line) this.#down(neighbour, code === 'RENEW' ? null : why);
-    else if (wasDialled && neighbour.line === null) neighbour.failed(code === 'SHUTDOWN' ? neighbour.why : why, (ms) => this.#core.soon(ms));
+    else if (wasDialled && neighbour.line === null)
+      neighbour.failed(code === 'SHUTDOWN' ? neighbour.why : why, (ms) => this.#core.soon(ms));
   }
 
   #up(line: SiteConnection, neighbour: Neighbour): void {
     const former = neighbour.line;
-    if (former !== null && this.#keeps(former, line, neighbour)) return this.#core.turnAway(line.session, 'DUP_CONN', 'the other connection is kept');
+    if (former !== null && this.#keeps(former, line, neighbour))
+      return this.#core.turnAway(line.session, 'DUP_CONN', 'the other connection is kept');
     line.site = neighbour.site.text;
     neighbour.opened(line, this.#core.now.mono);
     if (former === null) this.#core.event('SITE_UP', 'notice', `${neighbour.site.name} is connected`, neighbour);
@@ -203,8 +217,13 @@ export class Border implements ConnectionHandlers {
 
   /** With `why` null, the connection is reopened at once. */
   #down(neighbour: Neighbour, why: string | null): void {
-    neighbour.closed(why, this.#core.now.mono, why === null ? this.#core.now.mono : this.#core.soon(LIMITS.redialMsMin));
-    if (why !== null) this.#core.event('SITE_DOWN', 'notice', `the connection to ${neighbour.site.name} is down: ${why}`, neighbour);
+    neighbour.closed(
+      why,
+      this.#core.now.mono,
+      why === null ? this.#core.now.mono : this.#core.soon(LIMITS.redialMsMin),
+    );
+    if (why !== null)
+      this.#core.event('SITE_DOWN', 'notice', `the connection to ${neighbour.site.name} is down: ${why}`, neighbour);
     this.#announcer.announceAll();
   }
 

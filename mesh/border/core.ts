@@ -90,7 +90,11 @@ export class BorderCore {
   writeTrust(neighbour: Neighbour): void {
     const { history, profile } = neighbour.trust;
     neighbour.trustAt = this.now.mono + LIMITS.trustMsMax;
-    this.out.enter.push({ kind: 'site-trust', site: neighbour.site.aid, history: encodeHistory({ base: foldHistory(history, profile), events: [] }) });
+    this.out.enter.push({
+      kind: 'site-trust',
+      site: neighbour.site.aid,
+      history: encodeHistory({ base: foldHistory(history, profile), events: [] }),
+    });
   }
 
   /** Sets a site's rate limit from its trust level. */

@@ -39,7 +39,13 @@ export class MessageTransfer {
     else {
       neighbour.owed = { call: id, epoch: mail.first.epoch, number: last };
       const { epoch, number } = mail.got;
-      this.#core.out.enter.push({ kind: 'site-mail', from: site.aid, first: mail.first, letters: mail.letters, read: { epoch, number } });
+      this.#core.out.enter.push({
+        kind: 'site-mail',
+        from: site.aid,
+        first: mail.first,
+        letters: mail.letters,
+        read: { epoch, number },
+      });
     }
     this.work(neighbour);
   }
@@ -52,7 +58,8 @@ export class MessageTransfer {
   /** Whether to refuse more from a site, because it does not collect its responses or has too many requests pending. */
   #isFull({ site }: Neighbour): boolean {
     let inboundRequests = 0;
-    for (const { from } of this.#core.home?.sites.inboundRequests.values() ?? []) if (from === site.text) inboundRequests += 1;
+    for (const { from } of this.#core.home?.sites.inboundRequests.values() ?? [])
+      if (from === site.text) inboundRequests += 1;
     return inboundRequests + site.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax;
   }
 

@@ -2,7 +2,14 @@
 import type { RmpInput } from '#core/msgpack/value.ts';
 import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
 import { readMessages } from '#mesh/federation/message.ts';
-import { readSiteKeyLog, readWords, siteKeyLogInput, type SiteKeysEvent, type SiteSignature, wordsInput } from '#mesh/federation/site-keys.ts';
+import {
+  readSiteKeyLog,
+  readWords,
+  siteKeyLogInput,
+  type SiteKeysEvent,
+  type SiteSignature,
+  wordsInput,
+} from '#mesh/federation/site-keys.ts';
 import type { Mark } from '#mesh/federation/sites.ts';
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
@@ -63,7 +70,9 @@ export function encodeProof(words: readonly SiteSignature[], siteKeyLog: readonl
   return encodeFields({ w: wordsInput(words), l: siteKeyLogInput(siteKeyLog) });
 }
 
-export function readProof(body: Uint8Array): { readonly words: readonly SiteSignature[]; readonly siteKeyLog: readonly SiteKeysEvent[] } | undefined {
+export function readProof(
+  body: Uint8Array,
+): { readonly words: readonly SiteSignature[]; readonly siteKeyLog: readonly SiteKeysEvent[] } | undefined {
   const fields = readFields(body);
   const proof = { words: readWords(fields, 'w'), siteKeyLog: readSiteKeyLog(fields, 'l') };
   return fields.sound ? proof : undefined;
@@ -76,7 +85,10 @@ export function encodeMail({ first, letters, got }: Mail): Uint8Array {
 export function readMail(body: Uint8Array): Mail | undefined {
   const fields = readFields(body);
   const mail = {
-    first: { epoch: fields.integer('e', 0, Number.MAX_SAFE_INTEGER), number: fields.integer('n', 0, Number.MAX_SAFE_INTEGER) },
+    first: {
+      epoch: fields.integer('e', 0, Number.MAX_SAFE_INTEGER),
+      number: fields.integer('n', 0, Number.MAX_SAFE_INTEGER),
+    },
     letters: readMessages(fields, 'l'),
     got: readMark(fields, 'g'),
   };
@@ -111,7 +123,11 @@ function markInput({ epoch, number, head }: Mark): RmpInput {
 
 function readMark(outer: Fields, name: string): Mark {
   const fields = outer.nested(name);
-  const mark = { epoch: fields.integer('e', 0, Number.MAX_SAFE_INTEGER), number: fields.integer('n', 0, Number.MAX_SAFE_INTEGER), head: fields.bytes('h', 32) };
+  const mark = {
+    epoch: fields.integer('e', 0, Number.MAX_SAFE_INTEGER),
+    number: fields.integer('n', 0, Number.MAX_SAFE_INTEGER),
+    head: fields.bytes('h', 32),
+  };
   outer.require(fields.sound, 'a place in the letters is malformed');
   return mark;
 }

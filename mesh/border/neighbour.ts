@@ -30,7 +30,9 @@ export type MailDecision =
   | { readonly kind: 'differs' };
 
 function messagesPerSecond({ exports }: Site): number {
-  return exports.some((name) => name !== SUMMARY) ? LIMITS.messagesPerSecond : (LIMITS.messagesPerHourOfStrangers * SECOND) / HOUR;
+  return exports.some((name) => name !== SUMMARY)
+    ? LIMITS.messagesPerSecond
+    : (LIMITS.messagesPerHourOfStrangers * SECOND) / HOUR;
 }
 
 export class Neighbour {
@@ -85,8 +87,10 @@ export class Neighbour {
   /** Applies the site's latest record from the log. */
   follow(site: Site, now: Millis): void {
     // Adding a site again, or changing its permissions, triggers an immediate retry.
-    if (site.doors !== this.site.doors) Object.assign(this, { dialAt: now, failures: 0, isChanged: this.dialling !== null });
-    if (site.exports !== this.site.exports) this.room.resize(messagesPerSecond(site), FEDERATION_LIMITS.messagesWaitingMax, now);
+    if (site.doors !== this.site.doors)
+      Object.assign(this, { dialAt: now, failures: 0, isChanged: this.dialling !== null });
+    if (site.exports !== this.site.exports)
+      this.room.resize(messagesPerSecond(site), FEDERATION_LIMITS.messagesWaitingMax, now);
     this.site = site;
   }
 
@@ -96,7 +100,16 @@ export class Neighbour {
     this.meter.setLinked(true);
     if (this.line === null) this.since = now;
     if (this.dialling === line.session.id) this.dialling = null;
-    Object.assign(this, { line, why: null, failures: 0, theirs: null, mailUntil: NEVER, owed: null, announced: '', announcedAt: now - LIMITS.newsMsMin });
+    Object.assign(this, {
+      line,
+      why: null,
+      failures: 0,
+      theirs: null,
+      mailUntil: NEVER,
+      owed: null,
+      announced: '',
+      announcedAt: now - LIMITS.newsMsMin,
+    });
   }
 
   /** Records a closed connection. `why` is null for a renewal. */
@@ -137,11 +150,16 @@ export class Neighbour {
     if (!isNew && !bytesEqual(writtenTo(crypto, site, count).head, theirs.head)) return { kind: 'differs' };
     const letters = fitting(site.waiting.slice(count));
     if (letters.length === 0) return { kind: 'nothing' };
-    return { kind: 'send', mail: { first: { epoch: site.read.epoch, number: site.read.number + count + 1 }, letters, got: site.got } };
+    return {
+      kind: 'send',
+      mail: { first: { epoch: site.read.epoch, number: site.read.number + count + 1 }, letters, got: site.got },
+    };
   }
 
   /** Whether it has read further than the log records. */
   get hasReadMore(): boolean {
-    return this.theirs !== null && this.theirs.epoch === this.site.read.epoch && this.theirs.number > this.site.read.number;
+    return (
+      this.theirs !== null && this.theirs.epoch === this.site.read.epoch && this.theirs.number > this.site.read.number
+    );
   }
 }

@@ -36,7 +36,10 @@ export function newsInput(news: readonly SiteNews[]): RmpInput {
     w: way,
     n: name,
     o: open,
-    s: summary === null ? undefined : { c: summary.cores, m: summary.memoryBytes, d: summary.storageBytes, g: summary.gpus, k: summary.skills },
+    s:
+      summary === null
+        ? undefined
+        : { c: summary.cores, m: summary.memoryBytes, d: summary.storageBytes, g: summary.gpus, k: summary.skills },
   }));
 }
 
@@ -72,7 +75,9 @@ function readSummary(item: Fields): SiteSummary {
 export function heardFrom(own: Aid, neighbour: Aid, news: readonly SiteNews[]): readonly SiteNews[] {
   return news.filter(({ way }) => {
     const [first] = way;
-    const isStraight = way.every((site, at) => !bytesEqual(site, own) && !way.slice(0, at).some((other) => bytesEqual(other, site)));
+    const isStraight = way.every(
+      (site, at) => !bytesEqual(site, own) && !way.slice(0, at).some((other) => bytesEqual(other, site)),
+    );
     return first !== undefined && bytesEqual(first, neighbour) && isStraight;
   });
 }
@@ -84,10 +89,18 @@ export function newsFor(self: SiteNews, neighbour: Aid, behind: readonly SiteNew
   for (const news of behind) {
     const target = news.way.at(-1);
     const leadsBack = news.way.some((site) => bytesEqual(site, neighbour));
-    if (own === undefined || target === undefined || !news.open || leadsBack || news.way.length >= FEDERATION_LIMITS.hopsMax) continue;
+    if (
+      own === undefined ||
+      target === undefined ||
+      !news.open ||
+      leadsBack ||
+      news.way.length >= FEDERATION_LIMITS.hopsMax
+    )
+      continue;
     const key = target.join();
     const known = shortest.get(key);
-    if (known === undefined || news.way.length < known.way.length - 1) shortest.set(key, { ...news, way: [own, ...news.way] });
+    if (known === undefined || news.way.length < known.way.length - 1)
+      shortest.set(key, { ...news, way: [own, ...news.way] });
   }
   const nearest = [...shortest.values()].toSorted((a, b) => a.way.length - b.way.length);
   return [self, ...nearest.slice(0, LIMITS.routesMax)];

@@ -41,7 +41,12 @@ export class SiteConnection {
     const { session, openedAt } = this;
     if (session.state !== 'open') return session.wakeAt();
     if (this.site === null) return Math.min(session.wakeAt(), openedAt + LIMITS.meetingMsMax);
-    return Math.min(session.wakeAt(), this.pingAt, this.heardAt + LIMITS.silentMsMax, session.initiator ? openedAt + LIMITS.lineMsMax : NEVER);
+    return Math.min(
+      session.wakeAt(),
+      this.pingAt,
+      this.heardAt + LIMITS.silentMsMax,
+      session.initiator ? openedAt + LIMITS.lineMsMax : NEVER,
+    );
   }
 
   /** The timeout action that is due: close the connection, or ping. */

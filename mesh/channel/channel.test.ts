@@ -14,7 +14,11 @@ const crypto = createNodeCrypto();
 const key = (byte: number) => crypto.dhKey(new Uint8Array(32).fill(byte));
 const psk = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 
-function pair(pattern: PatternName, changes: { prologue?: string; psk?: Uint8Array } = {}, port: CryptoPort = crypto): [Handshake, Handshake] {
+function pair(
+  pattern: PatternName,
+  changes: { prologue?: string; psk?: Uint8Array } = {},
+  port: CryptoPort = crypto,
+): [Handshake, Handshake] {
   const withPsk = pattern.includes('psk');
   const side = (initiator: boolean, prologue: string, secret: Uint8Array): Handshake =>
     createHandshake(initiator ? crypto : port, {
@@ -30,17 +34,21 @@ function pair(pattern: PatternName, changes: { prologue?: string; psk?: Uint8Arr
 
 function complete(pattern: PatternName): [Handshake, Handshake] {
   const [initiator, responder] = pair(pattern);
-  for (let writer = initiator, reader = responder; !reader.isComplete; [writer, reader] = [reader, writer]) expect(reader.read(writer.write()).kind).toBe('ok');
+  for (let writer = initiator, reader = responder; !reader.isComplete; [writer, reader] = [reader, writer])
+    expect(reader.read(writer.write()).kind).toBe('ok');
   return [initiator, responder];
 }
 
 describe('a handshake', () => {
-  test.each(['XX', 'XXpsk0'] as const)('W-20 %s shows both ends the other’s static key and the same hash', (pattern) => {
-    const [initiator, responder] = complete(pattern);
-    expect(hex(initiator.remoteStatic!)).toBe(hex(key(2).publicKey));
-    expect(hex(responder.remoteStatic!)).toBe(hex(key(1).publicKey));
-    expect(hex(initiator.hash)).toBe(hex(responder.hash));
-  });
+  test.each(['XX', 'XXpsk0'] as const)(
+    'W-20 %s shows both ends the other’s static key and the same hash',
+    (pattern) => {
+      const [initiator, responder] = complete(pattern);
+      expect(hex(initiator.remoteStatic!)).toBe(hex(key(2).publicKey));
+      expect(hex(responder.remoteStatic!)).toBe(hex(key(1).publicKey));
+      expect(hex(initiator.hash)).toBe(hex(responder.hash));
+    },
+  );
 
   test('W-21 a payload can sign the handshake as it stands, and the reader knows the same hash', () => {
     const [initiator, responder] = pair('XX');
@@ -77,26 +85,35 @@ describe('a handshake', () => {
 
   test('W-24 a low-order ephemeral key is refused before anything is answered', () => {
     const [, responder] = pair('XX');
-    expect(responder.read(new Uint8Array(32))).toMatchObject({ kind: 'failed', why: 'the ephemeral key is a low-order point' });
+    expect(responder.read(new Uint8Array(32))).toMatchObject({
+      kind: 'failed',
+      why: 'the ephemeral key is a low-order point',
+    });
   });
 
   test('W-20 any change of any handshake message is noticed before the handshake is complete', () => {
     fc.assert(
-      fc.property(fc.constantFrom<PatternName>('XX', 'XXpsk0'), fc.nat(2), fc.nat(), fc.integer({ min: 1, max: 255 }), (pattern, step, at, change) => {
-        const [initiator, responder] = pair(pattern);
-        let failed = false;
-        for (let index = 0; index < 3 && !failed; index += 1) {
-          const [writer, reader] = index % 2 === 0 ? [initiator, responder] : [responder, initiator];
-          const message = writer.write(utf8('payload'));
-          if (index === step) {
-            const position = at % message.length;
-            message[position] = (message[position] ?? 0) ^ change;
+      fc.property(
+        fc.constantFrom<PatternName>('XX', 'XXpsk0'),
+        fc.nat(2),
+        fc.nat(),
+        fc.integer({ min: 1, max: 255 }),
+        (pattern, step, at, change) => {
+          const [initiator, responder] = pair(pattern);
+          let failed = false;
+          for (let index = 0; index < 3 && !failed; index += 1) {
+            const [writer, reader] = index % 2 === 0 ? [initiator, responder] : [responder, initiator];
+            const message = writer.write(utf8('payload'));
+            if (index === step) {
+              const position = at % message.length;
+              message[position] = (message[position] ?? 0) ^ change;
+            }
+            failed = reader.read(message).kind === 'failed';
           }
-          failed = reader.read(message).kind === 'failed';
-        }
-        // XX has no key yet at the first message: its payload is in clear and a change shows at the second.
-        return failed;
-      }),
+          // XX has no key yet at the first message: its payload is in clear and a change shows at the second.
+          return failed;
+        },
+      ),
       { numRuns: 300 },
     );
   });
@@ -137,7 +154,11 @@ describe('transport', () => {
   });
 
   test('W-25 a cipher that was set up ahead gives the same records, also across a re-key', () => {
-    const [plain, sender, receiver] = [0, 1, 2].map(() => new CipherState(crypto, new Uint8Array(32).fill(5))) as [CipherState, CipherState, CipherState];
+    const [plain, sender, receiver] = [0, 1, 2].map(() => new CipherState(crypto, new Uint8Array(32).fill(5))) as [
+      CipherState,
+      CipherState,
+      CipherState,
+    ];
     for (const [round, length] of [0, 1, 300, 70_000, 131_073].entries()) {
       const message = Uint8Array.from({ length }, (_, at) => at % 251);
       sender.prepareSeal();
@@ -197,6 +218,8 @@ describe('records', () => {
   });
 
   test('W-26 a frame without the flag ENC is not accepted inside a session', () => {
-    expect(openRecord(keyed(), { ...read(sealRecord(crypto, keyed(), fields, utf8('hello'))), flags: 0 })).toMatchObject({ code: 'AEAD_FAIL' });
+    expect(
+      openRecord(keyed(), { ...read(sealRecord(crypto, keyed(), fields, utf8('hello'))), flags: 0 }),
+    ).toMatchObject({ code: 'AEAD_FAIL' });
   });
 });

@@ -56,7 +56,10 @@ export class CipherState {
     assert(!this.isExhausted, 'a session ends before 2^32 records');
     const sealer = this.#sealer;
     this.#sealer = this.#opener = undefined;
-    const sealed = sealer === undefined ? this.#crypto.seal(this.#key, this.#nextNonce(), aad, plaintext, headroom) : sealer(aad, plaintext, headroom);
+    const sealed =
+      sealer === undefined
+        ? this.#crypto.seal(this.#key, this.#nextNonce(), aad, plaintext, headroom)
+        : sealer(aad, plaintext, headroom);
     this.#records += 1;
     return sealed;
   }
@@ -66,7 +69,8 @@ export class CipherState {
     if (this.isExhausted) return undefined;
     const opener = this.#opener;
     this.#sealer = this.#opener = undefined;
-    const plaintext = opener === undefined ? this.#crypto.open(this.#key, this.#nextNonce(), aad, sealed) : opener(aad, sealed);
+    const plaintext =
+      opener === undefined ? this.#crypto.open(this.#key, this.#nextNonce(), aad, sealed) : opener(aad, sealed);
     if (plaintext !== undefined) this.#records += 1;
     return plaintext;
   }

@@ -27,7 +27,9 @@ export interface HandshakeOptions {
 }
 
 /** The result of reading the peer's message. */
-export type HandshakeRead = { readonly kind: 'ok'; readonly payload: Uint8Array } | { readonly kind: 'failed'; readonly why: string };
+export type HandshakeRead =
+  | { readonly kind: 'ok'; readonly payload: Uint8Array }
+  | { readonly kind: 'failed'; readonly why: string };
 
 /** The two directions of the transport, from this side's view. */
 export interface TransportStates {
@@ -111,16 +113,20 @@ export class Handshake {
   read(message: Uint8Array): HandshakeRead {
     if (this.#failed || this.isComplete || this.isOurTurn) return this.#fail('a handshake message came out of turn');
     if (message.length > NOISE_MESSAGE_BYTES_MAX)
-      return this.#fail(`a handshake message of ${String(message.length)} bytes exceeds ${String(NOISE_MESSAGE_BYTES_MAX)}`);
+      return this.#fail(
+        `a handshake message of ${String(message.length)} bytes exceeds ${String(NOISE_MESSAGE_BYTES_MAX)}`,
+      );
     let offset = 0;
     for (const token of this.#tokens()) {
       const next = this.#readToken(token, message, offset);
-      if (next === undefined) return this.#fail(`the ${token} part of handshake message ${String(this.#step + 1)} does not verify`);
+      if (next === undefined)
+        return this.#fail(`the ${token} part of handshake message ${String(this.#step + 1)} does not verify`);
       offset = next;
     }
     this.#hashBeforePayload = this.#symmetric.hash;
     const payload = this.#symmetric.decryptAndHash(message.subarray(offset));
-    if (payload === undefined) return this.#fail(`the payload of handshake message ${String(this.#step + 1)} does not verify`);
+    if (payload === undefined)
+      return this.#fail(`the payload of handshake message ${String(this.#step + 1)} does not verify`);
     this.#step += 1;
     // Do the Diffie-Hellman only after the message has verified. Rejecting a low-order point here means that writing cannot fail.
     if (this.#sharedEphemeral === undefined && !this.isComplete && this.#agreeEphemeral() === undefined)
@@ -204,7 +210,9 @@ export class Handshake {
     const own = token.charAt(this.#options.initiator ? 0 : 1);
     const other = token.charAt(this.#options.initiator ? 1 : 0);
     const remote = other === 'e' ? this.#remoteEphemeral : this.#remoteStatic;
-    return remote === undefined ? undefined : this.#crypto.dh(own === 'e' ? this.#options.ephemeral : this.#staticKey(), remote);
+    return remote === undefined
+      ? undefined
+      : this.#crypto.dh(own === 'e' ? this.#options.ephemeral : this.#staticKey(), remote);
   }
 
   #staticKey(): DhKey {

@@ -24,7 +24,9 @@ const crypto = createNodeCrypto();
 const bytes = (text: string): Uint8Array => fromHex(text)!;
 
 test('there are vectors for every pattern', () => {
-  expect(new Set(vectors.map((vector) => vector.protocol_name))).toEqual(new Set(names.map((name) => patternOf(name).protocolName)));
+  expect(new Set(vectors.map((vector) => vector.protocol_name))).toEqual(
+    new Set(names.map((name) => patternOf(name).protocolName)),
+  );
 });
 
 test.each(vectors.map((vector, index) => [`${vector.protocol_name} (${String(index)})`, vector] as const))(

@@ -31,5 +31,9 @@ const patterns: Readonly<Record<PatternName, readonly (readonly Token[])[]>> = {
 
 export function patternOf(name: PatternName): Pattern {
   const messages = patterns[name];
-  return { protocolName: `Noise_${name}_25519_ChaChaPoly_SHA256`, messages, psk: messages.some((tokens) => tokens.includes('psk')) };
+  return {
+    protocolName: `Noise_${name}_25519_ChaChaPoly_SHA256`,
+    messages,
+    psk: messages.some((tokens) => tokens.includes('psk')),
+  };
 }

@@ -14,7 +14,12 @@ export type Opened = { readonly kind: 'ok'; readonly plaintext: Uint8Array } | R
 /**
  * Seal a plaintext into a complete frame. The result's first 20 bytes are what the link chain hashes with the plaintext.
  */
-export function sealRecord(checksum: Checksum, cipher: CipherState, fields: FrameFields, plaintext: Uint8Array): Uint8Array {
+export function sealRecord(
+  checksum: Checksum,
+  cipher: CipherState,
+  fields: FrameFields,
+  plaintext: Uint8Array,
+): Uint8Array {
   assert((fields.flags & FLAG.ENC) !== 0, 'records carry the flag ENC');
   const covered = new Uint8Array(HEADER_BYTES_COVERED);
   writeHeader(covered, fields, plaintext.length + TAG_BYTES);
@@ -28,5 +33,7 @@ export function sealRecord(checksum: Checksum, cipher: CipherState, fields: Fram
 export function openRecord(cipher: CipherState, frame: Frame): Opened {
   if ((frame.flags & FLAG.ENC) === 0) return refused('AEAD_FAIL', 'a frame inside the session was not sealed');
   const plaintext = cipher.open(frame.covered, frame.payload);
-  return plaintext === undefined ? refused('AEAD_FAIL', `record ${String(cipher.records)} does not open with the session's key`) : { kind: 'ok', plaintext };
+  return plaintext === undefined
+    ? refused('AEAD_FAIL', `record ${String(cipher.records)} does not open with the session's key`)
+    : { kind: 'ok', plaintext };
 }

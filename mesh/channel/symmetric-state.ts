@@ -17,7 +17,8 @@ export class SymmetricState {
   constructor(crypto: CryptoPort, protocolName: string) {
     this.#crypto = crypto;
     const name = utf8(protocolName);
-    const padded = name.length <= HASH_BYTES ? concat(name, new Uint8Array(HASH_BYTES - name.length)) : crypto.sha256(name);
+    const padded =
+      name.length <= HASH_BYTES ? concat(name, new Uint8Array(HASH_BYTES - name.length)) : crypto.sha256(name);
     this.#hash = padded;
     this.#chainingKey = padded;
   }

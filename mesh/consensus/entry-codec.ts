@@ -36,7 +36,12 @@ export function sealEntry(crypto: CryptoPort, key: SignKey, entry: LogEntry): Se
   writer.bin(entry.voter);
   const bytes = writer.copy();
   const body = bytes.subarray(bodyEnd - entry.body.length, bodyEnd);
-  return { entry: { ...entry, body }, bytes, signature: crypto.sign(key, ENTRY_LABEL, bytes), digest: crypto.sha256(ENTRY_LABEL, bytes) };
+  return {
+    entry: { ...entry, body },
+    bytes,
+    signature: crypto.sign(key, ENTRY_LABEL, bytes),
+    digest: crypto.sha256(ENTRY_LABEL, bytes),
+  };
 }
 
 /** Decodes without verifying the signature. Undefined if malformed. */
@@ -55,8 +60,24 @@ export function openEntry(crypto: CryptoPort, bytes: Uint8Array, signature: Uint
   const request = reader.uint();
   const at = reader.uint();
   const voter = reader.bin(32);
-  if (index === undefined || index < 1 || term === undefined || previous === undefined || kind === undefined || body === undefined) return undefined;
-  if (aid === undefined || pair !== 2 || incarnation === undefined || request === undefined || at === undefined || voter === undefined) return undefined;
+  if (
+    index === undefined ||
+    index < 1 ||
+    term === undefined ||
+    previous === undefined ||
+    kind === undefined ||
+    body === undefined
+  )
+    return undefined;
+  if (
+    aid === undefined ||
+    pair !== 2 ||
+    incarnation === undefined ||
+    request === undefined ||
+    at === undefined ||
+    voter === undefined
+  )
+    return undefined;
   if (!reader.atEnd || body.length > bodyBytesMaxOf(kind) || signature.length !== 64) return undefined;
   // Copy, because the bytes are a view into a receive buffer.
   const own = bytes.slice();

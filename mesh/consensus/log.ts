@@ -83,10 +83,22 @@ export type LogMessage =
     }
   | { readonly kind: 'fetch'; readonly from: number }
   /** A piece of the snapshot, sent when the requested entries have been compacted. */
-  | { readonly kind: 'snapshot'; readonly index: number; readonly bytes: number; readonly offset: number; readonly piece: Uint8Array }
+  | {
+      readonly kind: 'snapshot';
+      readonly index: number;
+      readonly bytes: number;
+      readonly offset: number;
+      readonly piece: Uint8Array;
+    }
   | { readonly kind: 'fetch-snapshot'; readonly index: number; readonly offset: number }
   /** A server's commit notice to observers: the commit index and the chain's digest at it. */
-  | { readonly kind: 'committed'; readonly term: number; readonly commit: number; readonly digest: Uint8Array; readonly leader: string | null }
+  | {
+      readonly kind: 'committed';
+      readonly term: number;
+      readonly commit: number;
+      readonly digest: Uint8Array;
+      readonly leader: string | null;
+    }
   /** A follower forwards a proposal. It is appended in this term or not at all. */
   | { readonly kind: 'propose'; readonly term: number; readonly proposal: Proposal }
   /** The leader did not append it. */

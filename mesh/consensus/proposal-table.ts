@@ -49,7 +49,14 @@ export class ProposalTable {
       const incarnation = reader.uint();
       const request = reader.uint();
       const index = reader.uint();
-      if (fields !== 4 || aid === undefined || incarnation === undefined || request === undefined || index === undefined) return undefined;
+      if (
+        fields !== 4 ||
+        aid === undefined ||
+        incarnation === undefined ||
+        request === undefined ||
+        index === undefined
+      )
+        return undefined;
       table.add({ aid, incarnation, request }, index);
     }
     return table;

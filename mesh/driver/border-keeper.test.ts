@@ -26,7 +26,15 @@ function portWith(parts: Partial<BorderPort>): BorderPort {
     transport: { listen: () => Promise.resolve({ close: () => Promise.resolve() }) },
     handshakesPerSecond: 1,
     port: 1,
-    nodes: () => ['a', 'b'].map((aid) => ({ aid, self: aid === 'a', leader: aid === 'b', voter: false, address: '10.0.0.2:1', capabilities: null })),
+    nodes: () =>
+      ['a', 'b'].map((aid) => ({
+        aid,
+        self: aid === 'a',
+        leader: aid === 'b',
+        voter: false,
+        address: '10.0.0.2:1',
+        capabilities: null,
+      })),
     voters: () => [],
     hasLease: () => true,
     mesh: () => null,
@@ -58,8 +66,16 @@ test('a machine that leads strangers to the gateway counts them from their first
 test('other meshes keep as many of our machines busy as there are, not all that each can do; what waits is done in its turn', async () => {
   const from = aidText(site);
   const ids = Array.from({ length: 9 }, (_, at) => new Uint8Array(16).fill(at));
-  const inbound = (id: Uint8Array): InboundRequest => ({ from, letter: { way: [site, site], id, content: { kind: 'ask', job: 'work', body: id } }, index: 1 });
-  let sites: Sites = { ...NO_SITES, seats, inboundRequests: new Map(ids.map((id) => [inboundRequestKey(from, id), inbound(id)])) };
+  const inbound = (id: Uint8Array): InboundRequest => ({
+    from,
+    letter: { way: [site, site], id, content: { kind: 'ask', job: 'work', body: id } },
+    index: 1,
+  });
+  let sites: Sites = {
+    ...NO_SITES,
+    seats,
+    inboundRequests: new Map(ids.map((id) => [inboundRequestKey(from, id), inbound(id)])),
+  };
   const enter = (change: SiteChange): Promise<void> => {
     if (change.kind !== 'site-answer') return Promise.resolve();
     const inboundRequests = new Map(sites.inboundRequests);

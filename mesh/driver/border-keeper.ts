@@ -128,7 +128,8 @@ export class BorderKeeper {
     this.#toldAt = this.#port.clock.now().mono;
     const mesh = this.#port.mesh();
     const sites = this.#port.sites();
-    const home: Home | null = mesh === null || sites === null ? null : { ...mesh, sites, summary: summaryOf(this.#port.nodes()) };
+    const home: Home | null =
+      mesh === null || sites === null ? null : { ...mesh, sites, summary: summaryOf(this.#port.nodes()) };
     this.#input({ kind: 'home', home });
   }
 
@@ -138,7 +139,12 @@ export class BorderKeeper {
     this.#pool = pool;
     pool.listen(listenHosts, port).catch((error: unknown) => {
       const why = error instanceof Error ? error.message : 'unknown';
-      this.#port.event({ code: 'SITE_DOWN', severity: 'warning', text: `other meshes cannot reach this machine: ${why}`, site: '' });
+      this.#port.event({
+        code: 'SITE_DOWN',
+        severity: 'warning',
+        text: `other meshes cannot reach this machine: ${why}`,
+        site: '',
+      });
     });
   }
 
@@ -210,7 +216,8 @@ export class BorderKeeper {
   }
 
   #end(): void {
-    for (const input of this.#release()) if (input.kind === 'accepted' || input.kind === 'connected') this.#pool?.close(input.connection, true);
+    for (const input of this.#release())
+      if (input.kind === 'accepted' || input.kind === 'connected') this.#pool?.close(input.connection, true);
     this.#step({ kind: 'home', home: null });
     this.#border = null;
     this.#working.clear();
@@ -284,16 +291,27 @@ export class BorderKeeper {
     const key = inboundRequestKey(from, letter.id);
     const site = parseAid(from);
     const { content } = letter;
-    if (this.#working.has(key) || this.#working.size >= this.#port.nodes().length || site === undefined || content.kind !== 'ask') return;
+    if (
+      this.#working.has(key) ||
+      this.#working.size >= this.#port.nodes().length ||
+      site === undefined ||
+      content.kind !== 'ask'
+    )
+      return;
     if (!this.#mayAct()) return;
     this.#working.add(key);
     const job = this.jobs.get(content.job);
     const done =
-      job === undefined ? Promise.reject(new Fault('RN-MESH-082', content.job)) : job(content.body, { id: letter.id, mayHaveBegun: this.#begun.has(key) });
+      job === undefined
+        ? Promise.reject(new Fault('RN-MESH-082', content.job))
+        : job(content.body, { id: letter.id, mayHaveBegun: this.#begun.has(key) });
     this.#begun.add(key);
     done
       .then(
-        (result) => (typeof result === 'string' ? ({ kind: 'refused', why: result } as const) : ({ kind: 'done', body: result } as const)),
+        (result) =>
+          typeof result === 'string'
+            ? ({ kind: 'refused', why: result } as const)
+            : ({ kind: 'done', body: result } as const),
         () => ({ kind: 'refused', why: 'failed' }) as const,
       )
       .then(async (answer) => {

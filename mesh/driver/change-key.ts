@@ -32,7 +32,8 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
   const { keeper, swarm } = node;
   const { document, nextKey } = order;
   const ours = document !== null && aidText(document.established.aid) === swarm.self.text;
-  if (document !== null && (!ours || (node.status().mesh === null && keeper.holds(nextKey)))) return takeOver(node, document, order);
+  if (document !== null && (!ours || (node.status().mesh === null && keeper.holds(nextKey))))
+    return takeOver(node, document, order);
   // A newer identity document lists all rotations. Without one, a member must have confirmed that the local key log is current.
   const log = keeper.newer(document?.established ?? null);
   const fault = log === null ? swarm.rotationFault() : undefined;
@@ -43,7 +44,12 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
   if (order.dryRun) return answer;
   const { event, number } = await keeper.rotate(before, nextKey, order.recovery || log !== null);
   const cause = order.recovery ? 'recovery' : 'planned';
-  node.event('KEY_ROTATED', 'notice', `this node has a new key (rotation ${number}, ${cause}); its next key is on this device`, { rotation: number, cause });
+  node.event(
+    'KEY_ROTATED',
+    'notice',
+    `this node has a new key (rotation ${number}, ${cause}); its next key is on this device`,
+    { rotation: number, cause },
+  );
   node.input({ kind: 'rotated', event, number });
   await node.restart();
   return answer;
@@ -53,9 +59,11 @@ export async function changeKey(node: KeyOwner, order: RotationOrder): Promise<R
 async function takeOver(node: KeyOwner, document: ReadIdentity, { nextKey, dryRun }: RotationOrder): Promise<Rotated> {
   const { keeper, state } = node;
   const { established } = document;
-  if (nextKey === null) throw new Fault('RN-MESH-061', `recovering ${fingerprintOf(established.aid)} needs its next key`);
+  if (nextKey === null)
+    throw new Fault('RN-MESH-061', `recovering ${fingerprintOf(established.aid)} needs its next key`);
   const { self, state: standing } = node.status();
-  if (standing !== 'unjoined' || state === null) throw new Fault('RN-MESH-064', `this device is ${self.fingerprint}, ${standing}`);
+  if (standing !== 'unjoined' || state === null)
+    throw new Fault('RN-MESH-064', `this device is ${self.fingerprint}, ${standing}`);
   const begun = keeper.holds(nextKey);
   if (!begun) keeper.plan(nextKey, established);
   const answer = { rotation: established.rotations + 1, aid: aidText(established.aid) };

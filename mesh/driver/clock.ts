@@ -16,12 +16,16 @@ export interface DriverClock {
 export function createSystemClock(rate = 1): DriverClock {
   const monoStart = performance.now();
   const wallStart = Date.now();
-  if (rate === 1) return { rate, now: () => ({ mono: performance.now(), wall: Date.now() }), realDelay: (span) => span };
+  if (rate === 1)
+    return { rate, now: () => ({ mono: performance.now(), wall: Date.now() }), realDelay: (span) => span };
   return {
     rate,
     now: () => {
       const mono = performance.now();
-      return { mono: monoStart + (mono - monoStart) * rate, wall: Math.round(wallStart + (Date.now() - wallStart) * rate) };
+      return {
+        mono: monoStart + (mono - monoStart) * rate,
+        wall: Math.round(wallStart + (Date.now() - wallStart) * rate),
+      };
     },
     realDelay: (span) => span / rate,
   };

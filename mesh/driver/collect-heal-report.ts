@@ -6,11 +6,16 @@ import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import type { MeshNode } from './mesh-node.ts';
 
 /** Asks all members in parallel. The report names those that do not answer. */
-export async function collectHealReport(node: Pick<MeshNode, 'status' | 'request'>, account: SplitAccount): Promise<HealReport> {
+export async function collectHealReport(
+  node: Pick<MeshNode, 'status' | 'request'>,
+  account: SplitAccount,
+): Promise<HealReport> {
   const { self, nodes } = node.status();
   const nameOf = (aid: string): string => nodes.find((view) => view.aid === aid)?.name ?? aid;
   const asked = [...account.together, ...account.apart].filter((aid) => aid !== self.aid);
-  const others = await Promise.all(asked.map(async (aid): Promise<Witness> => ({ aid, name: nameOf(aid), account: await ask(node, aid) })));
+  const others = await Promise.all(
+    asked.map(async (aid): Promise<Witness> => ({ aid, name: nameOf(aid), account: await ask(node, aid) })),
+  );
   return healReport({ aid: self.aid, name: self.name, account }, others);
 }
 

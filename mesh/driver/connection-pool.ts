@@ -2,7 +2,14 @@
 import { isFault } from '#core/errors/fault.ts';
 import type { SwarmInput } from '#mesh/node/state/step.ts';
 import { probePort } from '#mesh/transport/probe.ts';
-import type { Address, Connection, ConnectionEvents, Dialling, Listener, Transport } from '#mesh/transport/transport.ts';
+import type {
+  Address,
+  Connection,
+  ConnectionEvents,
+  Dialling,
+  Listener,
+  Transport,
+} from '#mesh/transport/transport.ts';
 import { DRIVER_LIMITS as LIMITS } from './limits.ts';
 import { NeighbourTable } from './neighbour-table.ts';
 import type { OperatorGateway } from './operator/gateway.ts';
@@ -53,7 +60,10 @@ export class ConnectionPool {
       }
       return;
     }
-    for (const host of hosts) this.#listeners.push(await this.#transport.listen({ host, port: this.port === 0 ? port : this.port }, this.#accept));
+    for (const host of hosts)
+      this.#listeners.push(
+        await this.#transport.listen({ host, port: this.port === 0 ? port : this.port }, this.#accept),
+      );
   }
 
   /** Open connections stay. If the new port cannot be opened, so does the old one. */
@@ -158,7 +168,13 @@ export class ConnectionPool {
     const id = this.#nextAccepted;
     this.#nextAccepted += 1;
     this.#connections.set(id, connection);
-    this.#input({ kind: 'accepted', connection: id, remote: connection.remote, local: connection.local, mac: this.macOf(connection.remote.host) });
+    this.#input({
+      kind: 'accepted',
+      connection: id,
+      remote: connection.remote,
+      local: connection.local,
+      mac: this.macOf(connection.remote.host),
+    });
     this.#attach(id, connection);
   };
 
@@ -184,13 +200,18 @@ export class ConnectionPool {
         else if (this.#connections.get(id) === connection) this.#receive(id, connection, chunk);
         isFirst = false;
       },
-      drained: () => (operator === undefined ? this.#input({ kind: 'backlog', connection: id, bytes: 0 }) : operator.drained()),
+      drained: () =>
+        operator === undefined ? this.#input({ kind: 'backlog', connection: id, bytes: 0 }) : operator.drained(),
       closed: (reason) => {
         operator?.closed(reason);
         // A dropped one belongs to an earlier run, in which the same number meant another connection.
         if (this.#connections.get(id) !== connection) return;
         this.#connections.delete(id);
-        this.#input({ kind: 'closed', connection: id, why: reason === 'broken' ? 'the connection was reset' : 'the connection was closed' });
+        this.#input({
+          kind: 'closed',
+          connection: id,
+          why: reason === 'broken' ? 'the connection was reset' : 'the connection was closed',
+        });
       },
     });
   }

@@ -13,7 +13,11 @@ import type { NodeLifecycle } from './node-lifecycle.ts';
 
 type Member = Pick<MeshNode, 'handle' | 'request' | 'leaseMs'>;
 
-export function createFederation(env: Environment, lifecycle: NodeLifecycle, node: Member): { readonly border: BorderKeeper; readonly federation: Federation } {
+export function createFederation(
+  env: Environment,
+  lifecycle: NodeLifecycle,
+  node: Member,
+): { readonly border: BorderKeeper; readonly federation: Federation } {
   const port = borderPortOf(env, lifecycle, node);
   const border = new BorderKeeper(port);
   const service = new FederationService(port, border, async (command) => lifecycle.loop.command(command));

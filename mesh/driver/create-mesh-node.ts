@@ -11,7 +11,14 @@ import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { Command, SelfFacts, SwarmInput } from '#mesh/node/state/step.ts';
-import type { EventRecord, FoundOptions, JoinOptions, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
+import type {
+  EventRecord,
+  FoundOptions,
+  JoinOptions,
+  NodeView,
+  OwnStatusView,
+  StatusView,
+} from '#mesh/node/state/views.ts';
 import type { Access } from '#mesh/trust/rights.ts';
 import { bytesMethod, type RpcMethod } from '#mesh/wire/rpc-method.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
@@ -176,7 +183,10 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   async found(options: FoundOptions): Promise<StatusView> {
     if (this.#env.clock.rate !== 1 && options.trustProfile !== 'lab')
-      throw new Fault('RN-MESH-031', `clock rate ${this.#env.clock.rate} with the trust profile ${options.trustProfile}`);
+      throw new Fault(
+        'RN-MESH-031',
+        `clock rate ${this.#env.clock.rate} with the trust profile ${options.trustProfile}`,
+      );
     await this.command({ kind: 'found', options });
     return this.status();
   }
@@ -207,7 +217,11 @@ class RunningNode extends MeshCommands implements MeshNode {
 
   async letNextKeyGo(digest: string, place: NextKeyPlace): Promise<void> {
     await this.#identityKeeper().letNextKeyGo(digest, place);
-    this.#lifecycle.events.record('NEXT_KEY_AWAY', 'notice', `the next key is no longer on this device: ${place.how} (${place.place})`);
+    this.#lifecycle.events.record(
+      'NEXT_KEY_AWAY',
+      'notice',
+      `the next key is no longer on this device: ${place.how} (${place.place})`,
+    );
   }
 
   async rotate(order: RotationOrder): Promise<Rotated> {
@@ -234,7 +248,13 @@ class RunningNode extends MeshCommands implements MeshNode {
   async #identityParts(aidOrName: string | null): Promise<IdentityParts> {
     if (this.status().mesh !== null) return this.command<IdentityParts>({ kind: 'identity-document', who: aidOrName });
     if (aidOrName !== null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh and knows no other identity');
-    return { established: this.#identityKeeper().identity.established, name: this.#lifecycle.facts.name, mesh: null, membership: null, peers: [] };
+    return {
+      established: this.#identityKeeper().identity.established,
+      name: this.#lifecycle.facts.name,
+      mesh: null,
+      membership: null,
+      peers: [],
+    };
   }
 
   #identityKeeper(): IdentityKeeper {
@@ -269,7 +289,12 @@ class RunningNode extends MeshCommands implements MeshNode {
     return collectHealReport(this, account);
   }
 
-  record(event: { readonly code: string; readonly severity: EventRecord['severity']; readonly text: string; readonly data?: EventRecord['data'] }): void {
+  record(event: {
+    readonly code: string;
+    readonly severity: EventRecord['severity'];
+    readonly text: string;
+    readonly data?: EventRecord['data'];
+  }): void {
     this.#lifecycle.events.record(event.code, event.severity, event.text, event.data ?? {});
   }
 
@@ -289,11 +314,20 @@ class RunningNode extends MeshCommands implements MeshNode {
     return this.#loop.swarm === null ? 'the node is not running' : this.#loop.swarm.accessRefusal(aid, access);
   }
 
-  handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array, access?: Access): void {
+  handle(
+    verb: string,
+    handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array,
+    access?: Access,
+  ): void {
     this.serve(bytesMethod(verb), handler, access);
   }
 
-  ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response> {
+  ask<Request, Response>(
+    aidOrName: string,
+    verb: RpcMethod<Request, Response>,
+    question: Request,
+    timeoutMs: Millis,
+  ): Promise<Response> {
     return this.#loop.ask(aidOrName, verb, question, timeoutMs);
   }
 

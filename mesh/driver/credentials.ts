@@ -29,9 +29,16 @@ export function createCredentials(crypto: CryptoPort, swarm: () => Swarm | null)
     operator: (key) => swarm()?.ledger?.approvals.operators.get(key),
     removal: (aid) => swarm()?.ledger?.registry.removed.get(aid)?.how,
     findRemoved: (reference) =>
-      Array.from(swarm()?.ledger?.registry.removed ?? [], ([aid, { name, fingerprint, index }]) => ({ aid, name, fingerprint, index }))
+      Array.from(swarm()?.ledger?.registry.removed ?? [], ([aid, { name, fingerprint, index }]) => ({
+        aid,
+        name,
+        fingerprint,
+        index,
+      }))
         .sort((a, b) => b.index - a.index)
-        .find(({ aid, name, fingerprint }) => [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(reference.toLowerCase())),
+        .find(({ aid, name, fingerprint }) =>
+          [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(reference.toLowerCase()),
+        ),
     meshId: () => hex(swarm()?.ledger?.registry.mesh.id ?? new Uint8Array(0)),
     commitIndex: () => swarm()?.decided?.commitIndex ?? 0,
     sign: (message) => {

@@ -25,7 +25,14 @@ function folder(): string {
 }
 
 async function start(name: string, options: Partial<MeshNodeOptions> = {}): Promise<MeshNode> {
-  const node = createMeshNode({ stateDirectory: folder(), binding: soft('1'), name, port: 0, listenHosts: ['127.0.0.1'], ...options });
+  const node = createMeshNode({
+    stateDirectory: folder(),
+    binding: soft('1'),
+    name,
+    port: 0,
+    listenHosts: ['127.0.0.1'],
+    ...options,
+  });
   await node.start();
   nodes.push(node);
   return node;
@@ -39,14 +46,19 @@ async function until(condition: () => boolean, limitMs: number): Promise<void> {
   }
 }
 
-async function pair(options: Partial<MeshNodeOptions> = {}): Promise<{ founder: MeshNode; device: MeshNode; deviceFolder: string }> {
+async function pair(
+  options: Partial<MeshNodeOptions> = {},
+): Promise<{ founder: MeshNode; device: MeshNode; deviceFolder: string }> {
   const founder = await start('founder', options);
   await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
   const { token } = await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   const deviceFolder = folder();
   const device = await start('device', { ...options, stateDirectory: deviceFolder });
   await device.join({ mode: 'token', token, peers: [`127.0.0.1:${founder.port}`] });
-  await until(() => device.status().nodes.every((node) => node.liveness === 'up') && founder.status().nodes.length === 2, 30_000);
+  await until(
+    () => device.status().nodes.every((node) => node.liveness === 'up') && founder.status().nodes.length === 2,
+    30_000,
+  );
   return { founder, device, deviceFolder };
 }
 
@@ -64,7 +76,9 @@ describe('a node on TCP and disk', () => {
     expect([...answer]).toEqual([1, 2, 3]);
     await until(() => founder.status().nodes.some((node) => node.name === 'device'), 30_000);
     expect((await founder.ping('device')).rttMs).toBeTypeOf('number');
-    await expect(founder.request('device', 'nothing', new Uint8Array(0), 2_000)).rejects.toMatchObject({ code: 'RN-MESH-022' });
+    await expect(founder.request('device', 'nothing', new Uint8Array(0), 2_000)).rejects.toMatchObject({
+      code: 'RN-MESH-022',
+    });
   });
 
   it('a restart keeps the identity, increases the incarnation and rejoins by itself', async () => {
@@ -82,7 +96,13 @@ describe('a node on TCP and disk', () => {
   it('a second agent on the same state folder is refused and changes nothing', async () => {
     const path = folder();
     await start('one', { stateDirectory: path });
-    const other = createMeshNode({ stateDirectory: path, binding: soft('1'), name: 'two', port: 0, listenHosts: ['127.0.0.1'] });
+    const other = createMeshNode({
+      stateDirectory: path,
+      binding: soft('1'),
+      name: 'two',
+      port: 0,
+      listenHosts: ['127.0.0.1'],
+    });
     await expect(other.start()).rejects.toMatchObject({ code: 'RN-MESH-029' });
   });
 
@@ -99,7 +119,8 @@ describe('a node on TCP and disk', () => {
 
   it('stop resolves when the port is free: lives in a row, with no turn of the event loop between them, leave nothing open', async () => {
     const stateDirectory = folder();
-    const open = (): number => process.getActiveResourcesInfo().filter((resource) => resource === 'TCPServerWrap').length;
+    const open = (): number =>
+      process.getActiveResourcesInfo().filter((resource) => resource === 'TCPServerWrap').length;
     const before = open();
     const lives = [await start('box', { stateDirectory })];
     const port = lives[0]!.port;
@@ -113,7 +134,13 @@ describe('a node on TCP and disk', () => {
 
   it('a port in use is a fault that names it', async () => {
     const one = await start('one');
-    const other = createMeshNode({ stateDirectory: folder(), binding: soft('1'), name: 'two', port: one.port, listenHosts: ['127.0.0.1'] });
+    const other = createMeshNode({
+      stateDirectory: folder(),
+      binding: soft('1'),
+      name: 'two',
+      port: one.port,
+      listenHosts: ['127.0.0.1'],
+    });
     const failure = await other.start().then(
       () => undefined,
       (error: unknown) => error,
@@ -124,7 +151,13 @@ describe('a node on TCP and disk', () => {
   it('a state folder that is a file refuses to start', async () => {
     const path = join(folder(), 'file');
     writeFileSync(path, 'x');
-    const node = createMeshNode({ stateDirectory: path, binding: soft('1'), name: 'one', port: 0, listenHosts: ['127.0.0.1'] });
+    const node = createMeshNode({
+      stateDirectory: path,
+      binding: soft('1'),
+      name: 'one',
+      port: 0,
+      listenHosts: ['127.0.0.1'],
+    });
     await expect(node.start()).rejects.toMatchObject({ code: 'RN-MESH-101' });
   });
 
@@ -178,7 +211,9 @@ describe('a node on TCP and disk', () => {
   it('the status can be read while a node that has left creates its new identity', async () => {
     const founder = await start('founder');
     await founder.found({ name: 'attic', admission: 'approve', trustProfile: 'home' });
-    const device = await start('device', { binding: () => new Promise((resolve) => setTimeout(resolve, 100, soft('1'))) });
+    const device = await start('device', {
+      binding: () => new Promise((resolve) => setTimeout(resolve, 100, soft('1'))),
+    });
     await device.join({ mode: 'request', mesh: null, expect: null, peers: [`127.0.0.1:${founder.port}`] });
     await founder.approve(device.status().self.fingerprint);
     await until(() => device.status().nodes.length === 2, 30_000);

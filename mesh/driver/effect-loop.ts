@@ -7,7 +7,15 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import type { Instant, Millis } from '#core/time/time.ts';
 import { isQuiet } from '#mesh/node/state/effects.ts';
 import { SlotTable } from '#mesh/node/state/slot-table.ts';
-import type { Command, IncomingResponse, IncomingCall, Persist, Refusal, SwarmEffects, SwarmInput } from '#mesh/node/state/step.ts';
+import type {
+  Command,
+  IncomingResponse,
+  IncomingCall,
+  Persist,
+  Refusal,
+  SwarmEffects,
+  SwarmInput,
+} from '#mesh/node/state/step.ts';
 import type { Swarm } from '#mesh/node/swarm.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
@@ -46,7 +54,8 @@ export class EffectLoop {
   readonly alarm: Alarm;
   readonly served = new RpcServer({
     answer: (call, shape, answer) => {
-      if (this.swarm !== null && this.offline === undefined) this.#perform(this.swarm.answer(call, shape, answer, this.#now()));
+      if (this.swarm !== null && this.offline === undefined)
+        this.#perform(this.swarm.answer(call, shape, answer, this.#now()));
     },
     refuse: (call, code, text) => this.input({ kind: 'refuse', call, code, text }),
     onInvalid: (from, method) => this.swarm?.monitor.countInvalid(from, method),
@@ -69,7 +78,8 @@ export class EffectLoop {
     this.#events = events;
     this.#host = host;
     this.pool = new ConnectionPool(env.options.transport ?? createTcpTransport(), (input) => this.input(input));
-    this.pool.offlineReason = () => this.offline && (this.offline.code === 'RN-MESH-106' ? 'disk-full' : 'disk-read-only');
+    this.pool.offlineReason = () =>
+      this.offline && (this.offline.code === 'RN-MESH-106' ? 'disk-full' : 'disk-read-only');
     this.pool.isOpen = (id) => this.swarm?.isOpen(id) === true;
     this.alarm = new Alarm(this.#env.clock, {
       wakeAt: () => (this.#host.isRunning() && this.offline === undefined ? this.swarm?.wakeAt : undefined),
@@ -94,14 +104,20 @@ export class EffectLoop {
     return new Promise((resolve: (value: Value) => void, reject: (error: unknown) => void) => {
       const refusal = this.#host.refusalOf(command);
       if (refusal !== undefined) return reject(refusal);
-      if (!this.#host.isRunning() || this.swarm === null) return reject(new Fault('RN-MESH-032', 'the node is not running'));
+      if (!this.#host.isRunning() || this.swarm === null)
+        return reject(new Fault('RN-MESH-032', 'the node is not running'));
       const id = this.#pending.add({ verb: null, resolve, reject });
       this.#commands.push({ kind: 'command', id, command });
       if (this.#commands.length === 1) process.nextTick(this.#decide);
     });
   }
 
-  ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response> {
+  ask<Request, Response>(
+    aidOrName: string,
+    verb: RpcMethod<Request, Response>,
+    question: Request,
+    timeoutMs: Millis,
+  ): Promise<Response> {
     return new Promise((resolve, reject: (error: unknown) => void) => {
       const swarm = this.swarm;
       if (this.offline !== undefined) return reject(this.offline);
@@ -115,7 +131,8 @@ export class EffectLoop {
   rejectPending(why: string | Fault): void {
     this.#commands.length = 0;
     this.#turn = null;
-    for (const { reject } of this.#pending.takeAll()) reject(typeof why === 'string' ? new Fault('RN-MESH-032', why) : why);
+    for (const { reject } of this.#pending.takeAll())
+      reject(typeof why === 'string' ? new Fault('RN-MESH-032', why) : why);
   }
 
   #now(): Instant {
@@ -149,7 +166,8 @@ export class EffectLoop {
     }
     for (const key of effects.recheck) this.input({ kind: 'stored-record', key, record: this.#host.readPeer(key) });
     if (effects.reincarnate !== null) this.#host.restart(effects.reincarnate.atLeast, effects.reincarnate.why, null);
-    for (const record of effects.persist) if (record.kind === 'forget-mesh') this.#host.restart(0, 'start', { aside: record.aside ?? null });
+    for (const record of effects.persist)
+      if (record.kind === 'forget-mesh') this.#host.restart(0, 'start', { aside: record.aside ?? null });
     this.#goOn(effects);
   }
 
@@ -209,7 +227,10 @@ export class EffectLoop {
     const reader = new RmpReader(record, start, end);
     const answer = pending.verb?.response.read(reader);
     if (answer !== undefined && reader.atEnd) pending.resolve(answer as never);
-    else pending.reject(new Fault('RN-MESH-022', 'the response cannot be read; check that both agents are the same version'));
+    else
+      pending.reject(
+        new Fault('RN-MESH-022', 'the response cannot be read; check that both agents are the same version'),
+      );
   }
 
   /** Serves a batch of calls, and flushes the responses together: at once if nothing else is pending, otherwise after the handlers' promises. */

@@ -122,5 +122,12 @@ function parseEvent(line: string): EventRecord | undefined {
 }
 
 function isEvent(value: unknown): value is EventRecord {
-  return typeof value === 'object' && value !== null && 'code' in value && typeof value.code === 'string' && 'at' in value && typeof value.at === 'number';
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    'code' in value &&
+    typeof value.code === 'string' &&
+    'at' in value &&
+    typeof value.at === 'number'
+  );
 }

@@ -24,7 +24,12 @@ export function readEvidence(stateFolder: string, calls: DiskCalls = fs): readon
 }
 
 /** Keep a piece, or replace the one of the same name; null removes it. */
-export function writeEvidence(stateFolder: string, name: string, record: Uint8Array | null, calls: DiskCalls = fs): void {
+export function writeEvidence(
+  stateFolder: string,
+  name: string,
+  record: Uint8Array | null,
+  calls: DiskCalls = fs,
+): void {
   const folder = join(stateFolder, 'evidence');
   const path = join(folder, name);
   if (record === null) return removeFile(path, calls);

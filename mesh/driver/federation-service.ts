@@ -57,9 +57,14 @@ export class FederationService implements Federation {
   /** `site.ask`: a member's request, into the log. */
   readonly onAsk = async (body: Uint8Array, from: string): Promise<Uint8Array> => {
     const fields = readFields(body);
-    const [to, job, args] = [fields.bytes('t', 32), fields.text('j', 32), fields.blob('b', FEDERATION_LIMITS.messageBodyBytesMax)];
+    const [to, job, args] = [
+      fields.bytes('t', 32),
+      fields.text('j', 32),
+      fields.blob('b', FEDERATION_LIMITS.messageBodyBytesMax),
+    ];
     const [by, way] = [parseAid(from), this.#keeper.border?.wayTo(to)];
-    if (!fields.sound || by === undefined || way === undefined) throw new Fault('RN-MESH-082', 'the gateway has no route to that mesh');
+    if (!fields.sound || by === undefined || way === undefined)
+      throw new Fault('RN-MESH-082', 'the gateway has no route to that mesh');
     // Refuse here, because the log would reject the entry but still store it.
     const next = this.#sites.known.get(aidText(way[1] ?? to));
     if (next !== undefined && next.waiting.length >= FEDERATION_LIMITS.messagesWaitingMax)
@@ -72,9 +77,14 @@ export class FederationService implements Federation {
     return id;
   };
 
-  async #atGateway(verb: string, body: Uint8Array, own: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array): Promise<Uint8Array> {
+  async #atGateway(
+    verb: string,
+    body: Uint8Array,
+    own: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array,
+  ): Promise<Uint8Array> {
     const gateway = this.#port.nodes().find(({ leader }) => leader);
-    if (gateway === undefined) throw new Fault('RN-MESH-019', 'the mesh has no leader at the moment, so it has no federation gateway');
+    if (gateway === undefined)
+      throw new Fault('RN-MESH-019', 'the mesh has no leader at the moment, so it has no federation gateway');
     return gateway.self ? own(body, gateway.aid) : (await this.#port.call(gateway.aid, verb, body, ASK_MS)).slice();
   }
 
@@ -82,7 +92,10 @@ export class FederationService implements Federation {
     const { seats, known, asked } = this.#sites;
     const live = await this.#live().catch((): Live => ({ sites: {}, applicants: [] }));
     return {
-      self: seats === null ? null : { aid: aidText(seats.site), fingerprint: fingerprintOf(seats.site), seats: seats.keys.length },
+      self:
+        seats === null
+          ? null
+          : { aid: aidText(seats.site), fingerprint: fingerprintOf(seats.site), seats: seats.keys.length },
       gateway: this.#port.nodes().find(({ leader }) => leader)?.name ?? null,
       sites: [...known.values()].map((site) => siteView(site, live.sites[site.text] ?? null)),
       applicants: live.applicants,
@@ -106,11 +119,13 @@ export class FederationService implements Federation {
     const card = readCard(this.#port.crypto, typed);
     if (card !== undefined) return card;
     const fingerprint = parseFingerprint(typed);
-    if (fingerprint === undefined) throw new Fault('RN-MESH-083', `"${typed.slice(0, 24)}…" is neither a card nor a fingerprint`);
+    if (fingerprint === undefined)
+      throw new Fault('RN-MESH-083', `"${typed.slice(0, 24)}…" is neither a card nor a fingerprint`);
     const { applicants } = await this.#live();
     const applicant = applicants.find((known) => known.fingerprint === fingerprint);
     const aid = applicant === undefined ? undefined : parseAid(applicant.aid);
-    if (applicant === undefined || aid === undefined) throw new Fault('RN-MESH-082', `no mesh with the fingerprint ${fingerprint} has asked to federate`);
+    if (applicant === undefined || aid === undefined)
+      throw new Fault('RN-MESH-082', `no mesh with the fingerprint ${fingerprint} has asked to federate`);
     return { aid, name: applicant.name, doors: [] };
   }
 
@@ -135,17 +150,24 @@ export class FederationService implements Federation {
 
   async #behind(name: string): Promise<Aid> {
     const { sites } = await this.#live();
-    const found = Object.values(sites).flatMap(({ behind }) => behind.filter((site) => site.name.toLowerCase() === name.toLowerCase()));
+    const found = Object.values(sites).flatMap(({ behind }) =>
+      behind.filter((site) => site.name.toLowerCase() === name.toLowerCase()),
+    );
     const aid = parseAid(found[0]?.aid ?? '');
-    if (aid === undefined) throw new Fault('RN-MESH-082', `no mesh is called "${name}" here or in the federated meshes`);
+    if (aid === undefined)
+      throw new Fault('RN-MESH-082', `no mesh is called "${name}" here or in the federated meshes`);
     return aid;
   }
 
   asked(id: string): AskedView {
     const wanted = id.toLowerCase();
-    const found = wanted.length < REQUEST_TEXT_MIN ? [] : [...this.#sites.asked.values()].filter((request) => request.id.startsWith(wanted));
+    const found =
+      wanted.length < REQUEST_TEXT_MIN
+        ? []
+        : [...this.#sites.asked.values()].filter((request) => request.id.startsWith(wanted));
     const [request] = found;
-    if (request === undefined || found.length > 1) throw new Fault('RN-MESH-073', `no request, or more than one, begins with "${id}"`);
+    if (request === undefined || found.length > 1)
+      throw new Fault('RN-MESH-073', `no request, or more than one, begins with "${id}"`);
     return this.#askedView(request);
   }
 
@@ -185,6 +207,11 @@ function liveView({ up, why, sinceMs, rttMs, score, level, news }: SiteReading):
     score,
     level,
     capability: self?.summary ?? null,
-    behind: behind.map(({ way, name, summary }) => ({ aid: aidText(way.at(-1) ?? new Uint8Array(32)), name, hops: way.length, capability: summary })),
+    behind: behind.map(({ way, name, summary }) => ({
+      aid: aidText(way.at(-1) ?? new Uint8Array(32)),
+      name,
+      hops: way.length,
+      capability: summary,
+    })),
   };
 }

@@ -103,7 +103,9 @@ test('F-13: a new voter gets its seat though nothing passes the border, also whe
   await shed.join({ mode: 'token', token, peers: [`127.0.1.1:${north.port}`] });
   await north.federation.card([]);
   const { self } = await north.federation.view();
-  const seat = vi.spyOn(SiteSigner.prototype, 'seat').mockRejectedValueOnce(new Error('a voter has not heard of it yet'));
+  const seat = vi
+    .spyOn(SiteSigner.prototype, 'seat')
+    .mockRejectedValueOnce(new Error('a voter has not heard of it yet'));
   await north.addVoter('shed', false);
   await until(async () => (await north.federation.view()).self?.seats === 2, 35_000).finally(() => seat.mockRestore());
   expect((await north.federation.view()).self).toEqual({ ...self, seats: 2 });

@@ -1,4 +1,13 @@
-import { copyFileSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+} from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +34,14 @@ function folder(): string {
 }
 
 async function start(name: string, options: Partial<MeshNodeOptions> = {}): Promise<MeshNode> {
-  const node = createMeshNode({ stateDirectory: folder(), binding: soft('1'), name, port: 0, listenHosts: ['127.0.0.1'], ...options });
+  const node = createMeshNode({
+    stateDirectory: folder(),
+    binding: soft('1'),
+    name,
+    port: 0,
+    listenHosts: ['127.0.0.1'],
+    ...options,
+  });
   await node.start();
   nodes.push(node);
   return node;
@@ -130,7 +146,14 @@ describe('a power cut', () => {
     const { aid } = node.status().self;
     await node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
     await node.stop();
-    for (const name of ['ledger.journal', 'statements.journal', 'peers.journal', 'incarnation.a', 'incarnation.b', 'events.jsonl']) {
+    for (const name of [
+      'ledger.journal',
+      'statements.journal',
+      'peers.journal',
+      'incarnation.a',
+      'incarnation.b',
+      'events.jsonl',
+    ]) {
       const from = join(path, name);
       let size: number;
       try {
@@ -140,9 +163,16 @@ describe('a power cut', () => {
       }
       for (const length of [0, 1, Math.floor(size / 2), Math.max(0, size - 1)]) {
         const copy = folder();
-        for (const file of readdirSync(path)) if (file !== 'lock' && statSync(join(path, file)).isFile()) copyFileSync(join(path, file), join(copy, file));
+        for (const file of readdirSync(path))
+          if (file !== 'lock' && statSync(join(path, file)).isFile()) copyFileSync(join(path, file), join(copy, file));
         truncateSync(join(copy, name), length);
-        const again = createMeshNode({ stateDirectory: copy, binding: soft('1'), name: 'one', port: 0, listenHosts: ['127.0.0.1'] });
+        const again = createMeshNode({
+          stateDirectory: copy,
+          binding: soft('1'),
+          name: 'one',
+          port: 0,
+          listenHosts: ['127.0.0.1'],
+        });
         await again.start();
         expect(again.status().self.aid, `${name} cut to ${length}`).toBe(aid);
         await again.stop();

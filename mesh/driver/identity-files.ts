@@ -48,7 +48,8 @@ export class IdentityFiles {
   }
 
   updateCopy(sealed: Uint8Array): void {
-    if (!bytesEqual(this.readCopy() ?? new Uint8Array(), sealed)) replaceFile(this.#copyPath, sealed, undefined, this.#calls);
+    if (!bytesEqual(this.readCopy() ?? new Uint8Array(), sealed))
+      replaceFile(this.#copyPath, sealed, undefined, this.#calls);
   }
 }
 

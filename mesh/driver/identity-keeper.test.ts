@@ -13,8 +13,18 @@ import { openOrCreateIdentity } from './identity-store.ts';
 import type { MeshNode } from './mesh-node.ts';
 
 const crypto = createNodeCrypto();
-const board: HardwareBinding = { kind: 'soft', digest: new Uint8Array(32).fill(1), secret: new Uint8Array(32).fill(1), facts: new Map([['serial', '1']]) };
-const otherBoard: HardwareBinding = { ...board, digest: new Uint8Array(32).fill(2), secret: new Uint8Array(32).fill(2), facts: new Map([['serial', '2']]) };
+const board: HardwareBinding = {
+  kind: 'soft',
+  digest: new Uint8Array(32).fill(1),
+  secret: new Uint8Array(32).fill(1),
+  facts: new Map([['serial', '1']]),
+};
+const otherBoard: HardwareBinding = {
+  ...board,
+  digest: new Uint8Array(32).fill(2),
+  secret: new Uint8Array(32).fill(2),
+  facts: new Map([['serial', '2']]),
+};
 const folders: string[] = [];
 const nodes: MeshNode[] = [];
 
@@ -37,7 +47,16 @@ async function keeperIn(path: string, calls: DiskCalls = fs): Promise<IdentityKe
 /** The power goes before the n-th call that changes the disk; reads go on until then. */
 function powerCut(after: number): { readonly calls: DiskCalls; readonly made: () => number } {
   let made = 0;
-  const changing = ['writeSync', 'fsyncSync', 'renameSync', 'unlinkSync', 'ftruncateSync', 'fdatasyncSync', 'openSync', 'mkdirSync'] as const;
+  const changing = [
+    'writeSync',
+    'fsyncSync',
+    'renameSync',
+    'unlinkSync',
+    'ftruncateSync',
+    'fdatasyncSync',
+    'openSync',
+    'mkdirSync',
+  ] as const;
   const calls: Record<string, unknown> = { ...fs };
   for (const name of changing) {
     const real = fs[name] as (...given: unknown[]) => unknown;
@@ -89,7 +108,11 @@ describe('the identity file through a rotation', () => {
     await keeper.letNextKeyGo(keeper.nextKey.digest, { how: 'escrowed', place: 'the laptop', at: 5 });
     expect(new Set(fs.readFileSync(earlierCopy))).toEqual(new Set([0]));
     fs.closeSync(earlierCopy);
-    const damages = [fs.rmSync, (file) => fs.truncateSync(file, 100), (file) => fs.writeFileSync(file, Buffer.alloc(600))];
+    const damages = [
+      fs.rmSync,
+      (file) => fs.truncateSync(file, 100),
+      (file) => fs.writeFileSync(file, Buffer.alloc(600)),
+    ];
     for (const damage of damages)
       for (const name of ['identity.copy', 'identity']) {
         damage(join(path, name));
@@ -105,7 +128,9 @@ describe('the identity file through a rotation', () => {
     const text = keeper.nextKeyText();
     const { digest } = keeper.nextKey;
     const former = fs.openSync(join(path, 'identity'), 'r');
-    await expect(keeper.letNextKeyGo('0'.repeat(64), { how: 'exported', place: 'x', at: 1 })).rejects.toMatchObject({ code: 'RN-MESH-060' });
+    await expect(keeper.letNextKeyGo('0'.repeat(64), { how: 'exported', place: 'x', at: 1 })).rejects.toMatchObject({
+      code: 'RN-MESH-060',
+    });
     expect(keeper.nextKey.where).toBe('device');
     await keeper.letNextKeyGo(digest, { how: 'escrowed', place: 'the laptop', at: 5 });
     const left = Buffer.alloc(64);
@@ -113,12 +138,19 @@ describe('the identity file through a rotation', () => {
     fs.closeSync(former);
     expect(left.every((byte) => byte === 0)).toBe(true);
     const again = await keeperIn(path);
-    expect(again.nextKey).toEqual({ where: 'away', rotation: 1, digest, place: { how: 'escrowed', place: 'the laptop', at: 5 } });
+    expect(again.nextKey).toEqual({
+      where: 'away',
+      rotation: 1,
+      digest,
+      place: { how: 'escrowed', place: 'the laptop', at: 5 },
+    });
     expect(() => again.nextKeyText()).toThrowError(/escrowed \(the laptop\)/);
     await expect(again.rotate(again.identity.established, null, false)).rejects.toMatchObject({ code: 'RN-MESH-061' });
     const read = parseNextKey(crypto, text);
     if (read.kind !== 'key') throw new Error(read.why);
-    await expect(again.rotate(again.identity.established, { ...read.key, seed: new Uint8Array(32) }, false)).rejects.toMatchObject({ code: 'RN-MESH-060' });
+    await expect(
+      again.rotate(again.identity.established, { ...read.key, seed: new Uint8Array(32) }, false),
+    ).rejects.toMatchObject({ code: 'RN-MESH-060' });
     expect(await again.rotate(again.identity.established, read.key, false)).toMatchObject({ number: 1 });
     expect((await keeperIn(path)).nextKey).toMatchObject({ where: 'device', rotation: 2 });
   });
@@ -161,7 +193,10 @@ describe('rotating a running node', () => {
     expect(device.identity().rotation).toBe(0);
     expect(await device.rotate(planned)).toEqual({ rotation: 1, aid });
     await until(
-      () => view(founder, aid)?.rotation === 1 && view(founder, aid)?.liveness === 'up' && view(device, founder.status().self.aid)?.liveness === 'up',
+      () =>
+        view(founder, aid)?.rotation === 1 &&
+        view(founder, aid)?.liveness === 'up' &&
+        view(device, founder.status().self.aid)?.liveness === 'up',
     );
     expect(device.status().self).toMatchObject({ aid, rotation: 1, incarnation: (incarnation ?? 0) + 1 });
     expect(view(founder, aid)?.trust?.breaks).toEqual({});
@@ -172,7 +207,11 @@ describe('rotating a running node', () => {
     expect(again.identity()).toMatchObject({ rotation: 1, nextKey: { where: 'device', rotation: 2 } });
     // The founder rotates, too: everything that it decides is still believed.
     await founder.rotate(planned);
-    await until(() => view(again, founder.status().self.aid)?.rotation === 1 && again.status().mesh?.commitIndex === founder.status().mesh?.commitIndex);
+    await until(
+      () =>
+        view(again, founder.status().self.aid)?.rotation === 1 &&
+        again.status().mesh?.commitIndex === founder.status().mesh?.commitIndex,
+    );
     await founder.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
     await until(() => again.status().mesh?.commitIndex === founder.status().mesh?.commitIndex);
   }, 60_000);
@@ -192,13 +231,18 @@ describe('rotating a running node', () => {
     if (typeof document === 'string' || key.kind !== 'key') throw new Error(JSON.stringify([document, key]));
     const order = { nextKey: key.key, recovery: true, document, dryRun: false };
     await expect(replacement.rotate({ ...order, nextKey: null })).rejects.toMatchObject({ code: 'RN-MESH-061' });
-    await expect(replacement.rotate({ ...order, nextKey: { ...key.key, seed: new Uint8Array(32) } })).rejects.toMatchObject({ code: 'RN-MESH-060' });
+    await expect(
+      replacement.rotate({ ...order, nextKey: { ...key.key, seed: new Uint8Array(32) } }),
+    ).rejects.toMatchObject({ code: 'RN-MESH-060' });
     expect(replacement.status().self.aid).toBe(former);
     expect(await replacement.rotate(order)).toEqual({ rotation: 1, aid });
     await until(() => view(founder, aid)?.liveness === 'up' && view(founder, aid)?.rotation === 1);
     expect(replacement.status()).toMatchObject({ state: 'member', self: { aid, name: 'device' } });
     await until(() => replacement.status().nodes.length === 2);
-    expect(founder.recentEvents(80).find((event) => event.code === 'KEY_ROTATED')?.data).toMatchObject({ cause: 'recovery', rotation: 1 });
+    expect(founder.recentEvents(80).find((event) => event.code === 'KEY_ROTATED')?.data).toMatchObject({
+      cause: 'recovery',
+      rotation: 1,
+    });
     // Once more: there is nothing left to do with that key.
     await expect(replacement.rotate(order)).rejects.toMatchObject({ code: 'RN-MESH-060' });
   }, 60_000);
@@ -213,12 +257,20 @@ describe('rotating a running node', () => {
     const { commitIndex } = founder.status().mesh ?? { commitIndex: 0 };
     const { port } = founder;
     await founder.stop();
-    const replacement = createMeshNode({ stateDirectory: folder(), binding: otherBoard, name: 'founder', port, listenHosts: ['127.0.0.1'] });
+    const replacement = createMeshNode({
+      stateDirectory: folder(),
+      binding: otherBoard,
+      name: 'founder',
+      port,
+      listenHosts: ['127.0.0.1'],
+    });
     nodes.push(replacement);
     await replacement.start();
     await replacement.rotate({ nextKey: key.key, recovery: true, document, dryRun: false });
     await until(
-      () => (replacement.status().mesh?.commitIndex ?? 0) > commitIndex && device.status().mesh?.commitIndex === replacement.status().mesh?.commitIndex,
+      () =>
+        (replacement.status().mesh?.commitIndex ?? 0) > commitIndex &&
+        device.status().mesh?.commitIndex === replacement.status().mesh?.commitIndex,
     );
     expect(replacement.status().self).toMatchObject({ aid, role: 'voter', rotation: 1 });
     await replacement.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
@@ -231,6 +283,8 @@ describe('rotating a running node', () => {
     const escrow = await device.exportNextKey();
     const document = readIdentityDocument(crypto, JSON.parse(JSON.stringify(escrow)));
     if (typeof document === 'string') throw new Error(document);
-    await expect(founder.rotate({ nextKey: document.nextKey, recovery: true, document, dryRun: false })).rejects.toMatchObject({ code: 'RN-MESH-064' });
+    await expect(
+      founder.rotate({ nextKey: document.nextKey, recovery: true, document, dryRun: false }),
+    ).rejects.toMatchObject({ code: 'RN-MESH-064' });
   });
 });

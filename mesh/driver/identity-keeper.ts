@@ -66,18 +66,26 @@ export class IdentityKeeper {
   /** The next key as text; a fault where it has left the device. */
   nextKeyText(): string {
     const { established, nextSeed } = this.#identity;
-    if (nextSeed === null) throw new Fault('RN-MESH-061', `the next key of ${fingerprintOf(established.aid)} is ${placeWords(this.nextKey)}`);
+    if (nextSeed === null)
+      throw new Fault(
+        'RN-MESH-061',
+        `the next key of ${fingerprintOf(established.aid)} is ${placeWords(this.nextKey)}`,
+      );
     return nextKeyText(this.#crypto, established.aid, established.rotations + 1, nextSeed);
   }
 
   /** Deletes the local next key after it has been stored elsewhere. `digest` identifies the key, so that a later one is not deleted. */
   async letNextKeyGo(digest: string, place: NextKeyPlace): Promise<void> {
     if (digest !== this.nextKey.digest)
-      throw new Fault('RN-MESH-060', `the key with the digest ${digest.slice(0, 16)}… is not the next key of this device`, {
-        effect: 'Nothing was deleted.',
-        changedNothing: true,
-        next: 'The identity may have been rotated since: export the next key again.',
-      });
+      throw new Fault(
+        'RN-MESH-060',
+        `the key with the digest ${digest.slice(0, 16)}… is not the next key of this device`,
+        {
+          effect: 'Nothing was deleted.',
+          changedNothing: true,
+          next: 'The identity may have been rotated since: export the next key again.',
+        },
+      );
     await this.#store({ ...this.#identity, nextSeed: null, nextKeyPlace: place }, 'wipe former');
   }
 
@@ -86,7 +94,8 @@ export class IdentityKeeper {
     const wrong = given === null ? undefined : nextKeyFault(this.#crypto, log, given);
     if (wrong !== undefined) throw new Fault('RN-MESH-060', wrong);
     const seed = given?.seed ?? this.#identity.nextSeed;
-    if (seed === null) throw new Fault('RN-MESH-061', `the next key of ${fingerprintOf(log.aid)} is ${placeWords(this.nextKey)}`);
+    if (seed === null)
+      throw new Fault('RN-MESH-061', `the next key of ${fingerprintOf(log.aid)} is ${placeWords(this.nextKey)}`);
     return seed;
   }
 
@@ -112,7 +121,8 @@ export class IdentityKeeper {
 
   async #rotate(before: Established, seed: Uint8Array, old: Identity['signKey'] | null): Promise<RotationDone> {
     const rotated = rotateIdentity(this.#crypto, before, seed, old, this.#entropy(ROTATION_RANDOM_BYTES));
-    if (rotated.kind === 'refused') throw new Fault(rotated.because === 'worn-out' ? 'RN-MESH-063' : 'RN-MESH-060', rotated.why);
+    if (rotated.kind === 'refused')
+      throw new Fault(rotated.because === 'worn-out' ? 'RN-MESH-063' : 'RN-MESH-060', rotated.why);
     await this.#store(rotated.identity, 'keep former');
     return { event: rotated.event, number: rotated.identity.established.rotations };
   }
@@ -121,7 +131,13 @@ export class IdentityKeeper {
   async #store(identity: Identity, former: 'wipe former' | 'keep former'): Promise<void> {
     const file = this.#files.read();
     const binding = await bindingFor(this.#source, file);
-    const sealed = sealIdentity(this.#crypto, secretsOf(identity), identity.established.aid, binding, this.#entropy(12));
+    const sealed = sealIdentity(
+      this.#crypto,
+      secretsOf(identity),
+      identity.established.aid,
+      binding,
+      this.#entropy(12),
+    );
     this.#files.eraseCopy();
     const wiped = former === 'wipe former' ? this.#openFormer() : null;
     try {
@@ -147,5 +163,7 @@ export class IdentityKeeper {
 /** The next key's location, for a message. */
 function placeWords(next: NextKeyWhere): string {
   if (next.where === 'device') return 'on this device';
-  return next.place === null ? 'not on this device' : `not on this device: it was ${next.place.how} (${next.place.place})`;
+  return next.place === null
+    ? 'not on this device'
+    : `not on this device: it was ${next.place.how} (${next.place.place})`;
 }

@@ -21,7 +21,9 @@ import { IdentityFiles } from './identity-files.ts';
 import type { NodeState } from './node-state.ts';
 
 /** The binding itself, or how to get it: a machine must open an identity with the kind it was sealed with. */
-export type BindingSource = HardwareBinding | ((existing: BindingKind | null) => HardwareBinding | Promise<HardwareBinding>);
+export type BindingSource =
+  | HardwareBinding
+  | ((existing: BindingKind | null) => HardwareBinding | Promise<HardwareBinding>);
 
 /** What opening the identity found. */
 export interface OpenedIdentity {
@@ -100,7 +102,9 @@ export async function replaceIdentity(
 }
 
 export async function bindingFor(source: BindingSource, file: Uint8Array | undefined): Promise<HardwareBinding> {
-  return typeof source === 'function' ? source(file === undefined ? null : (identityFileBinding(file)?.kind ?? null)) : source;
+  return typeof source === 'function'
+    ? source(file === undefined ? null : (identityFileBinding(file)?.kind ?? null))
+    : source;
 }
 
 function writeNew(files: IdentityFiles, crypto: CryptoPort, entropy: Entropy, binding: HardwareBinding): Identity {
@@ -114,11 +118,13 @@ function writeNew(files: IdentityFiles, crypto: CryptoPort, entropy: Entropy, bi
 /** Creates the incarnation counter before the identity. An identity without a counter must be assumed to have signed something. */
 function prepareIncarnation(folder: string, crypto: CryptoPort, calls: DiskCalls): void {
   const slots = openTwoSlot(join(folder, 'incarnation'), crypto, calls);
-  if (slots.value === undefined && slots.damaged.length === 0) slots.write(encodeIncarnation({ incarnation: 0, nonce: new Uint8Array(16), why: 'first' }));
+  if (slots.value === undefined && slots.damaged.length === 0)
+    slots.write(encodeIncarnation({ incarnation: 0, nonce: new Uint8Array(16), why: 'first' }));
 }
 
 function freeName(path: string, calls: DiskCalls): string {
-  for (let number = 1; number < 100; number += 1) if (calls.lstatSync(`${path}-${number}`, { throwIfNoEntry: false }) === undefined) return `${path}-${number}`;
+  for (let number = 1; number < 100; number += 1)
+    if (calls.lstatSync(`${path}-${number}`, { throwIfNoEntry: false }) === undefined) return `${path}-${number}`;
   return `${path}-100`;
 }
 
@@ -138,7 +144,12 @@ export function startIncarnation(
   crypto: CryptoPort,
   entropy: Entropy,
   identity: Identity,
-  options: { readonly spokenBefore: boolean; readonly atLeast: number; readonly reason: 'start' | 'clock-jump' | 'restore'; readonly software: string },
+  options: {
+    readonly spokenBefore: boolean;
+    readonly atLeast: number;
+    readonly reason: 'start' | 'clock-jump' | 'restore';
+    readonly software: string;
+  },
 ): StartedIncarnation {
   const slots = openTwoSlot(join(state.folder, 'incarnation'), crypto, state.calls);
   const stored = slots.value === undefined ? undefined : decodeIncarnation(slots.value);
@@ -164,7 +175,10 @@ export function startIncarnation(
       text: `no incarnation number could be read; the node continues as ${decision.incarnation} and checks with its peers first`,
     });
   if (decision.kind !== 'start')
-    throw new Fault('RN-MESH-001', `the incarnation of this start cannot be decided: ${decision.kind === 'refuse' ? decision.why : 'nothing is readable'}`);
+    throw new Fault(
+      'RN-MESH-001',
+      `the incarnation of this start cannot be decided: ${decision.kind === 'refuse' ? decision.why : 'nothing is readable'}`,
+    );
   const nonce = entropy(16);
   slots.write(encodeIncarnation({ incarnation: decision.incarnation, nonce, why: decision.why }));
   const { established, signKey, staticKey } = identity;

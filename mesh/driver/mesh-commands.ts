@@ -3,7 +3,16 @@ import type { OperationName } from '#mesh/approvals/catalogue.ts';
 import type { PushedRelease } from '#mesh/ledger/push-args.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Command } from '#mesh/node/state/step.ts';
-import type { AdmissionMode, AdmissionRequest, ClosedView, Invitation, InvitationShown, InviteOptions, NodeView, Ordered } from '#mesh/node/state/views.ts';
+import type {
+  AdmissionMode,
+  AdmissionRequest,
+  ClosedView,
+  Invitation,
+  InvitationShown,
+  InviteOptions,
+  NodeView,
+  Ordered,
+} from '#mesh/node/state/views.ts';
 import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 import type { NamedIdentity, TrustExplanation } from './mesh-node.ts';
 
@@ -23,7 +32,11 @@ export abstract class MeshCommands {
   }
 
   async approve(fingerprint: string, replaces?: string): Promise<AdmissionRequest> {
-    return this.command<AdmissionRequest>({ kind: 'approve', fingerprint, ...(replaces === undefined ? {} : { replaces }) });
+    return this.command<AdmissionRequest>({
+      kind: 'approve',
+      fingerprint,
+      ...(replaces === undefined ? {} : { replaces }),
+    });
   }
 
   async deny(fingerprint: string, reason: string): Promise<AdmissionRequest> {
@@ -78,7 +91,13 @@ export abstract class MeshCommands {
     return this.command({ kind: 'push-agent', targets, release });
   }
 
-  async act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string, unattended?: boolean): Promise<Ordered<null>> {
+  async act(
+    operation: OperationName,
+    words: readonly string[],
+    targets: readonly string[],
+    reason: string,
+    unattended?: boolean,
+  ): Promise<Ordered<null>> {
     return this.command({ kind: 'act', operation, words, targets, reason, unattended });
   }
 

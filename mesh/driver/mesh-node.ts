@@ -166,7 +166,13 @@ export interface MeshNode {
   /** Installs a release on members one at a time. Each reports after the new agent has passed its health check. */
   pushAgent(targets: readonly string[], release: PushedRelease): Promise<Ordered<null>>;
   /** Runs an operation on members one at a time. `words` are its arguments. */
-  act(operation: OperationName, words: readonly string[], targets: readonly string[], reason: string, unattended?: boolean): Promise<Ordered<null>>;
+  act(
+    operation: OperationName,
+    words: readonly string[],
+    targets: readonly string[],
+    reason: string,
+    unattended?: boolean,
+  ): Promise<Ordered<null>>;
   /** Replace the list of sensitive data that a member may receive whatever its trust. */
   grant(aidOrName: string, grants: readonly Grant[]): Promise<Ordered<null>>;
   setRightsPolicy(policy: RightsPolicy): Promise<Ordered<null>>;
@@ -187,7 +193,12 @@ export interface MeshNode {
   healReport(): Promise<HealReport | null>;
 
   /** Adds an agent event to the node's event log and stream. */
-  record(event: { readonly code: string; readonly severity: EventRecord['severity']; readonly text: string; readonly data?: EventRecord['data'] }): void;
+  record(event: {
+    readonly code: string;
+    readonly severity: EventRecord['severity'];
+    readonly text: string;
+    readonly data?: EventRecord['data'];
+  }): void;
 
   announceSelf(facts: { name: string; capabilities: Capabilities; conditions: readonly Condition[] }): void;
   hint(address: AddressHint): void;
@@ -205,7 +216,12 @@ export interface MeshNode {
    * Calls a method on a peer. The request is encoded before this returns. Byte strings in the response are views into the receive buffer: copy those that are
    * kept.
    */
-  ask<Request, Response>(aidOrName: string, verb: RpcMethod<Request, Response>, question: Request, timeoutMs: Millis): Promise<Response>;
+  ask<Request, Response>(
+    aidOrName: string,
+    verb: RpcMethod<Request, Response>,
+    question: Request,
+    timeoutMs: Millis,
+  ): Promise<Response>;
   /** Serves a method to members that have `access` (default `work`). A synchronous result is sent at once. */
   serve<Request, Response>(
     verb: RpcMethod<Request, Response>,
@@ -217,7 +233,11 @@ export interface MeshNode {
   /** {@link ask} with opaque bytes. */
   request(aidOrName: string, verb: string, body: Uint8Array, timeoutMs: Millis): Promise<Uint8Array>;
   /** {@link serve} with opaque bytes. */
-  handle(verb: string, handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array, access?: Access): void;
+  handle(
+    verb: string,
+    handler: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array,
+    access?: Access,
+  ): void;
 }
 
 /** An identity with its name and fingerprint. */

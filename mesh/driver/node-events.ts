@@ -35,10 +35,15 @@ export class NodeEvents {
 
   publish(events: readonly EventRecord[]): void {
     this.#ring?.add(events);
-    for (const event of events) this.#env.log(event.severity === 'critical' ? 'error' : event.severity, `${event.code}: ${event.text}`, { code: event.code });
+    for (const event of events)
+      this.#env.log(event.severity === 'critical' ? 'error' : event.severity, `${event.code}: ${event.text}`, {
+        code: event.code,
+      });
   }
 
   record(code: string, severity: EventRecord['severity'], text: string, data: EventRecord['data'] = {}): void {
-    this.publish([{ at: Math.floor(this.#env.clock.now().wall), code, severity, text, aid: this.#self(), source: null, data }]);
+    this.publish([
+      { at: Math.floor(this.#env.clock.now().wall), code, severity, text, aid: this.#self(), source: null, data },
+    ]);
   }
 }

@@ -96,11 +96,15 @@ export class NodeLifecycle {
       await this.loop.pool.listen(this.#env.options.listenHosts, this.#env.options.port ?? MESH_PORT);
     } catch (error) {
       // The first fault is the cause, so an error while closing is only logged.
-      await this.#close().catch((reason: unknown) => this.#env.log('warning', `shutdown was incomplete: ${wordsOf(reason)}`));
+      await this.#close().catch((reason: unknown) =>
+        this.#env.log('warning', `shutdown was incomplete: ${wordsOf(reason)}`),
+      );
       throw error;
     }
     this.#running = true;
-    this.events.record('NODE_STARTED', 'info', `listens on port ${this.port} as ${this.loop.swarm?.self.text ?? ''}`, { port: this.port });
+    this.events.record('NODE_STARTED', 'info', `listens on port ${this.port} as ${this.loop.swarm?.self.text ?? ''}`, {
+      port: this.port,
+    });
     this.loop.input({ kind: 'listening', addresses: ownAddresses(this.#env.options.listenHosts, this.port) });
     this.#disk.start();
     this.tryPeers(this.#env.options.peers ?? []);
@@ -186,7 +190,11 @@ export class NodeLifecycle {
   }
 
   #begin(atLeast: number, reason: StartReason, hasRunBefore: boolean): void {
-    const live = { facts: this.#facts, handshakesPerSecond: this.#handshakesPerSecond, accessOf: this.loop.served.accessOf };
+    const live = {
+      facts: this.#facts,
+      handshakesPerSecond: this.#handshakesPerSecond,
+      accessOf: this.loop.served.accessOf,
+    };
     this.loop.swarm = this.storage.incarnate(atLeast, reason, hasRunBefore, live);
   }
 
@@ -204,7 +212,8 @@ export class NodeLifecycle {
     this.#observer.onClose();
     const freed = this.loop.pool.destroy();
     this.loop.rejectPending('the node was stopped before the answer came');
-    if (this.#disk.fault !== undefined && this.loop.offline === undefined) unlessRefused(() => this.storage.state?.persist(this.#disk.deferred.records));
+    if (this.#disk.fault !== undefined && this.loop.offline === undefined)
+      unlessRefused(() => this.storage.state?.persist(this.#disk.deferred.records));
     if (this.#disk.fault === undefined) this.storage.close();
     else unlessRefused(() => this.storage.close());
     await freed;
@@ -306,7 +315,12 @@ export class NodeLifecycle {
 
   #onJump(jumpMs: Millis): void {
     const rounded = Math.round(jumpMs);
-    this.events.record('CLOCK_JUMP', 'warning', `the clock jumped by ${rounded} ms against the monotonic one; a new incarnation begins`, { jumpMs: rounded });
+    this.events.record(
+      'CLOCK_JUMP',
+      'warning',
+      `the clock jumped by ${rounded} ms against the monotonic one; a new incarnation begins`,
+      { jumpMs: rounded },
+    );
     this.restart(0, 'clock-jump', null);
   }
 }

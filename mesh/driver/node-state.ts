@@ -67,10 +67,16 @@ export class NodeState {
     this.calls = calls;
     this.#crypto = crypto;
     ensureDirectory(folder, undefined, calls);
-    const open = (name: string, salvage = false): { journal: JournalFile; records: Uint8Array[]; unreadableAt: number | null } => {
+    const open = (
+      name: string,
+      salvage = false,
+    ): { journal: JournalFile; records: Uint8Array[]; unreadableAt: number | null } => {
       const opened = openJournal(join(folder, name), crypto, calls, salvage);
       if (opened.state === 'torn')
-        this.repairs.push({ code: 'STATE_TAIL_REPAIRED', text: `${name}: discarded an incomplete last record of ${opened.bytesLost} bytes` });
+        this.repairs.push({
+          code: 'STATE_TAIL_REPAIRED',
+          text: `${name}: discarded an incomplete last record of ${opened.bytesLost} bytes`,
+        });
       if (opened.state === 'corrupt')
         this.repairs.push({
           code: 'STATE_DEGRADED',
@@ -163,7 +169,8 @@ export class NodeState {
       this.#ledger.sync();
     }
     this.#ledgerRecords.push(...ledger);
-    if (ticket !== undefined) this.#ledger.appendInBackground(inBackground ? ledger : [], (fault) => this.onDurable(ticket, fault));
+    if (ticket !== undefined)
+      this.#ledger.appendInBackground(inBackground ? ledger : [], (fault) => this.onDurable(ticket, fault));
     if (inBackground) return;
     this.#peers.append(...peers);
     for (const packed of peers) rememberPeer(this.#peerRecords, packed);
@@ -173,7 +180,9 @@ export class NodeState {
     this.#pruneStatements();
     if (statementsUrgent) this.#statements.sync();
     // Only the last write of each document counts.
-    const newest = new Map(records.flatMap((record) => (record.kind === 'document' ? [[record.name, record] as const] : [])));
+    const newest = new Map(
+      records.flatMap((record) => (record.kind === 'document' ? [[record.name, record] as const] : [])),
+    );
     for (const record of records) {
       switch (record.kind) {
         case 'ledger':
@@ -277,7 +286,10 @@ export class NodeState {
     }
     const aside = `${path}.damaged`;
     moveAside(path, aside, this.calls);
-    this.repairs.push({ code: 'STATE_DEGRADED', text: `${DOCUMENT_FILES[name]} is damaged; the file was kept as ${aside}` });
+    this.repairs.push({
+      code: 'STATE_DEGRADED',
+      text: `${DOCUMENT_FILES[name]} is damaged; the file was kept as ${aside}`,
+    });
   }
 
   #writeDocument(name: DocumentName, record: Uint8Array | null): void {
@@ -323,8 +335,11 @@ function parseCache(text: string): readonly CachedAddress[] {
   }
   if (!Array.isArray(value)) return [];
   return value.flatMap((item: unknown) => {
-    if (typeof item !== 'object' || item === null || !('aid' in item) || !('host' in item) || !('port' in item)) return [];
+    if (typeof item !== 'object' || item === null || !('aid' in item) || !('host' in item) || !('port' in item))
+      return [];
     const { aid, host, port } = item;
-    return typeof aid === 'string' && typeof host === 'string' && typeof port === 'number' && port > 0 && port < 65_536 ? [{ aid, host, port }] : [];
+    return typeof aid === 'string' && typeof host === 'string' && typeof port === 'number' && port > 0 && port < 65_536
+      ? [{ aid, host, port }]
+      : [];
   });
 }

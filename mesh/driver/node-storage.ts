@@ -58,10 +58,13 @@ export class NodeStorage {
     let state: NodeState;
     try {
       ensureDirectory(folder, undefined, disk);
-      if (this.#lock === null || !this.#isLockDurable) [this.#lock, this.#isLockDurable] = [lockState(folder, disk), isDurable];
+      if (this.#lock === null || !this.#isLockDurable)
+        [this.#lock, this.#isLockDurable] = [lockState(folder, disk), isDurable];
       state = new NodeState(folder, this.#env.crypto, disk);
     } catch (error) {
-      throw isFault(error) ? error : new Fault('RN-MESH-001', `${folder} cannot be used: ${wordsOf(error)}`, { cause: error });
+      throw isFault(error)
+        ? error
+        : new Fault('RN-MESH-001', `${folder} cannot be used: ${wordsOf(error)}`, { cause: error });
     }
     this.#state = state;
     this.#events.open(folder);
@@ -73,12 +76,23 @@ export class NodeStorage {
   /** Opens or creates the identity. True if it has run before. */
   async openIdentity(state: NodeState): Promise<boolean> {
     const { stateDirectory, binding } = this.#env.options;
-    const opened = await openOrCreateIdentity(stateDirectory, this.#env.crypto, this.#env.entropy, binding, state.calls);
-    if (opened.isRestored) state.repairs.push({ code: 'STATE_TAIL_REPAIRED', text: 'the identity file was damaged or missing; it was restored from its copy' });
+    const opened = await openOrCreateIdentity(
+      stateDirectory,
+      this.#env.crypto,
+      this.#env.entropy,
+      binding,
+      state.calls,
+    );
+    if (opened.isRestored)
+      state.repairs.push({
+        code: 'STATE_TAIL_REPAIRED',
+        text: 'the identity file was damaged or missing; it was restored from its copy',
+      });
     this.#keep(opened.identity);
     const left = await this.#finishDeparture(state, opened.identity.established.aid);
     const before: Persist[] = [];
-    if (opened.mismatch !== null) before.push(...this.#onOtherHardware(state, opened.mismatch.aid, opened.mismatch.changed));
+    if (opened.mismatch !== null)
+      before.push(...this.#onOtherHardware(state, opened.mismatch.aid, opened.mismatch.changed));
     else before.push(...this.#onForeignMembership(state, opened.identity.established.aid));
     state.persist(before);
     return opened.origin === 'opened' && !left;
@@ -87,7 +101,16 @@ export class NodeStorage {
   /** Replaces the identity after the node has left its mesh. */
   async renewIdentity(state: NodeState, aside: string | null): Promise<void> {
     state.forgetStatements(aside);
-    this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, state.calls, aside));
+    this.#keep(
+      await replaceIdentity(
+        state.folder,
+        this.#env.crypto,
+        this.#env.entropy,
+        this.#env.options.binding,
+        state.calls,
+        aside,
+      ),
+    );
     state.departed();
   }
 
@@ -175,10 +198,19 @@ export class NodeStorage {
     const { leaving } = state;
     if (leaving === undefined) return false;
     const isSelf = bytesEqual(leaving, self);
-    if (isSelf || foreignMembership(this.#env.crypto, self, state.document('membership')) !== undefined) state.forgetMesh(leaving);
+    if (isSelf || foreignMembership(this.#env.crypto, self, state.document('membership')) !== undefined)
+      state.forgetMesh(leaving);
     if (isSelf) {
       state.forgetStatements();
-      this.#keep(await replaceIdentity(state.folder, this.#env.crypto, this.#env.entropy, this.#env.options.binding, state.calls));
+      this.#keep(
+        await replaceIdentity(
+          state.folder,
+          this.#env.crypto,
+          this.#env.entropy,
+          this.#env.options.binding,
+          state.calls,
+        ),
+      );
       this.#events.record('LEFT', 'notice', 'left the mesh; this machine continues with a new identity');
     }
     state.departed();
@@ -189,15 +221,28 @@ export class NodeStorage {
   #onOtherHardware(state: NodeState, aid: Uint8Array, changed: readonly string[] | null): readonly Persist[] {
     const old = aidText(aid);
     const what = changed?.length === 0 ? 'its hardware' : (changed?.join(', ') ?? 'the identity file');
-    const cause = changed === null ? 'is no longer in the identity file, which was missing or replaced' : `was made on other hardware (${what} differ)`;
-    this.#events.record('HW_MISMATCH', 'critical', `the identity ${fingerprintOf(aid)} (${old}) ${cause}; it is not used here, this machine has a new one`, {
-      oldAid: old,
-      changed: what,
-    });
+    const cause =
+      changed === null
+        ? 'is no longer in the identity file, which was missing or replaced'
+        : `was made on other hardware (${what} differ)`;
+    this.#events.record(
+      'HW_MISMATCH',
+      'critical',
+      `the identity ${fingerprintOf(aid)} (${old}) ${cause}; it is not used here, this machine has a new one`,
+      {
+        oldAid: old,
+        changed: what,
+      },
+    );
     const peers = state.peerCache().map(({ host, port }) => `${host}:${port}`);
     const wasMember = state.document('membership') !== null;
     const persist: Persist[] = [{ kind: 'forget-mesh' }];
-    if (wasMember) persist.push({ kind: 'document', name: 'intent', record: encodeIntent({ mode: 'request', mesh: null, expect: null, peers }) });
+    if (wasMember)
+      persist.push({
+        kind: 'document',
+        name: 'intent',
+        record: encodeIntent({ mode: 'request', mesh: null, expect: null, peers }),
+      });
     return persist;
   }
 

@@ -25,7 +25,8 @@ export function formatPublicKey(key: Uint8Array): string {
 }
 
 export function parsePublicKey(text: string): Uint8Array {
-  if (PUBLIC_KEY_TEXT.test(text.trim())) return new Uint8Array(Buffer.from(text.trim().slice('rnop1.'.length), 'base64url'));
+  if (PUBLIC_KEY_TEXT.test(text.trim()))
+    return new Uint8Array(Buffer.from(text.trim().slice('rnop1.'.length), 'base64url'));
   const ssh = text.trim().startsWith('ssh-') ? decodeOpenSshKey(text) : undefined;
   if (ssh !== undefined) return ssh.publicKey;
   throw new Fault('RN-CLI-001', 'an operator key is "rnop1." followed by 43 characters, or an ssh-ed25519 public key', {
@@ -45,7 +46,11 @@ export function ensureOperatorKey(env: Environment): OperatorKey {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     const temporary = `${path}.${randomUUID()}`;
     try {
-      writeFileSync(temporary, encodeOpenSshKey(createNodeCrypto().signKey(randomBytes(32))), { mode: 0o600, flag: 'wx', flush: true });
+      writeFileSync(temporary, encodeOpenSshKey(createNodeCrypto().signKey(randomBytes(32))), {
+        mode: 0o600,
+        flag: 'wx',
+        flush: true,
+      });
       linkSync(temporary, path);
     } catch (error) {
       // Another command may have created the key meanwhile.

@@ -3,9 +3,14 @@ import { fixedInterfaces, isContainerInterface } from '#core/node/own-interfaces
 import { type Address, isLocalAddress } from '#mesh/membership/address-policy.ts';
 
 /** The addresses listened on; for a wildcard, those of the interfaces. Peers keep only the first few, so IPv4 and private ones come first. */
-export function ownAddresses(listenHosts: readonly string[] | undefined, port: number, interfaces = fixedInterfaces()): readonly Address[] {
+export function ownAddresses(
+  listenHosts: readonly string[] | undefined,
+  port: number,
+  interfaces = fixedInterfaces(),
+): readonly Address[] {
   const explicit = (listenHosts ?? []).filter((host) => host !== '::' && host !== '0.0.0.0');
-  if (listenHosts !== undefined && explicit.length === listenHosts.length) return explicit.map((host) => ({ host, port }));
+  if (listenHosts !== undefined && explicit.length === listenHosts.length)
+    return explicit.map((host) => ({ host, port }));
   const rank = (host: string): number => (host.includes(':') ? 2 - Number(isLocalAddress(host)) : 0);
   return (
     Object.entries(interfaces)

@@ -73,7 +73,11 @@ export class RpcServer {
   }
 
   #fail(call: number, error: unknown): true {
-    return this.#refuse(call, isFault(error) ? error.code : 'FAILED', error instanceof Error ? error.message : 'the handler failed');
+    return this.#refuse(
+      call,
+      isFault(error) ? error.code : 'FAILED',
+      error instanceof Error ? error.message : 'the handler failed',
+    );
   }
 
   #refuse(call: number, code: string, text: string): true {

@@ -16,7 +16,8 @@ test('F-11: a voter signs a list of all voters, and none in which the leader has
     siteKeySeed: () => new Uint8Array(32).fill(1),
     sites: () => null,
     self: () => ({ aid: new Uint8Array(32), signKey: crypto.signKey(new Uint8Array(32).fill(9)) }),
-    nodes: () => Object.keys(voters).map((aid) => ({ aid, self: aid === 'self', leader: aid === 'leader', voter: true })),
+    nodes: () =>
+      Object.keys(voters).map((aid) => ({ aid, self: aid === 'self', leader: aid === 'leader', voter: true })),
     call: (who: keyof typeof voters) => Promise.resolve(voters[who]),
   } as unknown as BorderPort; // as much as signing looks at
   const sign = async (...keys: readonly Uint8Array[]): Promise<Uint8Array> =>
@@ -33,9 +34,17 @@ test('F-12: a gateway waits for a majority of good signatures, and for no voter 
   const call = (who: string): Promise<Uint8Array> =>
     new Promise((resolve) => {
       const key = keys[Number(who)]!;
-      const word = encodeFields({ k: key.publicKey, s: who === lying ? new Uint8Array(64) : signStand(crypto, key, seats, stand) });
+      const word = encodeFields({
+        k: key.publicKey,
+        s: who === lying ? new Uint8Array(64) : signStand(crypto, key, seats, stand),
+      });
       if (who !== silent) setTimeout(resolve, Number(who), word);
     });
-  const port = { crypto, call, sites: () => ({ seats }), nodes: () => keys.map((_, at) => ({ aid: String(at), voter: true })) } as unknown as BorderPort;
+  const port = {
+    crypto,
+    call,
+    sites: () => ({ seats }),
+    nodes: () => keys.map((_, at) => ({ aid: String(at), voter: true })),
+  } as unknown as BorderPort;
   expect(isBacked(crypto, seats, stand, await new SiteSigner(port).stand(stand))).toBe(true);
 });

@@ -5,7 +5,13 @@ import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { isBacked, signStand, type Stand } from '#mesh/federation/backing.ts';
 import type { VoterSignature } from '#mesh/federation/entries.ts';
-import { readSiteKeys, type SiteKeys, type SiteSignature, signSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
+import {
+  readSiteKeys,
+  type SiteKeys,
+  type SiteSignature,
+  signSiteKeys,
+  writeSiteKeys,
+} from '#mesh/federation/site-keys.ts';
 import { encodeFields, type Fields, readFields } from '#mesh/hcth/fields.ts';
 import { aidText, parseAid } from '#mesh/hcth/identity-text.ts';
 import type { BorderPort } from './border-port.ts';
@@ -36,9 +42,13 @@ export class SiteSigner {
     const self = this.#port.self();
     const seats = readSiteKeys(crypto, this.#port.sites()?.seats ?? null, body);
     const keys = await this.#keys();
-    const isAll = seats?.keys.length === keys.length && keys.every((key) => seats.keys.some((seat) => bytesEqual(seat, key)));
+    const isAll =
+      seats?.keys.length === keys.length && keys.every((key) => seats.keys.some((seat) => bytesEqual(seat, key)));
     if (self === null || !isAll) throw new Fault('RN-MESH-081', 'the list is not that of all voters');
-    return encodeFields({ ...this.#word(signSiteKeys(crypto, this.#seat, body)), m: signSiteKeys(crypto, self.signKey, body) });
+    return encodeFields({
+      ...this.#word(signSiteKeys(crypto, this.#seat, body)),
+      m: signSiteKeys(crypto, self.signKey, body),
+    });
   };
 
   /** `site.stand`: signs that the leader represents the mesh on one connection. */
@@ -57,14 +67,20 @@ export class SiteSigner {
   }
 
   #mustLead(from: string): void {
-    if (!this.#port.nodes().some(({ aid, leader }) => leader && aid === from)) throw new Fault('RN-MESH-081', 'only the leader can sign for the mesh');
+    if (!this.#port.nodes().some(({ aid, leader }) => leader && aid === from))
+      throw new Fault('RN-MESH-081', 'only the leader can sign for the mesh');
   }
 
   get #voters(): readonly string[] {
     return this.#port.nodes().flatMap(({ aid, voter }) => (voter ? [aid] : []));
   }
 
-  async #ask(voter: string, verb: string, body: Uint8Array, own: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array): Promise<Uint8Array> {
+  async #ask(
+    voter: string,
+    verb: string,
+    body: Uint8Array,
+    own: (body: Uint8Array, from: string) => Promise<Uint8Array> | Uint8Array,
+  ): Promise<Uint8Array> {
     const isSelf = this.#port.nodes().some(({ aid, self }) => self && aid === voter);
     return isSelf ? own(body, voter) : (await this.#port.call(voter, verb, body, ASK_MS)).slice();
   }

@@ -51,7 +51,14 @@ describe('the lock of a state folder', () => {
   });
 
   it('left behind by a power cut does not hold: a dead process, a reused number, an earlier boot, an empty file', () => {
-    for (const stale of ['4194303 17', `${process.pid} 1`, `${ownLock().slice(0, -1)}x`, '\0'.repeat(40), '', 'nonsense']) {
+    for (const stale of [
+      '4194303 17',
+      `${process.pid} 1`,
+      `${ownLock().slice(0, -1)}x`,
+      '\0'.repeat(40),
+      '',
+      'nonsense',
+    ]) {
       const path = folder();
       writeFileSync(join(path, 'lock'), stale);
       const lock = lockState(path);

@@ -66,7 +66,9 @@ function link(path: string, newPath: string, calls: DiskCalls): boolean {
     return true;
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false;
-    throw new Fault('RN-MESH-001', `${newPath} cannot be written: ${codeOf(error) ?? 'unknown error'}`, { cause: error });
+    throw new Fault('RN-MESH-001', `${newPath} cannot be written: ${codeOf(error) ?? 'unknown error'}`, {
+      cause: error,
+    });
   }
 }
 

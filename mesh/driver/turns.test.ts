@@ -13,7 +13,12 @@ import { RpcMethod } from '#mesh/wire/rpc-method.ts';
 import { createMeshNode } from './create-mesh-node.ts';
 import type { MeshNode } from './mesh-node.ts';
 
-const unbound: HardwareBinding = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map() };
+const unbound: HardwareBinding = {
+  kind: 'none',
+  digest: new Uint8Array(32),
+  secret: new Uint8Array(32),
+  facts: new Map(),
+};
 const folders: string[] = [];
 const nodes: MeshNode[] = [];
 
@@ -29,12 +34,18 @@ function counted(transport: Transport, onWrite: () => void): Transport {
     });
   return {
     listen: (address, accept) => transport.listen(address, (connection) => accept(count(connection))),
-    dial: (address, events) => transport.dial(address, { ...events, connected: (connection) => events.connected(count(connection)) }),
+    dial: (address, events) =>
+      transport.dial(address, { ...events, connected: (connection) => events.connected(count(connection)) }),
   };
 }
 
 /** Two linked nodes; the writes of each, counted when all that belongs to the linking is said. */
-async function pair(): Promise<{ founder: MeshNode; device: MeshNode; aid: string; writes: { founder: number; device: number } }> {
+async function pair(): Promise<{
+  founder: MeshNode;
+  device: MeshNode;
+  aid: string;
+  writes: { founder: number; device: number };
+}> {
   const network = createMemoryNetwork();
   const writes = { founder: 0, device: 0 };
   const start = async (name: 'founder' | 'device'): Promise<MeshNode> => {
@@ -130,10 +141,15 @@ describe('verbs', () => {
     founder.serve(new RpcMethod('double', number, number), (question) => question * 2);
     founder.serve(new RpcMethod('later', number, number), async (question) => question + 1);
     founder.serve(new RpcMethod('bytes', number, BYTES), (question) => new Uint8Array(question));
-    const ask = <Question, Answer>(name: string, question: Shape<Question>, answer: Shape<Answer>, value: Question): Promise<Answer> =>
-      device.ask(aid, new RpcMethod(name, question, answer), value, 2_000);
+    const ask = <Question, Answer>(
+      name: string,
+      question: Shape<Question>,
+      answer: Shape<Answer>,
+      value: Question,
+    ): Promise<Answer> => device.ask(aid, new RpcMethod(name, question, answer), value, 2_000);
     expect(await Promise.all([ask('double', number, number, 300), ask('later', number, number, 7)])).toEqual([600, 8]);
-    const refusal = (words: string): unknown => expect.objectContaining({ code: 'RN-MESH-022', message: expect.stringContaining(words) });
+    const refusal = (words: string): unknown =>
+      expect.objectContaining({ code: 'RN-MESH-022', message: expect.stringContaining(words) });
     await expect(ask('double', text, number, 'three hundred')).rejects.toEqual(refusal('the request is malformed'));
     await expect(ask('double', number, text, 300)).rejects.toEqual(refusal('the response cannot be read'));
     await expect(ask('bytes', number, BYTES, 300_000)).rejects.toEqual(refusal('the response has 300'));
@@ -154,20 +170,35 @@ describe('what is commanded in one turn', () => {
         fs.fdatasyncSync(file);
       },
     };
-    const node = createMeshNode({ stateDirectory, binding: unbound, name: 'founder', port: 0, listenHosts: ['127.0.0.1'], disk });
+    const node = createMeshNode({
+      stateDirectory,
+      binding: unbound,
+      name: 'founder',
+      port: 0,
+      listenHosts: ['127.0.0.1'],
+      disk,
+    });
     nodes.push(node);
     await node.start();
     await node.found({ name: 'attic', admission: 'token', trustProfile: 'home' });
     const before = { confirmations, commit: node.status().mesh?.commitIndex ?? 0 };
     const invited = await Promise.all(
-      Array.from({ length: 50 }, async (_, at) => node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: String(at) })),
+      Array.from({ length: 50 }, async (_, at) =>
+        node.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: String(at) }),
+      ),
     );
     expect(new Set(invited.map(({ tokenId }) => tokenId)).size).toBe(50);
     expect(node.status().mesh?.commitIndex).toBe(before.commit + 50);
     expect(confirmations - before.confirmations).toBeLessThan(5);
     await node.stop();
     // All of it is there at the next start.
-    const again = createMeshNode({ stateDirectory, binding: unbound, name: 'founder', port: 0, listenHosts: ['127.0.0.1'] });
+    const again = createMeshNode({
+      stateDirectory,
+      binding: unbound,
+      name: 'founder',
+      port: 0,
+      listenHosts: ['127.0.0.1'],
+    });
     nodes.push(again);
     await again.start();
     expect(again.status().mesh?.commitIndex).toBe(before.commit + 50);

@@ -8,11 +8,27 @@ import type { Millis } from '#core/time/time.ts';
 import { type AidText, aidText } from '#mesh/hcth/identity-text.ts';
 import { LABELS, labelled } from '#mesh/hcth/labels.ts';
 import { decodeSiteChange, type SiteChange } from './entries.ts';
-import { answerTo, decodeFederationMessage, encodeFederationMessage, type FederationMessage, messageHead, NO_MESSAGES, placeOf } from './message.ts';
+import {
+  answerTo,
+  decodeFederationMessage,
+  encodeFederationMessage,
+  type FederationMessage,
+  messageHead,
+  NO_MESSAGES,
+  placeOf,
+} from './message.ts';
 import { FEDERATION_LIMITS as LIMITS } from './limits.ts';
 import { takeSiteKeys } from './site-keys.ts';
 import { TRANSIT } from './site-order.ts';
-import { type Asked, type InboundRequest, inboundRequestKey, type Mark, type Site, type Sites, writtenTo } from './sites.ts';
+import {
+  type Asked,
+  type InboundRequest,
+  inboundRequestKey,
+  type Mark,
+  type Site,
+  type Sites,
+  writtenTo,
+} from './sites.ts';
 
 /** A voter of this mesh, with the key of its own identity. */
 export interface Voter {
@@ -34,12 +50,23 @@ export interface AppliedSites {
 }
 
 /** Applies an entry; null if it is not about federation. */
-export function applySites(crypto: CryptoPort, sites: Sites, voters: readonly Voter[], entry: SiteEntry): AppliedSites | null {
+export function applySites(
+  crypto: CryptoPort,
+  sites: Sites,
+  voters: readonly Voter[],
+  entry: SiteEntry,
+): AppliedSites | null {
   const change = decodeSiteChange(entry.kind, entry.body);
   return change === undefined ? null : apply(crypto, sites, voters, change, entry);
 }
 
-function apply(crypto: CryptoPort, sites: Sites, voters: readonly Voter[], change: SiteChange, entry: SiteEntry): AppliedSites {
+function apply(
+  crypto: CryptoPort,
+  sites: Sites,
+  voters: readonly Voter[],
+  change: SiteChange,
+  entry: SiteEntry,
+): AppliedSites {
   switch (change.kind) {
     case 'site-seats':
       return applySiteKeys(crypto, sites, voters, change);
@@ -57,7 +84,9 @@ function apply(crypto: CryptoPort, sites: Sites, voters: readonly Voter[], chang
     }
     case 'site-trust': {
       const site = sites.known.get(aidText(change.site));
-      return site === undefined ? { sites, refused: 'the site is not known' } : { sites: put(sites, { ...site, trust: change.history }) };
+      return site === undefined
+        ? { sites, refused: 'the site is not known' }
+        : { sites: put(sites, { ...site, trust: change.history }) };
     }
   }
 }
@@ -70,17 +99,26 @@ function applySiteKeys(
   { event, voters: words }: Extract<SiteChange, { kind: 'site-seats' }>,
 ): AppliedSites {
   const behind = voters.filter(({ aid, signKey }) =>
-    words.some((word) => bytesEqual(word.aid, aid) && crypto.verify(signKey, word.sig, labelled(LABELS.seats), event.body)),
+    words.some(
+      (word) => bytesEqual(word.aid, aid) && crypto.verify(signKey, word.sig, labelled(LABELS.seats), event.body),
+    ),
   );
   if (behind.length * 2 <= voters.length)
-    return { sites, refused: `only ${behind.length} of ${voters.length} voters stand behind who is to speak for this mesh` };
+    return {
+      sites,
+      refused: `only ${behind.length} of ${voters.length} voters stand behind who is to speak for this mesh`,
+    };
   const seats = takeSiteKeys(crypto, sites.seats, event);
   return seats === undefined
     ? { sites, refused: 'those who spoke for this mesh until now have not signed it' }
     : { sites: { ...sites, seats, siteKeyLog: [...sites.siteKeyLog, event] } };
 }
 
-function applyAsk(sites: Sites, { letter, by }: Extract<SiteChange, { kind: 'site-ask' }>, { at }: SiteEntry): AppliedSites {
+function applyAsk(
+  sites: Sites,
+  { letter, by }: Extract<SiteChange, { kind: 'site-ask' }>,
+  { at }: SiteEntry,
+): AppliedSites {
   const { way, content } = letter;
   const id = hex(letter.id);
   const site = sites.known.get(aidText(way[1] ?? NO_MESSAGES));
@@ -88,19 +126,26 @@ function applyAsk(sites: Sites, { letter, by }: Extract<SiteChange, { kind: 'sit
   if (content.kind !== 'ask' || own === undefined || !bytesEqual(way[0] ?? NO_MESSAGES, own) || sites.asked.has(id))
     return { sites, refused: 'it is no request of this mesh, or was made before' };
   if (site === undefined) return { sites, refused: 'the mesh that it goes to is not known here' };
-  if (site.waiting.length >= LIMITS.messagesWaitingMax) return { sites, refused: `${site.waiting.length} letters wait for ${site.name} already` };
+  if (site.waiting.length >= LIMITS.messagesWaitingMax)
+    return { sites, refused: `${site.waiting.length} letters wait for ${site.name} already` };
   const asked = trimmed(new Map(sites.asked).set(id, { id, way, job: content.job, by, at, answer: null }));
   return { sites: post({ ...sites, asked }, site.text, letter) };
 }
 
-function applyMail(crypto: CryptoPort, before: Sites, change: Extract<SiteChange, { kind: 'site-mail' }>, { index, at }: SiteEntry): AppliedSites {
+function applyMail(
+  crypto: CryptoPort,
+  before: Sites,
+  change: Extract<SiteChange, { kind: 'site-mail' }>,
+  { index, at }: SiteEntry,
+): AppliedSites {
   const known = before.known.get(aidText(change.from));
   if (known === undefined) return { sites: before, refused: 'the site is not known' };
   const { first, letters } = change;
   // A new chain: the peer had removed this mesh, or never knew it.
   const start: Mark = first.epoch > known.got.epoch ? { epoch: first.epoch, number: 0, head: NO_MESSAGES } : known.got;
   const seen = start.number + 1 - first.number;
-  if (letters.length > 0 && (first.epoch < known.got.epoch || seen < 0)) return { sites: before, refused: 'letters are missing before these' };
+  if (letters.length > 0 && (first.epoch < known.got.epoch || seen < 0))
+    return { sites: before, refused: 'letters are missing before these' };
   const fresh = letters.slice(seen);
   let got = letters.length === 0 ? known.got : start;
   for (const letter of fresh) got = { ...got, number: got.number + 1, head: messageHead(crypto, got.head, letter) };
@@ -114,7 +159,12 @@ function applyMail(crypto: CryptoPort, before: Sites, change: Extract<SiteChange
 }
 
 /** Drops the messages that the peer has read. If it has lost its position, the queued messages start a new chain. */
-function readUpTo(crypto: CryptoPort, site: Site, read: Omit<Mark, 'head'>, index: number): Pick<Site, 'read' | 'waiting'> {
+function readUpTo(
+  crypto: CryptoPort,
+  site: Site,
+  read: Omit<Mark, 'head'>,
+  index: number,
+): Pick<Site, 'read' | 'waiting'> {
   if (read.epoch === site.read.epoch) {
     const count = Math.min(site.waiting.length, Math.max(0, read.number - site.read.number));
     return { read: writtenTo(crypto, site, count), waiting: site.waiting.slice(count) };
@@ -135,24 +185,39 @@ function take(sites: Sites, from: Site, letter: FederationMessage, index: number
   const isAllowed = from.exports.includes(letter.content.job) && (place === 1 || from.exports.includes(TRANSIT));
   if (!isAllowed) return post(sites, from.text, answerTo(letter, { kind: 'refused', why: 'not-exported' }));
   const inbound: InboundRequest = { from: from.text, letter, index };
-  return { ...sites, inboundRequests: new Map(sites.inboundRequests).set(inboundRequestKey(from.text, letter.id), inbound) };
+  return {
+    ...sites,
+    inboundRequests: new Map(sites.inboundRequests).set(inboundRequestKey(from.text, letter.id), inbound),
+  };
 }
 
 /** Forwards a request if both neighbours have `transit`, and a response along its request's route. */
 function pass(sites: Sites, from: Site, letter: FederationMessage, next: AidText, place: number): Sites {
   const to = sites.known.get(next);
-  const isOpen = to !== undefined && from.exports.includes(TRANSIT) && to.exports.includes(TRANSIT) && to.waiting.length < LIMITS.messagesWaitingMax;
+  const isOpen =
+    to !== undefined &&
+    from.exports.includes(TRANSIT) &&
+    to.exports.includes(TRANSIT) &&
+    to.waiting.length < LIMITS.messagesWaitingMax;
   if (isOpen) return post(sites, next, letter);
   if (letter.content.kind !== 'ask') return sites;
   const back = { ...letter, way: letter.way.slice(0, place + 1) };
   return post(sites, from.text, answerTo(back, { kind: 'refused', why: 'no-way' }));
 }
 
-function settle(sites: Sites, { id, way }: FederationMessage, content: NonNullable<Asked['answer']>['content'], at: Millis): Sites {
+function settle(
+  sites: Sites,
+  { id, way }: FederationMessage,
+  content: NonNullable<Asked['answer']>['content'],
+  at: Millis,
+): Sites {
   const asked = sites.asked.get(hex(id));
   // A response must come from the request's target, or from a mesh on the route that could not forward it.
-  const isOurs = asked !== undefined && way.toReversed().every((site, step) => bytesEqual(site, asked.way[step] ?? NO_MESSAGES));
-  return asked?.answer !== null || !isOurs ? sites : { ...sites, asked: new Map(sites.asked).set(asked.id, { ...asked, answer: { content, at } }) };
+  const isOurs =
+    asked !== undefined && way.toReversed().every((site, step) => bytesEqual(site, asked.way[step] ?? NO_MESSAGES));
+  return asked?.answer !== null || !isOurs
+    ? sites
+    : { ...sites, asked: new Map(sites.asked).set(asked.id, { ...asked, answer: { content, at } }) };
 }
 
 /** Queues a message for a neighbour. Responses may exceed the limit, because their requests were within it. */

@@ -23,7 +23,8 @@ export function readCard(crypto: CryptoPort, text: string): SiteCard | undefined
   const bytes = word.startsWith(PREFIX) ? fromBase32(word.slice(PREFIX.length)) : undefined;
   if (bytes === undefined || bytes.length <= CHECK_BYTES) return undefined;
   const body = bytes.subarray(0, -CHECK_BYTES);
-  if (!crypto.equal(crypto.sha256(CHECK, body).subarray(0, CHECK_BYTES), bytes.subarray(-CHECK_BYTES))) return undefined;
+  if (!crypto.equal(crypto.sha256(CHECK, body).subarray(0, CHECK_BYTES), bytes.subarray(-CHECK_BYTES)))
+    return undefined;
   const fields = readFields(body);
   const card = {
     aid: fields.bytes('a', 32),

@@ -33,7 +33,12 @@ export type SiteChange =
       readonly read: Omit<Mark, 'head'>;
     }
   /** The result of an inbound request. */
-  | { readonly kind: 'site-answer'; readonly from: Aid; readonly id: Uint8Array; readonly content: Exclude<FederationContent, { kind: 'ask' }> }
+  | {
+      readonly kind: 'site-answer';
+      readonly from: Aid;
+      readonly id: Uint8Array;
+      readonly content: Exclude<FederationContent, { kind: 'ask' }>;
+    }
   /** The history of a site, from which its trust follows. */
   | { readonly kind: 'site-trust'; readonly site: Aid; readonly history: Uint8Array };
 
@@ -44,13 +49,27 @@ const NOBODY = new Uint8Array(32);
 export function encodeSiteChange(change: SiteChange): Uint8Array {
   switch (change.kind) {
     case 'site-seats':
-      return encodeFields({ b: change.event.body, w: wordsInput(change.event.words), m: change.voters.map(({ aid, sig }) => ({ a: aid, s: sig })) });
+      return encodeFields({
+        b: change.event.body,
+        w: wordsInput(change.event.words),
+        m: change.voters.map(({ aid, sig }) => ({ a: aid, s: sig })),
+      });
     case 'site-ask':
       return encodeFields({ l: encodeFederationMessage(change.letter), b: change.by });
     case 'site-mail':
-      return encodeFields({ f: change.from, e: change.first.epoch, n: change.first.number, l: change.letters, re: change.read.epoch, rn: change.read.number });
+      return encodeFields({
+        f: change.from,
+        e: change.first.epoch,
+        n: change.first.number,
+        l: change.letters,
+        re: change.read.epoch,
+        rn: change.read.number,
+      });
     case 'site-answer':
-      return encodeFields({ f: change.from, l: encodeFederationMessage({ way: [change.from, NOBODY], id: change.id, content: change.content }) });
+      return encodeFields({
+        f: change.from,
+        l: encodeFederationMessage({ way: [change.from, NOBODY], id: change.id, content: change.content }),
+      });
     case 'site-trust':
       return encodeFields({ f: change.site, h: change.history });
   }
@@ -68,7 +87,11 @@ export function decodeSiteChange(kind: string, body: Uint8Array): SiteChange | u
 function read(kind: SiteChange['kind'], fields: Fields): SiteChange | undefined {
   switch (kind) {
     case 'site-seats':
-      return { kind, event: { body: fields.blob('b', 1_024), words: readWords(fields, 'w') }, voters: readVoters(fields) };
+      return {
+        kind,
+        event: { body: fields.blob('b', 1_024), words: readWords(fields, 'w') },
+        voters: readVoters(fields),
+      };
     case 'site-ask': {
       const letter = decodeFederationMessage(fields.blob('l', SITE_MESSAGE_BYTES_MAX));
       const by = fields.bytes('b', 32);
@@ -85,7 +108,9 @@ function read(kind: SiteChange['kind'], fields: Fields): SiteChange | undefined 
     case 'site-answer': {
       const from = fields.bytes('f', 32);
       const letter = decodeFederationMessage(fields.blob('l', SITE_MESSAGE_BYTES_MAX));
-      return letter === undefined || letter.content.kind === 'ask' ? undefined : { kind, from, id: letter.id, content: letter.content };
+      return letter === undefined || letter.content.kind === 'ask'
+        ? undefined
+        : { kind, from, id: letter.id, content: letter.content };
     }
     case 'site-trust':
       return { kind, site: fields.bytes('f', 32), history: fields.blob('h', HISTORY_BYTES_MAX) };
@@ -93,7 +118,10 @@ function read(kind: SiteChange['kind'], fields: Fields): SiteChange | undefined 
 }
 
 function markOf(fields: Fields, epoch: string, number: string): Omit<Mark, 'head'> {
-  return { epoch: fields.integer(epoch, 0, Number.MAX_SAFE_INTEGER), number: fields.integer(number, 0, Number.MAX_SAFE_INTEGER) };
+  return {
+    epoch: fields.integer(epoch, 0, Number.MAX_SAFE_INTEGER),
+    number: fields.integer(number, 0, Number.MAX_SAFE_INTEGER),
+  };
 }
 
 function readVoters(fields: Fields): readonly VoterSignature[] {

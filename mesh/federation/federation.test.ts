@@ -34,7 +34,13 @@ describe('F-8 letters', () => {
 describe('F-11 who speaks for a mesh', () => {
   const wordsOf = (words: readonly { readonly seat: number; readonly sig: string }[]): readonly SiteSignature[] =>
     words.map(({ seat, sig }) => ({ seat, sig: fromHex(sig)! }));
-  const eventOf = ({ body, words }: { readonly body: string; readonly words: Parameters<typeof wordsOf>[0] }): SiteKeysEvent => ({
+  const eventOf = ({
+    body,
+    words,
+  }: {
+    readonly body: string;
+    readonly words: Parameters<typeof wordsOf>[0];
+  }): SiteKeysEvent => ({
     body: fromHex(body)!,
     words: wordsOf(words),
   });
@@ -51,7 +57,9 @@ describe('F-11 who speaks for a mesh', () => {
   it('does not change where a signature, or the list before, is missing', () => {
     const [first, second, third] = events;
     expect(followSiteKeys(crypto, [first!, { ...second!, words: [] }])).toBeUndefined();
-    expect(followSiteKeys(crypto, [first!, second!, { ...third!, words: [third!.words[0]!, third!.words[0]!] }])).toBeUndefined();
+    expect(
+      followSiteKeys(crypto, [first!, second!, { ...third!, words: [third!.words[0]!, third!.words[0]!] }]),
+    ).toBeUndefined();
     expect(followSiteKeys(crypto, [first!, third!])).toBeUndefined();
   });
 
@@ -64,7 +72,8 @@ describe('F-11 who speaks for a mesh', () => {
     const seats = followSiteKeys(crypto, [eventOf(backing.seats)])!;
     const stand = { line: fromHex(backing.line)!, to: fromHex(backing.to)!, challenge: fromHex(backing.challenge)! };
     expect(isBacked(crypto, seats, stand, wordsOf(backing.accepted))).toBe(true);
-    for (const { name, words } of backing.refused) expect(isBacked(crypto, seats, stand, wordsOf(words)), name).toBe(false);
+    for (const { name, words } of backing.refused)
+      expect(isBacked(crypto, seats, stand, wordsOf(words)), name).toBe(false);
   });
 
   it('takes most voters of the mesh, too: one member alone cannot speak for all', () => {
@@ -72,7 +81,9 @@ describe('F-11 who speaks for a mesh', () => {
     const seat = crypto.signKey(bytesFor('seat', 32));
     const body = writeSiteKeys(null, [seat.publicKey], new Uint8Array(16));
     const enter = (behind: number): ReturnType<typeof applySites> => {
-      const words = voters.slice(0, behind).map((key) => ({ aid: key.publicKey, sig: signSiteKeys(crypto, key, body) }));
+      const words = voters
+        .slice(0, behind)
+        .map((key) => ({ aid: key.publicKey, sig: signSiteKeys(crypto, key, body) }));
       return fold(NO_SITES, { kind: 'site-seats', event: { body, words: [{ seat: 0, sig: signSiteKeys(crypto, seat, body) }] }, voters: words }, voters.map(voterOf)); // oxfmt-ignore
     };
     expect(enter(1)?.refused).toBe('only 1 of 3 voters stand behind who is to speak for this mesh');
@@ -88,13 +99,23 @@ function fold(sites: Sites, change: SiteChange, voters: readonly Voter[] = []): 
 }
 
 describe('other meshes in the log', () => {
-  const order = (name: string): Parameters<typeof withSite>[1] => ({ aid: bytesFor(name, 32), name, doors: [], exports: ['drill'] });
-  const many = Array.from({ length: LIMITS.sitesMax }, (_, at) => order(`mesh-${at}`)).reduce((sites, next, at) => withSite(sites, next, at + 1, 0), NO_SITES);
+  const order = (name: string): Parameters<typeof withSite>[1] => ({
+    aid: bytesFor(name, 32),
+    name,
+    doors: [],
+    exports: ['drill'],
+  });
+  const many = Array.from({ length: LIMITS.sitesMax }, (_, at) => order(`mesh-${at}`)).reduce(
+    (sites, next, at) => withSite(sites, next, at + 1, 0),
+    NO_SITES,
+  );
 
   it('names are unique, and there are at most as many as the limit says', () => {
     expect(siteFault(many, order('one more'))).toContain(`${LIMITS.sitesMax} are allowed`);
     expect(siteFault(many, order('mesh-3'))).toBeUndefined();
-    expect(siteFault(many, { aid: bytesFor('other', 32), name: 'MESH-3' })).toContain('another mesh is already called MESH-3 here');
+    expect(siteFault(many, { aid: bytesFor('other', 32), name: 'MESH-3' })).toContain(
+      'another mesh is already called MESH-3 here',
+    );
   });
 
   it('a mesh that calls itself like the fingerprint of another one is not taken for it', () => {
@@ -106,10 +127,18 @@ describe('other meshes in the log', () => {
 
   it('an answer that nobody waits for, and letters of strangers, change nothing', () => {
     const from = bytesFor('stranger', 32);
-    const answer = fold(many, { kind: 'site-answer', from, id: new Uint8Array(16), content: { kind: 'done', body: new Uint8Array(0) } });
+    const answer = fold(many, {
+      kind: 'site-answer',
+      from,
+      id: new Uint8Array(16),
+      content: { kind: 'done', body: new Uint8Array(0) },
+    });
     expect(answer).toEqual({ sites: many, refused: 'nobody waits for this answer, or it was given before' });
     const mark = { epoch: 1, number: 1 };
-    expect(fold(many, { kind: 'site-mail', from, first: mark, letters: [], read: mark })).toEqual({ sites: many, refused: 'the site is not known' });
+    expect(fold(many, { kind: 'site-mail', from, first: mark, letters: [], read: mark })).toEqual({
+      sites: many,
+      refused: 'the site is not known',
+    });
   });
 
   it('a card survives being typed in capitals, and not a wrong letter', () => {

@@ -40,7 +40,14 @@ export const JOB_NAME = /^[a-z][a-z0-9-]{0,31}$/;
 /** Encodes a message. */
 export function encodeFederationMessage({ way, id, content }: FederationMessage): Uint8Array {
   const word = content.kind === 'ask' ? content.job : content.kind === 'refused' ? content.why : undefined;
-  return encodeFields({ v: 1, t: content.kind, w: way, i: id, j: word, b: content.kind === 'refused' ? undefined : content.body });
+  return encodeFields({
+    v: 1,
+    t: content.kind,
+    w: way,
+    i: id,
+    j: word,
+    b: content.kind === 'refused' ? undefined : content.body,
+  });
 }
 
 /** Undefined if malformed, or if the route is too long or visits a site twice. */
@@ -82,7 +89,11 @@ export function fitting(letters: readonly Uint8Array[]): readonly Uint8Array[] {
 
 /** Whether the sites form a valid route: at least two, within the hop limit, none twice. */
 export function isWay(way: readonly Aid[]): boolean {
-  return way.length >= 2 && way.length <= LIMITS.hopsMax + 1 && way.every((site, at) => !way.slice(0, at).some((other) => bytesEqual(other, site)));
+  return (
+    way.length >= 2 &&
+    way.length <= LIMITS.hopsMax + 1 &&
+    way.every((site, at) => !way.slice(0, at).some((other) => bytesEqual(other, site)))
+  );
 }
 
 /** A response, with the reversed route. */

@@ -39,7 +39,14 @@ const SEATS = labelled(LABELS.seats);
 /** The next list, for signing; `before` null for a site that begins. */
 export function writeSiteKeys(before: SiteKeys | null, keys: readonly Uint8Array[], random: Uint8Array): Uint8Array {
   const threshold = Math.floor(keys.length / 2) + 1;
-  return encodeFields({ v: 1, n: before === null ? 0 : before.number + 1, p: before?.digest ?? NOTHING, m: threshold, k: keys, r: random });
+  return encodeFields({
+    v: 1,
+    n: before === null ? 0 : before.number + 1,
+    p: before?.digest ?? NOTHING,
+    m: threshold,
+    k: keys,
+    r: random,
+  });
 }
 
 /** Decodes a list and checks that it can follow `before`. {@link takeSiteKeys} verifies the signatures. */
@@ -51,10 +58,12 @@ export function readSiteKeys(crypto: CryptoPort, before: SiteKeys | null, body: 
   const threshold = fields.integer('m', 1, LIMITS.siteKeysMax);
   const keys = fields.bytesList('k', 32, LIMITS.siteKeysMax);
   fields.bytes('r', 16);
-  const follows = number === (before === null ? 0 : before.number + 1) && bytesEqual(previous, before?.digest ?? NOTHING);
+  const follows =
+    number === (before === null ? 0 : before.number + 1) && bytesEqual(previous, before?.digest ?? NOTHING);
   const distinct = keys.every((key, at) => !keys.slice(0, at).some((other) => bytesEqual(other, key)));
   // With less than a majority, two halves of a mesh could each represent it.
-  if (!fields.sound || !follows || !distinct || threshold * 2 <= keys.length || threshold > keys.length) return undefined;
+  if (!fields.sound || !follows || !distinct || threshold * 2 <= keys.length || threshold > keys.length)
+    return undefined;
   const digest = crypto.sha256(SEATS, body);
   return { site: before?.site ?? digest, number, threshold, keys, digest };
 }
@@ -82,7 +91,12 @@ export function signSiteKeys(crypto: CryptoPort, key: SignKey, body: Uint8Array)
 }
 
 /** Whether enough distinct site keys have signed. */
-export function speaksFor(crypto: CryptoPort, seats: SiteKeys, words: readonly SiteSignature[], ...parts: readonly Uint8Array[]): boolean {
+export function speaksFor(
+  crypto: CryptoPort,
+  seats: SiteKeys,
+  words: readonly SiteSignature[],
+  ...parts: readonly Uint8Array[]
+): boolean {
   const heard = new Set<number>();
   for (const { seat, sig } of words) {
     const key = seats.keys[seat];

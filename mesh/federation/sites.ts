@@ -61,7 +61,13 @@ export interface Sites {
 }
 
 /** A mesh that knows of no other. */
-export const NO_SITES: Sites = { seats: null, siteKeyLog: [], known: new Map(), asked: new Map(), inboundRequests: new Map() };
+export const NO_SITES: Sites = {
+  seats: null,
+  siteKeyLog: [],
+  known: new Map(),
+  asked: new Map(),
+  inboundRequests: new Map(),
+};
 
 const NOTHING_READ: Mark = { epoch: 0, number: 0, head: NO_MESSAGES };
 
@@ -81,7 +87,9 @@ export function withSite(sites: Sites, order: SiteOrder, index: number, at: Mill
 /** Why a mesh cannot be added as this; undefined where it can. */
 export function siteFault(sites: Sites, { aid, name }: Pick<SiteOrder, 'aid' | 'name'>): string | undefined {
   const text = aidText(aid);
-  const namesake = [...sites.known.values()].find((site) => site.name.toLowerCase() === name.toLowerCase() && site.text !== text);
+  const namesake = [...sites.known.values()].find(
+    (site) => site.name.toLowerCase() === name.toLowerCase() && site.text !== text,
+  );
   if (namesake !== undefined) return `another mesh is already called ${name} here (${fingerprintOf(namesake.aid)})`;
   if (sites.seats !== null && bytesEqual(sites.seats.site, aid)) return 'a mesh cannot federate with itself';
   return sites.known.size >= LIMITS.sitesMax && !sites.known.has(text)
@@ -99,7 +107,11 @@ export function withoutSite(sites: Sites, aid: Aid): Sites {
 }
 
 /** The chain position after the queued messages. */
-export function writtenTo(crypto: CryptoPort, { read, waiting }: Pick<Site, 'read' | 'waiting'>, count = waiting.length): Mark {
+export function writtenTo(
+  crypto: CryptoPort,
+  { read, waiting }: Pick<Site, 'read' | 'waiting'>,
+  count = waiting.length,
+): Mark {
   let { head } = read;
   for (const letter of waiting.slice(0, count)) head = messageHead(crypto, head, letter);
   return { epoch: read.epoch, number: read.number + count, head };
@@ -110,7 +122,8 @@ export function findSite(sites: Pick<Sites, 'known'>, typed: string): Site | und
   const wanted = typed.toLowerCase();
   const known = [...sites.known.values()];
   return (
-    known.find(({ text, aid }) => text === wanted || fingerprintOf(aid).toLowerCase() === wanted) ?? known.find(({ name }) => name.toLowerCase() === wanted)
+    known.find(({ text, aid }) => text === wanted || fingerprintOf(aid).toLowerCase() === wanted) ??
+    known.find(({ name }) => name.toLowerCase() === wanted)
   );
 }
 

@@ -69,17 +69,26 @@ export function decodeBoot(body: Uint8Array): Boot | undefined {
 }
 
 /** The boot event, when it is this identity's and signed by its current key. */
-export function verifyBoot(crypto: CryptoPort, identity: { readonly aid: Aid; readonly signKey: Uint8Array }, object: SignedObject): Boot | undefined {
+export function verifyBoot(
+  crypto: CryptoPort,
+  identity: { readonly aid: Aid; readonly signKey: Uint8Array },
+  object: SignedObject,
+): Boot | undefined {
   if (!verifyObject(crypto, identity.signKey, LABELS.boot, object)) return undefined;
   const boot = decodeBoot(object.body);
   return boot !== undefined && crypto.equal(boot.aid, identity.aid) ? boot : undefined;
 }
 
 /** Verifies a boot event with the key of the establishment event that it names, because a stored one may predate the latest rotation. */
-export function openBoot(crypto: CryptoPort, identity: KeyHistory & { readonly digests: readonly Uint8Array[] }, object: SignedObject): Boot | undefined {
+export function openBoot(
+  crypto: CryptoPort,
+  identity: KeyHistory & { readonly digests: readonly Uint8Array[] },
+  object: SignedObject,
+): Boot | undefined {
   for (const [event, signKey] of identity.signKeys.entries()) {
     const boot = verifyBoot(crypto, { aid: identity.aid, signKey }, object);
-    if (boot !== undefined) return bytesEqual(boot.establishmentHead, identity.digests[event] ?? NO_ANCHOR) ? boot : undefined;
+    if (boot !== undefined)
+      return bytesEqual(boot.establishmentHead, identity.digests[event] ?? NO_ANCHOR) ? boot : undefined;
   }
   return undefined;
 }

@@ -26,7 +26,15 @@ export interface BreakRule {
 }
 
 export const BREAK_RULES: Readonly<Record<BreakClass, BreakRule>> = {
-  B0: { class: 'B0', title: 'a connection was lost', debtMicros: 0, historyTenths: 10, standing: 'unchanged', losesVote: false, closes: false },
+  B0: {
+    class: 'B0',
+    title: 'a connection was lost',
+    debtMicros: 0,
+    historyTenths: 10,
+    standing: 'unchanged',
+    losesVote: false,
+    closes: false,
+  },
   B1: {
     class: 'B1',
     title: 'it restarted and declared what it lost',
@@ -45,9 +53,33 @@ export const BREAK_RULES: Readonly<Record<BreakClass, BreakRule>> = {
     losesVote: false,
     closes: true,
   },
-  B2: { class: 'B2', title: 'its disk was rolled back', debtMicros: 350_000, historyTenths: 7, standing: 'unchanged', losesVote: true, closes: true },
-  B3: { class: 'B3', title: 'it used an incarnation twice', debtMicros: 700_000, historyTenths: 5, standing: 'frozen', losesVote: true, closes: true },
-  B4: { class: 'B4', title: 'two machines use this identity', debtMicros: 0, historyTenths: 10, standing: 'contested', losesVote: true, closes: false },
+  B2: {
+    class: 'B2',
+    title: 'its disk was rolled back',
+    debtMicros: 350_000,
+    historyTenths: 7,
+    standing: 'unchanged',
+    losesVote: true,
+    closes: true,
+  },
+  B3: {
+    class: 'B3',
+    title: 'it used an incarnation twice',
+    debtMicros: 700_000,
+    historyTenths: 5,
+    standing: 'frozen',
+    losesVote: true,
+    closes: true,
+  },
+  B4: {
+    class: 'B4',
+    title: 'two machines use this identity',
+    debtMicros: 0,
+    historyTenths: 10,
+    standing: 'contested',
+    losesVote: true,
+    closes: false,
+  },
   SELF: {
     class: 'SELF',
     title: 'it signed something else than it sent',

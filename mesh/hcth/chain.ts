@@ -15,7 +15,14 @@ const STEP = Uint8Array.of(1);
 const VOID = Uint8Array.of(2);
 
 /** Where one direction of a link begins in an incarnation; `anchor` is the newest checkpoint both sides can prove. */
-export function linkGenesis(crypto: CryptoPort, from: Aid, to: Aid, incarnation: number, nonce: Uint8Array, anchor: Uint8Array): Uint8Array {
+export function linkGenesis(
+  crypto: CryptoPort,
+  from: Aid,
+  to: Aid,
+  incarnation: number,
+  nonce: Uint8Array,
+  anchor: Uint8Array,
+): Uint8Array {
   return crypto.sha256(LINK, from, to, u32(incarnation), nonce, anchor);
 }
 
@@ -30,6 +37,12 @@ export function chainHead(crypto: CryptoPort, before: Uint8Array, leaf: Uint8Arr
 }
 
 /** The head after declaring everything from `from` to `to` lost; commits to the lost head, so nothing signed inside is hidden. */
-export function chainVoid(crypto: CryptoPort, head: Uint8Array, from: number, to: number, lostHead: Uint8Array): Uint8Array {
+export function chainVoid(
+  crypto: CryptoPort,
+  head: Uint8Array,
+  from: number,
+  to: number,
+  lostHead: Uint8Array,
+): Uint8Array {
   return crypto.sha256(VOID, head, u64(from), u64(to), lostHead);
 }

@@ -8,7 +8,13 @@ import type { RefusalCode } from '#mesh/wire/refusal.ts';
 import type { BreakClass } from './breaks.ts';
 import { NO_ANCHOR } from './chain.ts';
 import type { ChallengeBook } from './challenges.ts';
-import { type Checkpoint, checkpointsConflict, compareCheckpoints, decodeCheckpoint, type OpenedCheckpoint } from './checkpoint.ts';
+import {
+  type Checkpoint,
+  checkpointsConflict,
+  compareCheckpoints,
+  decodeCheckpoint,
+  type OpenedCheckpoint,
+} from './checkpoint.ts';
 import type { Aid } from './identity-text.ts';
 import { LABELS } from './labels.ts';
 import type { LinkChain } from './link-chain.ts';
@@ -40,18 +46,34 @@ export type CheckpointVerdict =
       /** Its acknowledgement was within our ring and agrees. */
       readonly acknowledgementChecked: boolean;
     }
-  | { readonly kind: 'refused'; readonly class: BreakClass; readonly code: RefusalCode; readonly why: string; readonly proof: readonly SignedObject[] };
+  | {
+      readonly kind: 'refused';
+      readonly class: BreakClass;
+      readonly code: RefusalCode;
+      readonly why: string;
+      readonly proof: readonly SignedObject[];
+    };
 
 /** Check one checkpoint that arrived in a verified frame. */
-export function checkCheckpoint(crypto: CryptoPort, object: SignedObject, context: CheckpointContext): CheckpointVerdict {
-  const refuse = (breakClass: BreakClass, code: RefusalCode, why: string, proof: readonly SignedObject[] = []): CheckpointVerdict => ({
+export function checkCheckpoint(
+  crypto: CryptoPort,
+  object: SignedObject,
+  context: CheckpointContext,
+): CheckpointVerdict {
+  const refuse = (
+    breakClass: BreakClass,
+    code: RefusalCode,
+    why: string,
+    proof: readonly SignedObject[] = [],
+  ): CheckpointVerdict => ({
     kind: 'refused',
     class: breakClass,
     code,
     why,
     proof,
   });
-  if (!verifyObject(crypto, context.peer.signKey, LABELS.checkpoint, object)) return refuse('PV', 'CHAIN_MISMATCH', 'a checkpoint is not signed by the peer');
+  if (!verifyObject(crypto, context.peer.signKey, LABELS.checkpoint, object))
+    return refuse('PV', 'CHAIN_MISMATCH', 'a checkpoint is not signed by the peer');
   const checkpoint = decodeCheckpoint(object.body);
   if (checkpoint === undefined) return refuse('PV', 'RMP_INVALID', 'a checkpoint does not decode');
   const { receiving, sending, newest } = context;
@@ -59,13 +81,27 @@ export function checkCheckpoint(crypto: CryptoPort, object: SignedObject, contex
     return refuse('PV', 'CHAIN_MISMATCH', 'a checkpoint belongs to another link');
   if (checkpoint.incarnation !== receiving.incarnation || !bytesEqual(checkpoint.nonce, receiving.nonce))
     return refuse('PV', 'CHAIN_MISMATCH', 'a checkpoint belongs to another incarnation');
-  const contradicted = [...(newest === null ? [] : [newest]), ...(context.remembered ?? [])].find((known) => checkpointsConflict(known.checkpoint, checkpoint));
-  if (contradicted !== undefined) return refuse('B5', 'EQUIVOCATION', `two checkpoints for frame ${checkpoint.sequence} differ`, [contradicted.object, object]);
+  const contradicted = [...(newest === null ? [] : [newest]), ...(context.remembered ?? [])].find((known) =>
+    checkpointsConflict(known.checkpoint, checkpoint),
+  );
+  if (contradicted !== undefined)
+    return refuse('B5', 'EQUIVOCATION', `two checkpoints for frame ${checkpoint.sequence} differ`, [
+      contradicted.object,
+      object,
+    ]);
   const past = receiving.headAt(checkpoint.sequence);
   if (past.kind === 'not-yet')
-    return refuse('PV', 'CHAIN_MISMATCH', `a checkpoint claims frame ${checkpoint.sequence}, only ${receiving.sequence} have arrived`);
+    return refuse(
+      'PV',
+      'CHAIN_MISMATCH',
+      `a checkpoint claims frame ${checkpoint.sequence}, only ${receiving.sequence} have arrived`,
+    );
   if (past.kind === 'head' && !bytesEqual(past.head, checkpoint.head))
-    return refuse('SELF', 'CHAIN_MISMATCH', `the signed head of frame ${checkpoint.sequence} is not that of the frames received`);
+    return refuse(
+      'SELF',
+      'CHAIN_MISMATCH',
+      `the signed head of frame ${checkpoint.sequence} is not that of the frames received`,
+    );
   if (
     newest !== null &&
     compareCheckpoints(newest.checkpoint, checkpoint) < 0 &&
@@ -77,8 +113,14 @@ export function checkCheckpoint(crypto: CryptoPort, object: SignedObject, contex
   const acknowledgement = checkAcknowledgement(checkpoint, sending);
   if (acknowledgement.kind === 'false') return refuse('SELF', 'CHAIN_MISMATCH', acknowledgement.why);
   const echo = context.challenges.judge(checkpoint.echo, context.slot);
-  if (echo === 'never-issued') return refuse('PV', 'CHALLENGE_STALE', 'a checkpoint echoes a challenge that was never issued');
-  return { kind: 'accepted', checkpoint, fresh: echo === 'fresh' && past.kind === 'head', acknowledgementChecked: acknowledgement.kind === 'agrees' };
+  if (echo === 'never-issued')
+    return refuse('PV', 'CHALLENGE_STALE', 'a checkpoint echoes a challenge that was never issued');
+  return {
+    kind: 'accepted',
+    checkpoint,
+    fresh: echo === 'fresh' && past.kind === 'head',
+    acknowledgementChecked: acknowledgement.kind === 'agrees',
+  };
 }
 
 type Acknowledgement = { readonly kind: 'agrees' | 'unknown' } | { readonly kind: 'false'; readonly why: string };
@@ -86,9 +128,11 @@ type Acknowledgement = { readonly kind: 'agrees' | 'unknown' } | { readonly kind
 function checkAcknowledgement(checkpoint: Checkpoint, sending: LinkChain): Acknowledgement {
   const { acknowledged } = checkpoint;
   // Nothing is acknowledged, or the position is from an earlier local incarnation and cannot be checked.
-  if (acknowledged.incarnation !== sending.incarnation || !bytesEqual(acknowledged.nonce, sending.nonce)) return { kind: 'unknown' };
+  if (acknowledged.incarnation !== sending.incarnation || !bytesEqual(acknowledged.nonce, sending.nonce))
+    return { kind: 'unknown' };
   const past = sending.headAt(acknowledged.sequence);
-  if (past.kind === 'not-yet') return { kind: 'false', why: `it acknowledges frame ${acknowledged.sequence}, only ${sending.sequence} were sent` };
+  if (past.kind === 'not-yet')
+    return { kind: 'false', why: `it acknowledges frame ${acknowledged.sequence}, only ${sending.sequence} were sent` };
   if (past.kind === 'too-old') return { kind: 'unknown' };
   if (acknowledged.sequence === 0 && bytesEqual(acknowledged.head, NO_ANCHOR)) return { kind: 'agrees' };
   return bytesEqual(past.head, acknowledged.head)

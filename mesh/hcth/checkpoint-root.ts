@@ -29,7 +29,9 @@ export interface CheckpointRoot {
 export function linkHeadsRoot(crypto: CryptoPort, heads: readonly LinkHead[]): Uint8Array {
   let level = [...heads]
     .sort((a, b) => compareBytes(a.peer, b.peer))
-    .map(({ peer, sent }) => crypto.sha256(LEAF, peer, u32(sent.incarnation), sent.nonce, u64(sent.sequence), sent.head));
+    .map(({ peer, sent }) =>
+      crypto.sha256(LEAF, peer, u32(sent.incarnation), sent.nonce, u64(sent.sequence), sent.head),
+    );
   while (level.length > 1) {
     const above: Uint8Array[] = [];
     for (let index = 0; index < level.length; index += 2) {

@@ -2,7 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { bytesFor, chainOf, crypto, exchange, identityOf } from '#test/kit/identities.ts';
 import { ChallengeBook, NO_CHALLENGE } from './challenges.ts';
 import { type CheckpointContext, checkCheckpoint } from './checkpoint-check.ts';
-import { type Checkpoint, checkpointsConflict, decodeCheckpoint, encodeCheckpoint, makeCheckpoint, openCheckpoint } from './checkpoint.ts';
+import {
+  type Checkpoint,
+  checkpointsConflict,
+  decodeCheckpoint,
+  encodeCheckpoint,
+  makeCheckpoint,
+  openCheckpoint,
+} from './checkpoint.ts';
 import { LABELS } from './labels.ts';
 import { type SignedObject, signObject } from './signed-object.ts';
 
@@ -28,7 +35,14 @@ function link() {
     slot: 10,
     newest: null,
   };
-  const origin = { from: ada.established.aid, to: bob.established.aid, sending: adaSends, received: adaReceives.position, echo: challenge, slot: 7 };
+  const origin = {
+    from: ada.established.aid,
+    to: bob.established.aid,
+    sending: adaSends,
+    received: adaReceives.position,
+    echo: challenge,
+    slot: 7,
+  };
   return { adaSends, bobReceives, bobSends, adaReceives, context, origin };
 }
 
@@ -59,9 +73,18 @@ describe('checkpoints', () => {
       forged({ nonce: bytesFor('other', 16) }),
       forged({ sequence: 6 }),
     ];
-    for (const object of cases) expect(checkCheckpoint(crypto, object, context)).toMatchObject({ kind: 'refused', class: 'PV', code: 'CHAIN_MISMATCH' });
+    for (const object of cases)
+      expect(checkCheckpoint(crypto, object, context)).toMatchObject({
+        kind: 'refused',
+        class: 'PV',
+        code: 'CHAIN_MISMATCH',
+      });
     const garbage = signObject(crypto, ada.signKey, LABELS.checkpoint, new Uint8Array([0xc1]));
-    expect(checkCheckpoint(crypto, garbage, context)).toMatchObject({ kind: 'refused', class: 'PV', code: 'RMP_INVALID' });
+    expect(checkCheckpoint(crypto, garbage, context)).toMatchObject({
+      kind: 'refused',
+      class: 'PV',
+      code: 'RMP_INVALID',
+    });
   });
 
   test('H-20: a signed head that is not that of the frames received is SELF', () => {
@@ -75,22 +98,32 @@ describe('checkpoints', () => {
   test('H-21: acknowledging what was never sent is SELF; an acknowledgement beyond the ring or of an earlier incarnation is let pass', () => {
     const { context, adaReceives, bobSends } = link();
     const { position } = adaReceives;
-    expect(checkCheckpoint(crypto, forged({ acknowledged: { ...position, head: bytesFor('lie', 32) } }), context)).toMatchObject({
+    expect(
+      checkCheckpoint(crypto, forged({ acknowledged: { ...position, head: bytesFor('lie', 32) } }), context),
+    ).toMatchObject({
       kind: 'refused',
       class: 'SELF',
     });
-    expect(checkCheckpoint(crypto, forged({ acknowledged: { ...position, sequence: 4 } }), context)).toMatchObject({ kind: 'refused', class: 'SELF' });
+    expect(checkCheckpoint(crypto, forged({ acknowledged: { ...position, sequence: 4 } }), context)).toMatchObject({
+      kind: 'refused',
+      class: 'SELF',
+    });
     expect(checkCheckpoint(crypto, forged({ acknowledged: { ...position, incarnation: 3 } }), context)).toMatchObject({
       kind: 'accepted',
       acknowledgementChecked: false,
     });
     exchange(1_100, bobSends);
-    expect(checkCheckpoint(crypto, forged({}), context)).toMatchObject({ kind: 'accepted', acknowledgementChecked: false });
+    expect(checkCheckpoint(crypto, forged({}), context)).toMatchObject({
+      kind: 'accepted',
+      acknowledgementChecked: false,
+    });
   });
 
   test('H-21: a checkpoint that has received nothing yet is fine', () => {
     const { context, origin } = link();
-    expect(checkCheckpoint(crypto, makeCheckpoint(crypto, ada.signKey, { ...origin, received: null }), context).kind).toBe('accepted');
+    expect(
+      checkCheckpoint(crypto, makeCheckpoint(crypto, ada.signKey, { ...origin, received: null }), context).kind,
+    ).toBe('accepted');
   });
 
   test('H-22: an echo is fresh for two slots, then stale without blame; one never issued is a violation', () => {
@@ -98,7 +131,10 @@ describe('checkpoints', () => {
     const object = forged({});
     expect(checkCheckpoint(crypto, object, { ...context, slot: 11 })).toMatchObject({ kind: 'accepted', fresh: true });
     expect(checkCheckpoint(crypto, object, { ...context, slot: 12 })).toMatchObject({ kind: 'accepted', fresh: false });
-    expect(checkCheckpoint(crypto, forged({ echo: NO_CHALLENGE }), context)).toMatchObject({ kind: 'accepted', fresh: false });
+    expect(checkCheckpoint(crypto, forged({ echo: NO_CHALLENGE }), context)).toMatchObject({
+      kind: 'accepted',
+      fresh: false,
+    });
     expect(checkCheckpoint(crypto, forged({ echo: bytesFor('made up', 16) }), context)).toMatchObject({
       kind: 'refused',
       class: 'PV',
@@ -122,11 +158,15 @@ describe('checkpoints', () => {
     const first = makeCheckpoint(crypto, ada.signKey, origin);
     const newest = { object: first, checkpoint: decodeCheckpoint(first.body)! };
     exchange(1, adaSends, bobReceives);
-    expect(checkCheckpoint(crypto, makeCheckpoint(crypto, ada.signKey, { ...origin, slot: 6 }), { ...context, newest })).toMatchObject({
+    expect(
+      checkCheckpoint(crypto, makeCheckpoint(crypto, ada.signKey, { ...origin, slot: 6 }), { ...context, newest }),
+    ).toMatchObject({
       kind: 'refused',
       class: 'PV',
     });
-    expect(checkCheckpoint(crypto, makeCheckpoint(crypto, ada.signKey, { ...origin, slot: 7 }), { ...context, newest })).toMatchObject({ kind: 'accepted' });
+    expect(
+      checkCheckpoint(crypto, makeCheckpoint(crypto, ada.signKey, { ...origin, slot: 7 }), { ...context, newest }),
+    ).toMatchObject({ kind: 'accepted' });
   });
 
   test('H-24: two heads for one place are an equivocation, and both signatures are kept as proof', () => {

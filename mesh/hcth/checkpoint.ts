@@ -119,10 +119,17 @@ export function decodeCheckpoint(body: Uint8Array): Checkpoint | undefined {
  * Verifies a checkpoint with any key that `from` has had, because a stored one may predate a rotation. Live checkpoints are checked against the current key
  * only (checkpoint-check.ts).
  */
-export function openCheckpoint(crypto: CryptoPort, from: KeyHistory, to: Aid, object: SignedObject): Checkpoint | undefined {
+export function openCheckpoint(
+  crypto: CryptoPort,
+  from: KeyHistory,
+  to: Aid,
+  object: SignedObject,
+): Checkpoint | undefined {
   if (!from.signKeys.some((signKey) => verifyObject(crypto, signKey, LABELS.checkpoint, object))) return undefined;
   const checkpoint = decodeCheckpoint(object.body);
-  return checkpoint !== undefined && bytesEqual(checkpoint.from, from.aid) && bytesEqual(checkpoint.to, to) ? checkpoint : undefined;
+  return checkpoint !== undefined && bytesEqual(checkpoint.from, from.aid) && bytesEqual(checkpoint.to, to)
+    ? checkpoint
+    : undefined;
 }
 
 /** What identifies a checkpoint as an anchor. */
@@ -141,6 +148,10 @@ export function compareCheckpoints(a: Checkpoint, b: Checkpoint): number {
  */
 export function checkpointsConflict(a: Checkpoint, b: Checkpoint): boolean {
   const samePlace =
-    bytesEqual(a.from, b.from) && bytesEqual(a.to, b.to) && a.incarnation === b.incarnation && bytesEqual(a.nonce, b.nonce) && a.sequence === b.sequence;
+    bytesEqual(a.from, b.from) &&
+    bytesEqual(a.to, b.to) &&
+    a.incarnation === b.incarnation &&
+    bytesEqual(a.nonce, b.nonce) &&
+    a.sequence === b.sequence;
   return samePlace && a.sequence > 0 && !bytesEqual(a.head, b.head);
 }

@@ -56,7 +56,11 @@ export function encodeNotice(notice: ConflictNotice): Uint8Array {
     v: 1,
     a: notice.aid,
     e: notice.establishment.map(encodeObject),
-    h: notice.holders.map(({ boot, address, macs }) => ({ b: encodeObject(boot), ad: address ?? '', m: [...macs].slice(0, LIMITS.holderMacsMax) })),
+    h: notice.holders.map(({ boot, address, macs }) => ({
+      b: encodeObject(boot),
+      ad: address ?? '',
+      m: [...macs].slice(0, LIMITS.holderMacsMax),
+    })),
     at: Math.max(0, Math.floor(notice.at)),
   });
 }
@@ -67,16 +71,22 @@ export function decodeNotice(bytes: Uint8Array): ConflictNotice | undefined {
   const fields = readFields(bytes);
   fields.integer('v', 1, 1);
   const aid = fields.bytes('a', 32);
-  const establishment = fields.list('e', LIMITS.establishmentLogEventsMax).map((value) => object(fields, new Fields(value)));
+  const establishment = fields
+    .list('e', LIMITS.establishmentLogEventsMax)
+    .map((value) => object(fields, new Fields(value)));
   const [first, second] = fields.list('h', 2).map((value) => holder(fields, new Fields(value)));
   const at = fields.integer('at', 0, Number.MAX_SAFE_INTEGER);
-  return fields.sound && first !== undefined && second !== undefined ? { aid, establishment, holders: [first, second], at } : undefined;
+  return fields.sound && first !== undefined && second !== undefined
+    ? { aid, establishment, holders: [first, second], at }
+    : undefined;
 }
 
 function holder(outer: Fields, fields: Fields): Holder {
   const boot = object(outer, fields.nested('b'));
   const address = fields.text('ad', 64);
-  const macs = fields.list('m', LIMITS.holderMacsMax).map((mac) => (typeof mac === 'string' && /^[0-9a-f:]{1,23}$/.test(mac) ? mac : undefined));
+  const macs = fields
+    .list('m', LIMITS.holderMacsMax)
+    .map((mac) => (typeof mac === 'string' && /^[0-9a-f:]{1,23}$/.test(mac) ? mac : undefined));
   outer.require(fields.sound && !macs.includes(undefined), 'a holder is malformed');
   return { boot, address: address === '' ? null : address, macs: macs.filter((mac) => mac !== undefined) };
 }

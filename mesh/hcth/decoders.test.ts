@@ -36,7 +36,10 @@ describe('decoders of foreign bytes', () => {
   test.each(Object.keys(decoders))('H-2: the decoder of %s answers anything, and never throws', (name) => {
     const decode = decoders[name]!;
     const mutated = fc
-      .tuple(fc.constantFrom(...samples), fc.array(fc.tuple(fc.nat({ max: 400 }), fc.nat({ max: 255 })), { maxLength: 4 }))
+      .tuple(
+        fc.constantFrom(...samples),
+        fc.array(fc.tuple(fc.nat({ max: 400 }), fc.nat({ max: 255 })), { maxLength: 4 }),
+      )
       .map(([sample, edits]) => {
         const bytes = new Uint8Array(sample);
         for (const [at, value] of edits) bytes[at % bytes.length] = value;

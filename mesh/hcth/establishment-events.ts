@@ -88,15 +88,27 @@ export function makeRotation(
     k: revealed.publicKey,
     x: rotation.staticKey,
     n: rotation.nextDigest,
-    o: old === null ? undefined : crypto.sign(old, labelled(LABELS.rotation), rotationStatement({ ...rotation, signKey: revealed.publicKey })),
+    o:
+      old === null
+        ? undefined
+        : crypto.sign(old, labelled(LABELS.rotation), rotationStatement({ ...rotation, signKey: revealed.publicKey })),
     cause: old === null ? 'recovery' : 'planned',
   });
   return signObject(crypto, revealed, LABELS.rotation, body);
 }
 
 /** The bytes that the old key signs in a planned rotation. The layout is fixed, so verification re-encodes nothing. */
-export function rotationStatement(rotation: Pick<Rotation, 'aid' | 'number' | 'previous' | 'signKey' | 'staticKey' | 'nextDigest'>): Uint8Array {
-  return concat(rotation.aid, u32(rotation.number), rotation.previous, rotation.signKey, rotation.staticKey, rotation.nextDigest);
+export function rotationStatement(
+  rotation: Pick<Rotation, 'aid' | 'number' | 'previous' | 'signKey' | 'staticKey' | 'nextDigest'>,
+): Uint8Array {
+  return concat(
+    rotation.aid,
+    u32(rotation.number),
+    rotation.previous,
+    rotation.signKey,
+    rotation.staticKey,
+    rotation.nextDigest,
+  );
 }
 
 /** Decodes an inception; undefined if malformed. */

@@ -15,12 +15,22 @@ export type EstablishmentNews =
   /** There is a gap before them. Fetch the events from this index. */
   | { readonly kind: 'gap'; readonly from: number }
   /** Two valid events at one index, which convict the identity. */
-  | { readonly kind: 'conflict'; readonly at: number; readonly ours: EstablishmentEvent; readonly theirs: EstablishmentEvent }
+  | {
+      readonly kind: 'conflict';
+      readonly at: number;
+      readonly ours: EstablishmentEvent;
+      readonly theirs: EstablishmentEvent;
+    }
   /** They are invalid, which is the sender's fault. */
   | { readonly kind: 'bad'; readonly why: string };
 
 /** Judge events `from`, `from + 1`, … of the identity whose log we hold. */
-export function judgeEstablishmentNews(crypto: CryptoPort, held: Established, from: number, events: readonly EstablishmentEvent[]): EstablishmentNews {
+export function judgeEstablishmentNews(
+  crypto: CryptoPort,
+  held: Established,
+  from: number,
+  events: readonly EstablishmentEvent[],
+): EstablishmentNews {
   if (from > held.events.length) return { kind: 'gap', from: held.events.length };
   let established = held;
   for (const [offset, event] of events.entries()) {

@@ -23,7 +23,8 @@ function rotation(before: Established, planned: boolean, revealed = nextKey, num
 describe('the establishment log', () => {
   test('H-1: bytes signed for one purpose never verify for another', () => {
     const object = signObject(crypto, node.signKey, LABELS.boot, new Uint8Array([1]));
-    for (const label of Object.values(LABELS)) expect(verifyObject(crypto, node.signKey.publicKey, label, object)).toBe(label === LABELS.boot);
+    for (const label of Object.values(LABELS))
+      expect(verifyObject(crypto, node.signKey.publicKey, label, object)).toBe(label === LABELS.boot);
   });
 
   test('H-2: one flipped bit anywhere makes a log invalid', () => {
@@ -62,7 +63,9 @@ describe('the establishment log', () => {
       { ...good, x: bytesFor('x', 31) },
       { ...good, hw: { t: 'none' } },
     ]) {
-      expect(verifyEstablishment(crypto, [signObject(crypto, node.signKey, LABELS.inception, encodeFields(bad))]).kind).toBe('bad');
+      expect(
+        verifyEstablishment(crypto, [signObject(crypto, node.signKey, LABELS.inception, encodeFields(bad))]).kind,
+      ).toBe('bad');
     }
   });
 
@@ -79,7 +82,10 @@ describe('the establishment log', () => {
       why: expect.stringContaining('does not continue'),
     });
     const stolen = signObject(crypto, node.signKey, LABELS.rotation, rotation(before, false).body);
-    expect(extendEstablishment(crypto, before, stolen)).toMatchObject({ kind: 'bad', why: expect.stringContaining('not signed by the revealed key') });
+    expect(extendEstablishment(crypto, before, stolen)).toMatchObject({
+      kind: 'bad',
+      why: expect.stringContaining('not signed by the revealed key'),
+    });
   });
 
   test('H-6: a rotation keeps the identity; a planned one carries the old signature, a recovery does not', () => {
@@ -97,7 +103,10 @@ describe('the establishment log', () => {
       staticKey: bytesFor('s', 32),
       nextDigest: bytesFor('n', 32),
     });
-    expect(extendEstablishment(crypto, node.established, stranger)).toMatchObject({ kind: 'bad', why: expect.stringContaining("not the old key's") });
+    expect(extendEstablishment(crypto, node.established, stranger)).toMatchObject({
+      kind: 'bad',
+      why: expect.stringContaining("not the old key's"),
+    });
   });
 
   test('H-7: two different events at one place are a conflict, a longer log is news', () => {

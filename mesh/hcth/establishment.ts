@@ -4,7 +4,14 @@
  */
 import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
-import { decodeInception, decodeRotation, type EstablishmentEvent, type IdentityKind, type Inception, rotationStatement } from './establishment-events.ts';
+import {
+  decodeInception,
+  decodeRotation,
+  type EstablishmentEvent,
+  type IdentityKind,
+  type Inception,
+  rotationStatement,
+} from './establishment-events.ts';
 import type { Aid } from './identity-text.ts';
 import { LABELS, labelled } from './labels.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
@@ -44,10 +51,15 @@ export function verifyEstablishment(crypto: CryptoPort, events: readonly Establi
   const first = events[0];
   if (first === undefined) return { kind: 'bad', at: 0, why: 'the establishment log is empty' };
   if (events.length > LIMITS.establishmentLogEventsMax)
-    return { kind: 'bad', at: LIMITS.establishmentLogEventsMax, why: `more than ${LIMITS.establishmentLogEventsMax} establishment events` };
+    return {
+      kind: 'bad',
+      at: LIMITS.establishmentLogEventsMax,
+      why: `more than ${LIMITS.establishmentLogEventsMax} establishment events`,
+    };
   const inception = decodeInception(first.body);
   if (inception === undefined) return { kind: 'bad', at: 0, why: 'the inception event does not decode' };
-  if (!verifyObject(crypto, inception.signKey, LABELS.inception, first)) return { kind: 'bad', at: 0, why: 'the inception event is not signed by its own key' };
+  if (!verifyObject(crypto, inception.signKey, LABELS.inception, first))
+    return { kind: 'bad', at: 0, why: 'the inception event is not signed by its own key' };
   const aid = objectDigest(crypto, LABELS.inception, first.body);
   let established: Established = {
     aid,
@@ -71,7 +83,11 @@ export function verifyEstablishment(crypto: CryptoPort, events: readonly Establi
 }
 
 /** Verify one more rotation on top of a verified log. */
-export function extendEstablishment(crypto: CryptoPort, before: Established, event: EstablishmentEvent): EstablishmentVerdict {
+export function extendEstablishment(
+  crypto: CryptoPort,
+  before: Established,
+  event: EstablishmentEvent,
+): EstablishmentVerdict {
   const at = before.rotations + 1;
   const bad = (why: string): EstablishmentVerdict => ({ kind: 'bad', at, why });
   const rotation = decodeRotation(event.body);
@@ -79,12 +95,16 @@ export function extendEstablishment(crypto: CryptoPort, before: Established, eve
   if (!bytesEqual(rotation.aid, before.aid)) return bad(`rotation ${at} belongs to another identity`);
   if (rotation.number !== at || !bytesEqual(rotation.previous, before.head))
     return bad(`rotation ${rotation.number} does not continue event ${before.rotations}`);
-  if (!bytesEqual(crypto.sha256(rotation.signKey), before.nextDigest)) return bad(`rotation ${at} reveals a key that was not committed to`);
-  if (!verifyObject(crypto, rotation.signKey, LABELS.rotation, event)) return bad(`rotation ${at} is not signed by the revealed key`);
+  if (!bytesEqual(crypto.sha256(rotation.signKey), before.nextDigest))
+    return bad(`rotation ${at} reveals a key that was not committed to`);
+  if (!verifyObject(crypto, rotation.signKey, LABELS.rotation, event))
+    return bad(`rotation ${at} is not signed by the revealed key`);
   const { cause, oldSig } = rotation;
-  const oldSigned = oldSig !== null && crypto.verify(before.signKey, oldSig, labelled(LABELS.rotation), rotationStatement(rotation));
+  const oldSigned =
+    oldSig !== null && crypto.verify(before.signKey, oldSig, labelled(LABELS.rotation), rotationStatement(rotation));
   if (oldSig !== null && !oldSigned) return bad(`rotation ${at} carries a signature that is not the old key's`);
-  if ((cause === 'planned') !== oldSigned) return bad(`rotation ${at} says ${cause} but ${oldSigned ? 'carries' : 'lacks'} the old key's signature`);
+  if ((cause === 'planned') !== oldSigned)
+    return bad(`rotation ${at} says ${cause} but ${oldSigned ? 'carries' : 'lacks'} the old key's signature`);
   const head = objectDigest(crypto, LABELS.rotation, event.body);
   return {
     kind: 'valid',
@@ -105,7 +125,12 @@ export function extendEstablishment(crypto: CryptoPort, before: Established, eve
 /** How two valid logs of one identity relate. Two different events at one place convict the identity (case R5). */
 export type EstablishmentRelation =
   | { readonly kind: 'same' | 'ours-longer' | 'theirs-longer' }
-  | { readonly kind: 'conflict'; readonly at: number; readonly ours: EstablishmentEvent; readonly theirs: EstablishmentEvent };
+  | {
+      readonly kind: 'conflict';
+      readonly at: number;
+      readonly ours: EstablishmentEvent;
+      readonly theirs: EstablishmentEvent;
+    };
 
 /** Compares the stored log of an identity with the one that it presents. */
 export function relateEstablishment(ours: Established, theirs: Established): EstablishmentRelation {
@@ -113,7 +138,8 @@ export function relateEstablishment(ours: Established, theirs: Established): Est
     const other = theirs.digests[index];
     if (other === undefined) return { kind: 'ours-longer' };
     const [a, b] = [ours.events[index], theirs.events[index]];
-    if (!bytesEqual(digest, other) && a !== undefined && b !== undefined) return { kind: 'conflict', at: index, ours: a, theirs: b };
+    if (!bytesEqual(digest, other) && a !== undefined && b !== undefined)
+      return { kind: 'conflict', at: index, ours: a, theirs: b };
   }
   return { kind: theirs.digests.length > ours.digests.length ? 'theirs-longer' : 'same' };
 }

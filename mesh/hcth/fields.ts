@@ -54,19 +54,25 @@ export class Fields {
   /** A byte string of exactly `length` bytes. */
   bytes(name: string, length: number): Uint8Array {
     const value = this.#take(name);
-    return value instanceof Uint8Array && value.length === length ? new Uint8Array(value) : this.#wrong(name, new Uint8Array(length));
+    return value instanceof Uint8Array && value.length === length
+      ? new Uint8Array(value)
+      : this.#wrong(name, new Uint8Array(length));
   }
 
   /** A byte string of at most `lengthMax` bytes. */
   blob(name: string, lengthMax: number): Uint8Array {
     const value = this.#take(name);
-    return value instanceof Uint8Array && value.length <= lengthMax ? new Uint8Array(value) : this.#wrong(name, NOTHING);
+    return value instanceof Uint8Array && value.length <= lengthMax
+      ? new Uint8Array(value)
+      : this.#wrong(name, NOTHING);
   }
 
   /** An integer from `min` to `max`, both included. */
   integer(name: string, min: number, max: number): number {
     const value = this.#take(name);
-    return typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max ? value : this.#wrong(name, min);
+    return typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max
+      ? value
+      : this.#wrong(name, min);
   }
 
   text(name: string, charactersMax: number): string {
@@ -95,7 +101,9 @@ export class Fields {
   bytesList(name: string, length: number, countMax: number): readonly Uint8Array[] {
     const out: Uint8Array[] = [];
     for (const value of this.list(name, countMax))
-      out.push(value instanceof Uint8Array && value.length === length ? new Uint8Array(value) : this.#wrong(name, NOTHING));
+      out.push(
+        value instanceof Uint8Array && value.length === length ? new Uint8Array(value) : this.#wrong(name, NOTHING),
+      );
     return out;
   }
 

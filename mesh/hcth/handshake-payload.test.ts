@@ -3,7 +3,13 @@ import type { HandshakePayload } from '#mesh/wire/message.ts';
 import { bootOf, bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 import { makeRotation } from './establishment-events.ts';
 import { type Established, verifyEstablishment } from './establishment.ts';
-import { establishmentPart, type HandshakeRole, type PayloadContext, signBinding, verifyHandshakePayload } from './handshake-payload.ts';
+import {
+  establishmentPart,
+  type HandshakeRole,
+  type PayloadContext,
+  signBinding,
+  verifyHandshakePayload,
+} from './handshake-payload.ts';
 import type { Identity } from './identity-file.ts';
 
 const [ada, bob] = [identityOf('ada'), identityOf('bob')];
@@ -59,17 +65,25 @@ describe('the identity part of the handshake', () => {
       boot: { incarnation: 3 },
       news: true,
     });
-    expect(verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { known: () => ada.established }))).toMatchObject({ kind: 'verified', news: false });
+    expect(
+      verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { known: () => ada.established })),
+    ).toMatchObject({ kind: 'verified', news: false });
   });
 
   test('H-14: a signature over another session, or for the other role, is no proof', () => {
     for (const change of [{ handshakeHash: bytesFor('recorded', 32) }, { role: 'responder' as const }]) {
-      expect(verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, change))).toMatchObject({ kind: 'refused', code: 'IDENTITY_BAD', aid: null });
+      expect(verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, change))).toMatchObject({
+        kind: 'refused',
+        code: 'IDENTITY_BAD',
+        aid: null,
+      });
     }
   });
 
   test('H-15: the channel key must be the one of the establishment log', () => {
-    expect(verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { remoteStatic: bob.staticKey.publicKey }))).toMatchObject({
+    expect(
+      verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { remoteStatic: bob.staticKey.publicKey })),
+    ).toMatchObject({
       kind: 'refused',
       code: 'IDENTITY_BAD',
       why: expect.stringContaining('channel key'),
@@ -77,7 +91,9 @@ describe('the identity part of the handshake', () => {
   });
 
   test('H-14: our own identity coming back to us is refused', () => {
-    expect(verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { self: ada.established.aid }))).toMatchObject({
+    expect(
+      verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { self: ada.established.aid })),
+    ).toMatchObject({
       kind: 'refused',
       code: 'IDENTITY_BAD',
     });
@@ -85,27 +101,35 @@ describe('the identity part of the handshake', () => {
 
   test('H-7: a key that has been rotated away is stale, and the newer events are shown', () => {
     const newer = rotated();
-    expect(verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { known: () => newer.established }))).toMatchObject({
+    expect(
+      verifyHandshakePayload(crypto, payloadOf(ada), contextFor(ada, { known: () => newer.established })),
+    ).toMatchObject({
       kind: 'refused',
       code: 'IDENTITY_STALE',
       aid: ada.established.aid,
       evidence: [newer.established.events[1]],
     });
-    expect(verifyHandshakePayload(crypto, payloadOf(newer), contextFor(ada, { known: () => ada.established }))).toMatchObject({ kind: 'verified', news: true });
+    expect(
+      verifyHandshakePayload(crypto, payloadOf(newer), contextFor(ada, { known: () => ada.established })),
+    ).toMatchObject({ kind: 'verified', news: true });
   });
 
   test('H-7: two rotations number 1 convict, with both events as evidence', () => {
     const [a, b] = [rotated(true), rotated(false)];
-    expect(verifyHandshakePayload(crypto, payloadOf(a), contextFor(ada, { known: () => b.established }))).toMatchObject({
-      kind: 'refused',
-      code: 'EQUIVOCATION',
-      evidence: [b.established.events[1], a.established.events[1]],
-    });
+    expect(verifyHandshakePayload(crypto, payloadOf(a), contextFor(ada, { known: () => b.established }))).toMatchObject(
+      {
+        kind: 'refused',
+        code: 'EQUIVOCATION',
+        evidence: [b.established.events[1], a.established.events[1]],
+      },
+    );
   });
 
   test('H-12: a boot event from before the newest rotation is not accepted', () => {
     const newer = rotated();
-    expect(verifyHandshakePayload(crypto, { ...payloadOf(newer), boot: bootOf(ada, 3).object }, contextFor(ada))).toMatchObject({
+    expect(
+      verifyHandshakePayload(crypto, { ...payloadOf(newer), boot: bootOf(ada, 3).object }, contextFor(ada)),
+    ).toMatchObject({
       kind: 'refused',
       code: 'IDENTITY_BAD',
       aid: ada.established.aid,
@@ -118,14 +142,35 @@ describe('the identity part of the handshake', () => {
   });
 
   test('H-60: a log that a payload does not carry is found by its digest, or asked for and then verified against it', () => {
-    const payload: HandshakePayload = { ...payloadOf(ada), establishment: { kind: 'digest', digest: ada.established.head, count: 1 } };
-    expect(verifyHandshakePayload(crypto, payload, contextFor(ada))).toEqual({ kind: 'unknown-log', aid: ada.established.aid, count: 1 });
-    expect(verifyHandshakePayload(crypto, payload, contextFor(ada, { fetched: ada.established.events }))).toMatchObject({ kind: 'verified' });
+    const payload: HandshakePayload = {
+      ...payloadOf(ada),
+      establishment: { kind: 'digest', digest: ada.established.head, count: 1 },
+    };
+    expect(verifyHandshakePayload(crypto, payload, contextFor(ada))).toEqual({
+      kind: 'unknown-log',
+      aid: ada.established.aid,
+      count: 1,
+    });
+    expect(verifyHandshakePayload(crypto, payload, contextFor(ada, { fetched: ada.established.events }))).toMatchObject(
+      { kind: 'verified' },
+    );
     for (const fetched of [bob.established.events, [], rotated().established.events])
-      expect(verifyHandshakePayload(crypto, payload, contextFor(ada, { fetched }))).toMatchObject({ kind: 'refused', code: 'IDENTITY_BAD' });
-    const endless: HandshakePayload = { ...payloadOf(ada), establishment: { kind: 'digest', digest: ada.established.head, count: 65 } };
-    expect(verifyHandshakePayload(crypto, endless, contextFor(ada))).toMatchObject({ kind: 'refused', code: 'IDENTITY_BAD' });
-    const lookUp = (head: Uint8Array): Established | undefined => (head === ada.established.head ? ada.established : undefined);
-    expect(verifyHandshakePayload(crypto, payload, contextFor(ada, { knownByHead: lookUp }))).toMatchObject({ kind: 'verified' });
+      expect(verifyHandshakePayload(crypto, payload, contextFor(ada, { fetched }))).toMatchObject({
+        kind: 'refused',
+        code: 'IDENTITY_BAD',
+      });
+    const endless: HandshakePayload = {
+      ...payloadOf(ada),
+      establishment: { kind: 'digest', digest: ada.established.head, count: 65 },
+    };
+    expect(verifyHandshakePayload(crypto, endless, contextFor(ada))).toMatchObject({
+      kind: 'refused',
+      code: 'IDENTITY_BAD',
+    });
+    const lookUp = (head: Uint8Array): Established | undefined =>
+      head === ada.established.head ? ada.established : undefined;
+    expect(verifyHandshakePayload(crypto, payload, contextFor(ada, { knownByHead: lookUp }))).toMatchObject({
+      kind: 'verified',
+    });
   });
 });

@@ -28,12 +28,18 @@ const ROLE: Readonly<Record<HandshakeRole, Uint8Array>> = { initiator: utf8('I')
  * `inline` false: the rest of the payload leaves no room for the events.
  */
 export function establishmentPart(established: Established, inline: boolean): HandshakePayload['establishment'] {
-  if (inline && established.events.length <= LIMITS.establishmentEventsMax) return { kind: 'events', events: established.events };
+  if (inline && established.events.length <= LIMITS.establishmentEventsMax)
+    return { kind: 'events', events: established.events };
   return { kind: 'digest', digest: established.head, count: established.events.length };
 }
 
 /** The `sg` part: our current key's signature over our role and the handshake hash. */
-export function signBinding(crypto: CryptoPort, key: SignKey, role: HandshakeRole, handshakeHash: Uint8Array): Uint8Array {
+export function signBinding(
+  crypto: CryptoPort,
+  key: SignKey,
+  role: HandshakeRole,
+  handshakeHash: Uint8Array,
+): Uint8Array {
   return crypto.sign(key, BIND, ROLE[role], handshakeHash);
 }
 
@@ -80,7 +86,11 @@ export function newerEvents(held: Established, older: Established): readonly Sig
 }
 
 /** Verify the identity part of a peer's payload. */
-export function verifyHandshakePayload(crypto: CryptoPort, payload: HandshakePayload, context: PayloadContext): PayloadVerdict {
+export function verifyHandshakePayload(
+  crypto: CryptoPort,
+  payload: HandshakePayload,
+  context: PayloadContext,
+): PayloadVerdict {
   const refuse = (
     code: 'IDENTITY_BAD' | 'IDENTITY_STALE' | 'EQUIVOCATION',
     why: string,
@@ -99,25 +109,31 @@ export function verifyHandshakePayload(crypto: CryptoPort, payload: HandshakePay
       const claimed = decodeBoot(payload.boot.body);
       if (claimed === undefined) return refuse('IDENTITY_BAD', 'its boot event does not decode');
       const { count } = establishment;
-      if (count > LIMITS.establishmentLogEventsMax) return refuse('IDENTITY_BAD', `it claims ${count} establishment events`);
+      if (count > LIMITS.establishmentLogEventsMax)
+        return refuse('IDENTITY_BAD', `it claims ${count} establishment events`);
       return { kind: 'unknown-log', aid: claimed.aid, count };
     }
     if (established === undefined) {
       const verdict = verifyEstablishment(crypto, context.fetched ?? []);
       if (verdict.kind === 'bad') return refuse('IDENTITY_BAD', verdict.why);
       established = verdict.established;
-      if (!bytesEqual(established.head, establishment.digest)) return refuse('IDENTITY_BAD', 'the log it sent is not the one it had named');
+      if (!bytesEqual(established.head, establishment.digest))
+        return refuse('IDENTITY_BAD', 'the log it sent is not the one it had named');
     }
   }
   if (bytesEqual(established.aid, context.self)) return refuse('IDENTITY_BAD', 'it claims to be this node itself');
-  if (!crypto.equal(established.staticKey, context.remoteStatic)) return refuse('IDENTITY_BAD', 'the channel key is not the one of its establishment log');
+  if (!crypto.equal(established.staticKey, context.remoteStatic))
+    return refuse('IDENTITY_BAD', 'the channel key is not the one of its establishment log');
   if (!crypto.verify(established.signKey, payload.binding, BIND, ROLE[context.role], context.handshakeHash))
     return refuse('IDENTITY_BAD', 'it did not sign this session with its current key');
   const aid = established.aid;
   const held = context.known(aid);
   const relation = held === undefined ? undefined : relateEstablishment(held, established);
   if (relation?.kind === 'conflict')
-    return refuse('EQUIVOCATION', `two different establishment events number ${relation.at}`, aid, [relation.ours, relation.theirs]);
+    return refuse('EQUIVOCATION', `two different establishment events number ${relation.at}`, aid, [
+      relation.ours,
+      relation.theirs,
+    ]);
   if (relation?.kind === 'ours-longer' && held !== undefined) {
     return refuse(
       'IDENTITY_STALE',
@@ -130,5 +146,11 @@ export function verifyHandshakePayload(crypto: CryptoPort, payload: HandshakePay
   if (boot === undefined) return refuse('IDENTITY_BAD', 'its boot event is not its own', aid);
   if (!bytesEqual(boot.establishmentHead, established.head))
     return refuse('IDENTITY_BAD', 'its boot event names another establishment event than its newest', aid);
-  return { kind: 'verified', established, boot, bootEvent: payload.boot, news: relation === undefined || relation.kind === 'theirs-longer' };
+  return {
+    kind: 'verified',
+    established,
+    boot,
+    bootEvent: payload.boot,
+    news: relation === undefined || relation.kind === 'theirs-longer',
+  };
 }

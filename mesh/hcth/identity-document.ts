@@ -80,16 +80,23 @@ export function readIdentityDocument(crypto: CryptoPort, value: unknown): ReadId
   if (!isRecord(value) || value['type'] !== 'robonet-identity') return 'it is not a roboNet identity document';
   if (value['v'] !== 1) return 'it is an identity document of another version';
   const { name, establishment, membership, peers, nextKey, aid, fingerprint } = value;
-  const events = Array.isArray(establishment) && establishment.length <= LIMITS.establishmentLogEventsMax ? establishment.map(readEvent) : [];
-  if (events.length === 0 || !events.every((event) => event !== undefined)) return 'its establishment log is missing or malformed';
+  const events =
+    Array.isArray(establishment) && establishment.length <= LIMITS.establishmentLogEventsMax
+      ? establishment.map(readEvent)
+      : [];
+  if (events.length === 0 || !events.every((event) => event !== undefined))
+    return 'its establishment log is missing or malformed';
   const verdict = verifyEstablishment(crypto, events);
   if (verdict.kind === 'bad') return `its establishment log is invalid: ${verdict.why}`;
   const { established } = verdict;
-  if (aid !== aidText(established.aid) || fingerprint !== fingerprintOf(established.aid)) return 'its establishment log belongs to another identity';
-  if (typeof name !== 'string' || name.length === 0 || name.length > NAME_CHARACTERS_MAX) return 'its name is missing or malformed';
+  if (aid !== aidText(established.aid) || fingerprint !== fingerprintOf(established.aid))
+    return 'its establishment log belongs to another identity';
+  if (typeof name !== 'string' || name.length === 0 || name.length > NAME_CHARACTERS_MAX)
+    return 'its name is missing or malformed';
   const welcome = membership === null ? null : readBytes(membership, MEMBERSHIP_BYTES_MAX);
   if (welcome === undefined) return 'its membership is malformed';
-  if (!Array.isArray(peers) || peers.length > PEERS_MAX || !peers.every(isPeer)) return 'its list of peers is malformed';
+  if (!Array.isArray(peers) || peers.length > PEERS_MAX || !peers.every(isPeer))
+    return 'its list of peers is malformed';
   if (nextKey === undefined) return { established, name, membership: welcome, peers, nextKey: null };
   const key = typeof nextKey === 'string' ? parseNextKey(crypto, nextKey) : undefined;
   if (key?.kind !== 'key') return `its next key is damaged: ${key?.why ?? 'not a text'}`;

@@ -57,11 +57,22 @@ export interface Identity {
 export type IdentityFileOutcome =
   | { readonly kind: 'ok'; readonly identity: Identity }
   /** This is not the machine it was sealed on: `changed` names the facts (all of them where the kind itself differs). */
-  | { readonly kind: 'wrong-hardware'; readonly aid: Aid; readonly sealedFor: BindingKind; readonly changed: readonly string[] }
+  | {
+      readonly kind: 'wrong-hardware';
+      readonly aid: Aid;
+      readonly sealedFor: BindingKind;
+      readonly changed: readonly string[];
+    }
   | { readonly kind: 'corrupt'; readonly why: string };
 
 /** The bytes of the file. `nonce`: 12 fresh random bytes, never used before with this identity. */
-export function sealIdentity(crypto: CryptoPort, secrets: IdentitySecrets, aid: Aid, binding: HardwareBinding, nonce: Uint8Array): Uint8Array {
+export function sealIdentity(
+  crypto: CryptoPort,
+  secrets: IdentitySecrets,
+  aid: Aid,
+  binding: HardwareBinding,
+  nonce: Uint8Array,
+): Uint8Array {
   const place = secrets.nextKeyPlace;
   const plaintext = encodeFields({
     v: 1,
@@ -69,7 +80,10 @@ export function sealIdentity(crypto: CryptoPort, secrets: IdentitySecrets, aid: 
     k: secrets.signSeed,
     x: secrets.staticSecret,
     n: secrets.nextSeed ?? undefined,
-    w: place === null ? undefined : { h: place.how, p: place.place.slice(0, PLACE_CHARACTERS_MAX), at: Math.max(0, Math.floor(place.at)) },
+    w:
+      place === null
+        ? undefined
+        : { h: place.how, p: place.place.slice(0, PLACE_CHARACTERS_MAX), at: Math.max(0, Math.floor(place.at)) },
   });
   const facts = [...binding.facts].map(([name, value]) => ({ n: name, d: factDigest(crypto, aid, name, value) }));
   const cover = encodeFields({ v: 1, a: aid, hw: binding.kind, d: binding.digest, f: facts });
@@ -87,12 +101,18 @@ export function openIdentity(crypto: CryptoPort, file: Uint8Array, binding: Hard
   const sealed = outside.blob('sealed', SEALED_BYTES_MAX);
   // The cover cannot be authenticated on another machine, so a checksum distinguishes damage from other hardware.
   const checksum = outside.optional('crc', (present) => present.integer('crc', 0, 0xffff_ffff));
-  if (checksum !== undefined) outside.require(checksum === crypto.crc32(concat(coverBytes, nonce, sealed)), 'its checksum does not fit');
+  if (checksum !== undefined)
+    outside.require(checksum === crypto.crc32(concat(coverBytes, nonce, sealed)), 'its checksum does not fit');
   if (!outside.sound) return corrupt(`the file is not an identity file: ${outside.fault}`);
   const cover = decodeCover(coverBytes);
   if (cover === undefined) return corrupt('the description of its hardware does not decode');
   if (cover.kind !== binding.kind || !bytesEqual(cover.digest, binding.digest)) {
-    return { kind: 'wrong-hardware', aid: cover.aid, sealedFor: cover.kind, changed: changedFacts(crypto, cover, binding) };
+    return {
+      kind: 'wrong-hardware',
+      aid: cover.aid,
+      sealedFor: cover.kind,
+      changed: changedFacts(crypto, cover, binding),
+    };
   }
   const plaintext = crypto.open(fileKey(crypto, binding, cover.aid), nonce, concat(SEAL, coverBytes), sealed);
   if (plaintext === undefined) return corrupt('it cannot be decrypted, although it was made on this machine');
@@ -144,7 +164,10 @@ function openSecrets(crypto: CryptoPort, aid: Aid, plaintext: Uint8Array): Ident
   const { established } = verdict;
   const signKey = crypto.signKey(signSeed);
   const staticKey = crypto.dhKey(staticSecret);
-  const fits = bytesEqual(established.aid, aid) && bytesEqual(established.signKey, signKey.publicKey) && bytesEqual(established.staticKey, staticKey.publicKey);
+  const fits =
+    bytesEqual(established.aid, aid) &&
+    bytesEqual(established.signKey, signKey.publicKey) &&
+    bytesEqual(established.staticKey, staticKey.publicKey);
   return fits
     ? { kind: 'ok', identity: { established, signKey, staticKey, nextSeed, nextKeyPlace } }
     : { kind: 'corrupt', why: 'the keys are not those of its establishment log' };
@@ -164,7 +187,13 @@ function readPlace(fields: Fields): NextKeyPlace {
 /** What must be stored of an identity to open it again. */
 export function secretsOf(identity: Identity): IdentitySecrets {
   const { established, signKey, staticKey, nextSeed, nextKeyPlace } = identity;
-  return { establishment: established.events, signSeed: signKey.seed, staticSecret: staticKey.secret, nextSeed, nextKeyPlace };
+  return {
+    establishment: established.events,
+    signSeed: signKey.seed,
+    staticSecret: staticKey.secret,
+    nextSeed,
+    nextKeyPlace,
+  };
 }
 
 /** The sorted names of the facts that were changed, added or removed. */

@@ -22,24 +22,45 @@ describe('identities as people see them', () => {
       }),
     );
     const text = aidText(ada.aid);
-    for (const wrong of ['', text.slice(0, -1), `${text}a`, text.toUpperCase(), text.replace('rn1', 'rn2'), `${text.slice(0, -1)}1`, ` ${text}`])
+    for (const wrong of [
+      '',
+      text.slice(0, -1),
+      `${text}a`,
+      text.toUpperCase(),
+      text.replace('rn1', 'rn2'),
+      `${text.slice(0, -1)}1`,
+      ` ${text}`,
+    ])
       expect(parseAid(wrong)).toBeUndefined();
   });
 
   test('H-4: a fingerprint may be typed in either case, with any separators, and with look-alike digits', () => {
     fc.assert(
-      fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.constantFrom('-', ' ', '', ':', '–'), fc.boolean(), (aid, separator, lower) => {
-        const shown = fingerprintOf(aid);
-        expect(shown).toMatch(/^[A-Z2-7]{4}(-[A-Z2-7]{4}){3}$/);
-        const typed = shown.replaceAll('-', separator).replaceAll('O', '0').replaceAll('I', '1').replaceAll('B', '8');
-        expect(parseFingerprint(lower ? typed.toLowerCase() : typed)).toBe(shown);
-      }),
+      fc.property(
+        fc.uint8Array({ minLength: 32, maxLength: 32 }),
+        fc.constantFrom('-', ' ', '', ':', '–'),
+        fc.boolean(),
+        (aid, separator, lower) => {
+          const shown = fingerprintOf(aid);
+          expect(shown).toMatch(/^[A-Z2-7]{4}(-[A-Z2-7]{4}){3}$/);
+          const typed = shown.replaceAll('-', separator).replaceAll('O', '0').replaceAll('I', '1').replaceAll('B', '8');
+          expect(parseFingerprint(lower ? typed.toLowerCase() : typed)).toBe(shown);
+        },
+      ),
     );
   });
 
   test('H-4: part of a fingerprint, or more than one, is none', () => {
     const shown = fingerprintOf(ada.aid);
-    for (const wrong of ['', 'yes', shown.slice(0, 4), shown.slice(0, -1), `${shown}A`, `${shown}-${shown}`, shown.replace(/.$/, '9')])
+    for (const wrong of [
+      '',
+      'yes',
+      shown.slice(0, 4),
+      shown.slice(0, -1),
+      `${shown}A`,
+      `${shown}-${shown}`,
+      shown.replace(/.$/, '9'),
+    ])
       expect(parseFingerprint(wrong)).toBeUndefined();
   });
 });

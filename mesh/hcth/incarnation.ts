@@ -17,7 +17,10 @@ export interface StoredIncarnation {
 }
 
 /** The result of reading one slot. */
-export type SlotReading = { readonly kind: 'stored'; readonly stored: StoredIncarnation } | { readonly kind: 'absent' } | { readonly kind: 'unreadable' };
+export type SlotReading =
+  | { readonly kind: 'stored'; readonly stored: StoredIncarnation }
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'unreadable' };
 
 /** The choice of incarnation at start. */
 export type StartDecision =
@@ -48,7 +51,8 @@ export function decodeIncarnation(bytes: Uint8Array): StoredIncarnation | undefi
 /** The newest of the slots that can be read. */
 export function newestIncarnation(slots: readonly SlotReading[]): StoredIncarnation | undefined {
   let newest: StoredIncarnation | undefined;
-  for (const slot of slots) if (slot.kind === 'stored' && slot.stored.incarnation > (newest?.incarnation ?? -1)) newest = slot.stored;
+  for (const slot of slots)
+    if (slot.kind === 'stored' && slot.stored.incarnation > (newest?.incarnation ?? -1)) newest = slot.stored;
   return newest;
 }
 
@@ -73,7 +77,11 @@ export function decideStart(input: {
   const lost = stored === undefined ? input.spokenBefore || unreadable : unreadable && newestBoot < stored.incarnation;
   if (lost) {
     if (stored === undefined && newestBoot === 0 && input.provenByOthers === null) return { kind: 'ask-peers' };
-    return startAt(Math.max(proven, newestBoot, stored?.incarnation ?? 0) + LIMITS.incarnationUnreadableStep, 'unreadable', true);
+    return startAt(
+      Math.max(proven, newestBoot, stored?.incarnation ?? 0) + LIMITS.incarnationUnreadableStep,
+      'unreadable',
+      true,
+    );
   }
   if (stored === undefined) return startAt(Math.max(1, proven + 1), proven > 0 ? 'restore' : 'first', false);
   const known = Math.max(stored.incarnation, newestBoot) + (unreadable ? 1 : 0);
@@ -83,7 +91,10 @@ export function decideStart(input: {
 
 function startAt(incarnation: number, why: StartReason, degraded: boolean): StartDecision {
   if (incarnation > LIMITS.incarnationMax)
-    return { kind: 'refuse', why: `incarnation ${incarnation} exceeds ${LIMITS.incarnationMax}; the identity must be replaced` };
+    return {
+      kind: 'refuse',
+      why: `incarnation ${incarnation} exceeds ${LIMITS.incarnationMax}; the identity must be replaced`,
+    };
   return { kind: 'start', incarnation, why, degraded };
 }
 

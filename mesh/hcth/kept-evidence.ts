@@ -21,7 +21,13 @@ export interface KeptPiece {
 
 export function encodeKept(piece: KeptPiece): Uint8Array {
   const { aid, objects, why } = piece;
-  return encodeFields({ v: 1, k: piece.class, a: aid, o: objects.slice(0, OBJECTS_MAX).map(encodeObject), w: why.slice(0, WHY_CHARACTERS_MAX) });
+  return encodeFields({
+    v: 1,
+    k: piece.class,
+    a: aid,
+    o: objects.slice(0, OBJECTS_MAX).map(encodeObject),
+    w: why.slice(0, WHY_CHARACTERS_MAX),
+  });
 }
 
 /** Undefined for other files of the evidence store. */

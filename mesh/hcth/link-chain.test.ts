@@ -18,7 +18,14 @@ function pair(): [LinkChain, LinkChain] {
 describe('the link chain', () => {
   test('H-16: genesis, leaves, heads and void give the known answers', () => {
     const { genesis: start, frames, void: gap, signature } = vectors;
-    let head = linkGenesis(crypto, bytes(start.from), bytes(start.to), start.incarnation, bytes(start.nonce), bytes(start.anchor));
+    let head = linkGenesis(
+      crypto,
+      bytes(start.from),
+      bytes(start.to),
+      start.incarnation,
+      bytes(start.nonce),
+      bytes(start.anchor),
+    );
     expect(hex(head)).toBe(start.head);
     const chain = new LinkChain(crypto, { incarnation: 1, nonce: bytes(start.nonce), sequence: 0, head });
     for (const frame of frames) {
@@ -37,18 +44,22 @@ describe('the link chain', () => {
 
   test('H-17: sender and receiver of the same frames have the same head, and any difference shows', () => {
     fc.assert(
-      fc.property(fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 20 }), fc.nat(), (plaintexts, which) => {
-        const [a, b] = pair();
-        const altered = which % plaintexts.length;
-        const other = chainOf(ada, bob, 1, nonce);
-        for (const [index, plaintext] of plaintexts.entries()) {
-          a.append(new Uint8Array(20), plaintext);
-          b.append(new Uint8Array(20), plaintext);
-          other.append(new Uint8Array(20), index === altered ? utf8('x'.repeat(41)) : plaintext);
-        }
-        expect(a.position).toEqual(b.position);
-        expect(other.head).not.toEqual(a.head);
-      }),
+      fc.property(
+        fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 20 }),
+        fc.nat(),
+        (plaintexts, which) => {
+          const [a, b] = pair();
+          const altered = which % plaintexts.length;
+          const other = chainOf(ada, bob, 1, nonce);
+          for (const [index, plaintext] of plaintexts.entries()) {
+            a.append(new Uint8Array(20), plaintext);
+            b.append(new Uint8Array(20), plaintext);
+            other.append(new Uint8Array(20), index === altered ? utf8('x'.repeat(41)) : plaintext);
+          }
+          expect(a.position).toEqual(b.position);
+          expect(other.head).not.toEqual(a.head);
+        },
+      ),
     );
   });
 
@@ -115,7 +126,12 @@ describe('the link chain', () => {
 
   test('a void beyond what can be counted is refused and changes nothing', () => {
     const chain = chainOf(ada, bob, 1, bytesFor('nonce', 16));
-    const outcome = chain.applyVoid({ kind: 'void', from: 0, to: Number.MAX_SAFE_INTEGER - 1, head: new Uint8Array(32) });
+    const outcome = chain.applyVoid({
+      kind: 'void',
+      from: 0,
+      to: Number.MAX_SAFE_INTEGER - 1,
+      head: new Uint8Array(32),
+    });
     expect(outcome.kind).toBe('refused');
     expect(chain.sequence).toBe(0);
   });

@@ -20,10 +20,15 @@ const RING_POSITIONS_START = 32;
 const DEFERRED_BYTES_MAX = 1_024;
 
 /** The result of looking up a past position. */
-export type PastHead = { readonly kind: 'head'; readonly head: Uint8Array } | { readonly kind: 'too-old' } | { readonly kind: 'not-yet' };
+export type PastHead =
+  | { readonly kind: 'head'; readonly head: Uint8Array }
+  | { readonly kind: 'too-old' }
+  | { readonly kind: 'not-yet' };
 
 /** The outcome of applying a peer's VOID. */
-export type VoidOutcome = { readonly kind: 'applied'; readonly lost: number } | { readonly kind: 'refused'; readonly why: string };
+export type VoidOutcome =
+  | { readonly kind: 'applied'; readonly lost: number }
+  | { readonly kind: 'refused'; readonly why: string };
 
 export class LinkChain {
   readonly incarnation: number;
@@ -107,7 +112,8 @@ export class LinkChain {
     readonly head: Uint8Array;
   }): { readonly kind: 'none' | 'mismatch' } | { readonly kind: 'void'; readonly message: Void } {
     const known = this.headAt(received.sequence);
-    if (known.kind === 'not-yet' || (known.kind === 'head' && !bytesEqual(known.head, received.head))) return { kind: 'mismatch' };
+    if (known.kind === 'not-yet' || (known.kind === 'head' && !bytesEqual(known.head, received.head)))
+      return { kind: 'mismatch' };
     if (received.sequence === this.#sequence) return { kind: 'none' };
     const message: Void = { kind: 'void', from: received.sequence, to: this.#sequence, head: this.head };
     this.#jump(message, received.head);
@@ -116,10 +122,13 @@ export class LinkChain {
 
   /** The receiver's half; the VOID frame itself, number `to + 1`, is chained afterwards like any other. */
   applyVoid(message: Void): VoidOutcome {
-    if (message.from !== this.#sequence) return { kind: 'refused', why: `void from ${message.from} does not continue ${this.#sequence}` };
-    if (message.to <= message.from) return { kind: 'refused', why: `void from ${message.from} to ${message.to} is empty` };
+    if (message.from !== this.#sequence)
+      return { kind: 'refused', why: `void from ${message.from} does not continue ${this.#sequence}` };
+    if (message.to <= message.from)
+      return { kind: 'refused', why: `void from ${message.from} to ${message.to} is empty` };
     // Larger numbers are not exact integers.
-    if (message.to > LIMITS.sequenceMax) return { kind: 'refused', why: `void to ${message.to} exceeds ${LIMITS.sequenceMax}` };
+    if (message.to > LIMITS.sequenceMax)
+      return { kind: 'refused', why: `void to ${message.to} exceeds ${LIMITS.sequenceMax}` };
     this.#jump(message, this.head);
     return { kind: 'applied', lost: message.to - message.from };
   }
@@ -134,7 +143,8 @@ export class LinkChain {
     this.#head = chainVoid(this.#crypto, base, message.from, message.to, message.head);
     this.#sequence = message.to;
     this.#voidPending = true;
-    for (let slot = 0; slot < this.#ringSequence.length; slot += 1) if ((this.#ringSequence[slot] ?? -1) > message.from) this.#ringSequence[slot] = -1;
+    for (let slot = 0; slot < this.#ringSequence.length; slot += 1)
+      if ((this.#ringSequence[slot] ?? -1) > message.from) this.#ringSequence[slot] = -1;
     this.#remember();
   }
 

@@ -31,7 +31,9 @@ export interface Sealer {
 }
 
 /** An item of a log before sealing: a kept entry, or a gap. */
-export type LogItem = { readonly kind: 'entry'; readonly record: Uint8Array } | { readonly kind: 'gap'; readonly gone: readonly Uint8Array[] };
+export type LogItem =
+  | { readonly kind: 'entry'; readonly record: Uint8Array }
+  | { readonly kind: 'gap'; readonly gone: readonly Uint8Array[] };
 
 /** Decodes a seal; undefined if malformed. */
 export function openSealBody(body: Uint8Array): Seal | undefined {
@@ -62,7 +64,10 @@ export function sealGaps(crypto: CryptoPort, sealer: Sealer, items: readonly Log
   return merged.flatMap(({ gap, records }, index) => {
     const next = merged[index + 1]?.records[0];
     const [only] = records;
-    const record = gap || only === undefined ? sealOver(crypto, sealer, records, { before, after: next === undefined ? NONE : crypto.sha256(next) }) : only;
+    const record =
+      gap || only === undefined
+        ? sealOver(crypto, sealer, records, { before, after: next === undefined ? NONE : crypto.sha256(next) })
+        : only;
     before = crypto.sha256(record);
     return [record];
   });
@@ -81,7 +86,9 @@ function sealOver(
     digest = crypto.sha256(digest, crypto.sha256(record));
   }
   const { before, after } = neighbours;
-  return packObject(sealer.sign(encodeFields({ v: 1, t: 'seal', a: sealer.aid, n: count, d: digest, p: before, x: after })));
+  return packObject(
+    sealer.sign(encodeFields({ v: 1, t: 'seal', a: sealer.aid, n: count, d: digest, p: before, x: after })),
+  );
 }
 
 function sealIn(record: Uint8Array): Seal | undefined {

@@ -17,7 +17,9 @@ export interface NextKey {
   readonly seed: Uint8Array;
 }
 
-export type NextKeyReading = { readonly kind: 'key'; readonly key: NextKey } | { readonly kind: 'bad'; readonly why: string };
+export type NextKeyReading =
+  | { readonly kind: 'key'; readonly key: NextKey }
+  | { readonly kind: 'bad'; readonly why: string };
 
 /** What every such text begins with. */
 export const NEXT_KEY_PREFIX = 'rnk1.';
@@ -44,7 +46,8 @@ export function nextKeyText(crypto: CryptoPort, aid: Aid, rotation: number, seed
 /** Parses a next key. Tolerates comment lines (#), either case, any grouping, line breaks, and digits mistaken for base32 letters. */
 export function parseNextKey(crypto: CryptoPort, text: string): NextKeyReading {
   const bad = (why: string): NextKeyReading => ({ kind: 'bad', why });
-  if (text.length > NEXT_KEY_CHARACTERS_MAX) return bad(`a text of ${text.length} characters is too long for a next key`);
+  if (text.length > NEXT_KEY_CHARACTERS_MAX)
+    return bad(`a text of ${text.length} characters is too long for a next key`);
   const spoken = text
     .split('\n')
     .filter((line) => !line.trimStart().startsWith('#'))
@@ -58,14 +61,20 @@ export function parseNextKey(crypto: CryptoPort, text: string): NextKeyReading {
     .replaceAll('0', 'o')
     .replaceAll('1', 'i')
     .replaceAll('8', 'b');
-  if (characters.length !== CHARACTERS) return bad(`it has ${characters.length} characters after ${NEXT_KEY_PREFIX}, and ${CHARACTERS} are needed`);
+  if (characters.length !== CHARACTERS)
+    return bad(`it has ${characters.length} characters after ${NEXT_KEY_PREFIX}, and ${CHARACTERS} are needed`);
   const bytes = fromBase32(characters);
   if (bytes?.length !== BYTES) return bad('it contains an invalid character');
   const content = bytes.subarray(0, BYTES - CHECKSUM_BYTES);
-  if (!bytesEqual(bytes.subarray(BYTES - CHECKSUM_BYTES), checksum(crypto, content))) return bad('its checksum is wrong: a character was mistyped');
+  if (!bytesEqual(bytes.subarray(BYTES - CHECKSUM_BYTES), checksum(crypto, content)))
+    return bad('its checksum is wrong: a character was mistyped');
   return {
     kind: 'key',
-    key: { rotation: content[0] ?? 0, aidPrefix: content.slice(1, 1 + PREFIX_BYTES), seed: content.slice(1 + PREFIX_BYTES) },
+    key: {
+      rotation: content[0] ?? 0,
+      aidPrefix: content.slice(1, 1 + PREFIX_BYTES),
+      seed: content.slice(1 + PREFIX_BYTES),
+    },
   };
 }
 

@@ -3,7 +3,8 @@ import { HCTH_LIMITS as LIMITS } from './limits.ts';
 import { OwnMemory } from './own-memory.ts';
 
 const nonce = (byte: number): Uint8Array => new Uint8Array(16).fill(byte);
-const digest = (number: number, byte = 0): Uint8Array => Uint8Array.of(byte, number & 255, (number >> 8) & 255, (number >> 16) & 255);
+const digest = (number: number, byte = 0): Uint8Array =>
+  Uint8Array.of(byte, number & 255, (number >> 8) & 255, (number >> 16) & 255);
 const at = (incarnation: number, number: number, byte = incarnation) => ({ incarnation, nonce: nonce(byte), number });
 const life = { incarnation: 9, nonce: nonce(9) };
 

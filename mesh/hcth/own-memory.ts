@@ -53,7 +53,12 @@ export class OwnMemory {
       return;
     }
     this.#before.add(hex(digest));
-    if (this.#isNewer(statement)) this.#newestBefore = { incarnation: statement.incarnation, nonce: statement.nonce.slice(), number: statement.number };
+    if (this.#isNewer(statement))
+      this.#newestBefore = {
+        incarnation: statement.incarnation,
+        nonce: statement.nonce.slice(),
+        number: statement.number,
+      };
     for (const oldest of this.#before) {
       if (this.#before.size <= LIMITS.statementsRememberedMax) break;
       this.#before.delete(oldest);

@@ -15,7 +15,12 @@ const eve = identityOf('eve');
 const sealer: Sealer = { aid: ada.established.aid, sign: (body) => signObject(crypto, ada.signKey, LABELS.seal, body) };
 
 /** One life more: a boot event and so many statements. */
-function live(records: readonly Uint8Array[], incarnation: number, count: number, identity = ada): readonly Uint8Array[] {
+function live(
+  records: readonly Uint8Array[],
+  incarnation: number,
+  count: number,
+  identity = ada,
+): readonly Uint8Array[] {
   const own = readOwnStatements(crypto, records);
   const { aid, head } = identity.established;
   const nonce = crypto.sha256(utf8(`nonce ${incarnation}`)).subarray(0, 16);
@@ -32,7 +37,10 @@ function live(records: readonly Uint8Array[], incarnation: number, count: number
   const out = [...records, packStatement(boot)];
   let tip = statementTipAtBoot(crypto, boot);
   for (let index = 1; index <= count; index += 1) {
-    const made = makeStatement(crypto, identity.signKey, { aid, incarnation, nonce }, tip, { kind: 'ckroot', body: utf8(`${incarnation}/${index}`) });
+    const made = makeStatement(crypto, identity.signKey, { aid, incarnation, nonce }, tip, {
+      kind: 'ckroot',
+      body: utf8(`${incarnation}/${index}`),
+    });
     out.push(packStatement(made.object));
     tip = made.tip;
   }
@@ -41,10 +49,13 @@ function live(records: readonly Uint8Array[], incarnation: number, count: number
 
 /** Boot 1, two statements; boot 2 alone; boot 3, three statements; boot 7, two statements. Entries 0 to 10. */
 const sound = live(live(live(live([], 1, 2), 2, 0), 3, 3), 7, 2);
-const verify = (records: readonly Uint8Array[], unreadableAt?: number): OwnPast => verifyOwnPast(crypto, ada.established, records, unreadableAt);
+const verify = (records: readonly Uint8Array[], unreadableAt?: number): OwnPast =>
+  verifyOwnPast(crypto, ada.established, records, unreadableAt);
 const placeOf = (past: OwnPast): string => {
   const { damage } = past;
-  return damage === null ? 'sound' : `${damage.kind} ${damage.index} ${damage.place.incarnation}/${damage.place.number}`;
+  return damage === null
+    ? 'sound'
+    : `${damage.kind} ${damage.index} ${damage.place.incarnation}/${damage.place.number}`;
 };
 
 /** In life: the boot event of the start that verifies is already there; then the repair, and one more life. */
@@ -65,7 +76,8 @@ function edit(record: Uint8Array): Uint8Array {
 describe('the own stored past, entry by entry', () => {
   test('H-50: a log that grew in good order is sound, whatever was given back or pruned in it', () => {
     expect(placeOf(verify([]))).toBe('sound');
-    for (let count = 1; count <= sound.length; count += 1) expect(placeOf(verify(sound.slice(0, count))), `${count}`).toBe('sound');
+    for (let count = 1; count <= sound.length; count += 1)
+      expect(placeOf(verify(sound.slice(0, count))), `${count}`).toBe('sound');
     // The last statement of life 3 was lost in a power cut and is given back in life 7; later lives go on from there.
     const forgot = live(live([], 1, 2), 3, 2);
     const lost = unpackStatement(live(live([], 1, 2), 3, 3).at(-1)!)!;
@@ -124,7 +136,10 @@ describe('the own stored past, entry by entry', () => {
       ['gone', repaired.toSpliced(at, 1)],
     ] as const)
       expect(verify(records).damage, what).not.toBeNull();
-    const forger: Sealer = { aid: ada.established.aid, sign: (body) => signObject(crypto, eve.signKey, LABELS.seal, body) };
+    const forger: Sealer = {
+      aid: ada.established.aid,
+      sign: (body) => signObject(crypto, eve.signKey, LABELS.seal, body),
+    };
     expect(placeOf(verify(repairOwnPast(crypto, forger, verify(sound.toSpliced(5, 1)))))).toMatch(/^edited/);
   });
 
@@ -132,8 +147,15 @@ describe('the own stored past, entry by entry', () => {
     const { damage } = verify(sound.toSpliced(5, 1));
     expect(decodeDamage(encodeDamage(damage!))).toEqual(damage);
     expect(decodeDamage(utf8('one'))).toBeUndefined();
-    expect(damageText(damage!)).toBe('entry 6 of its stored history (statement 1 of incarnation 3) was dropped (the entries around it name it)');
-    expect(['unreadable', 'edited', 'dropped', 'reordered'].map((kind) => damageClass(kind as 'edited'))).toEqual(['B2', 'B3', 'B3', 'B3']);
+    expect(damageText(damage!)).toBe(
+      'entry 6 of its stored history (statement 1 of incarnation 3) was dropped (the entries around it name it)',
+    );
+    expect(['unreadable', 'edited', 'dropped', 'reordered'].map((kind) => damageClass(kind as 'edited'))).toEqual([
+      'B2',
+      'B3',
+      'B3',
+      'B3',
+    ]);
     expect(objectDigest(crypto, LABELS.statement, unpackStatement(sound[5]!)!.body)).toEqual(damage!.missing);
   });
 });

@@ -34,7 +34,12 @@ type Entry =
  * Verify the records of the statement journal, oldest first.
  * @param unreadableAt how many of them precede bytes whose checksum does not hold; absent where all do
  */
-export function verifyOwnPast(crypto: CryptoPort, self: Established, records: readonly Uint8Array[], unreadableAt?: number): OwnPast {
+export function verifyOwnPast(
+  crypto: CryptoPort,
+  self: Established,
+  records: readonly Uint8Array[],
+  unreadableAt?: number,
+): OwnPast {
   const entries = records.map((record) => readEntry(crypto, self, record));
   const walk = new Verifier(crypto, records, entries);
   for (const index of records.keys()) {
@@ -57,14 +62,19 @@ function readEntry(crypto: CryptoPort, self: Established, record: Uint8Array): E
   if (boot !== undefined) {
     const digest = bootDigest(crypto, object);
     if (!bytesEqual(boot.aid, self.aid)) return { kind: 'foreign', of: 'boot', digest };
-    return openBoot(crypto, self, object) === undefined ? { kind: 'bad', place: placeOf(boot) } : { kind: 'boot', digest, boot };
+    return openBoot(crypto, self, object) === undefined
+      ? { kind: 'bad', place: placeOf(boot) }
+      : { kind: 'boot', digest, boot };
   }
-  const signedAs = (label: typeof LABELS.statement | typeof LABELS.seal): boolean => self.signKeys.some((key) => verifyObject(crypto, key, label, object));
+  const signedAs = (label: typeof LABELS.statement | typeof LABELS.seal): boolean =>
+    self.signKeys.some((key) => verifyObject(crypto, key, label, object));
   const statement = decodeStatement(object.body);
   if (statement !== undefined) {
     const digest = objectDigest(crypto, LABELS.statement, object.body);
     if (!bytesEqual(statement.aid, self.aid)) return { kind: 'foreign', of: 'statement', digest };
-    return signedAs(LABELS.statement) ? { kind: 'statement', digest, statement } : { kind: 'bad', place: placeOf(statement) };
+    return signedAs(LABELS.statement)
+      ? { kind: 'statement', digest, statement }
+      : { kind: 'bad', place: placeOf(statement) };
   }
   const seal = openSealBody(object.body);
   if (seal === undefined) return { kind: 'bad', place: null };
@@ -113,7 +123,10 @@ class Verifier {
     this.#next = null;
     if (entry.kind === 'bad' || (entry.kind === 'foreign' && this.#own)) {
       const place = entry.kind === 'bad' ? entry.place : null;
-      this.#note('edited', index, place ?? this.#placeBefore(index + 1) ?? this.#placeHere(), { missing: this.#namedBy(index + 1), found: digest });
+      this.#note('edited', index, place ?? this.#placeBefore(index + 1) ?? this.#placeHere(), {
+        missing: this.#namedBy(index + 1),
+        found: digest,
+      });
       this.#forget();
       this.rest.push({ kind: 'gap', gone: [record] });
       this.#before = digest;
@@ -132,7 +145,8 @@ class Verifier {
         this.#passForeign(entry);
         break;
       case 'seal':
-        if (!bytesEqual(entry.seal.before, this.#before) && this.rest.at(-1)?.kind !== 'gap') this.#gapBefore(index, NONE);
+        if (!bytesEqual(entry.seal.before, this.#before) && this.rest.at(-1)?.kind !== 'gap')
+          this.#gapBefore(index, NONE);
         this.#forget();
         this.#above = 0;
         this.#next = entry.seal.after;
@@ -153,7 +167,10 @@ class Verifier {
 
   /** Records bytes with a bad checksum at this index. */
   unreadable(index: number): void {
-    this.#note('unreadable', index, this.#placeBefore(index) ?? this.#placeHere(), { missing: this.#namedBy(index), found: NONE });
+    this.#note('unreadable', index, this.#placeBefore(index) ?? this.#placeHere(), {
+      missing: this.#namedBy(index),
+      found: NONE,
+    });
     this.#forget();
     this.#next = null;
     this.rest.push({ kind: 'gap', gone: [] });
@@ -161,8 +178,10 @@ class Verifier {
 
   #onBoot(index: number, { boot, digest }: Extract<Entry, { kind: 'boot' }>): void {
     if (boot.incarnation <= this.#above) this.#gapBefore(index, boot.previousBoot, 'reordered');
-    else if (this.#boot !== null && !bytesEqual(boot.previousBoot, this.#boot)) this.#gapBefore(index, boot.previousBoot);
-    else if (this.#statement !== null && !bytesEqual(boot.previousStatement, this.#statement)) this.#gapBefore(index, boot.previousStatement);
+    else if (this.#boot !== null && !bytesEqual(boot.previousBoot, this.#boot))
+      this.#gapBefore(index, boot.previousBoot);
+    else if (this.#statement !== null && !bytesEqual(boot.previousStatement, this.#statement))
+      this.#gapBefore(index, boot.previousStatement);
     this.#boot = boot.incarnation > this.#incarnation ? digest : this.#boot;
     this.#incarnation = Math.max(this.#incarnation, boot.incarnation);
     this.#above = Math.max(this.#above, boot.incarnation);
@@ -193,15 +212,28 @@ class Verifier {
   }
 
   /** An entry before this one was dropped or moved. */
-  #gapBefore(index: number, missing: Uint8Array, kind: DamageKind = this.#present.has(textOf(missing)) ? 'reordered' : 'dropped'): void {
+  #gapBefore(
+    index: number,
+    missing: Uint8Array,
+    kind: DamageKind = this.#present.has(textOf(missing)) ? 'reordered' : 'dropped',
+  ): void {
     const here = this.#entries[index];
-    const own = here?.kind === 'boot' ? placeOf(here.boot) : here?.kind === 'statement' ? placeOf(here.statement) : null;
+    const own =
+      here?.kind === 'boot' ? placeOf(here.boot) : here?.kind === 'statement' ? placeOf(here.statement) : null;
     const place = kind === 'reordered' ? own : (this.#placeBefore(index) ?? own);
-    this.#note(kind, index, place ?? this.#placeHere(), { missing, found: this.#crypto.sha256(this.#records[index] ?? NONE) });
+    this.#note(kind, index, place ?? this.#placeHere(), {
+      missing,
+      found: this.#crypto.sha256(this.#records[index] ?? NONE),
+    });
     if (this.rest.at(-1)?.kind !== 'gap') this.rest.push({ kind: 'gap', gone: [] });
   }
 
-  #note(kind: DamageKind, index: number, place: PastPlace, { missing, found }: { readonly missing: Uint8Array; readonly found: Uint8Array }): void {
+  #note(
+    kind: DamageKind,
+    index: number,
+    place: PastPlace,
+    { missing, found }: { readonly missing: Uint8Array; readonly found: Uint8Array },
+  ): void {
     this.damage ??= { kind, index, place, missing, found };
   }
 
@@ -212,7 +244,8 @@ class Verifier {
   /** The position that the entry at `index` implies for its predecessor. */
   #placeBefore(index: number): PastPlace | undefined {
     const entry = this.#entries[index];
-    if (entry?.kind === 'statement') return { incarnation: entry.statement.incarnation, number: entry.statement.number - 1 };
+    if (entry?.kind === 'statement')
+      return { incarnation: entry.statement.incarnation, number: entry.statement.number - 1 };
     if (entry?.kind !== 'boot') return undefined;
     const bootMissing = this.#boot !== null && !bytesEqual(entry.boot.previousBoot, this.#boot);
     if (bootMissing) return { incarnation: entry.boot.incarnation - 1, number: 0 };
@@ -228,7 +261,9 @@ class Verifier {
     const entry = this.#entries[index];
     if (entry?.kind === 'statement') return entry.statement.previous;
     if (entry?.kind === 'boot')
-      return this.#boot !== null && !bytesEqual(entry.boot.previousBoot, this.#boot) ? entry.boot.previousBoot : entry.boot.previousStatement;
+      return this.#boot !== null && !bytesEqual(entry.boot.previousBoot, this.#boot)
+        ? entry.boot.previousBoot
+        : entry.boot.previousStatement;
     return NONE;
   }
 }

@@ -4,7 +4,13 @@ import { bootOf, crypto, identityOf } from '#test/kit/identities.ts';
 import { bootDigest, decodeBoot, makeBoot, type StartReason } from './boot-event.ts';
 import { linkHeadsRoot } from './checkpoint-root.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
-import { packStatement, pruneStatements, readOwnStatements, restoresInARow, unpackStatement } from './own-statements.ts';
+import {
+  packStatement,
+  pruneStatements,
+  readOwnStatements,
+  restoresInARow,
+  unpackStatement,
+} from './own-statements.ts';
 import { openSealBody, type Sealer } from './log-seal.ts';
 import { verifyOwnPast } from './own-past.ts';
 import { LABELS } from './labels.ts';
@@ -20,7 +26,10 @@ function journal(count: number): { readonly records: readonly Uint8Array[]; read
   let tip = statementTipAtBoot(crypto, boot);
   const records = [packStatement(boot)];
   for (let index = 0; index < count; index += 1) {
-    const made = makeStatement(crypto, ada.signKey, { aid: ada.established.aid, incarnation: 3, nonce }, tip, { kind: 'ckroot', body: utf8(`${index}`) });
+    const made = makeStatement(crypto, ada.signKey, { aid: ada.established.aid, incarnation: 3, nonce }, tip, {
+      kind: 'ckroot',
+      body: utf8(`${index}`),
+    });
     records.push(packStatement(made.object));
     tip = made.tip;
   }
@@ -31,8 +40,17 @@ describe('the journal of own statements', () => {
   test('P-9: it tells the newest boot event, the newest statement and the highest incarnation', () => {
     const { records, tip } = journal(3);
     const own = readOwnStatements(crypto, records);
-    expect([hex(own.boot), hex(own.statement), own.incarnation, own.seal]).toEqual([hex(bootDigest(crypto, boot)), hex(tip), 3, null]);
-    expect(readOwnStatements(crypto, [])).toMatchObject({ incarnation: 0, boot: new Uint8Array(32), statement: new Uint8Array(32) });
+    expect([hex(own.boot), hex(own.statement), own.incarnation, own.seal]).toEqual([
+      hex(bootDigest(crypto, boot)),
+      hex(tip),
+      3,
+      null,
+    ]);
+    expect(readOwnStatements(crypto, [])).toMatchObject({
+      incarnation: 0,
+      boot: new Uint8Array(32),
+      statement: new Uint8Array(32),
+    });
     expect(readOwnStatements(crypto, [utf8('nonsense'), ...records]).incarnation).toBe(3);
     expect(unpackStatement(records[0]!.subarray(1))).toBeUndefined();
   });
@@ -69,7 +87,9 @@ describe('the journal of own statements', () => {
     const root = hex(linkHeadsRoot(crypto, heads));
     expect(hex(linkHeadsRoot(crypto, [...heads].reverse()))).toBe(root);
     for (const index of heads.keys()) {
-      const changed = heads.map((head, at) => (at === index ? { ...head, sent: { ...head.sent, sequence: 99 } } : head));
+      const changed = heads.map((head, at) =>
+        at === index ? { ...head, sent: { ...head.sent, sequence: 99 } } : head,
+      );
       expect(hex(linkHeadsRoot(crypto, changed))).not.toBe(root);
       expect(hex(linkHeadsRoot(crypto, heads.toSpliced(index, 1)))).not.toBe(root);
     }

@@ -87,14 +87,22 @@ export function restoresInARow(records: readonly Uint8Array[], present: Boot): n
 }
 
 /** The records to keep once there are too many: a seal, then the newest half. The same list while there are not. */
-export function pruneStatements(crypto: CryptoPort, sealer: Sealer, records: readonly Uint8Array[]): readonly Uint8Array[] {
+export function pruneStatements(
+  crypto: CryptoPort,
+  sealer: Sealer,
+  records: readonly Uint8Array[],
+): readonly Uint8Array[] {
   if (records.length <= LIMITS.statementsMax) return records;
   const cut = records.length - LIMITS.statementsMax / 2;
   const [pruned, kept] = [records.slice(0, cut), records.slice(cut)];
   // The newest boot event stays whatever happened since: the next start counts from it.
   const boot = kept.some(isBoot) ? undefined : pruned.findLast(isBoot);
   const gap: LogItem = { kind: 'gap', gone: pruned };
-  return sealGaps(crypto, sealer, [gap, ...(boot === undefined ? [] : [entry(boot), { kind: 'gap', gone: [] } as const]), ...kept.map(entry)]);
+  return sealGaps(crypto, sealer, [
+    gap,
+    ...(boot === undefined ? [] : [entry(boot), { kind: 'gap', gone: [] } as const]),
+    ...kept.map(entry),
+  ]);
 }
 
 function isBoot(record: Uint8Array): boolean {

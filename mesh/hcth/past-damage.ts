@@ -47,7 +47,9 @@ export function damageText({ kind, index, place }: PastDamage, whose: 'its' | 't
 
 /** `statement 3 of incarnation 7`. */
 export function placeText({ incarnation, number }: PastPlace): string {
-  return number === 0 ? `the boot event of incarnation ${incarnation}` : `statement ${number} of incarnation ${incarnation}`;
+  return number === 0
+    ? `the boot event of incarnation ${incarnation}`
+    : `statement ${number} of incarnation ${incarnation}`;
 }
 
 /**
@@ -61,7 +63,16 @@ export function damageClass(kind: DamageKind): BreakClass {
 /** The body of the report. */
 export function encodeDamage(damage: PastDamage): Uint8Array {
   const { kind, index, place, missing, found } = damage;
-  return encodeFields({ v: 1, t: 'past', k: kind, n: index, i: place.incarnation, s: place.number, d: missing, f: found });
+  return encodeFields({
+    v: 1,
+    t: 'past',
+    k: kind,
+    n: index,
+    i: place.incarnation,
+    s: place.number,
+    d: missing,
+    f: found,
+  });
 }
 
 /** Undefined for other kinds of report. */
@@ -72,7 +83,10 @@ export function decodeDamage(body: Uint8Array): PastDamage | undefined {
   const damage: PastDamage = {
     kind: fields.oneOf('k', KINDS),
     index: fields.integer('n', 0, Number.MAX_SAFE_INTEGER),
-    place: { incarnation: fields.integer('i', 0, LIMITS.incarnationMax), number: fields.integer('s', 0, Number.MAX_SAFE_INTEGER) },
+    place: {
+      incarnation: fields.integer('i', 0, LIMITS.incarnationMax),
+      number: fields.integer('s', 0, Number.MAX_SAFE_INTEGER),
+    },
     missing: fields.bytes('d', 32),
     found: fields.bytes('f', 32),
   };

@@ -40,10 +40,31 @@ describe('H-37: a proof is judged by itself alone', () => {
 
   test('the key that signed both is found behind a rotation, and told', () => {
     const late = rotated(ada);
-    const proof = proveContradiction(crypto, 'checkpoint', late.established, checkpointAt(ada, bob, 17, 'one'), checkpointAt(ada, bob, 17, 'two'));
+    const proof = proveContradiction(
+      crypto,
+      'checkpoint',
+      late.established,
+      checkpointAt(ada, bob, 17, 'one'),
+      checkpointAt(ada, bob, 17, 'two'),
+    );
     expect(proof === undefined ? undefined : verifyProof(crypto, proof)).toMatchObject({ kind: 'proven', epoch: 0 });
-    expect(proveContradiction(crypto, 'checkpoint', late.established, checkpointAt(ada, bob, 17, 'one'), checkpointAt(late, bob, 17, 'two'))).toBeUndefined();
-    const rotations = makeProof(crypto, 'rotation', ada.established.aid, ada.established.events, rotationOf(ada, 'static 2'), rotationOf(ada, 'static 3'));
+    expect(
+      proveContradiction(
+        crypto,
+        'checkpoint',
+        late.established,
+        checkpointAt(ada, bob, 17, 'one'),
+        checkpointAt(late, bob, 17, 'two'),
+      ),
+    ).toBeUndefined();
+    const rotations = makeProof(
+      crypto,
+      'rotation',
+      ada.established.aid,
+      ada.established.events,
+      rotationOf(ada, 'static 2'),
+      rotationOf(ada, 'static 3'),
+    );
     expect(verifyProof(crypto, rotations)).toMatchObject({ kind: 'proven', epoch: 1 });
   });
 
@@ -93,7 +114,8 @@ describe('H-37: a proof is judged by itself alone', () => {
             );
         }
         for (const [index, a] of signed.entries())
-          for (const b of signed.slice(index + 1)) expect(proveContradiction(crypto, 'checkpoint', ada.established, a, b)).toBeUndefined();
+          for (const b of signed.slice(index + 1))
+            expect(proveContradiction(crypto, 'checkpoint', ada.established, a, b)).toBeUndefined();
       }),
       { numRuns: 60, examples: [[[1, 1, 3, 2, 0, 4, 1, 4, 2]]] },
     );
@@ -111,14 +133,17 @@ describe('places of statements', () => {
     kind,
     body,
   });
-  const vote = (number: number, term: number, candidate: string): Statement => statement(number, 'vote', encodeVote(bytesFor('mesh', 32), { term, candidate }));
+  const vote = (number: number, term: number, candidate: string): Statement =>
+    statement(number, 'vote', encodeVote(bytesFor('mesh', 32), { term, candidate }));
 
   test('H-38: statements of one number share a place; of different numbers, only votes in one term do', () => {
     expect(sameStatementSlot(vote(4, 7, 'a'), vote(4, 8, 'b'))).toBe('statement 4');
     expect(sameStatementSlot(vote(4, 7, 'a'), vote(5, 7, 'b'))).toBe('the vote of term 7');
     expect(sameStatementSlot(vote(4, 7, 'a'), vote(5, 8, 'b'))).toBeUndefined();
     expect(sameStatementSlot(vote(4, 7, 'a'), vote(5, 7, 'a'))).toBeUndefined();
-    expect(sameStatementSlot(statement(4, 'report', utf8('aaaa')), statement(5, 'report', utf8('aaab')))).toBeUndefined();
+    expect(
+      sameStatementSlot(statement(4, 'report', utf8('aaaa')), statement(5, 'report', utf8('aaab'))),
+    ).toBeUndefined();
     expect(sameStatementSlot(vote(4, 7, 'a'), statement(5, 'vote', utf8('no vote')))).toBeUndefined();
   });
 });

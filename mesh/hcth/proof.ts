@@ -41,7 +41,11 @@ export type ProofVerdict =
   | { readonly kind: 'refused'; readonly why: string };
 
 const KINDS = ['rotation', 'statement', 'checkpoint'] as const;
-const LABEL_OF: Readonly<Record<ProofKind, Label>> = { rotation: LABELS.rotation, statement: LABELS.statement, checkpoint: LABELS.checkpoint };
+const LABEL_OF: Readonly<Record<ProofKind, Label>> = {
+  rotation: LABELS.rotation,
+  statement: LABELS.statement,
+  checkpoint: LABELS.checkpoint,
+};
 
 /** Builds a proof without verifying it. */
 export function makeProof(
@@ -108,7 +112,13 @@ function signed(outer: Fields, fields: Fields): SignedObject {
 /** A proof's digest. It is the same for the same contradiction, whichever establishment log is attached. */
 export function proofDigest(crypto: CryptoPort, proof: EquivocationProof): Uint8Array {
   const label = LABEL_OF[proof.kind];
-  return crypto.sha256(PROOF, proof.aid, utf8(proof.kind), objectDigest(crypto, label, proof.first.body), objectDigest(crypto, label, proof.second.body));
+  return crypto.sha256(
+    PROOF,
+    proof.aid,
+    utf8(proof.kind),
+    objectDigest(crypto, label, proof.first.body),
+    objectDigest(crypto, label, proof.second.body),
+  );
 }
 
 const PROOF = labelled('HCTH1:proof');
@@ -129,14 +139,24 @@ export function verifyProof(crypto: CryptoPort, given: Uint8Array | Equivocation
     return refuse('its objects are not in the order of their digests');
   if (proof.kind === 'rotation') return judgeRotations(crypto, established, first, second);
   // The one key that was in force: an incarnation belongs to one key, so a genuine contradiction has one signer (H-12).
-  if (!verifyObject(crypto, established.signKey, label, first) || !verifyObject(crypto, established.signKey, label, second))
+  if (
+    !verifyObject(crypto, established.signKey, label, first) ||
+    !verifyObject(crypto, established.signKey, label, second)
+  )
     return refuse('its objects are not both signed, for this purpose, by the newest key of its establishment log');
   const place = proof.kind === 'checkpoint' ? checkpointPlace(proof) : statementPlace(proof);
-  return place.kind === 'same' ? { kind: 'proven', established, epoch: established.rotations, place: place.text } : refuse(place.why);
+  return place.kind === 'same'
+    ? { kind: 'proven', established, epoch: established.rotations, place: place.text }
+    : refuse(place.why);
 }
 
 /** Two valid rotations that continue the same event always convict: the next key signed two successors. */
-function judgeRotations(crypto: CryptoPort, before: Established, first: SignedObject, second: SignedObject): ProofVerdict {
+function judgeRotations(
+  crypto: CryptoPort,
+  before: Established,
+  first: SignedObject,
+  second: SignedObject,
+): ProofVerdict {
   for (const event of [first, second]) {
     const extended = extendEstablishment(crypto, before, event);
     if (extended.kind === 'bad') return { kind: 'refused', why: `not two rotations of one event: ${extended.why}` };
@@ -150,16 +170,20 @@ type Place = { readonly kind: 'same'; readonly text: string } | { readonly kind:
 function checkpointPlace({ aid, first, second }: EquivocationProof): Place {
   const [a, b] = [decodeCheckpoint(first.body), decodeCheckpoint(second.body)];
   if (a === undefined || b === undefined) return { kind: 'other', why: 'a checkpoint does not decode' };
-  if (!bytesEqual(a.from, aid) || !bytesEqual(b.from, aid)) return { kind: 'other', why: 'a checkpoint is of another identity' };
-  if (!checkpointsConflict(a, b)) return { kind: 'other', why: 'the checkpoints do not contradict each other: another place, or the same head' };
+  if (!bytesEqual(a.from, aid) || !bytesEqual(b.from, aid))
+    return { kind: 'other', why: 'a checkpoint is of another identity' };
+  if (!checkpointsConflict(a, b))
+    return { kind: 'other', why: 'the checkpoints do not contradict each other: another place, or the same head' };
   return { kind: 'same', text: `frame ${a.sequence} of incarnation ${a.incarnation}` };
 }
 
 function statementPlace({ aid, first, second }: EquivocationProof): Place {
   const [a, b] = [decodeStatement(first.body), decodeStatement(second.body)];
   if (a === undefined || b === undefined) return { kind: 'other', why: 'a statement does not decode' };
-  if (!bytesEqual(a.aid, aid) || !bytesEqual(b.aid, aid)) return { kind: 'other', why: 'a statement is of another identity' };
-  if (a.incarnation !== b.incarnation || !bytesEqual(a.nonce, b.nonce)) return { kind: 'other', why: 'the statements belong to different incarnations' };
+  if (!bytesEqual(a.aid, aid) || !bytesEqual(b.aid, aid))
+    return { kind: 'other', why: 'a statement is of another identity' };
+  if (a.incarnation !== b.incarnation || !bytesEqual(a.nonce, b.nonce))
+    return { kind: 'other', why: 'the statements belong to different incarnations' };
   const slot = sameStatementSlot(a, b);
   return slot === undefined
     ? { kind: 'other', why: 'the statements stand in different places' }

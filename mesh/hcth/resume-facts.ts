@@ -3,7 +3,13 @@ import { bytesEqual } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { Position, ResumeBlock } from '#mesh/wire/message.ts';
 import { type Boot, bootDigest, decodeBoot } from './boot-event.ts';
-import { type Checkpoint, checkpointsConflict, compareCheckpoints, openCheckpoint, type OpenedCheckpoint } from './checkpoint.ts';
+import {
+  type Checkpoint,
+  checkpointsConflict,
+  compareCheckpoints,
+  openCheckpoint,
+  type OpenedCheckpoint,
+} from './checkpoint.ts';
 import type { KeyHistory } from './establishment.ts';
 import type { Aid } from './identity-text.ts';
 import { HCTH_LIMITS as LIMITS } from './limits.ts';
@@ -83,12 +89,20 @@ export function compareHistories(crypto: CryptoPort, ours: ResumeOurs, theirs: R
   const conflict =
     shown === null
       ? undefined
-      : [...(held === null ? [] : [held]), ...(ours.remembered ?? [])].find(({ checkpoint }) => checkpointsConflict(checkpoint, shown.checkpoint));
+      : [...(held === null ? [] : [held]), ...(ours.remembered ?? [])].find(({ checkpoint }) =>
+          checkpointsConflict(checkpoint, shown.checkpoint),
+        );
   const common = newer(held, shown);
   const incarnation = relateIncarnation(ours.known, theirs);
-  const here = received !== null && received.incarnation === theirs.incarnation && bytesEqual(received.nonce, theirs.nonce) ? received : null;
+  const here =
+    received !== null && received.incarnation === theirs.incarnation && bytesEqual(received.nonce, theirs.nonce)
+      ? received
+      : null;
   const acknowledged = acknowledgement?.checkpoint.acknowledged;
-  const acknowledgesThisOne = acknowledged !== undefined && acknowledged.incarnation === theirs.incarnation && bytesEqual(acknowledged.nonce, theirs.nonce);
+  const acknowledgesThisOne =
+    acknowledged !== undefined &&
+    acknowledged.incarnation === theirs.incarnation &&
+    bytesEqual(acknowledged.nonce, theirs.nonce);
   return {
     facts: {
       incarnation,
@@ -109,8 +123,11 @@ export function compareHistories(crypto: CryptoPort, ours: ResumeOurs, theirs: R
 export function impossibleClaim({ incarnation, nonce, block }: ResumeTheirs): string | undefined {
   const sent = block?.sent ?? null;
   if (sent === null) return undefined;
-  if (sent.incarnation !== incarnation || !bytesEqual(sent.nonce, nonce)) return 'the position it claims is of another incarnation than its boot event';
-  return sent.sequence > LIMITS.sequenceMax ? `the position ${sent.sequence} it claims exceeds ${LIMITS.sequenceMax}` : undefined;
+  if (sent.incarnation !== incarnation || !bytesEqual(sent.nonce, nonce))
+    return 'the position it claims is of another incarnation than its boot event';
+  return sent.sequence > LIMITS.sequenceMax
+    ? `the position ${sent.sequence} it claims exceeds ${LIMITS.sequenceMax}`
+    : undefined;
 }
 
 function opened(crypto: CryptoPort, from: KeyHistory, to: Aid, object: SignedObject | null): OpenedCheckpoint | null {
@@ -135,8 +152,18 @@ function relateIncarnation(known: ResumeOurs['known'], theirs: ResumeTheirs): Re
  */
 function namesPast(crypto: CryptoPort, { known, peerBoot }: ResumeOurs, { incarnation, boot }: ResumeTheirs): boolean {
   const held = peerBoot === null ? undefined : decodeBoot(peerBoot.body);
-  if (boot === undefined || held === undefined || peerBoot === null || boot.why === 'restore' || incarnation !== (known?.incarnation ?? 0) + 1) return true;
-  return !bytesEqual(held.establishmentHead, boot.establishmentHead) || bytesEqual(boot.previousBoot, bootDigest(crypto, peerBoot));
+  if (
+    boot === undefined ||
+    held === undefined ||
+    peerBoot === null ||
+    boot.why === 'restore' ||
+    incarnation !== (known?.incarnation ?? 0) + 1
+  )
+    return true;
+  return (
+    !bytesEqual(held.establishmentHead, boot.establishmentHead) ||
+    bytesEqual(boot.previousBoot, bootDigest(crypto, peerBoot))
+  );
 }
 
 function relatePosition(received: Position | null, sent: Position | null): ResumeFacts['position'] {
@@ -149,6 +176,7 @@ function relatePosition(received: Position | null, sent: Position | null): Resum
 
 function tailLost(received: Position | null, newest: Checkpoint | null): boolean {
   if (received === null || received.sequence === 0) return false;
-  if (newest === null || newest.incarnation !== received.incarnation || !bytesEqual(newest.nonce, received.nonce)) return received.sequence > FAREWELL_FRAMES;
+  if (newest === null || newest.incarnation !== received.incarnation || !bytesEqual(newest.nonce, received.nonce))
+    return received.sequence > FAREWELL_FRAMES;
   return received.sequence - newest.sequence > FAREWELL_FRAMES;
 }

@@ -39,7 +39,12 @@ export interface ResumeRow {
   readonly meaning: string;
 }
 
-const stale = (code: RefusalCode): ResumeAction => ({ kind: 'refuse', code, show: 'own-newer-signatures', blame: 'newcomer' });
+const stale = (code: RefusalCode): ResumeAction => ({
+  kind: 'refuse',
+  code,
+  show: 'own-newer-signatures',
+  blame: 'newcomer',
+});
 
 /** In order; the last rows catch everything that the others leave. */
 export const RESUME_TABLE: readonly ResumeRow[] = [
@@ -71,7 +76,13 @@ export const RESUME_TABLE: readonly ResumeRow[] = [
     action: { kind: 'refuse', code: 'IDENTITY_CONTESTED', show: 'own-newer-signatures', blame: 'incumbent-too' },
     meaning: 'two machines hold this identity at the same time',
   },
-  { case: 'R2', when: { incarnation: ['older'] }, class: 'B2', action: stale('IDENTITY_STALE'), meaning: 'its disk was rolled back' },
+  {
+    case: 'R2',
+    when: { incarnation: ['older'] },
+    class: 'B2',
+    action: stale('IDENTITY_STALE'),
+    meaning: 'its disk was rolled back',
+  },
   {
     case: 'R3',
     when: { incarnation: ['other-nonce'] },

@@ -48,7 +48,12 @@ function story() {
     earlier: 'none',
     simultaneous: false,
   };
-  const block: ResumeBlock = { ownCheckpoint: adaCheckpoint, peerCheckpoint: bobCheckpoint, sent: adaSends.position, received: null };
+  const block: ResumeBlock = {
+    ownCheckpoint: adaCheckpoint,
+    peerCheckpoint: bobCheckpoint,
+    sent: adaSends.position,
+    received: null,
+  };
   const theirs: ResumeTheirs = { incarnation: 5, nonce: adaNonce, block };
   return { adaSends, bobReceives, adaCheckpoint, bobCheckpoint, ours, theirs, block };
 }
@@ -105,14 +110,30 @@ describe('the resume table', () => {
     });
     exchange(3, adaSends);
     const ahead = { ...theirs, block: { ...theirs.block!, sent: adaSends.position } };
-    expect(decideResume(crypto, ours, ahead)).toMatchObject({ case: 'R0', voidExpected: true, receive: { sequence: 10 } });
+    expect(decideResume(crypto, ours, ahead)).toMatchObject({
+      case: 'R0',
+      voidExpected: true,
+      receive: { sequence: 10 },
+    });
   });
 
   test('H-27 R1: a restart begins a new genesis on the newest common checkpoint; the unsigned tail is a declared loss', () => {
     const { ours } = story();
     const decision = decideResume(crypto, ours, restarted());
-    expect(decision).toMatchObject({ kind: 'continue', case: 'R1', class: 'B1', verdict: 'restart', receive: { incarnation: 6, sequence: 0 } });
-    const unanchored = genesisPosition(crypto, ada.established.aid, bob.established.aid, restarted(), new Uint8Array(32));
+    expect(decision).toMatchObject({
+      kind: 'continue',
+      case: 'R1',
+      class: 'B1',
+      verdict: 'restart',
+      receive: { incarnation: 6, sequence: 0 },
+    });
+    const unanchored = genesisPosition(
+      crypto,
+      ada.established.aid,
+      bob.established.aid,
+      restarted(),
+      new Uint8Array(32),
+    );
     expect(decision.kind === 'continue' && decision.receive.head).not.toEqual(unanchored.head);
   });
 
@@ -127,7 +148,10 @@ describe('the resume table', () => {
       slot: 1,
     });
     const received = { ...ours.received!, sequence: 11, head: bytesFor('after BYE', 32) };
-    expect(decideResume(crypto, { ...ours, peerCheckpoint: last, received }, restarted())).toMatchObject({ case: 'R1', class: 'B0' });
+    expect(decideResume(crypto, { ...ours, peerCheckpoint: last, received }, restarted())).toMatchObject({
+      case: 'R1',
+      class: 'B0',
+    });
   });
 
   test('H-53 R8: the next incarnation whose boot event does not name the one we hold has lost or changed its past', () => {
@@ -140,7 +164,13 @@ describe('the resume table', () => {
       return decideResume(crypto, ours, { ...restarted(), incarnation, block: { ...block!, sent }, boot });
     };
     const digest = bootDigest(crypto, ours.peerBoot!);
-    expect(next(new Uint8Array(32))).toMatchObject({ kind: 'continue', case: 'R8', class: 'B2', verdict: 'restart', receive: { incarnation: 6, sequence: 0 } });
+    expect(next(new Uint8Array(32))).toMatchObject({
+      kind: 'continue',
+      case: 'R8',
+      class: 'B2',
+      verdict: 'restart',
+      receive: { incarnation: 6, sequence: 0 },
+    });
     expect(next(digest)).toMatchObject({ case: 'R1' });
     // Lives in between that we have not seen, a rollback that was told as one, other keys: nothing can be said.
     expect(next(new Uint8Array(32), {}, 7)).toMatchObject({ case: 'R1' });
@@ -181,7 +211,10 @@ describe('the resume table', () => {
       code: 'IDENTITY_CONTESTED',
       incumbentContested: true,
     });
-    expect(decideResume(crypto, { ...ours, earlier: 'silent' }, restarted())).toMatchObject({ kind: 'continue', case: 'R1' });
+    expect(decideResume(crypto, { ...ours, earlier: 'silent' }, restarted())).toMatchObject({
+      kind: 'continue',
+      case: 'R1',
+    });
   });
 
   test('H-29: two ends that dial each other at once are not clones', () => {
@@ -192,7 +225,13 @@ describe('the resume table', () => {
       class: 'B0',
       code: 'DUP_CONN',
     });
-    expect(decideResume(crypto, { ...ours, earlier: 'answers', simultaneous: true }, { ...theirs, nonce: bytesFor('copy', 16) })).toMatchObject({ case: 'R4' });
+    expect(
+      decideResume(
+        crypto,
+        { ...ours, earlier: 'answers', simultaneous: true },
+        { ...theirs, nonce: bytesFor('copy', 16) },
+      ),
+    ).toMatchObject({ case: 'R4' });
   });
 
   test('H-30 R5: two checkpoints for one place convict, whatever else is true', () => {
@@ -203,19 +242,38 @@ describe('the resume table', () => {
       LABELS.checkpoint,
       encodeCheckpoint({ ...decodeCheckpoint(adaCheckpoint.body)!, head: bytesFor('other', 32) }),
     );
-    const decision = decideResume(crypto, { ...ours, earlier: 'answers' }, { ...theirs, block: { ...theirs.block!, ownCheckpoint: other } });
-    expect(decision).toMatchObject({ kind: 'refuse', case: 'R5', class: 'B5', code: 'EQUIVOCATION', evidence: [adaCheckpoint, other] });
+    const decision = decideResume(
+      crypto,
+      { ...ours, earlier: 'answers' },
+      { ...theirs, block: { ...theirs.block!, ownCheckpoint: other } },
+    );
+    expect(decision).toMatchObject({
+      kind: 'refuse',
+      case: 'R5',
+      class: 'B5',
+      code: 'EQUIVOCATION',
+      evidence: [adaCheckpoint, other],
+    });
   });
 
   test('H-30 R5: a checkpoint that it showed before convicts as well as the newest one held', () => {
     const { ours, theirs, adaCheckpoint } = story();
     const checkpoint = decodeCheckpoint(adaCheckpoint.body)!;
-    const other = signObject(crypto, ada.signKey, LABELS.checkpoint, encodeCheckpoint({ ...checkpoint, head: bytesFor('other', 32) }));
+    const other = signObject(
+      crypto,
+      ada.signKey,
+      LABELS.checkpoint,
+      encodeCheckpoint({ ...checkpoint, head: bytesFor('other', 32) }),
+    );
     const shown = { ...theirs, block: { ...theirs.block!, ownCheckpoint: other } };
     const forgetful = { ...ours, peerCheckpoint: null };
     expect(decideResume(crypto, forgetful, shown)).not.toMatchObject({ case: 'R5' });
     const remembering = { ...forgetful, remembered: [{ checkpoint, object: adaCheckpoint }] };
-    expect(decideResume(crypto, remembering, shown)).toMatchObject({ case: 'R5', class: 'B5', evidence: [adaCheckpoint, other] });
+    expect(decideResume(crypto, remembering, shown)).toMatchObject({
+      case: 'R5',
+      class: 'B5',
+      evidence: [adaCheckpoint, other],
+    });
   });
 
   test('H-31 R6: a position below what arrived, or another head at the same place, is a mismatch', () => {
@@ -224,7 +282,11 @@ describe('the resume table', () => {
       ...theirs,
       block: { ...theirs.block!, sent: { ...theirs.block!.sent, sequence, head } },
     });
-    expect(decideResume(crypto, ours, at(9, bytesFor('9', 32)))).toMatchObject({ case: 'R6', class: 'B3', code: 'CHAIN_MISMATCH' });
+    expect(decideResume(crypto, ours, at(9, bytesFor('9', 32)))).toMatchObject({
+      case: 'R6',
+      class: 'B3',
+      code: 'CHAIN_MISMATCH',
+    });
     expect(decideResume(crypto, ours, at(10, bytesFor('other', 32)))).toMatchObject({ case: 'R6' });
     expect(decideResume(crypto, ours, { ...theirs, block: null })).toMatchObject({ case: 'R6' });
   });
@@ -246,12 +308,19 @@ describe('the resume table', () => {
   test('H-25: a block with signatures that are not what they claim is refused', () => {
     const { ours, theirs } = story();
     const notHers: SignedObject = { body: theirs.block!.ownCheckpoint!.body, sig: new Uint8Array(64) };
-    expect(decideResume(crypto, ours, { ...theirs, block: { ...theirs.block!, ownCheckpoint: notHers } })).toMatchObject({
+    expect(
+      decideResume(crypto, ours, { ...theirs, block: { ...theirs.block!, ownCheckpoint: notHers } }),
+    ).toMatchObject({
       kind: 'refuse',
       case: 'forged',
       class: 'PV',
     });
-    expect(decideResume(crypto, ours, { ...theirs, block: { ...theirs.block!, peerCheckpoint: theirs.block!.ownCheckpoint } })).toMatchObject({
+    expect(
+      decideResume(crypto, ours, {
+        ...theirs,
+        block: { ...theirs.block!, peerCheckpoint: theirs.block!.ownCheckpoint },
+      }),
+    ).toMatchObject({
       kind: 'refuse',
       case: 'forged',
     });
@@ -277,7 +346,9 @@ describe('the resume table', () => {
       sent: adaSends.position,
       received: { ...adaSends.position, head: bytesFor('other', 32) },
     };
-    expect(resumeSending(crypto, { self, peer: bob.established.aid, sending: adaSends, ownCheckpoint: null, theirs })).toMatchObject({ kind: 'mismatch' });
+    expect(
+      resumeSending(crypto, { self, peer: bob.established.aid, sending: adaSends, ownCheckpoint: null, theirs }),
+    ).toMatchObject({ kind: 'mismatch' });
   });
 
   test('H-33: both ends arrive at the same two chains after any sequence of drops, restarts and lost records', () => {
@@ -311,7 +382,12 @@ describe('the resume table', () => {
         let disk = held;
         for (const step of plan) {
           const nonce = bytesFor(`ada ${adaIncarnation}`, 16);
-          const sent: Position = sending?.position ?? { incarnation: adaIncarnation, nonce, sequence: 0, head: new Uint8Array(32) };
+          const sent: Position = sending?.position ?? {
+            incarnation: adaIncarnation,
+            nonce,
+            sequence: 0,
+            head: new Uint8Array(32),
+          };
           const ours: ResumeOurs = {
             self: bob.established,
             peer: ada.established,
@@ -323,7 +399,12 @@ describe('the resume table', () => {
             simultaneous: false,
           };
           const adaBlock: ResumeBlock = { ownCheckpoint: own, peerCheckpoint: acknowledgement, sent, received: null };
-          const bobBlock: ResumeBlock = { ownCheckpoint: null, peerCheckpoint: held.checkpoint, sent, received: held.received };
+          const bobBlock: ResumeBlock = {
+            ownCheckpoint: null,
+            peerCheckpoint: held.checkpoint,
+            sent,
+            received: held.received,
+          };
           const decision = decideResume(crypto, ours, { incarnation: adaIncarnation, nonce, block: adaBlock });
           const mine = resumeSending(crypto, {
             self: { ...ada.established, incarnation: adaIncarnation, nonce },
@@ -366,7 +447,11 @@ describe('the resume table', () => {
               slot: 0,
             });
           }
-          held = { received: receiving.position, known: { incarnation: adaIncarnation, nonce }, checkpoint: step.sign ? own : held.checkpoint };
+          held = {
+            received: receiving.position,
+            known: { incarnation: adaIncarnation, nonce },
+            checkpoint: step.sign ? own : held.checkpoint,
+          };
           if (step.flush) disk = held;
           exchange(step.lost, sending);
           if (step.then === 'drop') seen.drop += 1;
@@ -397,7 +482,11 @@ describe('the resume table', () => {
       { ...block.sent, nonce: bytesFor('other', 16) },
       { ...block.sent, sequence: Number.MAX_SAFE_INTEGER },
     ]) {
-      expect(decideResume(crypto, forgetful, { ...theirs, block: { ...block, sent } })).toMatchObject({ kind: 'refuse', case: 'forged', class: 'PV' });
+      expect(decideResume(crypto, forgetful, { ...theirs, block: { ...block, sent } })).toMatchObject({
+        kind: 'refuse',
+        case: 'forged',
+        class: 'PV',
+      });
     }
   });
 });

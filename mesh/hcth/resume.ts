@@ -57,7 +57,8 @@ export function decideResume(crypto: CryptoPort, ours: ResumeOurs, theirs: Resum
       return { kind: 'probe' };
     case 'refuse': {
       const newerOnes = [ours.peerBoot, comparison.common?.object ?? null].filter((object) => object !== null);
-      const evidence = action.show === 'proof' ? comparison.proof : action.show === 'own-newer-signatures' ? newerOnes : [];
+      const evidence =
+        action.show === 'proof' ? comparison.proof : action.show === 'own-newer-signatures' ? newerOnes : [];
       return {
         kind: 'refuse',
         case: row.case,
@@ -89,10 +90,23 @@ export function decideResume(crypto: CryptoPort, ours: ResumeOurs, theirs: Resum
 }
 
 function forged(meaning: string): ResumeDecision {
-  return { kind: 'refuse', case: 'forged', class: 'PV', code: 'CHAIN_MISMATCH', meaning, evidence: [], incumbentContested: false };
+  return {
+    kind: 'refuse',
+    case: 'forged',
+    class: 'PV',
+    code: 'CHAIN_MISMATCH',
+    meaning,
+    evidence: [],
+    incumbentContested: false,
+  };
 }
 
-function receiveStart(start: 'genesis' | 'received' | 'claimed', genesis: Position, received: Position | null, sent: Position | null): Position {
+function receiveStart(
+  start: 'genesis' | 'received' | 'claimed',
+  genesis: Position,
+  received: Position | null,
+  sent: Position | null,
+): Position {
   // Before its first frame a direction always begins at the genesis, on which both ends agree only now.
   if (sent === null || sent.sequence === 0) return genesis;
   if (start === 'received' && received !== null) return received;
@@ -137,27 +151,46 @@ export function resumeSending(
   const { self, peer, sending, shown, theirs } = input;
   if (sending === null || sending.sequence === 0) {
     const anchor = commonAnchor(crypto, self, peer, input.ownCheckpoint, theirs?.peerCheckpoint ?? null);
-    return { kind: 'send', chain: new LinkChain(crypto, genesisPosition(crypto, self.aid, peer, self, anchor)), message: null };
+    return {
+      kind: 'send',
+      chain: new LinkChain(crypto, genesisPosition(crypto, self.aid, peer, self, anchor)),
+      message: null,
+    };
   }
   const received = theirs?.received ?? null;
   // The peer holds nothing of this incarnation: it takes our position as it stands (R7, or the first session was cut short).
   if (received === null || received.incarnation !== sending.incarnation || !bytesEqual(received.nonce, sending.nonce))
     return { kind: 'send', chain: sending, message: null };
-  const acknowledged = shown == null ? undefined : openCheckpoint(crypto, shown.keys, self.aid, shown.checkpoint)?.acknowledged;
-  if (acknowledged?.incarnation === sending.incarnation && bytesEqual(acknowledged.nonce, sending.nonce) && acknowledged.sequence > received.sequence)
+  const acknowledged =
+    shown == null ? undefined : openCheckpoint(crypto, shown.keys, self.aid, shown.checkpoint)?.acknowledged;
+  if (
+    acknowledged?.incarnation === sending.incarnation &&
+    bytesEqual(acknowledged.nonce, sending.nonce) &&
+    acknowledged.sequence > received.sequence
+  )
     return { kind: 'send', chain: sending, message: null };
   const outcome = sending.voidAfter(received);
-  if (outcome.kind === 'mismatch') return { kind: 'mismatch', why: `the peer claims frame ${received.sequence} with a head that was never sent` };
+  if (outcome.kind === 'mismatch')
+    return { kind: 'mismatch', why: `the peer claims frame ${received.sequence} with a head that was never sent` };
   return { kind: 'send', chain: sending, message: outcome.kind === 'void' ? outcome.message : null };
 }
 
 /** Digest of the newest checkpoint of `from` that either side shows; 32 zero bytes for none. Symmetric in its two objects. */
-export function commonAnchor(crypto: CryptoPort, from: KeyHistory, to: Aid, a: SignedObject | null, b: SignedObject | null): Uint8Array {
-  let newest: { readonly digest: Uint8Array; readonly checkpoint: NonNullable<ReturnType<typeof openCheckpoint>> } | undefined;
+export function commonAnchor(
+  crypto: CryptoPort,
+  from: KeyHistory,
+  to: Aid,
+  a: SignedObject | null,
+  b: SignedObject | null,
+): Uint8Array {
+  let newest:
+    | { readonly digest: Uint8Array; readonly checkpoint: NonNullable<ReturnType<typeof openCheckpoint>> }
+    | undefined;
   for (const object of [a, b]) {
     const checkpoint = object === null ? undefined : openCheckpoint(crypto, from, to, object);
     if (object === null || checkpoint === undefined) continue;
-    if (newest === undefined || compareCheckpoints(checkpoint, newest.checkpoint) > 0) newest = { digest: checkpointDigest(crypto, object), checkpoint };
+    if (newest === undefined || compareCheckpoints(checkpoint, newest.checkpoint) > 0)
+      newest = { digest: checkpointDigest(crypto, object), checkpoint };
   }
   return newest?.digest ?? NO_ANCHOR;
 }

@@ -53,7 +53,11 @@ export function rotateIdentity(
 ): Rotated | RotationRefusal {
   assert(random.length === ROTATION_RANDOM_BYTES, `a rotation takes ${ROTATION_RANDOM_BYTES} random bytes`);
   if (before.events.length >= LIMITS.establishmentLogEventsMax)
-    return { kind: 'refused', because: 'worn-out', why: `the identity has been rotated ${before.rotations} times, which is the limit` };
+    return {
+      kind: 'refused',
+      because: 'worn-out',
+      why: `the identity has been rotated ${before.rotations} times, which is the limit`,
+    };
   const signKey = crypto.signKey(nextSeed);
   if (!bytesEqual(crypto.sha256(signKey.publicKey), before.nextDigest))
     return { kind: 'refused', because: 'wrong-key', why: 'the key is not the one that the identity has committed to' };
@@ -73,7 +77,13 @@ export function rotateIdentity(
   return {
     kind: 'rotated',
     identity: { established, signKey, staticKey, nextSeed: seedAfter, nextKeyPlace: null },
-    secrets: { establishment: established.events, signSeed: nextSeed.slice(), staticSecret, nextSeed: seedAfter, nextKeyPlace: null },
+    secrets: {
+      establishment: established.events,
+      signSeed: nextSeed.slice(),
+      staticSecret,
+      nextSeed: seedAfter,
+      nextKeyPlace: null,
+    },
     event,
   };
 }

@@ -13,8 +13,16 @@ export function sealRecord(crypto: CryptoPort, key: SignKey, record: Uint8Array)
 }
 
 /** The content, if one of these keys (newest last) sealed it; otherwise undefined. */
-export function openSealedRecord(crypto: CryptoPort, keys: readonly Uint8Array[], sealed: Uint8Array): Uint8Array | undefined {
+export function openSealedRecord(
+  crypto: CryptoPort,
+  keys: readonly Uint8Array[],
+  sealed: Uint8Array,
+): Uint8Array | undefined {
   const object = unpackObject(sealed, RECORD_BYTES_MAX);
-  if (object === undefined || !keys.toReversed().some((key) => crypto.verify(key, object.sig, labelled(LABELS.record), object.body))) return undefined;
+  if (
+    object === undefined ||
+    !keys.toReversed().some((key) => crypto.verify(key, object.sig, labelled(LABELS.record), object.body))
+  )
+    return undefined;
   return object.body;
 }

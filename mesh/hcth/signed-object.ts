@@ -17,7 +17,10 @@ export function signObject(crypto: CryptoPort, key: SignKey, label: Label, body:
 
 /** Whether the object was signed for this purpose by the owner of the public key. Never throws on foreign input. */
 export function verifyObject(crypto: CryptoPort, publicKey: Uint8Array, label: Label, object: SignedObject): boolean {
-  return object.body.length <= LIMITS.signedBodyBytesMax && crypto.verify(publicKey, object.sig, labelled(label), object.body);
+  return (
+    object.body.length <= LIMITS.signedBodyBytesMax &&
+    crypto.verify(publicKey, object.sig, labelled(label), object.body)
+  );
 }
 
 /** What identifies a signed object in chains and proofs: SHA-256(label ‖ 00 ‖ body); the signature is not part of it. */

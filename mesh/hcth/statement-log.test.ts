@@ -13,7 +13,10 @@ function log(count: number): { readonly boot: SignedObject; readonly objects: re
   let tip = statementTipAtBoot(crypto, boot);
   const objects: SignedObject[] = [];
   for (let index = 0; index < count; index += 1) {
-    const made = makeStatement(crypto, ada.signKey, { aid: ada.established.aid, incarnation: 3, nonce }, tip, { kind: 'report', body: utf8(`${index}`) });
+    const made = makeStatement(crypto, ada.signKey, { aid: ada.established.aid, incarnation: 3, nonce }, tip, {
+      kind: 'report',
+      body: utf8(`${index}`),
+    });
     objects.push(made.object);
     tip = made.tip;
   }
@@ -31,7 +34,10 @@ describe('boot events and statements', () => {
 
   test('H-13: statements of an incarnation form one chain from the boot event on', () => {
     const { boot, objects } = log(4);
-    expect(verifyStatements(crypto, ada.established, boot, objects)).toMatchObject({ kind: 'valid', tip: { number: 4 } });
+    expect(verifyStatements(crypto, ada.established, boot, objects)).toMatchObject({
+      kind: 'valid',
+      tip: { number: 4 },
+    });
   });
 
   test('H-13: a dropped, reordered, edited or foreign statement is named by its place', () => {
@@ -39,7 +45,10 @@ describe('boot events and statements', () => {
     const [a, b, c, d] = objects as [SignedObject, SignedObject, SignedObject, SignedObject];
     expect(verifyStatements(crypto, ada.established, boot, [a, c, d])).toMatchObject({ kind: 'bad', at: 1 });
     expect(verifyStatements(crypto, ada.established, boot, [b, a])).toMatchObject({ kind: 'bad', at: 0 });
-    expect(verifyStatements(crypto, ada.established, boot, [a, { body: c.body, sig: b.sig }])).toMatchObject({ kind: 'bad', at: 1 });
+    expect(verifyStatements(crypto, ada.established, boot, [a, { body: c.body, sig: b.sig }])).toMatchObject({
+      kind: 'bad',
+      at: 1,
+    });
     expect(verifyStatements(crypto, ada.established, bootOf(ada, 4).object, [a])).toMatchObject({
       kind: 'bad',
       at: 0,

@@ -45,7 +45,17 @@ export function makeStatement(
   content: Pick<Statement, 'kind' | 'body'>,
 ): { readonly object: SignedObject; readonly tip: StatementTip } {
   const number = tip.number + 1;
-  const body = encodeFields({ v: 1, t: 'stm', a: scope.aid, i: scope.incarnation, c: scope.nonce, s: number, p: tip.digest, k: content.kind, b: content.body });
+  const body = encodeFields({
+    v: 1,
+    t: 'stm',
+    a: scope.aid,
+    i: scope.incarnation,
+    c: scope.nonce,
+    s: number,
+    p: tip.digest,
+    k: content.kind,
+    b: content.body,
+  });
   const object = signObject(crypto, key, LABELS.statement, body);
   return { object, tip: { number, digest: objectDigest(crypto, LABELS.statement, body) } };
 }
@@ -91,10 +101,14 @@ export function verifyStatements(
   for (const [at, object] of objects.entries()) {
     const bad = (why: string): StatementVerdict => ({ kind: 'bad', at, why });
     if (at >= LIMITS.statementsMax) return bad(`more than ${LIMITS.statementsMax} statements`);
-    if (!verifyObject(crypto, identity.signKey, LABELS.statement, object)) return bad(`statement ${tip.number + 1} is not signed by the identity`);
+    if (!verifyObject(crypto, identity.signKey, LABELS.statement, object))
+      return bad(`statement ${tip.number + 1} is not signed by the identity`);
     const statement = decodeStatement(object.body);
     if (statement === undefined) return bad(`statement ${tip.number + 1} does not decode`);
-    const sameScope = bytesEqual(statement.aid, scope.aid) && statement.incarnation === scope.incarnation && bytesEqual(statement.nonce, scope.nonce);
+    const sameScope =
+      bytesEqual(statement.aid, scope.aid) &&
+      statement.incarnation === scope.incarnation &&
+      bytesEqual(statement.nonce, scope.nonce);
     if (!sameScope) return bad(`statement ${tip.number + 1} belongs to another incarnation`);
     if (statement.number !== tip.number + 1 || !bytesEqual(statement.previous, tip.digest))
       return bad(`statement ${statement.number} does not continue statement ${tip.number}`);

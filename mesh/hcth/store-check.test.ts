@@ -51,7 +51,14 @@ function account(): { readonly sound: StoreCheck; readonly chain: LinkChain; rea
 
 function checkpoint(who: 'ada' | 'bob', sending: LinkChain, received: StoreCheck['received']): SignedObject {
   const [from, to] = who === 'ada' ? [ada, bob] : [bob, ada];
-  const origin = { from: from.established.aid, to: to.established.aid, sending, received, echo: new Uint8Array(16), slot: 1 };
+  const origin = {
+    from: from.established.aid,
+    to: to.established.aid,
+    sending,
+    received,
+    echo: new Uint8Array(16),
+    slot: 1,
+  };
   return makeCheckpoint(crypto, from.signKey, origin);
 }
 
@@ -76,19 +83,31 @@ describe('the own account of a peer, before the peer is blamed', () => {
       [{ ...held, incarnation: 4 }, 'no such position'],
       [null, 'no such position'],
     ] as const)
-      expect(findStoreFault(crypto, { ...sound, stored: { kind: 'record', record: { ...record, received } } })).toContain(why);
+      expect(
+        findStoreFault(crypto, { ...sound, stored: { kind: 'record', record: { ...record, received } } }),
+      ).toContain(why);
     expect(findStoreFault(crypto, { ...sound, stored: { kind: 'absent' } })).toContain('no such position');
-    expect(findStoreFault(crypto, { ...sound, ofThisRun: true, stored: { kind: 'unreadable' } })).toContain('cannot be verified');
+    expect(findStoreFault(crypto, { ...sound, ofThisRun: true, stored: { kind: 'unreadable' } })).toContain(
+      'cannot be verified',
+    );
   });
 
   test('H-55: it is wrong where a signature of either side says that there was more, or something else', () => {
     const { sound, chain, record } = account();
     const short = { ...chain.position, sequence: 5, head: bytesFor('5', 32) };
     const at = (received: StoreCheck['received'], change: Partial<StoreCheck> = {}): string | undefined =>
-      findStoreFault(crypto, { ...sound, received, stored: { kind: 'record', record: { ...record, received } }, ...change });
+      findStoreFault(crypto, {
+        ...sound,
+        received,
+        stored: { kind: 'record', record: { ...record, received } },
+        ...change,
+      });
     expect(at(short)).toContain('own signature acknowledges frame 8, and 5 is remembered');
     expect(at({ ...short, sequence: 8 })).toContain('own signature acknowledges another frame 8');
-    const mute = { ownCheckpoints: [], stored: { kind: 'record' as const, record: { ...record, received: short, ownCheckpoints: [] } } };
+    const mute = {
+      ownCheckpoints: [],
+      stored: { kind: 'record' as const, record: { ...record, received: short, ownCheckpoints: [] } },
+    };
     expect(at(short, mute)).toContain('a checkpoint of the peer that was accepted here signs frame 6');
     // The peer may show our own signature where we have lost it; its own later words clear nobody.
     const [own] = sound.ownCheckpoints;
@@ -96,7 +115,10 @@ describe('the own account of a peer, before the peer is blamed', () => {
     const forgot = {
       ...mute,
       peerCheckpoints: [],
-      stored: { kind: 'record' as const, record: { ...record, received: short, ownCheckpoints: [], peerCheckpoints: [] } },
+      stored: {
+        kind: 'record' as const,
+        record: { ...record, received: short, ownCheckpoints: [], peerCheckpoints: [] },
+      },
     };
     expect(at(short, forgot)).toBeUndefined();
     expect(at(short, { ...forgot, block })).toContain('own signature acknowledges frame 8');
@@ -109,6 +131,7 @@ describe('the own account of a peer, before the peer is blamed', () => {
     expect(openSealedRecord(crypto, bob.established.signKeys, sealed)).toEqual(bytesFor('record', 400));
     expect(openSealedRecord(crypto, ada.established.signKeys, sealed)).toBeUndefined();
     expect(openSealedRecord(crypto, [...bob.established.signKeys, ada.established.signKey], sealed)).toBeDefined();
-    for (let at = 0; at < sealed.length; at += 7) expect(openSealedRecord(crypto, bob.established.signKeys, sealed.with(at, sealed[at]! ^ 1))).toBeUndefined();
+    for (let at = 0; at < sealed.length; at += 7)
+      expect(openSealedRecord(crypto, bob.established.signKeys, sealed.with(at, sealed[at]! ^ 1))).toBeUndefined();
   });
 });

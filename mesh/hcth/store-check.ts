@@ -12,7 +12,10 @@ import type { PeerRecord } from './peer-record.ts';
 import type { SignedObject } from './signed-object.ts';
 
 /** The result of rereading the stored record. */
-export type StoredReading = { readonly kind: 'absent' } | { readonly kind: 'unreadable' } | { readonly kind: 'record'; readonly record: PeerRecord };
+export type StoredReading =
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'unreadable' }
+  | { readonly kind: 'record'; readonly record: PeerRecord };
 
 export interface StoreCheck {
   readonly self: KeyHistory;
@@ -37,8 +40,10 @@ export function findStoreFault(crypto: CryptoPort, check: StoreCheck): string | 
 function faultOfRecord({ received, ofThisRun, stored }: StoreCheck): string | undefined {
   if (stored.kind === 'unreadable') return 'the stored record cannot be verified';
   const written = stored.kind === 'record' ? stored.record.received : null;
-  if (written === null || !sameLife(written, received)) return ofThisRun ? undefined : 'the disk holds no such position';
-  if (written.sequence > received.sequence) return `the disk holds frame ${written.sequence}, the memory ${received.sequence}`;
+  if (written === null || !sameLife(written, received))
+    return ofThisRun ? undefined : 'the disk holds no such position';
+  if (written.sequence > received.sequence)
+    return `the disk holds frame ${written.sequence}, the memory ${received.sequence}`;
   if (written.sequence === received.sequence && !bytesEqual(written.head, received.head))
     return `disk and memory hold different heads of frame ${received.sequence}`;
   if (written.sequence < received.sequence && !ofThisRun)
@@ -65,8 +70,11 @@ function faultBySignatures(crypto: CryptoPort, check: StoreCheck): string | unde
 function contradiction({ received, headAt }: StoreCheck, signed: Position): string | undefined {
   if (signed.sequence === 0 || !sameLife(signed, received)) return undefined;
   if (signed.sequence > received.sequence) return `frame ${signed.sequence}, and ${received.sequence} is remembered`;
-  const past = signed.sequence === received.sequence ? { kind: 'head' as const, head: received.head } : headAt(signed.sequence);
-  return past.kind === 'head' && !bytesEqual(past.head, signed.head) ? `another frame ${signed.sequence} than is remembered` : undefined;
+  const past =
+    signed.sequence === received.sequence ? { kind: 'head' as const, head: received.head } : headAt(signed.sequence);
+  return past.kind === 'head' && !bytesEqual(past.head, signed.head)
+    ? `another frame ${signed.sequence} than is remembered`
+    : undefined;
 }
 
 function sameLife(a: Position, b: Position): boolean {

@@ -11,7 +11,8 @@ import { decodePeerRecord, encodePeerRecord, keepNewest, type PeerRecord } from 
 const board = binding({ serial: '10000000abcdef01', mac: 'dc:a6:32:00:00:01', card: '0x1234' });
 const made = createIdentity(crypto, bytesFor('made', 112), board);
 const { aid } = made.identity.established;
-const seal = (on: HardwareBinding): Uint8Array => sealIdentity(crypto, made.secrets, aid, on, bytesFor('seal nonce', 12));
+const seal = (on: HardwareBinding): Uint8Array =>
+  sealIdentity(crypto, made.secrets, aid, on, bytesFor('seal nonce', 12));
 
 describe('the identity file', () => {
   test('H-35: it opens on the machine it was sealed on, to the same keys', () => {
@@ -23,7 +24,12 @@ describe('the identity file', () => {
 
   test('H-35: on another machine it stays closed and says which facts changed', () => {
     const copy = binding({ serial: '10000000ffffffff', mac: 'dc:a6:32:00:00:02', card: '0x1234' });
-    expect(openIdentity(crypto, seal(board), copy)).toEqual({ kind: 'wrong-hardware', aid, sealedFor: 'soft', changed: ['mac', 'serial'] });
+    expect(openIdentity(crypto, seal(board), copy)).toEqual({
+      kind: 'wrong-hardware',
+      aid,
+      sealedFor: 'soft',
+      changed: ['mac', 'serial'],
+    });
     expect(openIdentity(crypto, seal(board), binding({}, 'none'))).toEqual({
       kind: 'wrong-hardware',
       aid,
@@ -33,12 +39,15 @@ describe('the identity file', () => {
   });
 
   test('H-35: the right digest with the wrong secret does not open it', () => {
-    expect(openIdentity(crypto, seal(board), { ...board, secret: bytesFor('guess', 32) })).toMatchObject({ kind: 'corrupt' });
+    expect(openIdentity(crypto, seal(board), { ...board, secret: bytesFor('guess', 32) })).toMatchObject({
+      kind: 'corrupt',
+    });
   });
 
   test('H-35: a file cut short or with one bit flipped is corrupt, never half opened and never taken for one of other hardware', () => {
     const file = seal(board);
-    for (let length = 0; length < file.length; length += 1) expect(openIdentity(crypto, file.subarray(0, length), board).kind).toBe('corrupt');
+    for (let length = 0; length < file.length; length += 1)
+      expect(openIdentity(crypto, file.subarray(0, length), board).kind).toBe('corrupt');
     fc.assert(
       fc.property(fc.nat({ max: file.length * 8 - 1 }), (bit) => {
         const damaged = new Uint8Array(file);
@@ -98,7 +107,8 @@ describe('the record of a peer', () => {
 
   test('H-36: any damage is noticed as a record that does not decode, or gives another record', () => {
     const bytes = encodePeerRecord(full);
-    for (let length = 0; length < bytes.length; length += 1) expect(decodePeerRecord(bytes.subarray(0, length))).toBeUndefined();
+    for (let length = 0; length < bytes.length; length += 1)
+      expect(decodePeerRecord(bytes.subarray(0, length))).toBeUndefined();
   });
 
   test('H-36: the newest two checkpoints are kept', () => {
@@ -114,6 +124,8 @@ describe('break classes', () => {
   });
 
   test('H-34: violations double within a window, at most to 1.6', () => {
-    expect([1, 2, 3, 4, 5, 6, 100].map(violationDebtMicros)).toEqual([100_000, 200_000, 400_000, 800_000, 1_600_000, 1_600_000, 1_600_000]);
+    expect([1, 2, 3, 4, 5, 6, 100].map(violationDebtMicros)).toEqual([
+      100_000, 200_000, 400_000, 800_000, 1_600_000, 1_600_000, 1_600_000,
+    ]);
   });
 });

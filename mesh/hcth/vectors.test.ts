@@ -38,7 +38,9 @@ function holds(kind: string, objects: readonly SignedObject[]): boolean {
       return verifyStatements(crypto, signer, first, rest).kind === 'valid';
     case 'report': {
       const verdict = verifyStatements(crypto, signer, first, rest);
-      return verdict.kind === 'valid' && verdict.statements.every((statement) => decodeDamage(statement.body) !== undefined);
+      return (
+        verdict.kind === 'valid' && verdict.statements.every((statement) => decodeDamage(statement.body) !== undefined)
+      );
     }
     case 'seal':
       return verifyObject(crypto, signer.signKey, LABELS.seal, first) && openSealBody(first.body) !== undefined;
@@ -55,7 +57,10 @@ function holds(kind: string, objects: readonly SignedObject[]): boolean {
 
 describe('frozen vectors of signed objects', () => {
   test('H-3: text form and fingerprint of the signers', () => {
-    expect([aidText(signer.aid), fingerprintOf(signer.aid)]).toEqual([document.signer.aid, document.signer.fingerprint]);
+    expect([aidText(signer.aid), fingerprintOf(signer.aid)]).toEqual([
+      document.signer.aid,
+      document.signer.fingerprint,
+    ]);
   });
 
   test.each(document.vectors)('$rule: $name', ({ kind, objects, error }) => {

@@ -30,5 +30,7 @@ export function decodeVote(body: Uint8Array): (Vote & { readonly mesh: Uint8Arra
   const mesh = reader.bin(32);
   const term = reader.uint();
   const candidate = reader.str(LIMITS.candidateBytesMax);
-  return mesh === undefined || term === undefined || candidate === undefined || !reader.atEnd ? undefined : { mesh, term, candidate };
+  return mesh === undefined || term === undefined || candidate === undefined || !reader.atEnd
+    ? undefined
+    : { mesh, term, candidate };
 }

@@ -27,12 +27,22 @@ export function firstApprovers(founders: readonly AidText[]): Approvers {
 
 /** Applies a Raft configuration. A sole approver may add voters alone; removing one always needs approval. */
 export function followVoters(approvers: Approvers, { voters, promoted }: VotersNamed): Approvers {
-  const granted = approvers.heard.size > 1 ? approvers.granted : new Set([...approvers.granted, ...voters, ...promoted]);
-  return { ...approvers, heard: new Set([...approvers.heard, ...voters.filter((voter) => granted.has(voter))]), granted };
+  const granted =
+    approvers.heard.size > 1 ? approvers.granted : new Set([...approvers.granted, ...voters, ...promoted]);
+  return {
+    ...approvers,
+    heard: new Set([...approvers.heard, ...voters.filter((voter) => granted.has(voter))]),
+    granted,
+  };
 }
 
 /** Applies an approved grant of votes. Those that are already Raft voters may approve at once. */
-export function grantApprovers(approvers: Approvers, names: readonly AidText[], voters: readonly AidText[], witness: boolean): Approvers {
+export function grantApprovers(
+  approvers: Approvers,
+  names: readonly AidText[],
+  voters: readonly AidText[],
+  witness: boolean,
+): Approvers {
   const granted = new Set([...approvers.granted, ...names]);
   const others = without(approvers.witnesses, names);
   return {

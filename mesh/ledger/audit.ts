@@ -63,8 +63,10 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
       ledger = foundLedger(verdict.mesh);
       keys = new VoterLog(crypto, verdict.mesh.founders);
     }
-    if (entry.index !== index || !bytesEqual(entry.previous, head)) return broken('it does not follow the previous entry: entries were removed or inserted');
-    if (!verifyEntry(crypto, keys.keyInWhole(entry), sealed)) return broken('it has no valid signature of a voter: it was edited');
+    if (entry.index !== index || !bytesEqual(entry.previous, head))
+      return broken('it does not follow the previous entry: entries were removed or inserted');
+    if (!verifyEntry(crypto, keys.keyInWhole(entry), sealed))
+      return broken('it has no valid signature of a voter: it was edited');
     keys.took(entry);
     head = sealed.digest;
     last = index;
@@ -75,14 +77,28 @@ export function auditLog(crypto: CryptoPort, records: readonly Uint8Array[]): Au
     for (const view of commandsBy(crypto, applied, sealed)) commands.set(view.id, view);
   }
   if (ledger === undefined) return { kind: 'broken', index: 1, why: 'the log is empty' };
-  return { kind: 'holds', mesh: ledger.registry.mesh, entries: last, head: hex(head), commands: [...commands.values()] };
+  return {
+    kind: 'holds',
+    mesh: ledger.registry.mesh,
+    entries: last,
+    head: hex(head),
+    commands: [...commands.values()],
+  };
 }
 
 /** Verifies a snapshot against its retained genesis, and applies its proof entries. */
 function openSnapshot(
   crypto: CryptoPort,
   packed: Uint8Array,
-): { readonly ledger: Ledger; readonly keys: LogKeyPort; readonly head: Uint8Array; readonly last: number; readonly kept: readonly SealedEntry[] } | string {
+):
+  | {
+      readonly ledger: Ledger;
+      readonly keys: LogKeyPort;
+      readonly head: Uint8Array;
+      readonly last: number;
+      readonly kept: readonly SealedEntry[];
+    }
+  | string {
   const bytes = unpackSnapshot(packed)?.bytes;
   const genesis = bytes === undefined ? undefined : decodeSnapshot(bytes)?.kept[0];
   const entry = genesis === undefined ? undefined : openEntry(crypto, genesis.bytes, genesis.signature)?.entry;
@@ -91,27 +107,46 @@ function openSnapshot(
   if (birth.kind === 'bad') return birth.why;
   const { mesh } = birth;
   const lineage = (content: SnapshotContent): LogKeyPort | string => {
-    const found = lineageOf({ crypto, founded: foundedBy(mesh), keys: new VoterLog(crypto, mesh.founders), own: [] }, content);
+    const found = lineageOf(
+      { crypto, founded: foundedBy(mesh), keys: new VoterLog(crypto, mesh.founders), own: [] },
+      content,
+    );
     return typeof found === 'string' ? found : found.keys;
   };
-  const judged = judgeSnapshot({ crypto, mesh: mesh.id, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage }, packed);
+  const judged = judgeSnapshot(
+    { crypto, mesh: mesh.id, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage },
+    packed,
+  );
   if (typeof judged === 'string') return `the snapshot is invalid: ${judged}`;
   const { content, keys, stored } = judged;
   let ledger = decodeLedger(mesh, content.state);
   if (ledger?.halted !== null) return 'the snapshot was written by another version of roboNet';
   for (const sealed of stored.proof) ledger = applyToLedger(crypto, ledger, sealed.entry).ledger;
   const end = stored.proof.at(-1);
-  return { ledger, keys, kept: keptIn(crypto, stored), head: end?.digest ?? content.base.digest, last: end?.entry.index ?? content.base.index };
+  return {
+    ledger,
+    keys,
+    kept: keptIn(crypto, stored),
+    head: end?.digest ?? content.base.digest,
+    last: end?.entry.index ?? content.base.index,
+  };
 }
 
 /** The commands that an entry creates or changes. */
-function commandsBy(crypto: CryptoPort, { ledger, decided, approvals }: AppliedLedger, sealed: SealedEntry): readonly CommandView[] {
+function commandsBy(
+  crypto: CryptoPort,
+  { ledger, decided, approvals }: AppliedLedger,
+  sealed: SealedEntry,
+): readonly CommandView[] {
   if (sealed.entry.kind === ENTRY_KINDS.repair) {
     const stopped = [...ledger.approvals.requests.values()].filter(({ phase }) => phase === 'stopped');
     return [...stopped.map((state) => commandView(ledger, state)), ...repairsIn(crypto, ledger, [sealed])];
   }
   const own = decided[0]?.kind === 'void' ? undefined : soleDecision(ledger, sealed);
-  return [...(own === undefined ? [] : [own]), ...approvals.flatMap((effect) => (effect.kind === 'void' ? [] : [commandView(ledger, effect.state)]))];
+  return [
+    ...(own === undefined ? [] : [own]),
+    ...approvals.flatMap((effect) => (effect.kind === 'void' ? [] : [commandView(ledger, effect.state)])),
+  ];
 }
 
 /** The commands that a snapshot remembers: the newest requests, and every repair. */
@@ -124,7 +159,8 @@ function repairsIn(crypto: CryptoPort, ledger: Ledger, entries: readonly SealedE
   return entries.flatMap((sealed) => {
     const repair = sealed.entry.kind === ENTRY_KINDS.repair ? openRepair(crypto, sealed.entry.body) : undefined;
     if (repair === undefined) return [];
-    const names = (aids: readonly Uint8Array[]): string => aids.map((aid) => namedIn(ledger, aid).name).join(', ') || 'none';
+    const names = (aids: readonly Uint8Array[]): string =>
+      aids.map((aid) => namedIn(ledger, aid).name).join(', ') || 'none';
     const by = namedIn(ledger, repair.heir.aid);
     return {
       ...decidedAlone(ledger, sealed, 'without a quorum'),

@@ -46,7 +46,11 @@ export interface CommandView {
   readonly needed: number;
   readonly given: number;
   readonly voters: number;
-  readonly decisions: readonly (NamedView & { readonly approves: boolean; readonly person: boolean; readonly why: string })[];
+  readonly decisions: readonly (NamedView & {
+    readonly approves: boolean;
+    readonly person: boolean;
+    readonly why: string;
+  })[];
   /** The outcomes that targets have reported. */
   readonly outcomes: readonly (NamedView & { readonly result: 'done' | 'failed' | 'refused'; readonly why: string })[];
   /** The log indexes of the request, and of its certificate or veto. */
@@ -116,7 +120,8 @@ export function orderWords(ledger: Ledger, order: Order): string {
   if (feature !== undefined) return featureText(feature, targets);
   if (order.operation === 'store-write') return storeWriteText(readWords(order.args)?.[0] ?? '');
   const operator = order.operation.startsWith('operator-') ? decodeOperator(order.args) : undefined;
-  if (operator !== undefined) return `${operationOf(order.operation)?.what ?? ''}: ${operator.name} (${operator.role}, ${fingerprintOf(operator.key)})`;
+  if (operator !== undefined)
+    return `${operationOf(order.operation)?.what ?? ''}: ${operator.name} (${operator.role}, ${fingerprintOf(operator.key)})`;
   const detail = detailOf(ledger, order);
   return `${operationOf(order.operation)?.what ?? order.operation}${targets === '' ? '' : `: ${targets}`}${detail === null ? '' : ` (${detail})`}`;
 }
@@ -125,12 +130,16 @@ export function orderWords(ledger: Ledger, order: Order): string {
 function detailOf(ledger: Ledger, order: Order): string | null {
   const quorum = order.operation === 'quorum-set' ? readQuorumArgs(order.args) : undefined;
   if (quorum !== undefined) return `${quorum.command}: ${quorum.quorum ?? 'the default'}`;
-  const site = order.operation === 'federation-create' || order.operation === 'federation-delete' ? readSiteOrder(order.args) : undefined;
+  const site =
+    order.operation === 'federation-create' || order.operation === 'federation-delete'
+      ? readSiteOrder(order.args)
+      : undefined;
   if (site !== undefined) return siteWords(site);
   const pushed = order.operation === 'agent-push' ? readPushArgs(order.args) : undefined;
   if (pushed !== undefined) return `release ${pushed.version}, ${pushed.build}`;
   if (order.operation === 'voter-add') return isSpecialVote(order.args) ? 'as witness' : null;
-  if (operationOf(order.operation)?.runs === 'in-turn') return wordsText(order.operation, readWords(order.args) ?? []) || null;
+  if (operationOf(order.operation)?.runs === 'in-turn')
+    return wordsText(order.operation, readWords(order.args) ?? []) || null;
   const change = changeOf(order);
   switch (change?.kind) {
     case 'bar':

@@ -12,7 +12,10 @@ test('an unknown entry halts the ledger: nothing behind it is applied', () => {
   const mesh = new TestLedger(['ada']);
   mesh.append('from-the-future', Uint8Array.of(1));
   mesh.decide({ kind: 'setting', admission: 'closed' });
-  expect(mesh.ledger).toMatchObject({ halted: expect.stringContaining('entry 2'), registry: { index: 1, admission: 'approve' } });
+  expect(mesh.ledger).toMatchObject({
+    halted: expect.stringContaining('entry 2'),
+    registry: { index: 1, admission: 'approve' },
+  });
 });
 
 test('a new entry kind waits for its mesh version', () => {
@@ -33,12 +36,16 @@ test('a newer snapshot opens halted with its members, and a malformed one does n
   const { ledger } = new TestLedger(['ada', 'bob'], 2);
   const stored = decodeStructure(encodeLedger(ledger)) as object;
   const open = (changes: object) => decodeLedger(ledger.registry.mesh, encodeStructure({ ...stored, ...changes }));
-  expect(open({ version: 99, pools: [1] })).toMatchObject({ halted: expect.stringContaining('99'), registry: { members: ledger.registry.members } });
+  expect(open({ version: 99, pools: [1] })).toMatchObject({
+    halted: expect.stringContaining('99'),
+    registry: { members: ledger.registry.members },
+  });
   for (const key of Object.keys(stored)) expect(open({ [key]: 'wrong' }), key).toBeUndefined();
 });
 
 test('no damaged byte makes the snapshot reader throw', () => {
   const { ledger } = new TestLedger(['ada'], 2);
   const bytes = encodeLedger(ledger);
-  for (const [at, byte] of bytes.entries()) expect(() => decodeLedger(ledger.registry.mesh, bytes.with(at, byte ^ (1 << (at % 8))))).not.toThrow();
+  for (const [at, byte] of bytes.entries())
+    expect(() => decodeLedger(ledger.registry.mesh, bytes.with(at, byte ^ (1 << (at % 8))))).not.toThrow();
 });

@@ -51,13 +51,21 @@ export function entryVersion(kind: string): number | undefined {
 }
 
 /** The refusal for something that needs a newer mesh version; undefined if the mesh has it. */
-export function versionRefusal(version: number, needed: number, what: string): { readonly code: 'RN-MESH-110'; readonly text: string } | undefined {
-  return version >= needed ? undefined : { code: 'RN-MESH-110', text: `${what} needs mesh version ${needed}; this mesh is at version ${version}` };
+export function versionRefusal(
+  version: number,
+  needed: number,
+  what: string,
+): { readonly code: 'RN-MESH-110'; readonly text: string } | undefined {
+  return version >= needed
+    ? undefined
+    : { code: 'RN-MESH-110', text: `${what} needs mesh version ${needed}; this mesh is at version ${version}` };
 }
 
 /** Why this agent cannot follow a mesh of that version; null if it can. */
 export function unsupportedVersion(version: number): string | null {
-  return version <= MESH_VERSION ? null : `the mesh is at version ${version}, and this agent supports up to ${MESH_VERSION}`;
+  return version <= MESH_VERSION
+    ? null
+    : `the mesh is at version ${version}, and this agent supports up to ${MESH_VERSION}`;
 }
 
 export function encodeVersionEntry(version: number): { readonly kind: string; readonly body: Uint8Array } {

@@ -51,7 +51,9 @@ export function changeOf({ operation, args, targets }: Order): LedgerChange | un
   const [change] = KINDS[operation]?.flatMap((kind) => decodeChange(kind, args) ?? []) ?? [];
   if (change === undefined || governedAs(change) !== operation) return undefined;
   const named = targetsOf(change);
-  return named.length === targets.length && named.every((aid, at) => bytesEqual(aid, targets[at] ?? new Uint8Array(0))) ? change : undefined;
+  return named.length === targets.length && named.every((aid, at) => bytesEqual(aid, targets[at] ?? new Uint8Array(0)))
+    ? change
+    : undefined;
 }
 
 function targetsOf(change: LedgerChange): readonly Aid[] {

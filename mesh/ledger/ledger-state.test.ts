@@ -14,7 +14,11 @@ function lived(): TestLedger {
   const mesh = new TestLedger(['ada', 'bob', 'cy', 'dee']);
   mesh.introduce('eve');
   mesh.decide({ kind: 'rename', aid: aidOf('cy'), name: 'cellar' });
-  mesh.certify('ada', { kind: 'settle', aid: aidOf('bob'), machines, by: aidOf('ada'), certificate: null }, ['ada', 'cy', 'dee']);
+  mesh.certify('ada', { kind: 'settle', aid: aidOf('bob'), machines, by: aidOf('ada'), certificate: null }, [
+    'ada',
+    'cy',
+    'dee',
+  ]);
   mesh.certify('bob', { kind: 'setting', admission: 'closed' }, ['ada', 'cy', 'dee']);
   mesh.ask('cy', { operation: 'policy-set', args: new Uint8Array(3), targets: [] });
   return mesh;
@@ -24,15 +28,25 @@ test('C-49: a ledger survives as bytes, and goes on as if nothing had been', () 
   const { ledger, entries } = lived();
   const read = decodeLedger(ledger.registry.mesh, encodeLedger(ledger))!;
   expect(encodeLedger(read)).toEqual(encodeLedger(ledger));
-  expect([...read.registry.members.values()].map(({ name }) => name)).toEqual([...ledger.registry.members.values()].map(({ name }) => name));
+  expect([...read.registry.members.values()].map(({ name }) => name)).toEqual(
+    [...ledger.registry.members.values()].map(({ name }) => name),
+  );
   const next = { ...entries.at(-1)!.entry, index: entries.length + 1, kind: 'raft-noop', body: new Uint8Array(0) };
-  expect(encodeLedger(applyToLedger(crypto, read, next).ledger)).toEqual(encodeLedger(applyToLedger(crypto, ledger, next).ledger));
+  expect(encodeLedger(applyToLedger(crypto, read, next).ledger)).toEqual(
+    encodeLedger(applyToLedger(crypto, ledger, next).ledger),
+  );
 });
 
 test('C-49: what outlives a snapshot: who signs, what waits, and a settlement with what proves it', () => {
   const { ledger, entries } = lived();
   const kept = entries.filter(({ entry }) => outlives(ledger)(entry));
-  expect(kept.map(({ entry }) => entry.kind)).toEqual(['genesis', 'voter', 'approval-request', 'approval-commit', 'approval-request']);
+  expect(kept.map(({ entry }) => entry.kind)).toEqual([
+    'genesis',
+    'voter',
+    'approval-request',
+    'approval-commit',
+    'approval-request',
+  ]);
   const settled = ledger.registry.settled.get(hex(machines.copy))!.index;
   const proof = entriesBehind(ledger, (index) => kept.find(({ entry }) => entry.index === index), settled);
   expect(proof).toHaveLength(2);
@@ -40,7 +54,8 @@ test('C-49: what outlives a snapshot: who signs, what waits, and a settlement wi
 });
 
 test('a version 1 ledger has the bytes that version 1 agents compute', () => {
-  expect({ form: lived().ledger.version, digest: hex(crypto.sha256(encodeLedger(lived().ledger))) }).toMatchInlineSnapshot(`
+  expect({ form: lived().ledger.version, digest: hex(crypto.sha256(encodeLedger(lived().ledger))) })
+    .toMatchInlineSnapshot(`
     {
       "digest": "49c4d81ce08fcb532f24fa5c7aecb8767523dc6dd68cf9671cfc14e19d1f21bf",
       "form": 1,
@@ -57,7 +72,13 @@ test('invitations, too, have the form that they had: the oldest closed ones forg
   }
   const bytes = encodeLedger(mesh.ledger);
   const read = decodeLedger(mesh.ledger.registry.mesh, bytes)!;
-  expect([0, 1, 1_029].map((at) => read.registry.tokens.has(hex(bytesFor(`invitation ${at}`, 8))))).toEqual([true, false, true]);
+  expect([0, 1, 1_029].map((at) => read.registry.tokens.has(hex(bytesFor(`invitation ${at}`, 8))))).toEqual([
+    true,
+    false,
+    true,
+  ]);
   expect(hex(encodeLedger(read))).toBe(hex(bytes));
-  expect(hex(crypto.sha256(bytes))).toMatchInlineSnapshot(`"1d23775e7fba1137f746f35fcdcbe204c6a2f214a3f4e1a4a865d3c5ce80895d"`);
+  expect(hex(crypto.sha256(bytes))).toMatchInlineSnapshot(
+    `"1d23775e7fba1137f746f35fcdcbe204c6a2f214a3f4e1a4a865d3c5ce80895d"`,
+  );
 });

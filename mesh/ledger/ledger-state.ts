@@ -27,7 +27,9 @@ export function decodeLedger(mesh: Mesh, bytes: Uint8Array): Ledger | undefined 
 export function outlives({ registry, approvals }: Ledger): (entry: LogEntry) => boolean {
   const shown = new Set([...registry.settled.values()].map(({ index }) => index));
   const requests = [...approvals.requests.values()];
-  const asked = requests.filter(({ phase, decided }) => phase === 'open' || phase === 'certified' || (decided !== null && shown.has(decided.index)));
+  const asked = requests.filter(
+    ({ phase, decided }) => phase === 'open' || phase === 'certified' || (decided !== null && shown.has(decided.index)),
+  );
   const cited = new Set([...shown, ...asked.map(({ index }) => index)]);
   return ({ kind, index }) => LINEAGE.has(kind) || cited.has(index);
 }

@@ -12,9 +12,27 @@ import { applyToLedger, foundLedger } from './ledger.ts';
 
 const THREE = ['ada', 'bob', 'cy'];
 const by = aidOf('ada');
-const voterToken = { kind: 'token', tokenId: bytesFor('token', 8), expiresAt: WALL + 60_000, uses: 1, role: 'voter', label: null, hardware: null, by } as const;
+const voterToken = {
+  kind: 'token',
+  tokenId: bytesFor('token', 8),
+  expiresAt: WALL + 60_000,
+  uses: 1,
+  role: 'voter',
+  label: null,
+  hardware: null,
+  by,
+} as const;
 const bar = (name: string, cause: 'owner' | 'equivocation' = 'owner') =>
-  ({ kind: 'bar', aid: aidOf(name), cause, evidence: bytesFor('proof', 32), binding: null, reason: 'gone', by, certificate: null }) as const;
+  ({
+    kind: 'bar',
+    aid: aidOf(name),
+    cause,
+    evidence: bytesFor('proof', 32),
+    binding: null,
+    reason: 'gone',
+    by,
+    certificate: null,
+  }) as const;
 const forget = (name: string) => ({ kind: 'remove', aid: aidOf(name), how: 'forget', by }) as const;
 
 /** A mesh of these founders in which `dee` is a member without a vote. */
@@ -44,7 +62,13 @@ const GOVERNED: readonly (readonly [string, LedgerChange, string])[] = [
   ['bars a member for a proof that it does not show', bar('dee', 'equivocation'), 'barred'],
   [
     'says which machine is a copy',
-    { kind: 'settle', aid: aidOf('dee'), machines: { copy: bytesFor('a', 32), original: bytesFor('b', 32) }, by, certificate: null },
+    {
+      kind: 'settle',
+      aid: aidOf('dee'),
+      machines: { copy: bytesFor('a', 32), original: bytesFor('b', 32) },
+      by,
+      certificate: null,
+    },
     'settled',
   ],
   ['opens the mesh to everybody', { kind: 'setting', admission: 'open' }, 'setting'],
@@ -91,7 +115,11 @@ describe('Q-21: a leader alone', () => {
 });
 
 describe('Q-22: a say', () => {
-  const votes = (operation: 'voter-add' | 'voter-remove', name: string) => ({ operation, args: Uint8Array.of(0xc0), targets: [aidOf(name)] });
+  const votes = (operation: 'voter-add' | 'voter-remove', name: string) => ({
+    operation,
+    args: Uint8Array.of(0xc0),
+    targets: [aidOf(name)],
+  });
 
   test('comes with a vote that was approved, at once where it votes already, and goes the same way', () => {
     const mesh = meshWithGuest(THREE);
@@ -150,7 +178,9 @@ describe('a certified decision', () => {
       const operation = governedAs(change)!;
       const order = orderOf(change, operation);
       expect(changeOf(order)).toEqual(change);
-      expect(changeOf({ ...order, operation: operation === 'member-bar' ? 'member-convict' : 'member-bar' })).toBeUndefined();
+      expect(
+        changeOf({ ...order, operation: operation === 'member-bar' ? 'member-convict' : 'member-bar' }),
+      ).toBeUndefined();
       expect(changeOf({ ...order, targets: [aidOf('eve')] })).toBeUndefined();
     }
   });
@@ -167,7 +197,8 @@ describe('a certified decision', () => {
 
 test('C-62: a leader gets no voter into quarantine by writing it down as a learner first', () => {
   const mesh = meshWithGuest(THREE);
-  const suspend = (name: string): string => mesh.decide({ kind: 'suspend', aid: aidOf(name), other: aidOf('eve'), tokenId: bytesFor('token', 8) });
+  const suspend = (name: string): string =>
+    mesh.decide({ kind: 'suspend', aid: aidOf(name), other: aidOf('eve'), tokenId: bytesFor('token', 8) });
   mesh.vote(['ada', 'bob'], ['cy']);
   expect([suspend('cy'), suspend('dee')]).toEqual(['void: a voter cannot be suspended', 'suspended']);
 });

@@ -20,7 +20,13 @@ import { applySites } from '#mesh/federation/apply.ts';
 import { readSiteOrder } from '#mesh/federation/site-order.ts';
 import { NO_SITES, siteFault, type Sites, withoutSite, withSite } from '#mesh/federation/sites.ts';
 import { type AidText, aidText } from '#mesh/hcth/identity-text.ts';
-import { decodeVersionEntry, entryVersion, unsupportedVersion, VERSION_ENTRY, versionRefusal } from './entry-versions.ts';
+import {
+  decodeVersionEntry,
+  entryVersion,
+  unsupportedVersion,
+  VERSION_ENTRY,
+  versionRefusal,
+} from './entry-versions.ts';
 import { changeOf, governedAs } from './governed.ts';
 import { repaired } from './repaired.ts';
 import { isSpecialVote } from './vote-args.ts';
@@ -74,7 +80,11 @@ export function foundLedger(mesh: Mesh): Ledger {
 }
 
 /** Who may approve now. */
-export function electorateOf({ registry, approvers, version }: Pick<Ledger, 'registry' | 'approvers' | 'version'>): Electorate {
+export function electorateOf({
+  registry,
+  approvers,
+  version,
+}: Pick<Ledger, 'registry' | 'approvers' | 'version'>): Electorate {
   const keyOf: Electorate['keyOf'] = (aid) => {
     const text = aidText(aid);
     return registry.members.get(text)?.suspended === null ? registry.voterLogs.get(text)?.signKey : undefined;
@@ -98,7 +108,11 @@ export function applyToLedger(crypto: CryptoPort, ledger: Ledger, entry: LedgerE
   if (gated !== undefined) return gated;
   if (entry.kind === ENTRY_KINDS.repair) {
     const after = repaired(crypto, ledger, entry);
-    return { decided: [], approvals: [], ...(typeof after === 'string' ? { ledger, refused: after } : { ledger: { ...ledger, ...after } }) };
+    return {
+      decided: [],
+      approvals: [],
+      ...(typeof after === 'string' ? { ledger, refused: after } : { ledger: { ...ledger, ...after } }),
+    };
   }
   const sites = applySites(crypto, ledger.sites, electorateOf(ledger).voters, entry);
   const own = applyOwn(crypto, sites === null ? ledger : { ...ledger, sites: sites.sites }, entry);
@@ -127,14 +141,17 @@ function applyVersionRules(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntr
   const halt = (halted: string): AppliedLedger => ({ ledger: { ...ledger, halted }, decided: [], approvals: [] });
   if (ledger.halted !== null) return halt(ledger.halted);
   const needed = entryVersion(entry.kind);
-  if (needed === undefined) return halt(`log entry ${entry.index} has the kind "${entry.kind}", which this agent does not know`);
+  if (needed === undefined)
+    return halt(`log entry ${entry.index} has the kind "${entry.kind}", which this agent does not know`);
   const early = versionRefusal(ledger.version, needed, entry.kind);
   if (early !== undefined) return { ...skipInLedger(crypto, ledger, entry), refused: early.text };
   if (entry.kind !== VERSION_ENTRY) return undefined;
   const version = decodeVersionEntry(entry.body);
   if (version === undefined) return halt(`log entry ${entry.index} names a mesh version that this agent cannot read`);
   const unsupported = unsupportedVersion(version);
-  return unsupported === null ? skipInLedger(crypto, { ...ledger, version: Math.max(ledger.version, version) }, entry) : halt(unsupported);
+  return unsupported === null
+    ? skipInLedger(crypto, { ...ledger, version: Math.max(ledger.version, version) }, entry)
+    : halt(unsupported);
 }
 
 interface ApplyResult<Effect> {
@@ -151,7 +168,8 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Apply
     effect: { kind: 'void', change: kind, why },
   });
   // Use the approved voters, because a leader can change the Raft configuration alone (C-62).
-  if (change?.kind === 'suspend' && approvers.granted.has(aidText(change.aid))) return refused(change.kind, 'a voter cannot be suspended');
+  if (change?.kind === 'suspend' && approvers.granted.has(aidText(change.aid)))
+    return refused(change.kind, 'a voter cannot be suspended');
   const operation = change === undefined || approvers.heard.size <= 1 ? null : governedAs(change);
   if (change !== undefined && operation !== null) {
     const voters = electorateOf(ledger).voters.length;
@@ -160,24 +178,46 @@ function applyOwn(crypto: CryptoPort, ledger: Ledger, entry: LedgerEntry): Apply
   }
   const applied = applyEntry(crypto, registry, entry);
   const config = entry.kind === ENTRY_KINDS.config ? decodeConfiguration(entry.body) : undefined;
-  if (config === undefined) return { ledger: withoutRemoved({ ...ledger, registry: applied.registry }, applied.effect), effect: applied.effect };
+  if (config === undefined)
+    return {
+      ledger: withoutRemoved({ ...ledger, registry: applied.registry }, applied.effect),
+      effect: applied.effect,
+    };
   const promoted = config.learners.flatMap(({ id, promote }) => (promote ? [id] : []));
   const named = { voters: config.voters, promoted };
   return {
-    ledger: { ...ledger, registry: withVoters(applied.registry, config.voters, entry.at), approvers: followVoters(approvers, named) },
+    ledger: {
+      ...ledger,
+      registry: withVoters(applied.registry, config.voters, entry.at),
+      approvers: followVoters(approvers, named),
+    },
     effect: applied.effect,
   };
 }
 
 /** Applies a certified command that takes effect in the ledger. */
-function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, entry: LedgerEntry): ApplyResult<EntryEffect | null> {
+function carryOut(
+  crypto: CryptoPort,
+  ledger: Ledger,
+  { order }: RequestState,
+  entry: LedgerEntry,
+): ApplyResult<EntryEffect | null> {
   const names = order.targets.map(aidText);
   if (order.operation === 'voter-add') {
     // A target may have been quarantined while the request was pending (C-62).
-    const held = names.flatMap((text) => ledger.registry.members.get(text) ?? []).find((member) => effectiveRole(member) === 'quarantine');
-    if (held !== undefined) return { ledger, effect: { kind: 'void', change: 'setting', why: `${held.name} is in quarantine and cannot become a voter` } };
+    const held = names
+      .flatMap((text) => ledger.registry.members.get(text) ?? [])
+      .find((member) => effectiveRole(member) === 'quarantine');
+    if (held !== undefined)
+      return {
+        ledger,
+        effect: { kind: 'void', change: 'setting', why: `${held.name} is in quarantine and cannot become a voter` },
+      };
     const voters: readonly AidText[] = votersOf(ledger.registry).map(({ text }) => text);
-    return { ledger: { ...ledger, approvers: grantApprovers(ledger.approvers, names, voters, isSpecialVote(order.args)) }, effect: null };
+    return {
+      ledger: { ...ledger, approvers: grantApprovers(ledger.approvers, names, voters, isSpecialVote(order.args)) },
+      effect: null,
+    };
   }
   if (order.operation === 'voter-remove') {
     const approvers = silence(ledger.approvers, names, isSpecialVote(order.args));
@@ -192,21 +232,39 @@ function carryOut(crypto: CryptoPort, ledger: Ledger, { order }: RequestState, e
     return { ledger: { ...ledger, approvals: { ...ledger.approvals, operators } }, effect: null };
   }
   if (['quorum-set', 'store-write'].includes(order.operation)) return { ledger, effect: null };
-  if (order.operation === 'federation-create' || order.operation === 'federation-delete') return federate(ledger, order, entry);
+  if (order.operation === 'federation-create' || order.operation === 'federation-delete')
+    return federate(ledger, order, entry);
   const change = changeOf(order);
   if (change === undefined)
-    return { ledger, effect: { kind: 'void', change: 'setting', why: `${order.operation} names nothing that this version could change` } };
+    return {
+      ledger,
+      effect: {
+        kind: 'void',
+        change: 'setting',
+        why: `${order.operation} names nothing that this version could change`,
+      },
+    };
   const { registry, effect } = applyDecision(crypto, ledger.registry, change, entry);
   return { ledger: withoutRemoved({ ...ledger, registry }, effect), effect };
 }
 
-function federate(ledger: Ledger, { operation, args }: RequestState['order'], { index, at }: LedgerEntry): ApplyResult<EntryEffect | null> {
+function federate(
+  ledger: Ledger,
+  { operation, args }: RequestState['order'],
+  { index, at }: LedgerEntry,
+): ApplyResult<EntryEffect | null> {
   const site = readSiteOrder(args);
-  const refused = (why: string): ApplyResult<EntryEffect> => ({ ledger, effect: { kind: 'void', change: 'setting', why } });
+  const refused = (why: string): ApplyResult<EntryEffect> => ({
+    ledger,
+    effect: { kind: 'void', change: 'setting', why },
+  });
   if (site === undefined) return refused('it names no mesh that this version understands');
-  if (operation === 'federation-delete') return { ledger: { ...ledger, sites: withoutSite(ledger.sites, site.aid) }, effect: null };
+  if (operation === 'federation-delete')
+    return { ledger: { ...ledger, sites: withoutSite(ledger.sites, site.aid) }, effect: null };
   const fault = siteFault(ledger.sites, site);
-  return fault === undefined ? { ledger: { ...ledger, sites: withSite(ledger.sites, site, index, at) }, effect: null } : refused(fault);
+  return fault === undefined
+    ? { ledger: { ...ledger, sites: withSite(ledger.sites, site, index, at) }, effect: null }
+    : refused(fault);
 }
 
 function withoutRemoved(ledger: Ledger, effect: EntryEffect): Ledger {

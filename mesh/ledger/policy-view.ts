@@ -43,6 +43,17 @@ export function policyView(ledger: Ledger): PolicyView {
     const needed = neededFor(approvals, { operation: name }, voters);
     return { name, risk, what, needed, set: approvals.quorums.has(name) || approvals.quorums.has(risk), person };
   });
-  const decisions = quorumOf({ voters: votersOf(registry).map(({ text }) => text), learners: [], quorum: approvals.quorums.get(LOG_QUORUM) ?? null });
-  return { admission: registry.admission, rights: registry.strict ? 'strict' : 'admission', voters, decisions, admins: adminsNeeded(approvals), commands };
+  const decisions = quorumOf({
+    voters: votersOf(registry).map(({ text }) => text),
+    learners: [],
+    quorum: approvals.quorums.get(LOG_QUORUM) ?? null,
+  });
+  return {
+    admission: registry.admission,
+    rights: registry.strict ? 'strict' : 'admission',
+    voters,
+    decisions,
+    admins: adminsNeeded(approvals),
+    commands,
+  };
 }

@@ -29,7 +29,8 @@ export function repaired(
   const sealed = seal === undefined ? before : sealRotations(crypto, before.registry, heir.aid, seal.events, entry.at);
   if (typeof sealed === 'string') return sealed;
   const member = memberOf(sealed.registry, heir.aid);
-  if (member === undefined || !bytesEqual(member.establishment, heir.head)) return 'the repairing node is not a member, or has other keys';
+  if (member === undefined || !bytesEqual(member.establishment, heir.head))
+    return 'the repairing node is not a member, or has other keys';
   const role = effectiveRole(member);
   if (role !== 'member' && role !== 'voter') return `${member.name} is ${role} and cannot vote`;
   const { text } = member;
@@ -37,7 +38,11 @@ export function repaired(
   for (const state of before.approvals.requests.values())
     if (state.phase === 'open' || state.phase === 'certified') approvals = withoutEffect(approvals, state);
   return {
-    registry: { ...withVoters(sealed.registry, [text], entry.at), index: entry.index, voterLogs: new Map([[text, heir]]) },
+    registry: {
+      ...withVoters(sealed.registry, [text], entry.at),
+      index: entry.index,
+      voterLogs: new Map([[text, heir]]),
+    },
     approvals,
     approvers: { ...firstApprovers([text]), declined: silence(before.approvers, [text]).declined },
   };

@@ -33,7 +33,12 @@ export function previewOrder(ledger: Ledger, entry: RequestEntry, wall: Millis, 
   const { order, request } = entry;
   const electorate = electorateOf(ledger);
   const voters = electorate.voters.length;
-  const decided = { set: { digest: request.digest, decisions: [] }, term: 0, index: ledger.approvals.index + 1, at: wall };
+  const decided = {
+    set: { digest: request.digest, decisions: [] },
+    term: 0,
+    index: ledger.approvals.index + 1,
+    at: wall,
+  };
   const state: RequestState = {
     ...entry,
     index: decided.index,
@@ -61,7 +66,9 @@ export function previewOrder(ledger: Ledger, entry: RequestEntry, wall: Millis, 
   const admins = adminsNeeded(ledger.approvals);
   const decidesAlone = admins === 1 && voters === 1 && voterOf(electorate, request.host) !== undefined;
   const steps = operationOf(order.operation)?.runs === 'in-turn' ? order.targets : [];
-  const waits = steps.flatMap((target) => waitingFor(ledger, { ...state, order: { ...order, targets: [target] } }, isUp) ?? []);
+  const waits = steps.flatMap(
+    (target) => waitingFor(ledger, { ...state, order: { ...order, targets: [target] } }, isUp) ?? [],
+  );
   return {
     what: orderWords(ledger, order),
     needed: neededForRequest(ledger.approvals, order, voters) ?? 0,
@@ -80,6 +87,7 @@ export function waitingFor(ledger: Ledger, state: RequestState, isUp: IsUp): str
   if (!isUp(target)) return `${name(target)} to come back online`;
   const blocker = blockerOf(ledger.approvals, electorateOf(ledger), state, isUp);
   if (blocker === undefined) return null;
-  if (blocker.kind === 'request') return `request ${requestText(blocker.earlier.request.id)} (${orderWords(ledger, blocker.earlier.order)})`;
+  if (blocker.kind === 'request')
+    return `request ${requestText(blocker.earlier.request.id)} (${orderWords(ledger, blocker.earlier.order)})`;
   return `${blocker.offline.map(name).join(' or ')}: ${state.order.operation === 'reboot' ? 'rebooting' : 'shutting down'} ${name(target)} now would lose quorum`;
 }

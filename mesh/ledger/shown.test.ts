@@ -34,7 +34,13 @@ describe('a settlement shown outside the ledger', () => {
     expect(judge(shown(former.signKey))).toEqual(settlement);
     expect(judge(shown(crypto.signKey(bytesFor('stranger', 32))))).toBe(undefined);
     expect(judge(shown(former.signKey, aidOf('bob')))).toBe(undefined);
-    const next = rotateIdentity(crypto, former.established, former.nextSeed!, former.signKey, bytesFor('rotation', ROTATION_RANDOM_BYTES));
+    const next = rotateIdentity(
+      crypto,
+      former.established,
+      former.nextSeed!,
+      former.signKey,
+      bytesFor('rotation', ROTATION_RANDOM_BYTES),
+    );
     if (next.kind !== 'rotated') throw new Error(next.why);
     mesh.decide(decideSeal(mesh.ledger.registry, next.identity.established)!);
     expect(judge(shown(former.signKey))).toBe(undefined);
@@ -43,7 +49,8 @@ describe('a settlement shown outside the ledger', () => {
 
   test('Q-21: of three voters it takes the request and the approval of two; one alone settles nothing', () => {
     const mesh = new TestLedger(['ada', 'bob', 'cy', 'dee']);
-    const behind = (): readonly SignedObject[] => entriesBehind(mesh.ledger, (index) => mesh.entries[index - 1], mesh.entries.length);
+    const behind = (): readonly SignedObject[] =>
+      entriesBehind(mesh.ledger, (index) => mesh.entries[index - 1], mesh.entries.length);
     expect(decisionShown(crypto, mesh.ledger, [shown(identityOf('ada').signKey)])).toBe(undefined);
     mesh.certify('ada', settlement, ['ada', 'cy']);
     expect(decisionShown(crypto, mesh.ledger, behind())).toBe(undefined);

@@ -16,25 +16,38 @@ import { changeOf, governedAs } from './governed.ts';
 import { electorateOf, type Ledger } from './ledger.ts';
 
 /** The entries that prove the change at a log index, in order. */
-export function entriesBehind({ approvals }: Ledger, entryAt: (index: number) => SealedEntry | undefined, index: number): readonly SignedObject[] {
+export function entriesBehind(
+  { approvals }: Ledger,
+  entryAt: (index: number) => SealedEntry | undefined,
+  index: number,
+): readonly SignedObject[] {
   const decided = entryAt(index);
   if (decided === undefined) return [];
   const set = decided.entry.kind === APPROVAL_ENTRIES.commit ? decodeDecisions(decided.entry.body) : undefined;
   const request = set === undefined ? undefined : entryAt(requestByDigest(approvals, set.digest)?.index ?? 0);
-  return [...(request === undefined ? [] : [request]), decided].map(({ bytes, signature }) => ({ body: bytes, sig: signature }));
+  return [...(request === undefined ? [] : [request]), decided].map(({ bytes, signature }) => ({
+    body: bytes,
+    sig: signature,
+  }));
 }
 
 /**
  * The change that the entries prove. Undefined if they lack the required approval, or are not signed with voters' current keys; a replaced key may be stolen
  * (H-42, A-40).
  */
-export function decisionShown(crypto: CryptoPort, ledger: Ledger, shown: readonly SignedObject[]): LedgerChange | undefined {
+export function decisionShown(
+  crypto: CryptoPort,
+  ledger: Ledger,
+  shown: readonly SignedObject[],
+): LedgerChange | undefined {
   const entries = shown.flatMap((object) => signedEntry(crypto, ledger, object) ?? []);
   const [first, second] = entries;
   if (first === undefined) return undefined;
   if (second === undefined) {
     const change = decodeChange(first.kind, first.body);
-    return change !== undefined && (governedAs(change) === null || ledger.approvers.heard.size === 1) ? change : undefined;
+    return change !== undefined && (governedAs(change) === null || ledger.approvers.heard.size === 1)
+      ? change
+      : undefined;
   }
   const asked = decodeRequestEntry(crypto, first.body);
   const certificate = second.kind === APPROVAL_ENTRIES.commit ? decodeDecisions(second.body) : undefined;
@@ -42,7 +55,16 @@ export function decisionShown(crypto: CryptoPort, ledger: Ledger, shown: readonl
   const electorate = electorateOf(ledger);
   const needed = neededForRequest(ledger.approvals, asked.order, electorate.voters.length);
   const { index, at } = second;
-  const verdict = verifyCertificate({ crypto, ...asked, certificate, electorate, needed, requestedAt: first.at, index, at });
+  const verdict = verifyCertificate({
+    crypto,
+    ...asked,
+    certificate,
+    electorate,
+    needed,
+    requestedAt: first.at,
+    index,
+    at,
+  });
   return verdict.kind === 'approved' ? changeOf(asked.order) : undefined;
 }
 

@@ -2,7 +2,22 @@
  * The stored format of the ledger. The quoted keys and values are on users' disks, and voters compare digests of these bytes:
  * never change one. Add a field with `added`, under a new mesh version.
  */
-import { added, bytes, type Codec, converted, flag, listOf, mapOf, nullable, number, oneOf, record, setOf, text, union } from '#core/msgpack/schema.ts';
+import {
+  added,
+  bytes,
+  type Codec,
+  converted,
+  flag,
+  listOf,
+  mapOf,
+  nullable,
+  number,
+  oneOf,
+  record,
+  setOf,
+  text,
+  union,
+} from '#core/msgpack/schema.ts';
 import type { Mesh } from '#mesh/admission/genesis.ts';
 import type { AdmissionWay } from '#mesh/admission/membership-record.ts';
 import type { Ban, Member, Registry, RemovedIdentity, TokenState } from '#mesh/admission/registry.ts';
@@ -60,7 +75,10 @@ const member = record<Member>({
   rotatedAt: ['rotatedAt', nullable(number)],
   admittedAt: ['admittedAt', number],
   admittedIndex: ['admittedIndex', number],
-  suspended: ['suspended', nullable(record({ other: ['other', bytes], tokenId: ['tokenId', bytes], since: ['since', number] }))],
+  suspended: [
+    'suspended',
+    nullable(record({ other: ['other', bytes], tokenId: ['tokenId', bytes], since: ['since', number] })),
+  ],
   admission: added(2, 'admission', nullable(oneOf(...ADMISSION_KINDS)), null),
   grants: added(2, 'grants', listOf(oneOf(...GRANTS)), []),
 });
@@ -122,7 +140,17 @@ const removed = record<RemovedIdentity>({
 });
 
 const scores = record<MeshScores>({
-  reports: ['reports', mapOf(text, record({ incarnation: ['incarnation', number], serial: ['serial', number], scores: ['scores', mapOf(text, number)] }))],
+  reports: [
+    'reports',
+    mapOf(
+      text,
+      record({
+        incarnation: ['incarnation', number],
+        serial: ['serial', number],
+        scores: ['scores', mapOf(text, number)],
+      }),
+    ),
+  ],
   fellAt: ['fellAt', mapOf(text, number)],
 });
 
@@ -193,9 +221,17 @@ const outcome = record<Outcome>({
   object: ['object', signed],
 });
 
-const signer = record<Signer>({ operator: ['operator', nullable(text)], key: ['key', bytes], signature: ['signature', bytes] });
+const signer = record<Signer>({
+  operator: ['operator', nullable(text)],
+  key: ['key', bytes],
+  signature: ['signature', bytes],
+});
 
-const operator = record<Operator>({ name: ['name', text], role: ['role', oneOf('admin', 'user', 'viewer')], key: ['key', bytes] });
+const operator = record<Operator>({
+  name: ['name', text],
+  role: ['role', oneOf('admin', 'user', 'viewer')],
+  key: ['key', bytes],
+});
 
 const requestState = record<RequestState>({
   request: ['request', request],
@@ -271,7 +307,15 @@ const outboundRequest = record<Asked>({
   job: ['job', text],
   by: ['by', bytes],
   at: ['at', number],
-  answer: ['answer', nullable(record({ content: ['content', union<Exclude<FederationContent, { kind: 'ask' }>>({ done, refused })], at: ['at', number] }))],
+  answer: [
+    'answer',
+    nullable(
+      record({
+        content: ['content', union<Exclude<FederationContent, { kind: 'ask' }>>({ done, refused })],
+        at: ['at', number],
+      }),
+    ),
+  ],
 });
 
 const inboundRequest = record<InboundRequest>({

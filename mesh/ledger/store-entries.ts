@@ -12,17 +12,29 @@ import type { AppliedLedger, Ledger, LedgerEntry } from './ledger.ts';
 export const STORE_VERSION = 2;
 
 /** Call with the result of applying the same entry to the ledger. */
-export function applyToStore(crypto: CryptoPort, store: StoreState, entry: LedgerEntry, { ledger, approvals }: AppliedLedger): void {
+export function applyToStore(
+  crypto: CryptoPort,
+  store: StoreState,
+  entry: LedgerEntry,
+  { ledger, approvals }: AppliedLedger,
+): void {
   if (ledger.halted !== null || ledger.version < STORE_VERSION) return;
   const decoded = entry.kind === STORE_ENTRY ? decodeStoreEntry(entry.body) : undefined;
   if (decoded !== undefined) store.applyEntry(decoded, (id) => ledger.registry.members.get(id));
   for (const effect of approvals)
-    if (effect.kind === 'done' && effect.state.order.operation === 'store-write') applyApproved(crypto, store, readWords(effect.state.order.args) ?? []);
+    if (effect.kind === 'done' && effect.state.order.operation === 'store-write')
+      applyApproved(crypto, store, readWords(effect.state.order.args) ?? []);
 }
 
 /** Separates the store from a ledger that was read from a snapshot. */
-export function detachStore({ storeSnapshot, ...ledger }: Ledger): { readonly ledger: Ledger; readonly store: StoreState } {
+export function detachStore({ storeSnapshot, ...ledger }: Ledger): {
+  readonly ledger: Ledger;
+  readonly store: StoreState;
+} {
   const store = decodeStore(storeSnapshot ?? new Uint8Array(0));
   if (store !== undefined) return { ledger, store };
-  return { ledger: { ...ledger, halted: ledger.halted ?? 'this agent cannot read the store in the snapshot' }, store: new StoreState() };
+  return {
+    ledger: { ...ledger, halted: ledger.halted ?? 'this agent cannot read the store in the snapshot' },
+    store: new StoreState(),
+  };
 }

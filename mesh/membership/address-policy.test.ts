@@ -17,7 +17,18 @@ describe('address policy', () => {
     ]) {
       expect(isLocalAddress(host), host).toBe(true);
     }
-    for (const host of ['8.8.8.8', '172.32.0.1', '192.169.0.1', '2001:db8::1', '::ffff:8.8.8.8', 'example.org', 'pi.local', '256.1.1.1', '', '10.0.0']) {
+    for (const host of [
+      '8.8.8.8',
+      '172.32.0.1',
+      '192.169.0.1',
+      '2001:db8::1',
+      '::ffff:8.8.8.8',
+      'example.org',
+      'pi.local',
+      '256.1.1.1',
+      '',
+      '10.0.0',
+    ]) {
       expect(isLocalAddress(host), host).toBe(false);
     }
   });
@@ -27,7 +38,17 @@ describe('address policy', () => {
     expect(parseAddress('pi-3.local', 7411)).toEqual({ host: 'pi-3.local', port: 7411 });
     expect(parseAddress('[fe80::1%eth0]:99', 7411)).toEqual({ host: 'fe80::1%eth0', port: 99 });
     expect(parseAddress('fe80::1', 7411)).toEqual({ host: 'fe80::1', port: 7411 });
-    for (const text of ['', '10.0.0.1:0', '10.0.0.1:70000', 'a b', '; rm -rf /', '[::1', '[%eth0]:7', '%eth0:7411', '[kitchen]:7'])
+    for (const text of [
+      '',
+      '10.0.0.1:0',
+      '10.0.0.1:70000',
+      'a b',
+      '; rm -rf /',
+      '[::1',
+      '[%eth0]:7',
+      '%eth0:7411',
+      '[kitchen]:7',
+    ])
       expect(parseAddress(text, 7411), text).toBeUndefined();
   });
 

@@ -21,7 +21,8 @@ const IPV6_LITERAL = /^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(?:%[A-Za-z0-
 /** Parse `host:port`, `[v6]:port` or a bare host with a default port; `undefined` where it is none of these. */
 export function parseAddress(text: string, portDefault: number): Address | undefined {
   const bracketed = /^\[([^\]]+)\](?::(\d{1,5}))?$/.exec(text);
-  if (bracketed?.[1] !== undefined) return IPV6_LITERAL.test(bracketed[1]) ? withPort(bracketed[1], bracketed[2], portDefault) : undefined;
+  if (bracketed?.[1] !== undefined)
+    return IPV6_LITERAL.test(bracketed[1]) ? withPort(bracketed[1], bracketed[2], portDefault) : undefined;
   if (IPV6_LITERAL.test(text)) return withPort(text, undefined, portDefault);
   const plain = /^([A-Za-z0-9._-]{1,253})(?::(\d{1,5}))?$/.exec(text);
   return plain?.[1] === undefined ? undefined : withPort(plain[1], plain[2], portDefault);
@@ -50,7 +51,11 @@ export function isLocalAddress(host: string): boolean {
 /** Whether an address that a member reports may be dialled. A LAN or VPN can also use a public range, and Yggdrasil uses 200::/7. */
 export function isDialable(host: string, own: readonly Address[]): boolean {
   const text = literal(host);
-  return isLocalAddress(host) || (text !== undefined && (/^[23][\da-f]{2}:/.test(text) || own.some((address) => linkOf(address.host) === linkOf(text))));
+  return (
+    isLocalAddress(host) ||
+    (text !== undefined &&
+      (/^[23][\da-f]{2}:/.test(text) || own.some((address) => linkOf(address.host) === linkOf(text))))
+  );
 }
 
 function ipv4(host: string): readonly number[] | undefined {
@@ -64,7 +69,9 @@ function isLocalIpv4(parts: readonly number[]): boolean {
   const [a = 0, b = 0] = parts;
   // Tailscale, NetBird and Nebula use 100.64.0.0/10.
   if (a === 100) return b >= 64 && b <= 127;
-  return a === 10 || a === 127 || (a === 172 && b >= 16 && b <= 31) || (a === 192 && b === 168) || (a === 169 && b === 254);
+  return (
+    a === 10 || a === 127 || (a === 172 && b >= 16 && b <= 31) || (a === 192 && b === 168) || (a === 169 && b === 254)
+  );
 }
 
 /**

@@ -74,7 +74,8 @@ describe('dial plan', () => {
 
   it('hints are bounded, the oldest goes first', () => {
     const plan = new DialPlan('a', createRng('1'));
-    for (let index = 0; index <= MEMBERSHIP_LIMITS.hintsMax; index += 1) plan.addHint({ host: '10.0.0.1', port: 1_000 + index }, index);
+    for (let index = 0; index <= MEMBERSHIP_LIMITS.hintsMax; index += 1)
+      plan.addHint({ host: '10.0.0.1', port: 1_000 + index }, index);
     const ports = plan.due(10_000).map((dial) => dial.address.port);
     expect(ports).toHaveLength(MEMBERSHIP_LIMITS.dialsMax);
     expect(ports).not.toContain(1_000);

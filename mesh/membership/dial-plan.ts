@@ -8,7 +8,9 @@ import { type Address, addressText } from './address-policy.ts';
 import { MEMBERSHIP_LIMITS as LIMITS } from './limits.ts';
 
 /** A member by identity, or any agent at a hinted address. */
-export type DialTarget = { readonly kind: 'member'; readonly id: string } | { readonly kind: 'hint'; readonly key: string };
+export type DialTarget =
+  | { readonly kind: 'member'; readonly id: string }
+  | { readonly kind: 'hint'; readonly key: string };
 
 interface Target {
   readonly target: DialTarget;
@@ -63,7 +65,8 @@ export class DialPlan {
       if (entry.target.kind !== 'member') continue;
       if (entry.demandedUntil !== null && now >= entry.demandedUntil) entry.demandedUntil = null;
       if (!this.#isWanted(entry)) entry.failures = 0;
-      else if (before?.has(entry.target.id) === false && entry.demandedUntil === null && !entry.linked) entry.dueAt = now + this.#headStart(entry.target.id);
+      else if (before?.has(entry.target.id) === false && entry.demandedUntil === null && !entry.linked)
+        entry.dueAt = now + this.#headStart(entry.target.id);
     }
   }
 
@@ -87,7 +90,10 @@ export class DialPlan {
     if (entry === undefined || entry.linked) return;
     entry.dialling = false;
     entry.turn += 1;
-    entry.notBefore = Math.max(entry.notBefore, now + Math.min(LIMITS.retryAfterMsMax, Math.max(LIMITS.demandSweepMs, waitMs)));
+    entry.notBefore = Math.max(
+      entry.notBefore,
+      now + Math.min(LIMITS.retryAfterMsMax, Math.max(LIMITS.demandSweepMs, waitMs)),
+    );
   }
 
   /** This hint is busy admitting others. Dialling every member meanwhile would add to the load, so other hints go one at a time. */
@@ -113,7 +119,10 @@ export class DialPlan {
     // From here on it is dialled as a member, if at all.
     if (this.#standing !== null) this.removeHint(text);
     const fresh = !entry.addresses.some((known) => addressText(known) === text);
-    entry.addresses = [address, ...entry.addresses.filter((known) => addressText(known) !== text)].slice(0, LIMITS.addressesPerMemberMax);
+    entry.addresses = [address, ...entry.addresses.filter((known) => addressText(known) !== text)].slice(
+      0,
+      LIMITS.addressesPerMemberMax,
+    );
     entry.turn = 0;
     if (fresh && !entry.linked && !entry.dialling) {
       entry.failures = 0;
@@ -251,7 +260,11 @@ export class DialPlan {
     // All addresses of a member are tried once before the first wait.
     entry.dueAt =
       entry.turn % Math.max(1, entry.addresses.length) === 0
-        ? now + this.#backoff(entry.failures, of.kind === 'hint' || refused ? LIMITS.refusedBackoffMsMax : LIMITS.backoffMsMax)
+        ? now +
+          this.#backoff(
+            entry.failures,
+            of.kind === 'hint' || refused ? LIMITS.refusedBackoffMsMax : LIMITS.backoffMsMax,
+          )
         : now;
     return false;
   }
@@ -296,7 +309,10 @@ export class DialPlan {
       if (entry.dialling) under += 1;
       if (under >= LIMITS.dialsMax) return NEVER;
       if (entry.linked || entry.dialling || entry.addresses.length === 0 || !this.#isWanted(entry)) continue;
-      earliest = Math.min(earliest, isAbsent(entry) ? Math.max(this.#dueAt(entry), this.#absentAt) : this.#dueAt(entry));
+      earliest = Math.min(
+        earliest,
+        isAbsent(entry) ? Math.max(this.#dueAt(entry), this.#absentAt) : this.#dueAt(entry),
+      );
     }
     return earliest;
   }
@@ -305,7 +321,14 @@ export class DialPlan {
   #longestDue(now: Millis): Target | undefined {
     let found: Target | undefined;
     for (const entry of this.#targets.values()) {
-      if (!isAbsent(entry) || entry.linked || entry.dialling || entry.addresses.length === 0 || this.#dueAt(entry) > now) continue;
+      if (
+        !isAbsent(entry) ||
+        entry.linked ||
+        entry.dialling ||
+        entry.addresses.length === 0 ||
+        this.#dueAt(entry) > now
+      )
+        continue;
       if (found === undefined || entry.dueAt < found.dueAt) found = entry;
     }
     return found;
@@ -343,5 +366,16 @@ function keyOf(of: DialTarget): string {
 }
 
 function target(of: DialTarget, dueAt: Millis, now: Millis): Target {
-  return { target: of, addresses: [], turn: 0, failures: 0, dueAt, notBefore: 0, dialling: false, linked: false, heardOf: now, demandedUntil: null };
+  return {
+    target: of,
+    addresses: [],
+    turn: 0,
+    failures: 0,
+    dueAt,
+    notBefore: 0,
+    dialling: false,
+    linked: false,
+    heardOf: now,
+    demandedUntil: null,
+  };
 }

@@ -9,19 +9,31 @@ import type { Ordered } from './state/views.ts';
 import { World, type WorldNode } from '#test/kit/small-world.ts';
 
 const crypto = new KeyRegistry().port();
-const drill = (...targets: readonly string[]): Command => ({ kind: 'drill', targets, reason: 'to see whether it works' });
+const drill = (...targets: readonly string[]): Command => ({
+  kind: 'drill',
+  targets,
+  reason: 'to see whether it works',
+});
 const view = (node: WorldNode, request: string): CommandView => node.swarm!.request(request)!;
-const turns = (node: WorldNode): readonly number[] => node.events.flatMap(({ code, at }) => (code === 'COMMAND_TURN' ? [at] : []));
+const turns = (node: WorldNode): readonly number[] =>
+  node.events.flatMap(({ code, at }) => (code === 'COMMAND_TURN' ? [at] : []));
 
 /** Ask for something that waits; its number. */
 function ask(world: World, node: WorldNode, command: Command): string {
-  const { request } = valueOf(node, world.command(node, command), world) as Ordered<unknown> & { readonly request: string };
+  const { request } = valueOf(node, world.command(node, command), world) as Ordered<unknown> & {
+    readonly request: string;
+  };
   world.run(300);
   return request;
 }
 
 function answer(world: World, node: WorldNode, request: string, approves = true): number {
-  return world.command(node, { kind: 'answer', request: request.slice(0, 8), approves, reason: approves ? '' : 'not now' });
+  return world.command(node, {
+    kind: 'answer',
+    request: request.slice(0, 8),
+    approves,
+    reason: approves ? '' : 'not now',
+  });
 }
 
 describe('TASK-08: a high-risk command in a mesh of several voters', () => {
@@ -41,7 +53,10 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
         voters: 3,
         members: 5,
       });
-    expect(view(two!, request)).toMatchObject({ given: 0, asksHere: ['it affects 3 of 5 members; more than 1 need manual approval'] });
+    expect(view(two!, request)).toMatchObject({
+      given: 0,
+      asksHere: ['it affects 3 of 5 members; more than 1 need manual approval'],
+    });
     expect(two!.codes).toContain('APPROVAL_WANTED');
     valueOf(two!, answer(world, two!, request), world);
     world.runUntil(() => nodes.every((node) => view(node, request).phase === 'done'), 20_000);
@@ -52,7 +67,11 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
     expect(order.flat()).toEqual(order.flat().toSorted((a, b) => a - b));
     expect(turns(one!).concat(turns(three!))).toEqual([]);
     for (const node of nodes)
-      expect(view(node, request).outcomes.map(({ name, result }) => `${name} ${result}`)).toEqual(['node-4 done', 'node-2 done', 'node-5 done']);
+      expect(view(node, request).outcomes.map(({ name, result }) => `${name} ${result}`)).toEqual([
+        'node-4 done',
+        'node-2 done',
+        'node-5 done',
+      ]);
   });
 
   test('a node that has just returned can ask before its log has caught up', () => {
@@ -78,10 +97,15 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
     valueOf(three!, answer(world, three!, denied, false), world);
     const withdrawn = ask(world, one!, drill('node-1', 'node-2', 'node-3'));
     valueOf(one!, answer(world, one!, withdrawn, false), world);
-    world.runUntil(() => nodes.every((node) => [denied, withdrawn].every((request) => view(node, request).phase === 'vetoed')), 10_000);
+    world.runUntil(
+      () => nodes.every((node) => [denied, withdrawn].every((request) => view(node, request).phase === 'vetoed')),
+      10_000,
+    );
     world.run(60_000);
     expect(nodes.flatMap(turns)).toEqual([]);
-    expect(refusalTo(world, two!, answer(world, two!, denied))).toMatch(/^RN-MESH-074 request .* is no longer open: it was denied/);
+    expect(refusalTo(world, two!, answer(world, two!, denied))).toMatch(
+      /^RN-MESH-074 request .* is no longer open: it was denied/,
+    );
   });
 
   test('nothing runs where the quorum is lost, nor later when it is back', () => {
@@ -95,7 +119,13 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
     expect(view(one!, request).phase).toBe('expired');
     world.start(two!);
     world.start(three!);
-    world.runUntil(() => nodes.every((node) => node.swarm!.status().mesh?.leader !== null && node.swarm!.request(request)?.phase === 'expired'), 60_000);
+    world.runUntil(
+      () =>
+        nodes.every(
+          (node) => node.swarm!.status().mesh?.leader !== null && node.swarm!.request(request)?.phase === 'expired',
+        ),
+      60_000,
+    );
     expect(refusalTo(world, two!, answer(world, two!, request))).toMatch(/it was not approved in time/);
     world.run(60_000);
     expect(nodes.flatMap(turns)).toEqual([]);
@@ -113,7 +143,11 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
         if (verb === 'turn.agent-push') world.kill(node);
         return new Uint8Array(0);
       };
-    const request = ask(world, one!, { kind: 'push-agent', targets: ['node-4', 'node-3'], release: { version: '1.2.3', build: 'abcd' } });
+    const request = ask(world, one!, {
+      kind: 'push-agent',
+      targets: ['node-4', 'node-3'],
+      release: { version: '1.2.3', build: 'abcd' },
+    });
     expect(view(two!, request).what).toBe('install another agent: node-4, node-3 (release 1.2.3, abcd)');
     valueOf(two!, answer(world, two!, request), world);
     for (const node of [four!, three!]) {
@@ -123,7 +157,12 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
       world.runUntil(() => asked.at(-1) !== `${node.name} turn.agent-push`, 60_000);
     }
     world.runUntil(() => view(one!, request).phase === 'done', 60_000);
-    expect(asked).toEqual(['node-4 turn.agent-push', 'node-4 turn.agent-push.after', 'node-3 turn.agent-push', 'node-3 turn.agent-push.after']);
+    expect(asked).toEqual([
+      'node-4 turn.agent-push',
+      'node-4 turn.agent-push.after',
+      'node-3 turn.agent-push',
+      'node-3 turn.agent-push.after',
+    ]);
     expect(view(one!, request).outcomes).toMatchObject([
       { name: 'node-4', result: 'done' },
       { name: 'node-3', result: 'done' },
@@ -145,7 +184,9 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
     world.runUntil(() => begun === 1, 10_000);
     world.start(four!);
     world.runUntil(() => nodes.every((node) => node.swarm!.request(request)?.phase === 'stopped'), 60_000);
-    expect(view(one!, request).outcomes).toMatchObject([{ name: 'node-4', result: 'failed', why: 'the node stopped before it was done' }]);
+    expect(view(one!, request).outcomes).toMatchObject([
+      { name: 'node-4', result: 'failed', why: 'the node stopped before it was done' },
+    ]);
     world.run(60_000);
     expect([begun, turns(three!).length]).toEqual([1, 0]);
   });
@@ -160,7 +201,13 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
       if (verb === 'turn.reboot') world.kill(four!);
       return utf8('back with a new boot');
     };
-    const request = ask(world, one!, { kind: 'act', operation: 'reboot', words: [], targets: ['node-4', 'node-2'], reason: '' });
+    const request = ask(world, one!, {
+      kind: 'act',
+      operation: 'reboot',
+      words: [],
+      targets: ['node-4', 'node-2'],
+      reason: '',
+    });
     valueOf(two!, answer(world, two!, request), world);
     world.runUntil(() => called.length === 1, 10_000);
     world.run(60_000);
@@ -169,7 +216,11 @@ describe('TASK-08: a high-risk command in a mesh of several voters', () => {
     world.start(four!);
     world.runUntil(() => nodes.every((node) => node.swarm!.request(request)?.phase === 'done'), 60_000);
     expect(called).toEqual(['turn.reboot', 'turn.reboot.after']);
-    expect(view(one!, request).outcomes[0]).toMatchObject({ name: 'node-4', result: 'done', why: 'back with a new boot' });
+    expect(view(one!, request).outcomes[0]).toMatchObject({
+      name: 'node-4',
+      result: 'done',
+      why: 'back with a new boot',
+    });
   });
 
   test('who leads no longer takes nothing with it: another leader finishes what was approved', () => {
@@ -196,7 +247,11 @@ describe('removing members', () => {
     world.runUntil(() => two!.swarm!.status().nodes.length === 4, 5_000);
     expect(view(two!, lost)).toMatchObject({ phase: 'done', by: { name: 'node-4' }, needed: 2 });
     const present = ask(world, one!, { kind: 'forget', who: 'node-4' });
-    expect(view(two!, present)).toMatchObject({ phase: 'open', given: 1, asksHere: ['a command against an online member needs manual approval'] });
+    expect(view(two!, present)).toMatchObject({
+      phase: 'open',
+      given: 1,
+      asksHere: ['a command against an online member needs manual approval'],
+    });
     valueOf(two!, answer(world, two!, present), world);
     world.runUntil(() => [one!, two!].every((node) => node.swarm!.status().nodes.length === 3), 5_000);
   });
@@ -207,7 +262,11 @@ describe('removing members', () => {
     const mine = ask(world, one!, drill('node-2', 'node-1'));
     world.runUntil(() => view(three!, mine).phase === 'done', 10_000);
     const theirs = ask(world, two!, drill('node-3'));
-    expect(view(one!, theirs)).toMatchObject({ phase: 'open', needed: 1, asksHere: ['this command needs manual approval'] });
+    expect(view(one!, theirs)).toMatchObject({
+      phase: 'open',
+      needed: 1,
+      asksHere: ['this command needs manual approval'],
+    });
     world.run(30_000);
     expect(turns(three!)).toEqual([]);
     valueOf(one!, answer(world, one!, theirs), world);
@@ -220,7 +279,9 @@ describe('removing members', () => {
     });
     valueOf(one!, answer(world, one!, request), world);
     expect(one!.swarm!.status().nodes).toHaveLength(2);
-    expect(valueOf(one!, world.command(one!, { kind: 'bar', who: three!.text, reason: 'stolen' }))).toMatchObject({ value: { aid: three!.text } });
+    expect(valueOf(one!, world.command(one!, { kind: 'bar', who: three!.text, reason: 'stolen' }))).toMatchObject({
+      value: { aid: three!.text },
+    });
   });
 });
 
@@ -240,7 +301,9 @@ describe('MESH-09: the quorum of a class of commands', () => {
     const [one, two, , four, five] = nodes;
     const set = (quorum: number | null): Command => ({ kind: 'set-quorum', command: 'membership', quorum });
     for (const quorum of [2, 6])
-      expect(refusalTo(world, one!, world.command(one!, set(quorum)))).toMatch(/RN-MESH-070 .* out of range: with 5 voters it can be 3 to 5/);
+      expect(refusalTo(world, one!, world.command(one!, set(quorum)))).toMatch(
+        /RN-MESH-070 .* out of range: with 5 voters it can be 3 to 5/,
+      );
     const request = ask(world, one!, set(5));
     world.runUntil(() => nodes.every((node) => view(node, request).phase === 'done'), 5_000);
     expect(view(two!, request)).toMatchObject({ needed: 5 });
@@ -248,9 +311,9 @@ describe('MESH-09: the quorum of a class of commands', () => {
     world.kill(five!);
     world.runUntil(() => one!.swarm!.status().nodes.filter(({ liveness }) => liveness === 'down').length === 2, 60_000);
     expect(refusalTo(world, one!, world.command(one!, { kind: 'forget', who: 'node-5' }))).toMatch(/RN-MESH-0(71|27) /);
-    expect(refusalTo(world, one!, world.command(one!, { kind: 'bar', who: `rn1${'a'.repeat(52)}`, reason: 'x' }))).toMatch(
-      /RN-MESH-071 this command needs 5 of 5 voters; 3 can be reached now/,
-    );
+    expect(
+      refusalTo(world, one!, world.command(one!, { kind: 'bar', who: `rn1${'a'.repeat(52)}`, reason: 'x' })),
+    ).toMatch(/RN-MESH-071 this command needs 5 of 5 voters; 3 can be reached now/);
   });
 });
 
@@ -259,16 +322,26 @@ describe('bad answers', () => {
     const world = new World(crypto);
     const [one, two, three, four] = meshOfNodes(world, 4, 3);
     const request = ask(world, one!, drill('node-1', 'node-2', 'node-3'));
-    expect(refusalTo(world, two!, answer(world, two!, 'ffffffffffff'))).toMatch(/^RN-MESH-073 no request begins with "ffffffff"/);
-    expect(refusalTo(world, one!, answer(world, one!, request))).toMatch(/^RN-MESH-074 .* was made on this node, which counts as its approval/);
-    expect(refusalTo(world, four!, answer(world, four!, request))).toMatch(/^RN-MESH-074 this node is not a voter; answer on node-1, node-2, node-3/);
+    expect(refusalTo(world, two!, answer(world, two!, 'ffffffffffff'))).toMatch(
+      /^RN-MESH-073 no request begins with "ffffffff"/,
+    );
+    expect(refusalTo(world, one!, answer(world, one!, request))).toMatch(
+      /^RN-MESH-074 .* was made on this node, which counts as its approval/,
+    );
+    expect(refusalTo(world, four!, answer(world, four!, request))).toMatch(
+      /^RN-MESH-074 this node is not a voter; answer on node-1, node-2, node-3/,
+    );
     expect(view(two!, request)).toMatchObject({ phase: 'open', given: 1 });
     world.cut.add(one!.address.host);
     world.cut.add(three!.address.host);
     valueOf(two!, answer(world, two!, request), world);
     expect(refusalTo(world, two!, answer(world, two!, request))).toMatch(/^RN-MESH-074 .* was approved here already/);
-    expect(refusalTo(world, two!, world.command(two!, { kind: 'set-quorum', command: 'everything', quorum: 2 }))).toMatch(/^RN-MESH-075/);
-    expect(refusalTo(world, two!, world.command(two!, drill('node-1', 'node-1')))).toMatch(/^RN-MESH-070 a target is named twice/);
+    expect(
+      refusalTo(world, two!, world.command(two!, { kind: 'set-quorum', command: 'everything', quorum: 2 })),
+    ).toMatch(/^RN-MESH-075/);
+    expect(refusalTo(world, two!, world.command(two!, drill('node-1', 'node-1')))).toMatch(
+      /^RN-MESH-070 a target is named twice/,
+    );
   });
 });
 
@@ -295,9 +368,13 @@ describe('SECU-12: a log that was cut at one node', () => {
     two!.disk.ledger = two!.disk.ledger.slice(0, 3);
     world.start(two!);
     world.runUntil(() => two!.swarm!.status().mesh!.commitIndex >= commitIndex, 30_000);
-    const told = [one!, three!].flatMap((node) => node.events.filter(({ code, aid }) => code === 'LEDGER_CUT' && aid === two!.text));
+    const told = [one!, three!].flatMap((node) =>
+      node.events.filter(({ code, aid }) => code === 'LEDGER_CUT' && aid === two!.text),
+    );
     expect(told.length).toBeGreaterThan(0);
     expect(told[0]?.data).toMatchObject({ entries: 3, held: commitIndex });
-    expect(nodes.flatMap(({ events }) => events.filter(({ code, aid }) => code === 'LEDGER_CUT' && aid !== two!.text))).toEqual([]);
+    expect(
+      nodes.flatMap(({ events }) => events.filter(({ code, aid }) => code === 'LEDGER_CUT' && aid !== two!.text)),
+    ).toEqual([]);
   });
 });

@@ -73,7 +73,12 @@ export class CommandRouter {
       case 'found':
         return this.#deps.founding.found(id, command.options);
       case 'join':
-        if (this.#node.mesh !== null) return this.#node.refuse(id, 'RN-MESH-004', `this node belongs to the mesh "${this.#node.mesh.mesh.genesis.name}"`);
+        if (this.#node.mesh !== null)
+          return this.#node.refuse(
+            id,
+            'RN-MESH-004',
+            `this node belongs to the mesh "${this.#node.mesh.mesh.genesis.name}"`,
+          );
         return this.#deps.joining.startJoin(id, command.options);
       case 'ping': {
         const peer = this.#node.findPeer(command.who);
@@ -94,10 +99,19 @@ export class CommandRouter {
           return this.#node.refuse(id, 'RN-MESH-005', 'this node belongs to no mesh');
         }
         const leader = this.#node.peers.get(mesh.log.leader ?? '');
-        if (command.kind === 'finalize-upgrade' && leader?.session != null && leader.version < this.#node.supportedVersion)
-          return this.#node.refuse(id, 'RN-MESH-112', `the leader, ${this.#node.nameOf(leader.text)}, runs an older agent`);
+        if (
+          command.kind === 'finalize-upgrade' &&
+          leader?.session != null &&
+          leader.version < this.#node.supportedVersion
+        )
+          return this.#node.refuse(
+            id,
+            'RN-MESH-112',
+            `the leader, ${this.#node.nameOf(leader.text)}, runs an older agent`,
+          );
         // Never forward a forwarded command, which could loop while leadership changes.
-        if (isGoverned(command) && id >= 0 && !this.#isForHere(command, mesh)) return this.#deps.forwarder.forward(id, command, mesh);
+        if (isGoverned(command) && id >= 0 && !this.#isForHere(command, mesh))
+          return this.#deps.forwarder.forward(id, command, mesh);
         return this.#onMemberCommand(id, command, by, mesh);
       }
     }
@@ -109,7 +123,12 @@ export class CommandRouter {
     return host === null ? mesh.log.decides : host === this.#node.self.text;
   }
 
-  #onMemberCommand(id: number, command: Exclude<Command, { kind: 'found' | 'join' | 'ping' }>, by: Aid, mesh: MeshState): void {
+  #onMemberCommand(
+    id: number,
+    command: Exclude<Command, { kind: 'found' | 'join' | 'ping' }>,
+    by: Aid,
+    mesh: MeshState,
+  ): void {
     switch (command.kind) {
       case 'store':
         return this.#deps.store.request(id, command.request, this.#node.now.mono);
@@ -131,7 +150,11 @@ export class CommandRouter {
       case 'revoke-invitation': {
         const tokenId = findToken(mesh.registry, command.tokenId);
         if (tokenId === undefined)
-          return this.#node.refuse(id, 'RN-MESH-033', `no invitation, or more than one, has an id that begins with "${command.tokenId}"`);
+          return this.#node.refuse(
+            id,
+            'RN-MESH-033',
+            `no invitation, or more than one, has an id that begins with "${command.tokenId}"`,
+          );
         return this.#deps.proposals.decide(id, { kind: 'token-revoke', tokenId, by: this.#node.self.aid }, null);
       }
       case 'approve':
@@ -170,10 +193,13 @@ export class CommandRouter {
       case 'unfederate':
         return this.#order(id, command, mesh);
       case 'site':
-        return this.#deps.proposals.enter({ kind: command.change.kind, body: encodeSiteChange(command.change) }, (failed) => {
-          if (failed === undefined) this.#node.fx.reply({ id, kind: 'done', value: null });
-          else this.#node.refuse(id, failed.code, failed.text);
-        });
+        return this.#deps.proposals.enter(
+          { kind: command.change.kind, body: encodeSiteChange(command.change) },
+          (failed) => {
+            if (failed === undefined) this.#node.fx.reply({ id, kind: 'done', value: null });
+            else this.#node.refuse(id, failed.code, failed.text);
+          },
+        );
       case 'answer':
         return this.#deps.approver.answer(id, command.request, command.approves, command.reason, mesh);
       case 'dry-run':
@@ -184,7 +210,8 @@ export class CommandRouter {
         return this.#deps.endorsements.cancel(id, command.request, mesh);
       case 'request-entry': {
         const state = mesh.approvals.requests.get(command.request);
-        if (state === undefined) return this.#node.refuse(id, 'RN-MESH-073', `no request has the id "${command.request}"`);
+        if (state === undefined)
+          return this.#node.refuse(id, 'RN-MESH-073', `no request has the id "${command.request}"`);
         return this.#node.fx.reply({ id, kind: 'done', value: encodeRequestEntry(state) });
       }
       case 'operators':
@@ -195,9 +222,14 @@ export class CommandRouter {
         return this.#deps.versions.finalize(id, command.dryRun, mesh);
       case 'explain-trust': {
         const peer = this.#node.findPeer(command.who);
-        if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no other member is called "${command.who}"`);
+        if (peer === undefined)
+          return this.#node.refuse(id, 'RN-MESH-020', `no other member is called "${command.who}"`);
         peer.advanceTrust(this.#node.now.mono);
-        return this.#node.fx.reply({ id, kind: 'done', value: { peer: this.#deps.views.nodeView(peer), ...this.#deps.views.accountFor(peer) } });
+        return this.#node.fx.reply({
+          id,
+          kind: 'done',
+          value: { peer: this.#deps.views.nodeView(peer), ...this.#deps.views.accountFor(peer) },
+        });
       }
     }
   }
@@ -205,11 +237,16 @@ export class CommandRouter {
   #changeAccess(id: number, command: Extract<Command, { kind: 'grant' | 'set-rights-policy' }>, mesh: MeshState): void {
     const tooOld = versionRefusal(mesh.version, 2, 'changing rights');
     if (tooOld !== undefined) return this.#node.refuse(id, tooOld.code, tooOld.text);
-    if (command.kind === 'set-rights-policy') return this.#deps.requests.decide(id, { kind: 'rights-policy', policy: command.policy }, null);
+    if (command.kind === 'set-rights-policy')
+      return this.#deps.requests.decide(id, { kind: 'rights-policy', policy: command.policy }, null);
     const member = mesh.find(command.who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${command.who}"`);
     if (mesh.registry.strict && command.grants.length > 0)
-      return this.#node.refuse(id, 'RN-MESH-030', 'the strict policy ties all rights to trust; first run `robonet policy rights admission`');
+      return this.#node.refuse(
+        id,
+        'RN-MESH-030',
+        'the strict policy ties all rights to trust; first run `robonet policy rights admission`',
+      );
     this.#deps.requests.decide(id, { kind: 'grant', member: member.aid, grants: [...new Set(command.grants)] }, null);
   }
 
@@ -217,7 +254,19 @@ export class CommandRouter {
     id: number,
     command: Extract<
       Command,
-      { kind: 'order' | 'act' | 'drill' | 'drain' | 'undrain' | 'push-agent' | 'set-admission' | 'set-quorum' | 'federate' | 'unfederate' }
+      {
+        kind:
+          | 'order'
+          | 'act'
+          | 'drill'
+          | 'drain'
+          | 'undrain'
+          | 'push-agent'
+          | 'set-admission'
+          | 'set-quorum'
+          | 'federate'
+          | 'unfederate';
+      }
     >,
     mesh: MeshState,
   ): void {
@@ -226,8 +275,13 @@ export class CommandRouter {
         return this.#deps.requests.decide(id, { kind: 'setting', admission: command.admission }, null);
       case 'set-quorum': {
         const name = commandNameOf(command.command);
-        if (name === undefined) return this.#node.refuse(id, 'RN-MESH-075', `no command or command class is called "${command.command}"`);
-        return this.#deps.requests.order(id, { operation: 'quorum-set', args: writeQuorumArgs({ command: name, quorum: command.quorum }), targets: [] }, null);
+        if (name === undefined)
+          return this.#node.refuse(id, 'RN-MESH-075', `no command or command class is called "${command.command}"`);
+        return this.#deps.requests.order(
+          id,
+          { operation: 'quorum-set', args: writeQuorumArgs({ command: name, quorum: command.quorum }), targets: [] },
+          null,
+        );
       }
       case 'federate':
       case 'unfederate': {
@@ -246,9 +300,19 @@ export class CommandRouter {
         const missing = members.find(({ member }) => member === undefined);
         if (missing !== undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${missing.who}"`);
         const targets = members.flatMap(({ member }) => (member === undefined ? [] : [member.aid]));
-        if (command.kind === 'order') return this.#deps.requests.order(id, { operation: command.operation, args: command.args, targets }, null, command.reason);
+        if (command.kind === 'order')
+          return this.#deps.requests.order(
+            id,
+            { operation: command.operation, args: command.args, targets },
+            null,
+            command.reason,
+          );
         if (command.kind === 'push-agent')
-          return this.#deps.requests.order(id, { operation: 'agent-push', args: writePushArgs(command.release), targets }, null);
+          return this.#deps.requests.order(
+            id,
+            { operation: 'agent-push', args: writePushArgs(command.release), targets },
+            null,
+          );
         if (command.kind === 'act')
           return this.#deps.requests.order(
             id,
@@ -257,7 +321,12 @@ export class CommandRouter {
             command.reason,
             command.unattended !== true,
           );
-        return this.#deps.requests.order(id, { operation: command.kind, args: Uint8Array.of(0xc0), targets }, null, command.reason);
+        return this.#deps.requests.order(
+          id,
+          { operation: command.kind, args: Uint8Array.of(0xc0), targets },
+          null,
+          command.reason,
+        );
       }
     }
   }

@@ -45,7 +45,10 @@ function done(node: WorldNode, id: number): unknown {
 beforeEach(() => {
   world = new World(crypto, 'evidence');
   founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
+  done(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }),
+  );
   // A life behind it, so that there is an earlier one.
   world.kill(founder);
   world.run(100);
@@ -59,7 +62,11 @@ beforeEach(() => {
   world.runUntil(() => attic.swarm!.status().state === 'member', 5_000);
   world.kill(attic);
   world.run(100);
-  outlaw = new Outlaw(world, founder, { identity: attic.identity, meshTag: fromHex(founder.swarm!.status().mesh!.tag)!, incarnation: 9 }).run(60);
+  outlaw = new Outlaw(world, founder, {
+    identity: attic.identity,
+    meshTag: fromHex(founder.swarm!.status().mesh!.tag)!,
+    incarnation: 9,
+  }).run(60);
   expect(outlaw.isOpen).toBe(true);
 });
 
@@ -97,7 +104,10 @@ function expectUnmoved(before: readonly string[]): void {
 describe('H-10: evidence inside a session', () => {
   it.each<readonly [string, () => SignedObject]>([
     ['a boot event of a later life', () => bootBy(founder.identity, 40)],
-    ['a checkpoint of a later life', () => checkpointAt(founder.identity, outlaw.self as unknown as Identity, 7, 'head', { incarnation: 40 })],
+    [
+      'a checkpoint of a later life',
+      () => checkpointAt(founder.identity, outlaw.self as unknown as Identity, 7, 'head', { incarnation: 40 }),
+    ],
   ])('%s, signed by this very node, which has run all along: it knows that it has been copied', (_what, make) => {
     outlaw.send(told(make())).run(40);
     expect(stateOf()).toBe('contested');
@@ -125,13 +135,23 @@ describe('H-10: evidence inside a session', () => {
   it.each<readonly [string, () => SignedObject]>([
     ['signed by the bringer', () => bootBy(founder.identity, 40, LABELS.boot, outlaw.self as unknown as Identity)],
     ['of the bringer’s own, properly signed', () => bootBy(outlaw.self as unknown as Identity, 40)],
-    ['of a stranger’s', () => bootBy(createIdentity(plain, new Uint8Array(IDENTITY_RANDOM_BYTES).fill(5), BOARD).identity, 40)],
+    [
+      'of a stranger’s',
+      () => bootBy(createIdentity(plain, new Uint8Array(IDENTITY_RANDOM_BYTES).fill(5), BOARD).identity, 40),
+    ],
     ['signed by this node for another purpose', () => bootBy(founder.identity, 40, LABELS.statement)],
-    ['a checkpoint for another peer', () => checkpointAt(founder.identity, founder.identity, 7, 'head', { incarnation: 40 })],
+    [
+      'a checkpoint for another peer',
+      () => checkpointAt(founder.identity, founder.identity, 7, 'head', { incarnation: 40 }),
+    ],
     ['a statement, which is no word about a start', () => statementOf(founder.identity, 'later')],
     ['with a changed bit', () => ({ ...bootBy(founder.identity, 40), body: bootBy(founder.identity, 41).body })],
     ['of nothing', () => ({ body: new Uint8Array(0), sig: new Uint8Array(64) })],
-    ['larger than anything that is signed', () => signObject(plain, founder.identity.signKey, LABELS.boot, new Uint8Array(HCTH_LIMITS.signedBodyBytesMax + 1))],
+    [
+      'larger than anything that is signed',
+      () =>
+        signObject(plain, founder.identity.signKey, LABELS.boot, new Uint8Array(HCTH_LIMITS.signedBodyBytesMax + 1)),
+    ],
   ])('forged, %s: nothing changes and nobody is blamed', (_what, make) => {
     const before = founder.codes.slice();
     outlaw.send(told(make())).run(40);
@@ -157,7 +177,8 @@ describe('H-10: evidence inside a session', () => {
 
   it('repeated, and fresh each time: the work is bounded whatever a frame holds', () => {
     const before = founder.codes.slice();
-    const forged = (n: number): SignedObject => bootBy(founder.identity, 40 + n, LABELS.boot, outlaw.self as unknown as Identity);
+    const forged = (n: number): SignedObject =>
+      bootBy(founder.identity, 40 + n, LABELS.boot, outlaw.self as unknown as Identity);
     const one = told(forged(0));
     verified = 0;
     outlaw.send(one).run(20);
@@ -169,9 +190,16 @@ describe('H-10: evidence inside a session', () => {
     for (let n = 1; n <= 200; n += 1) outlaw.send(told(forged(n)));
     outlaw.run(40);
     expect(verified).toBeGreaterThan(0);
-    expect(verified / each, 'others within the budget of their bringer').toBeLessThanOrEqual(SWARM_LIMITS.proofsBurst + SWARM_LIMITS.proofsPerSecond);
+    expect(verified / each, 'others within the budget of their bringer').toBeLessThanOrEqual(
+      SWARM_LIMITS.proofsBurst + SWARM_LIMITS.proofsPerSecond,
+    );
     expectUnmoved(before);
   });
 });
 
-const BOARD = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map<string, string>() } as const;
+const BOARD = {
+  kind: 'none',
+  digest: new Uint8Array(32),
+  secret: new Uint8Array(32),
+  facts: new Map<string, string>(),
+} as const;

@@ -28,15 +28,26 @@ function refusal(node: WorldNode, id: number): string {
 }
 
 function join(world: World, founder: WorldNode, name: string, options: WorldNodeOptions = {}): WorldNode {
-  const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+  const id = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+  });
   const node = world.add(name, options);
-  world.command(node, { kind: 'join', options: { mode: 'token', token: (reply(founder, id) as Invitation).token, peers: [] } });
+  world.command(node, {
+    kind: 'join',
+    options: { mode: 'token', token: (reply(founder, id) as Invitation).token, peers: [] },
+  });
   world.hint(node, founder, founder.swarm!.status().mesh!.tag);
   world.runUntil(() => node.swarm!.status().state === 'member', 5_000);
   return node;
 }
 
-const BOARD = { kind: 'otp', digest: new Uint8Array(32).fill(7), secret: new Uint8Array(32).fill(8), facts: new Map() } as const;
+const BOARD = {
+  kind: 'otp',
+  digest: new Uint8Array(32).fill(7),
+  secret: new Uint8Array(32).fill(8),
+  facts: new Map(),
+} as const;
 
 interface Stage {
   readonly world: World;
@@ -49,11 +60,17 @@ interface Stage {
 function three(options: WorldNodeOptions = {}): Stage {
   const world = new World(crypto);
   const founder = world.add('founder');
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
+  reply(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }),
+  );
   const kitchen = join(world, founder, 'kitchen', options);
   const attic = join(world, founder, 'attic');
   const all = [founder, kitchen, attic];
-  world.runUntil(() => all.every((node) => node.swarm!.status().nodes.filter(({ liveness }) => liveness === 'up').length === 3), 20_000);
+  world.runUntil(
+    () => all.every((node) => node.swarm!.status().nodes.filter(({ liveness }) => liveness === 'up').length === 3),
+    20_000,
+  );
   return { world, founder, kitchen, attic, tag: fromHex(founder.swarm!.status().mesh!.tag)! };
 }
 
@@ -65,26 +82,43 @@ function outlawAs(stage: Stage, node: WorldNode, identity: Identity = node.ident
 }
 
 function proofAgainst(identity: Identity, place = 17): Uint8Array {
-  const other = createIdentity(crypto, new Uint8Array(IDENTITY_RANDOM_BYTES).fill(3), { ...BOARD, kind: 'none' }).identity;
+  const other = createIdentity(crypto, new Uint8Array(IDENTITY_RANDOM_BYTES).fill(3), {
+    ...BOARD,
+    kind: 'none',
+  }).identity;
   const [one, two] = [checkpointAt(identity, other, place, 'one'), checkpointAt(identity, other, place, 'two')];
   return encodeProof(makeProof(crypto, 'checkpoint', identity.established.aid, identity.established.events, one, two));
 }
 
-const gossip = (from: Outlaw, body: Uint8Array): SessionMessage => ({ kind: 'gossip', topic: GOSSIP_TOPIC.PROOF, origin: from.self.aid, serial: 0, body });
+const gossip = (from: Outlaw, body: Uint8Array): SessionMessage => ({
+  kind: 'gossip',
+  topic: GOSSIP_TOPIC.PROOF,
+  origin: from.self.aid,
+  serial: 0,
+  body,
+});
 const barredOn = (node: WorldNode): readonly string[] => node.swarm!.status().barred.map(({ aid }) => aid);
-const isMember = (on: WorldNode, who: WorldNode): boolean => on.swarm!.status().nodes.some(({ aid }) => aid === who.text);
+const isMember = (on: WorldNode, who: WorldNode): boolean =>
+  on.swarm!.status().nodes.some(({ aid }) => aid === who.text);
 
 describe('B5: a proof of equivocation', () => {
   it('H-43: from a stranger to everybody convicts on every node: links cut, barred in the ledger, refused after restarts', () => {
     const stage = three();
     const { world, founder, kitchen, attic } = stage;
     const spare = join(world, founder, 'spare');
-    world.runUntil(() => kitchen.swarm!.status().nodes.filter(({ liveness }) => liveness === 'up').length === 4, 20_000);
+    world.runUntil(
+      () => kitchen.swarm!.status().nodes.filter(({ liveness }) => liveness === 'up').length === 4,
+      20_000,
+    );
     const outlaw = outlawAs(stage, attic);
     expect(founder.swarm!.status().nodes.find(({ aid }) => aid === attic.text)?.trust?.level).toBe(0);
     const proof = proofAgainst(kitchen.identity);
     outlaw.send(gossip(outlaw, proof)).run(100);
-    const took = world.runUntil(() => [founder, spare].every((node) => node.codes.includes('EQUIVOCATION') && barredOn(node).includes(kitchen.text)), 10_000);
+    const took = world.runUntil(
+      () =>
+        [founder, spare].every((node) => node.codes.includes('EQUIVOCATION') && barredOn(node).includes(kitchen.text)),
+      10_000,
+    );
     expect(took).toBeLessThanOrEqual(5_000);
     expect(founder.swarm!.status().barred[0]).toMatchObject({
       name: 'kitchen',
@@ -95,7 +129,9 @@ describe('B5: a proof of equivocation', () => {
     expect([...founder.disk.evidence.keys()].filter((name) => name.startsWith('proof-'))).toHaveLength(1);
     expect([...spare.disk.evidence.keys()].filter((name) => name.startsWith('proof-'))).toHaveLength(1);
     // The founder told it on; the bringer is not told what it told.
-    expect(outlaw.messages.filter((message) => message.kind === 'gossip' && message.topic === GOSSIP_TOPIC.PROOF)).toEqual([]);
+    expect(
+      outlaw.messages.filter((message) => message.kind === 'gossip' && message.topic === GOSSIP_TOPIC.PROOF),
+    ).toEqual([]);
     for (const node of [founder, spare, kitchen]) {
       world.kill(node);
       world.run(200);
@@ -105,7 +141,9 @@ describe('B5: a proof of equivocation', () => {
     for (const node of [founder, spare]) {
       expect(isMember(node, kitchen)).toBe(false);
       expect(barredOn(node)).toEqual([kitchen.text]);
-      expect(node.events.filter(({ code, aid }) => code === 'MEMBER_UP' && aid === kitchen.text).length).toBeLessThanOrEqual(1);
+      expect(
+        node.events.filter(({ code, aid }) => code === 'MEMBER_UP' && aid === kitchen.text).length,
+      ).toBeLessThanOrEqual(1);
     }
     const id = world.command(founder, { kind: 'unbar', who: 'kitchen' });
     expect(refusal(founder, id)).toBe('RN-MESH-030');
@@ -117,7 +155,9 @@ describe('B5: a proof of equivocation', () => {
     kitchen.disk.evidence.set(`proof-${'0'.repeat(64)}`, proofAgainst(founder.identity));
     world.start(kitchen);
     world.run(1_000);
-    const { exported } = reply(kitchen, world.command(kitchen, { kind: 'explain-trust', who: 'founder' })) as { exported: unknown };
+    const { exported } = reply(kitchen, world.command(kitchen, { kind: 'explain-trust', who: 'founder' })) as {
+      exported: unknown;
+    };
     const verdict = checkTrustExport(crypto, JSON.parse(JSON.stringify(exported)));
     expect(verdict).toMatchObject({ kind: 'consistent', score: 0, level: 0, verified: { proofs: 1 } });
     expect(verdict.kind === 'consistent' ? verdict.lines.join(' ') : '').not.toContain("observer's claim");
@@ -153,7 +193,10 @@ describe('B5: a proof of equivocation', () => {
     const { world, founder, kitchen, attic } = stage;
     const outlaw = outlawAs(stage, attic);
     const { aid, events } = kitchen.identity.established;
-    const [one, other] = [checkpointAt(kitchen.identity, founder.identity, 17, 'one'), checkpointAt(kitchen.identity, founder.identity, 18, 'two')];
+    const [one, other] = [
+      checkpointAt(kitchen.identity, founder.identity, 17, 'one'),
+      checkpointAt(kitchen.identity, founder.identity, 18, 'two'),
+    ];
     const forged = checkpointAt(kitchen.identity, founder.identity, 17, 'two', {}, 'HCTH1:ck', attic.identity);
     for (const pair of [
       [one, one],
@@ -164,18 +207,38 @@ describe('B5: a proof of equivocation', () => {
       outlaw.send(gossip(outlaw, encodeProof(makeProof(crypto, 'checkpoint', aid, events, pair[0], pair[1])))).run();
     outlaw.send(gossip(outlaw, new Uint8Array(3_000))).run();
     for (let at = 20; at < 220; at += 1)
-      outlaw.send(gossip(outlaw, encodeProof(makeProof(crypto, 'checkpoint', aid, events, one, checkpointAt(kitchen.identity, founder.identity, at, 'x')))));
+      outlaw.send(
+        gossip(
+          outlaw,
+          encodeProof(
+            makeProof(
+              crypto,
+              'checkpoint',
+              aid,
+              events,
+              one,
+              checkpointAt(kitchen.identity, founder.identity, at, 'x'),
+            ),
+          ),
+        ),
+      );
     outlaw.run(400);
     world.run(20_000);
     expect(founder.codes.filter((code) => code === 'EVIDENCE_REFUSED').length).toBeGreaterThan(2);
     expect(founder.codes.filter((code) => code === 'EVIDENCE_REFUSED').length).toBeLessThan(40);
     expect(founder.disk.evidence.size).toBe(0);
-    expect(founder.swarm!.status().nodes.find(({ aid: text }) => text === kitchen.text)).toMatchObject({ liveness: 'up', trust: { standing: 'clear' } });
+    expect(founder.swarm!.status().nodes.find(({ aid: text }) => text === kitchen.text)).toMatchObject({
+      liveness: 'up',
+      trust: { standing: 'clear' },
+    });
   });
 
   it('H-44: about somebody who is nobody here is neither kept nor told on', () => {
     const stage = three();
-    const stranger = createIdentity(crypto, stage.world.entropy(IDENTITY_RANDOM_BYTES), { ...BOARD, kind: 'none' }).identity;
+    const stranger = createIdentity(crypto, stage.world.entropy(IDENTITY_RANDOM_BYTES), {
+      ...BOARD,
+      kind: 'none',
+    }).identity;
     const outlaw = outlawAs(stage, stage.attic);
     outlaw.send(gossip(outlaw, proofAgainst(stranger))).run(200);
     expect(stage.founder.disk.evidence.size).toBe(0);
@@ -206,11 +269,17 @@ describe('B5: a proof of equivocation', () => {
     world.kill(founder);
     world.run(100);
     world.start(founder);
-    world.runUntil(() => founder.swarm!.status().nodes.find(({ aid }) => aid === attic.text)?.liveness === 'up', 20_000);
+    world.runUntil(
+      () => founder.swarm!.status().nodes.find(({ aid }) => aid === attic.text)?.liveness === 'up',
+      20_000,
+    );
     const held = founder.disk.peers.get(kitchen.text);
     expect(held).toBeDefined();
     const { incarnation, nonce, sequence } = newestCheckpoint(founder, kitchen);
-    const conflicting = checkpointAt(kitchen.identity, founder.identity, sequence, 'another head', { incarnation, nonce });
+    const conflicting = checkpointAt(kitchen.identity, founder.identity, sequence, 'another head', {
+      incarnation,
+      nonce,
+    });
     new Outlaw(world, founder, {
       identity: kitchen.identity,
       meshTag: stage.tag,
@@ -230,26 +299,35 @@ describe('bars', () => {
     world.run(600_000);
     const before = founder.swarm!.status().nodes.find(({ aid }) => aid === kitchen.text)!.trust!.score;
     expect(before).toBeGreaterThan(0);
-    expect(reply(founder, world.command(founder, { kind: 'bar', who: 'kitchen', reason: 'stolen from the shed' }))).toMatchObject({
+    expect(
+      reply(founder, world.command(founder, { kind: 'bar', who: 'kitchen', reason: 'stolen from the shed' })),
+    ).toMatchObject({
       value: { name: 'kitchen' },
     });
     world.run(1_000);
     for (const node of [founder, attic])
-      expect(node.swarm!.status().barred).toMatchObject([{ name: 'kitchen', cause: 'owner', reason: 'stolen from the shed', evidence: null }]);
+      expect(node.swarm!.status().barred).toMatchObject([
+        { name: 'kitchen', cause: 'owner', reason: 'stolen from the shed', evidence: null },
+      ]);
     expect(kitchen.swarm!.status()).toMatchObject({ state: 'refused' });
     world.run(60_000);
     expect(founder.events.find(({ code }) => code === 'BARRED_SEEN')).toMatchObject({
       severity: 'critical',
       text: expect.stringContaining(kitchen.address.host) as string,
     });
-    expect(refusal(founder, world.command(founder, { kind: 'bar', who: kitchen.text, reason: 'again' }))).toBe('RN-MESH-030');
+    expect(refusal(founder, world.command(founder, { kind: 'bar', who: kitchen.text, reason: 'again' }))).toBe(
+      'RN-MESH-030',
+    );
     const asked = world.command(attic, { kind: 'unbar', who: 'nobody' });
     world.run(1_000);
     expect(refusal(attic, asked), 'as the leader says').toBe('RN-MESH-020');
     expect(refusal(founder, world.command(founder, { kind: 'bar', who: 'founder', reason: 'no' }))).toBe('RN-MESH-030');
     expect(refusal(founder, world.command(founder, { kind: 'unbar', who: 'nobody' }))).toBe('RN-MESH-020');
     reply(founder, world.command(founder, { kind: 'unbar', who: 'kitchen' }));
-    world.runUntil(() => founder.swarm!.status().nodes.find(({ aid }) => aid === kitchen.text)?.liveness === 'up', 60_000);
+    world.runUntil(
+      () => founder.swarm!.status().nodes.find(({ aid }) => aid === kitchen.text)?.liveness === 'up',
+      60_000,
+    );
     const after = founder.swarm!.status().nodes.find(({ aid }) => aid === kitchen.text)!;
     expect(after.trust!.score).toBeLessThan(before);
     expect(founder.swarm!.status().barred).toEqual([]);
@@ -266,12 +344,22 @@ describe('bars', () => {
     world.run(1_000);
     expect(founder.swarm!.status().barred[0]?.hardware).toBe('otp');
     const fresh = world.add('fresh', { binding: BOARD });
-    const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
-    world.command(fresh, { kind: 'join', options: { mode: 'token', token: (reply(founder, id) as Invitation).token, peers: [] } });
+    const id = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
+    world.command(fresh, {
+      kind: 'join',
+      options: { mode: 'token', token: (reply(founder, id) as Invitation).token, peers: [] },
+    });
     world.hint(fresh, founder, founder.swarm!.status().mesh!.tag);
     world.run(20_000);
     expect(isMember(founder, fresh)).toBe(false);
-    expect(founder.events.some(({ code, text }) => code === 'IDENTITY_BARRED' && text.includes('runs on the machine of kitchen'))).toBe(true);
+    expect(
+      founder.events.some(
+        ({ code, text }) => code === 'IDENTITY_BARRED' && text.includes('runs on the machine of kitchen'),
+      ),
+    ).toBe(true);
     void kitchen;
   });
 });
@@ -283,11 +371,24 @@ describe('PV: a peer that breaks the protocol', () => {
     world.kill(attic);
     const waits: number[] = [];
     for (let round = 0; round < 3; round += 1) {
-      const outlaw = new Outlaw(world, founder, { identity: attic.identity, meshTag: stage.tag, incarnation: 20 + round }).run(40);
+      const outlaw = new Outlaw(world, founder, {
+        identity: attic.identity,
+        meshTag: stage.tag,
+        incarnation: 20 + round,
+      }).run(40);
       expect(outlaw.isOpen, `round ${round}`).toBe(true);
-      outlaw.raw({ type: 0x55, flags: 1, channel: 0, sequence: outlaw.session.link!.sending.sequence + 1 }, new Uint8Array(4)).run(40);
+      outlaw
+        .raw(
+          { type: 0x55, flags: 1, channel: 0, sequence: outlaw.session.link!.sending.sequence + 1 },
+          new Uint8Array(4),
+        )
+        .run(40);
       expect(outlaw.ending?.code).toBe('FRAME_TYPE');
-      const early = new Outlaw(world, founder, { identity: attic.identity, meshTag: stage.tag, incarnation: 20 + round }).run(40);
+      const early = new Outlaw(world, founder, {
+        identity: attic.identity,
+        meshTag: stage.tag,
+        incarnation: 20 + round,
+      }).run(40);
       expect(early.isOpen).toBe(false);
       expect(early.ending).toMatchObject({ by: 'peer', code: 'RATE_LIMIT' });
       waits.push(early.ending!.reject!.retryAfterMs!);

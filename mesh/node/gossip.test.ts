@@ -18,23 +18,30 @@ function settled(count: number) {
   const nodes = meshOfNodes(world, count, 1);
   world.run(15_000);
   const { mock } = vi.spyOn(Session.prototype, 'send');
-  const said = (...topics: number[]): number => mock.calls.filter(([message]) => message.kind === 'gossip' && topics.includes(message.topic)).length;
+  const said = (...topics: number[]): number =>
+    mock.calls.filter(([message]) => message.kind === 'gossip' && topics.includes(message.topic)).length;
   return { world, nodes, said };
 }
 
 const seen = (at: WorldNode, of: WorldNode) => at.swarm!.status().nodes.find(({ aid }) => aid === of.text);
 
-test.each([5, 15])('M-19, M-23: each of %i idle nodes says two things a second about who is there, and six a minute about facts', (count) => {
-  const { world, said } = settled(count);
-  world.run(5 * MINUTE);
-  expect(said(GOSSIP_TOPIC.PRESENCE) / count / 300).toBeLessThan(2.2);
-  expect(said(...FACTS) / count / 5).toBe(6);
-});
+test.each([5, 15])(
+  'M-19, M-23: each of %i idle nodes says two things a second about who is there, and six a minute about facts',
+  (count) => {
+    const { world, said } = settled(count);
+    world.run(5 * MINUTE);
+    expect(said(GOSSIP_TOPIC.PRESENCE) / count / 300).toBeLessThan(2.2);
+    expect(said(...FACTS) / count / 5).toBe(6);
+  },
+);
 
 test('M-23: a change goes over each link at once, without the addresses of others', () => {
   const { world, nodes, said } = settled(5);
   const [changed, ...others] = nodes as [WorldNode, ...WorldNode[]];
-  world.input(changed, { kind: 'announce-self', facts: { name: changed.name, capabilities: { ...SOME_CAPABILITIES, skills: ['camera'] }, conditions: [] } });
+  world.input(changed, {
+    kind: 'announce-self',
+    facts: { name: changed.name, capabilities: { ...SOME_CAPABILITIES, skills: ['camera'] }, conditions: [] },
+  });
   world.run(100);
   for (const node of others) expect(seen(node, changed)?.capabilities?.skills).toEqual(['camera']);
   expect(said(...FACTS)).toBe(FACTS.length * others.length);

@@ -21,11 +21,17 @@ function founded(): { world: World; founder: WorldNode } {
 
 function linked(): { world: World; founder: WorldNode; device: WorldNode } {
   const { world, founder } = founded();
-  const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+  const id = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+  });
   const answer = founder.replies.get(id);
   const device = world.add('device');
   if (answer?.kind !== 'done') throw new Error('no invitation');
-  world.command(device, { kind: 'join', options: { mode: 'token', token: (answer.value as Invitation).token, peers: [] } });
+  world.command(device, {
+    kind: 'join',
+    options: { mode: 'token', token: (answer.value as Invitation).token, peers: [] },
+  });
   world.hint(device, founder, founder.swarm!.status().mesh!.tag);
   world.runUntil(() => up(founder, device) && up(device, founder), 5_000);
   world.run(500);
@@ -64,8 +70,16 @@ describe('hostile bytes before HELLO', () => {
     ['a HELLO that is no map', frame(MESSAGE_TYPE.HELLO, Uint8Array.of(0xc0)), 'RMP_INVALID'],
     ['a HELLO above its limit', frame(MESSAGE_TYPE.HELLO, encodeRmp({ x: new Uint8Array(400) })), 'FRAME_SIZE'],
     ['a HELLO of the future only', frame(MESSAGE_TYPE.HELLO, helloBody({ versions: [7] })), 'VERSION_FLOOR'],
-    ['a HELLO for another mesh', frame(MESSAGE_TYPE.HELLO, helloBody({ meshTag: new Uint8Array(8).fill(3), mode: 0 })), 'MESH_MISMATCH'],
-    ['an invitation nobody made', frame(MESSAGE_TYPE.HELLO, helloBody({ mode: 1, tokenId: new Uint8Array(8), meshTag: new Uint8Array(8) })), 'MESH_MISMATCH'],
+    [
+      'a HELLO for another mesh',
+      frame(MESSAGE_TYPE.HELLO, helloBody({ meshTag: new Uint8Array(8).fill(3), mode: 0 })),
+      'MESH_MISMATCH',
+    ],
+    [
+      'an invitation nobody made',
+      frame(MESSAGE_TYPE.HELLO, helloBody({ mode: 1, tokenId: new Uint8Array(8), meshTag: new Uint8Array(8) })),
+      'MESH_MISMATCH',
+    ],
     ['a sealed ACCEPT', frame(MESSAGE_TYPE.ACCEPT, new Uint8Array(40), { flags: FLAG.ENC }), 'AEAD_FAIL'],
   ];
 
@@ -168,14 +182,20 @@ describe('hostile bytes inside the handshake', () => {
   it('a recorded session played again does not get in, and costs its owner nothing', () => {
     const recorded: Uint8Array[] = [];
     const { world, founder } = founded();
-    const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const id = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     const answer = founder.replies.get(id);
     const device = world.add('device');
     world.tamper = (from, _, bytes) => {
       if (from === device) recorded.push(bytes.slice());
       return bytes;
     };
-    world.command(device, { kind: 'join', options: { mode: 'token', token: (answer as { value: Invitation }).value.token, peers: [] } });
+    world.command(device, {
+      kind: 'join',
+      options: { mode: 'token', token: (answer as { value: Invitation }).value.token, peers: [] },
+    });
     world.hint(device, founder, founder.swarm!.status().mesh!.tag);
     world.runUntil(() => up(founder, device), 5_000);
     world.tamper = null;
@@ -193,7 +213,11 @@ describe('hostile bytes inside the handshake', () => {
 });
 
 describe('somebody on the path of an open link', () => {
-  function tampered(change: (bytes: Uint8Array) => Uint8Array): { founder: WorldNode; device: WorldNode; world: World } {
+  function tampered(change: (bytes: Uint8Array) => Uint8Array): {
+    founder: WorldNode;
+    device: WorldNode;
+    world: World;
+  } {
     const { world, founder, device } = linked();
     let done = false;
     world.tamper = (from, _, bytes) => {
@@ -208,7 +232,8 @@ describe('somebody on the path of an open link', () => {
     return { world, founder, device };
   }
 
-  const breaksAt = (node: WorldNode, of: WorldNode): unknown => node.swarm!.status().nodes.find((view) => view.aid === of.text)?.trust?.breaks;
+  const breaksAt = (node: WorldNode, of: WorldNode): unknown =>
+    node.swarm!.status().nodes.find((view) => view.aid === of.text)?.trust?.breaks;
 
   it('a flipped bit is FRAME_CRC; the link comes back and nobody loses trust', () => {
     const { founder, device } = tampered((bytes) => mutated(bytes, bytes.length - 1, (bytes.at(-1) ?? 0) ^ 1, false));

@@ -41,8 +41,23 @@ function specimens(outlaw: Outlaw, founder: WorldNode): readonly SessionMessage[
     at: 1,
     voter: founder.identity.established.aid,
   });
-  const gossip = (topic: number, body: Uint8Array, origin = aid): SessionMessage => ({ kind: 'gossip', topic, origin, serial: 9, body });
-  const condition = { kind: 'hot', severity: 'critical', text: '\u001b[2J', value: 1.5, worst: null, unit: 'C', since: 1, until: null } as const;
+  const gossip = (topic: number, body: Uint8Array, origin = aid): SessionMessage => ({
+    kind: 'gossip',
+    topic,
+    origin,
+    serial: 9,
+    body,
+  });
+  const condition = {
+    kind: 'hot',
+    severity: 'critical',
+    text: '\u001b[2J',
+    value: 1.5,
+    worst: null,
+    unit: 'C',
+    since: 1,
+    until: null,
+  } as const;
   return [
     { kind: 'ping', id: 1, challenge: new Uint8Array(16) },
     { kind: 'pong', id: 1, challenge: new Uint8Array(16) },
@@ -52,7 +67,10 @@ function specimens(outlaw: Outlaw, founder: WorldNode): readonly SessionMessage[
     { kind: 'evidence', items: [{ of: 'ck', object: checkpoint }] },
     { kind: 'est-fetch', aid, from: 0 },
     { kind: 'est', aid, from: 0, events: [signed] },
-    { kind: 'raft', body: encodeLogMessage({ kind: 'append', entries: [entry], term: 1, commit: Number.MAX_SAFE_INTEGER }) },
+    {
+      kind: 'raft',
+      body: encodeLogMessage({ kind: 'append', entries: [entry], term: 1, commit: Number.MAX_SAFE_INTEGER }),
+    },
     { kind: 'raft', body: encodeLogMessage({ kind: 'fetch', from: Number.MAX_SAFE_INTEGER }) },
     gossip(1, encodeRmp([{ aid: 'x' }])),
     gossip(4, encodeCapabilities('\u001b]0;x\u0007', SOME_CAPABILITIES)),
@@ -70,7 +88,13 @@ function specimens(outlaw: Outlaw, founder: WorldNode): readonly SessionMessage[
     { kind: 'bulk-ack', id: 1, state: 'want', next: 0 },
     { kind: 'admit-req', name: '\u001b[2J', role: 'voter', capabilities: encodeRmp({ x: 1 }) },
     { kind: 'admit-status', state: 'approved', remainingMs: null, reason: null },
-    { kind: 'welcome', meshId: new Uint8Array(32), role: 'voter', genesis: new Uint8Array(10), record: new Uint8Array(10) },
+    {
+      kind: 'welcome',
+      meshId: new Uint8Array(32),
+      role: 'voter',
+      genesis: new Uint8Array(10),
+      record: new Uint8Array(10),
+    },
     { kind: 'sentinel', body: new Uint8Array(3) },
     { kind: 'bye', code: 'LEAVE', checkpoint },
     { kind: 'bye', code: 'IDENTITY_BARRED', checkpoint: null },
@@ -138,14 +162,20 @@ function strike(outlaw: Outlaw, founder: WorldNode, how: Attack): void {
         0,
         index === 0 ? payload : encodeMessage(all[index - 1]!),
       ]);
-      outlaw.raw({ type, flags: FLAG.ENC | FLAG.BATCH, channel: 0, sequence }, spoiled(encodeRmp(entries as never), { ...how, cut: null }));
+      outlaw.raw(
+        { type, flags: FLAG.ENC | FLAG.BATCH, channel: 0, sequence },
+        spoiled(encodeRmp(entries as never), { ...how, cut: null }),
+      );
       return;
     }
     case 'noise':
       outlaw.raw({ type: how.type, flags: FLAG.ENC, channel: how.channel % 6, sequence }, how.noise);
       return;
     case 'header':
-      outlaw.raw({ type, flags: how.flags | FLAG.ENC, channel: how.channel, sequence: Math.max(0, sequence + how.skip) }, payload);
+      outlaw.raw(
+        { type, flags: how.flags | FLAG.ENC, channel: how.channel, sequence: Math.max(0, sequence + how.skip) },
+        payload,
+      );
       return;
   }
 }
@@ -156,14 +186,19 @@ function stage(mode: 0 | 2): { world: World; founder: WorldNode; honest: WorldNo
   const founder = world.add('founder');
   world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
   const joined = (name: string): WorldNode => {
-    const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const id = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     const reply = founder.replies.get(id);
     const token = reply?.kind === 'done' ? (reply.value as { token: string }).token : '';
     const node = world.add(name);
     world.command(node, { kind: 'join', options: { mode: 'token', token, peers: [] } });
     world.hint(node, founder, founder.swarm!.status().mesh!.tag);
     world.runUntil(
-      () => node.swarm!.status().state === 'member' && founder.swarm!.status().nodes.find((view) => view.aid === node.text)?.liveness === 'up',
+      () =>
+        node.swarm!.status().state === 'member' &&
+        founder.swarm!.status().nodes.find((view) => view.aid === node.text)?.liveness === 'up',
       5_000,
     );
     return node;
@@ -231,7 +266,8 @@ describe('frames of an authenticated peer, spoiled in every way', () => {
           if (outlaw.isClosed || !outlaw.isOpen) outlaw = call();
           if (outlaw.isOpen) opened += 1;
           else return;
-          for (const how of attacks) if (isPermittedType(how.type) || how.kind !== 'noise') strike(outlaw, founder, how);
+          for (const how of attacks)
+            if (isPermittedType(how.type) || how.kind !== 'noise') strike(outlaw, founder, how);
           outlaw.run(10);
           unharmed(founder, honest);
         }),

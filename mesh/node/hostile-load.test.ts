@@ -24,7 +24,10 @@ function reply(node: WorldNode, id: number): unknown {
 
 function found(world: World, options: WorldNodeOptions = {}): WorldNode {
   const founder = world.add('founder', options);
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
+  reply(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }),
+  );
   return founder;
 }
 
@@ -61,7 +64,12 @@ function lobbyOutlaw(world: World, founder: WorldNode, options: Partial<OutlawOp
 }
 
 function ping(outlaw: Outlaw, id: number): Uint8Array {
-  const fields = { type: MESSAGE_TYPE.PING, flags: FLAG.ENC, channel: 0, sequence: outlaw.session.link!.sending.sequence + 1 };
+  const fields = {
+    type: MESSAGE_TYPE.PING,
+    flags: FLAG.ENC,
+    channel: 0,
+    sequence: outlaw.session.link!.sending.sequence + 1,
+  };
   return outlaw.sealed(fields, encodeMessage({ kind: 'ping', id, challenge: new Uint8Array(16) }));
 }
 
@@ -82,7 +90,11 @@ describe('slow senders', () => {
     const world = new World(crypto);
     const founder = found(world);
     const outlaw = lobbyOutlaw(world, founder);
-    const header = encodeFrame(crypto, { type: MESSAGE_TYPE.PING, flags: FLAG.ENC, channel: 0, sequence: 1 }, new Uint8Array(4_000));
+    const header = encodeFrame(
+      crypto,
+      { type: MESSAGE_TYPE.PING, flags: FLAG.ENC, channel: 0, sequence: 1 },
+      new Uint8Array(4_000),
+    );
     outlaw.bytes(header.slice(0, 30));
     let sent = 30;
     const began = world.now;
@@ -123,7 +135,11 @@ describe('oversize claims', () => {
     const world = new World(crypto);
     const founder = found(world);
     const claim = (bytes: number): Uint8Array => {
-      const frame = encodeFrame(crypto, { type: MESSAGE_TYPE.HELLO, flags: 0, channel: 0, sequence: 0 }, new Uint8Array(0));
+      const frame = encodeFrame(
+        crypto,
+        { type: MESSAGE_TYPE.HELLO, flags: 0, channel: 0, sequence: 0 },
+        new Uint8Array(0),
+      );
       new DataView(frame.buffer).setUint32(16, bytes);
       writeChecksum(crypto, frame);
       return frame;
@@ -142,7 +158,11 @@ describe('oversize claims', () => {
     const world = new World(crypto);
     const founder = found(world, { inboundBytesMax: 6_000 });
     const honest = join(world, founder, 'honest');
-    const begin = encodeFrame(crypto, { type: MESSAGE_TYPE.HELLO, flags: 0, channel: 0, sequence: 0 }, new Uint8Array(2_000)).slice(0, 1_900);
+    const begin = encodeFrame(
+      crypto,
+      { type: MESSAGE_TYPE.HELLO, flags: 0, channel: 0, sequence: 0 },
+      new Uint8Array(2_000),
+    ).slice(0, 1_900);
     const lines = Array.from({ length: 4 }, (_, index) => {
       const line = world.stranger(founder, `10.0.9.${index + 1}`);
       line.write(begin);
@@ -152,7 +172,9 @@ describe('oversize claims', () => {
     world.run(20);
     expect(lines.filter((line) => line.isClosed()).length).toBeGreaterThanOrEqual(1);
     expect(lines.filter((line) => !line.isClosed()).length).toBeGreaterThanOrEqual(2);
-    expect(founder.events.some((event) => event.code === 'RATE_LIMIT' && event.text.includes('partial frames'))).toBe(true);
+    expect(founder.events.some((event) => event.code === 'RATE_LIMIT' && event.text.includes('partial frames'))).toBe(
+      true,
+    );
     expect(seesUp(founder, honest)).toBe(true);
   });
 });
@@ -201,10 +223,21 @@ describe('a flood of strangers', () => {
     for (let index = 0; index < 60; index += 1) {
       const line = world.stranger(founder, `10.0.${9 + (index >> 6)}.${index}`);
       line.write(encodeFrame(crypto, { type: MESSAGE_TYPE.HELLO, flags: 0, channel: 0, sequence: 0 }, hello));
-      line.write(encodeFrame(crypto, { type: MESSAGE_TYPE.HS1, flags: 0, channel: 0, sequence: 1 }, crypto.dhKey(world.entropy(32)).publicKey));
+      line.write(
+        encodeFrame(
+          crypto,
+          { type: MESSAGE_TYPE.HS1, flags: 0, channel: 0, sequence: 1 },
+          crypto.dhKey(world.entropy(32)).publicKey,
+        ),
+      );
       world.run(4);
       const answered = concat(...line.received);
-      if (line.isClosed() && !answered.some((_, at) => answered[at] === 0x52 && answered[at + 1] === 0x4e && answered[at + 3] === MESSAGE_TYPE.HS2))
+      if (
+        line.isClosed() &&
+        !answered.some(
+          (_, at) => answered[at] === 0x52 && answered[at + 1] === 0x4e && answered[at + 3] === MESSAGE_TYPE.HS2,
+        )
+      )
         limited += 1;
     }
     expect(limited).toBeGreaterThan(40);
@@ -214,7 +247,11 @@ describe('a flood of strangers', () => {
 });
 
 /** Everything that passes between two machines, by direction, one list per connection attempt. */
-function recorded(world: World, from: WorldNode, to: WorldNode): { readonly there: Uint8Array[]; readonly back: Uint8Array[] } {
+function recorded(
+  world: World,
+  from: WorldNode,
+  to: WorldNode,
+): { readonly there: Uint8Array[]; readonly back: Uint8Array[] } {
   const tape = { there: [] as Uint8Array[], back: [] as Uint8Array[] };
   world.tamper = (sender, receiver, bytes) => {
     if (sender === from && receiver === to) tape.there.push(bytes.slice());
@@ -225,7 +262,11 @@ function recorded(world: World, from: WorldNode, to: WorldNode): { readonly ther
 }
 
 /** The machine that dials. */
-function restarted(world: World, founder: WorldNode, member: WorldNode): { readonly there: Uint8Array[]; readonly back: Uint8Array[] } {
+function restarted(
+  world: World,
+  founder: WorldNode,
+  member: WorldNode,
+): { readonly there: Uint8Array[]; readonly back: Uint8Array[] } {
   world.kill(member);
   world.run(15_000);
   world.cut.clear();
@@ -336,7 +377,12 @@ describe('recorded, reflected and relayed handshakes', () => {
     world.run(10_000);
     world.cut.clear();
     world.relays.set('10.0.0.99', founder);
-    world.input(member, { kind: 'hint', address: { host: '10.0.0.99', port: 7_411 }, meshTag: founder.swarm!.status().mesh!.tag, origin: 'mdns' });
+    world.input(member, {
+      kind: 'hint',
+      address: { host: '10.0.0.99', port: 7_411 },
+      meshTag: founder.swarm!.status().mesh!.tag,
+      origin: 'mdns',
+    });
     world.run(300);
     for (const victim of [member, founder]) {
       const [event] = eventsOf(victim, 'RELAY_SUSPECTED');
@@ -360,10 +406,15 @@ describe('recorded, reflected and relayed handshakes', () => {
     world.relays.set(founder.address.host, third);
     world.start(member);
     world.run(3_000);
-    const texts = [...member.events, ...third.events].filter(({ code }) => code === 'IDENTITY_BAD' || code === 'RELAY_SUSPECTED').map(({ text }) => text);
+    const texts = [...member.events, ...third.events]
+      .filter(({ code }) => code === 'IDENTITY_BAD' || code === 'RELAY_SUSPECTED')
+      .map(({ text }) => text);
     expect(texts.length).toBeGreaterThanOrEqual(1);
     // The third says that the founder lives, and is believed; a link with it there is none.
-    expect(member.swarm!.status().nodes.find((node) => node.aid === founder.text)).toMatchObject({ liveness: 'up', link: 'failing' });
+    expect(member.swarm!.status().nodes.find((node) => node.aid === founder.text)).toMatchObject({
+      liveness: 'up',
+      link: 'failing',
+    });
   });
 });
 

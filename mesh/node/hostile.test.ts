@@ -35,20 +35,28 @@ function tag(node: WorldNode): Uint8Array {
 
 function found(world: World, admission: 'approve' | 'open' = 'approve'): WorldNode {
   const founder = world.add('founder');
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'home' } }));
+  reply(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'home' } }),
+  );
   return founder;
 }
 
 function join(world: World, founder: WorldNode, name: string): WorldNode {
   const { token } = reply(
     founder,
-    world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } }),
+    world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    }),
   ) as Invitation;
   const device = world.add(name);
   world.command(device, { kind: 'join', options: { mode: 'token', token, peers: [] } });
   world.hint(device, founder, founder.swarm!.status().mesh!.tag);
   world.runUntil(
-    () => device.swarm!.status().state === 'member' && founder.swarm!.status().nodes.find((node) => node.aid === device.text)?.liveness === 'up',
+    () =>
+      device.swarm!.status().state === 'member' &&
+      founder.swarm!.status().nodes.find((node) => node.aid === device.text)?.liveness === 'up',
     5_000,
   );
   return device;
@@ -64,11 +72,20 @@ function stranger(world: World): Identity {
 }
 
 /** A member whose machine was taken over: it joined properly, and from now on is an outlaw. */
-function turned(world: World, founder: WorldNode, options: Partial<OutlawOptions> = {}): { device: WorldNode; outlaw: Outlaw } {
+function turned(
+  world: World,
+  founder: WorldNode,
+  options: Partial<OutlawOptions> = {},
+): { device: WorldNode; outlaw: Outlaw } {
   const device = join(world, founder, 'device');
   world.kill(device);
   world.run(100);
-  const outlaw = new Outlaw(world, founder, { identity: device.identity, meshTag: tag(founder), incarnation: 2, ...options }).run();
+  const outlaw = new Outlaw(world, founder, {
+    identity: device.identity,
+    meshTag: tag(founder),
+    incarnation: 2,
+    ...options,
+  }).run();
   return { device, outlaw };
 }
 
@@ -88,12 +105,23 @@ describe('a hostile member', () => {
     const { outlaw } = turned(world, founder);
     const before = { mesh: founder.swarm!.status().mesh, ledger: founder.disk.ledger.length };
     const snapshot = { index: 1_000, bytes: 3, offset: 0, piece: new Uint8Array(3) };
-    outlaw.send({ kind: 'raft', body: encodeConsensusMessage({ kind: 'snapshot-request', term: 99, round: 1, ...snapshot }) }).run();
+    outlaw
+      .send({
+        kind: 'raft',
+        body: encodeConsensusMessage({ kind: 'snapshot-request', term: 99, round: 1, ...snapshot }),
+      })
+      .run();
     outlaw.send({ kind: 'raft', body: encodeLogMessage({ kind: 'snapshot', ...snapshot }) }).run();
     world.run(5_000);
     expect({ mesh: founder.swarm!.status().mesh, ledger: founder.disk.ledger.length }).toEqual(before);
     // It still decides.
-    reply(founder, world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } }));
+    reply(
+      founder,
+      world.command(founder, {
+        kind: 'invite',
+        options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+      }),
+    );
   });
 
   it('C-40: that forges entries of the ledger in the name of the voter is asked for what they follow from, and blamed', () => {
@@ -116,9 +144,12 @@ describe('a hostile member', () => {
         at: 0,
         voter: founder.identity.established.aid,
       });
-      outlaw.send({ kind: 'raft', body: encodeLogMessage({ kind: 'append', entries: [forged], term: 1, commit: index }) }).run();
+      outlaw
+        .send({ kind: 'raft', body: encodeLogMessage({ kind: 'append', entries: [forged], term: 1, commit: index }) })
+        .run();
     };
-    const asked = (): unknown[] => outlaw.messages.flatMap((message) => (message.kind === 'raft' ? (decodeLogMessage(message.body) ?? []) : []));
+    const asked = (): unknown[] =>
+      outlaw.messages.flatMap((message) => (message.kind === 'raft' ? (decodeLogMessage(message.body) ?? []) : []));
     tell(3, new Uint8Array(32));
     expect(asked()).toContainEqual({ kind: 'fetch', from: 3 });
     expect(attic.codes).not.toContain('CHAIN_MISMATCH');
@@ -137,7 +168,12 @@ describe('a hostile member', () => {
     const founder = found(world);
     const { outlaw } = turned(world, founder);
     const { sending } = outlaw.session.link!;
-    const message = { kind: 'void', from: sending.sequence, to: Number.MAX_SAFE_INTEGER - 1, head: new Uint8Array(32) } as const;
+    const message = {
+      kind: 'void',
+      from: sending.sequence,
+      to: Number.MAX_SAFE_INTEGER - 1,
+      head: new Uint8Array(32),
+    } as const;
     sending.applyVoid(message);
     outlaw.send(message).run();
     outlaw.send({ kind: 'ping', id: 1, challenge: new Uint8Array(16) }).run();
@@ -187,7 +223,11 @@ describe('a hostile member', () => {
     const founder = found(world);
     const { device, outlaw: late } = turned(world, founder, { holdAccept: true });
     expect(late.accepted).not.toBe(null);
-    const outlaw = new Outlaw(world, founder, { identity: device.identity, meshTag: tag(founder), incarnation: 3 }).run();
+    const outlaw = new Outlaw(world, founder, {
+      identity: device.identity,
+      meshTag: tag(founder),
+      incarnation: 3,
+    }).run();
     const checkpointsOf = (from: Outlaw): readonly string[] =>
       from.messages.flatMap((message) => (message.kind === 'ckpt' ? [hex(message.checkpoint.body)] : []));
     expect(checkpointsOf(outlaw)).toHaveLength(1);
@@ -214,7 +254,13 @@ describe('a hostile member', () => {
         since: turn * 100 + index,
         until: null,
       }));
-      outlaw.send({ kind: 'gossip', topic: 2, origin: outlaw.self.aid, serial: turn, body: encodeConditions(conditions) });
+      outlaw.send({
+        kind: 'gossip',
+        topic: 2,
+        origin: outlaw.self.aid,
+        serial: turn,
+        body: encodeConditions(conditions),
+      });
     }
     outlaw.run();
     expect(founder.events.length - before).toBeLessThan(40);
@@ -224,11 +270,20 @@ describe('a hostile member', () => {
     const world = new World(crypto);
     const founder = found(world);
     for (let index = 0; index < 100; index += 1)
-      reply(founder, world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: 'x'.repeat(60) } }));
+      reply(
+        founder,
+        world.command(founder, {
+          kind: 'invite',
+          options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: 'x'.repeat(60) },
+        }),
+      );
     const { outlaw } = turned(world, founder);
     outlaw.run(100);
     const before = outlaw.bytesReceived;
-    const fetches = Array.from({ length: 200 }, (_, index) => ({ kind: 'raft', body: encodeLogMessage({ kind: 'fetch', from: 1 + (index % 50) }) }) as const);
+    const fetches = Array.from(
+      { length: 200 },
+      (_, index) => ({ kind: 'raft', body: encodeLogMessage({ kind: 'fetch', from: 1 + (index % 50) }) }) as const,
+    );
     outlaw.send(...fetches).run();
     expect(outlaw.bytesReceived - before).toBeLessThan(300_000);
   });
@@ -240,9 +295,28 @@ describe('a hostile member', () => {
     const { commitIndex, id } = founder.swarm!.status().mesh!;
     const { aid } = outlaw.self;
     for (const host of [founder.identity.established.aid, aid]) {
-      const terms = { meshId: fromHex(id)!, id: world.entropy(16), initiator: aid, host, reason: '', basis: commitIndex, notAfterIndex: commitIndex + 100 };
-      const entry = makeRequest(crypto, outlaw.self.signKey, terms, orderOf({ kind: 'setting', admission: 'open' }, 'policy-set'));
-      outlaw.send({ kind: 'gossip', topic: GOSSIP_TOPIC.REQUEST, origin: aid, serial: 0, body: encodeRequestEntry(entry) });
+      const terms = {
+        meshId: fromHex(id)!,
+        id: world.entropy(16),
+        initiator: aid,
+        host,
+        reason: '',
+        basis: commitIndex,
+        notAfterIndex: commitIndex + 100,
+      };
+      const entry = makeRequest(
+        crypto,
+        outlaw.self.signKey,
+        terms,
+        orderOf({ kind: 'setting', admission: 'open' }, 'policy-set'),
+      );
+      outlaw.send({
+        kind: 'gossip',
+        topic: GOSSIP_TOPIC.REQUEST,
+        origin: aid,
+        serial: 0,
+        body: encodeRequestEntry(entry),
+      });
       world.run(5_000);
       expect(founder.swarm!.status().mesh!.admission).toBe('approve');
     }
@@ -256,7 +330,9 @@ describe('a machine that waits for approval', () => {
     const identity = stranger(world);
     const outlaws: Outlaw[] = [];
     for (let index = 0; index < 8; index += 1)
-      outlaws.push(new Outlaw(world, founder, { identity, meshTag: tag(founder), mode: 2, incarnation: index + 1 }).run());
+      outlaws.push(
+        new Outlaw(world, founder, { identity, meshTag: tag(founder), mode: 2, incarnation: index + 1 }).run(),
+      );
     expect(outlaws.filter((outlaw) => outlaw.isOpen && !outlaw.isClosed)).toHaveLength(1);
   });
 
@@ -269,7 +345,14 @@ describe('a machine that waits for approval', () => {
     expect(outlaw.isOpen).toBe(true);
     const before = world.delivered;
     for (let frame = 0; frame < 10; frame += 1)
-      outlaw.send(...Array.from({ length: 60 }, () => ({ kind: 'admit-req', name: 'x', role: 'member', capabilities: new Uint8Array(0) }) as const)).run();
+      outlaw
+        .send(
+          ...Array.from(
+            { length: 60 },
+            () => ({ kind: 'admit-req', name: 'x', role: 'member', capabilities: new Uint8Array(0) }) as const,
+          ),
+        )
+        .run();
     expect(member.swarm!.status().requests).toHaveLength(1);
     expect(world.delivered - before).toBeLessThan(20_000 + 10 * 3_000);
   });
@@ -277,7 +360,12 @@ describe('a machine that waits for approval', () => {
   it('cannot bring control characters onto the operator’s screen', () => {
     const world = new World(crypto);
     const founder = found(world);
-    new Outlaw(world, founder, { identity: stranger(world), meshTag: tag(founder), mode: 2, name: '\u001b]0;owned\u0007\u001b[2Jx' }).run();
+    new Outlaw(world, founder, {
+      identity: stranger(world),
+      meshTag: tag(founder),
+      mode: 2,
+      name: '\u001b]0;owned\u0007\u001b[2Jx',
+    }).run();
     expect(founder.swarm!.status().requests[0]?.name).not.toMatch(/[\u0000-\u001f]/);
     world.run(11 * 60_000);
     for (const event of founder.events) expect(event.text).not.toMatch(/[\u0000-\u001f]/);
@@ -307,7 +395,11 @@ describe('a stranger', () => {
     const device = join(world, founder, 'device');
     const welcome = decodeMessage(MESSAGE_TYPE.WELCOME, device.disk.documents.get('membership')!);
     if (welcome.kind !== 'ok' || welcome.message.kind !== 'welcome') throw new Error('no welcome');
-    const outlaw = new Outlaw(world, founder, { identity: stranger(world), meshTag: tag(founder), record: welcome.message.record }).run();
+    const outlaw = new Outlaw(world, founder, {
+      identity: stranger(world),
+      meshTag: tag(founder),
+      record: welcome.message.record,
+    }).run();
     expect(outlaw.isOpen).toBe(false);
     expect(outlaw.ending?.code).toBe('NOT_PERMITTED');
   });
@@ -320,7 +412,10 @@ describe('an entry that the ledger has no room for', () => {
     const before = founder.disk.ledger.length;
     const mark = { epoch: 1, number: 1 };
     const letters = [new Uint8Array(2_000), new Uint8Array(2_000)];
-    const asked = world.command(founder, { kind: 'site', change: { kind: 'site-mail', from: new Uint8Array(32), first: mark, letters, read: mark } });
+    const asked = world.command(founder, {
+      kind: 'site',
+      change: { kind: 'site-mail', from: new Uint8Array(32), first: mark, letters, read: mark },
+    });
     expect(founder.replies.get(asked)).toMatchObject({
       kind: 'refused',
       refusal: { text: expect.stringMatching(/40\d\d bytes are more than 3072/) as string },
@@ -333,7 +428,8 @@ describe('an entry that the ledger has no room for', () => {
     const [, device] = meshOfNodes(world, 2, 1);
     const ids: number[] = [];
     for (const count of [SWARM_LIMITS.commandsBurst / 2, SWARM_LIMITS.commandsBurst / 2 + 1]) {
-      for (let at = 0; at < count; at += 1) ids.push(world.command(device!, { kind: 'approve', fingerprint: 'Q2HL-N25L-M3CC-YQEZ' }));
+      for (let at = 0; at < count; at += 1)
+        ids.push(world.command(device!, { kind: 'approve', fingerprint: 'Q2HL-N25L-M3CC-YQEZ' }));
       world.runUntil(() => ids.every((id) => device!.replies.has(id)), 1_000);
     }
     const refusalOf = (id: number | undefined): string => {
@@ -351,8 +447,14 @@ describe('an entry that the ledger has no room for', () => {
     const onDisk = founder.disk.ledger.reduce((sum, record) => sum + record.length, 0);
     const bytes = vi.spyOn(MeshLog.prototype, 'bytes', 'get');
     const mark = { epoch: 1, number: 1 };
-    const letter = { kind: 'site', change: { kind: 'site-mail', from: new Uint8Array(32), first: mark, letters: [], read: mark } } as const;
-    const invite = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } } as const;
+    const letter = {
+      kind: 'site',
+      change: { kind: 'site-mail', from: new Uint8Array(32), first: mark, letters: [], read: mark },
+    } as const;
+    const invite = {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    } as const;
     const codeOf = (command: typeof letter | typeof invite): string | undefined => {
       const reply = founder.replies.get(world.command(founder, command));
       return reply?.kind === 'refused' ? reply.refusal.code : undefined;

@@ -26,9 +26,15 @@ function refusal(node: WorldNode, id: number): string {
 }
 
 function join(world: World, founder: WorldNode, name: string): WorldNode {
-  const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+  const id = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+  });
   const node = world.add(name);
-  world.command(node, { kind: 'join', options: { mode: 'token', token: (reply(founder, id) as Invitation).token, peers: [] } });
+  world.command(node, {
+    kind: 'join',
+    options: { mode: 'token', token: (reply(founder, id) as Invitation).token, peers: [] },
+  });
   world.hint(node, founder, founder.swarm!.status().mesh!.tag);
   world.runUntil(() => node.swarm!.status().state === 'member', 5_000);
   return node;
@@ -46,11 +52,17 @@ function nodes(on: WorldNode) {
 function three(): Stage {
   const world = new World(crypto);
   const founder = world.add('founder');
-  reply(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
+  reply(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }),
+  );
   const kitchen = join(world, founder, 'kitchen');
   const attic = join(world, founder, 'attic');
   const all = [founder, kitchen, attic];
-  world.runUntil(() => all.every((node) => nodes(node).filter(({ liveness }) => liveness === 'up').length === 3), 20_000);
+  world.runUntil(
+    () => all.every((node) => nodes(node).filter(({ liveness }) => liveness === 'up').length === 3),
+    20_000,
+  );
   world.run(120_000);
   return { world, founder, kitchen, attic };
 }
@@ -83,7 +95,10 @@ describe('R4: one identity on two machines', () => {
     const { world, founder, kitchen, attic } = three();
     const copy = copyOf(world, kitchen);
     world.start(copy);
-    const took = world.runUntil(() => [founder, kitchen, attic].every((node) => contestOn(node, kitchen) !== null), 15_000);
+    const took = world.runUntil(
+      () => [founder, kitchen, attic].every((node) => contestOn(node, kitchen) !== null),
+      15_000,
+    );
     expect(took).toBeLessThanOrEqual(10_000);
     world.run(1_000);
     for (const node of [founder, attic]) {
@@ -140,13 +155,24 @@ describe('R4: one identity on two machines', () => {
     const copy = copyOf(world, founder);
     world.start(copy);
     world.runUntil(() => founder.swarm!.status().state === 'contested', 15_000);
-    const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const id = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     expect(refusal(founder, id)).toBe('RN-MESH-030');
     expect([viewOf(kitchen, founder).liveness, viewOf(attic, founder).liveness]).toEqual(['up', 'up']);
     const contest = contestOn(founder, founder)!;
-    expect(refusal(founder, settle(world, founder, 'founder', contest.holders.find(({ address }) => address === founder.address.host)!.boot))).toBe(
-      'RN-MESH-046',
-    );
+    expect(
+      refusal(
+        founder,
+        settle(
+          world,
+          founder,
+          'founder',
+          contest.holders.find(({ address }) => address === founder.address.host)!.boot,
+        ),
+      ),
+    ).toBe('RN-MESH-046');
     reply(founder, settle(world, founder, 'founder', bootOf(contest, copy)));
     world.runUntil(() => founder.swarm!.status().state === 'member' && copy.former.length === 1, 60_000);
     expect(viewOf(kitchen, founder).trust!.standing).toBe('clear');
@@ -219,19 +245,40 @@ describe('settling', () => {
       expect(refusal(founder, settle(world, founder, identity, 'no such machine'))).toBe('RN-MESH-046');
       expect(refusal(founder, settle(world, founder, identity, null))).toBe('RN-MESH-046');
       expect(refusal(attic, settle(world, attic, identity, copy.address.host))).toBe('RN-MESH-019');
-      reply(founder, settle(world, founder, identity, first === 'copy' ? bootOf(contestOn(founder, original)!, copy) : copy.address.host));
+      reply(
+        founder,
+        settle(
+          world,
+          founder,
+          identity,
+          first === 'copy' ? bootOf(contestOn(founder, original)!, copy) : copy.address.host,
+        ),
+      );
       world.runUntil(() => copy.former.length === 1 && founder.swarm!.status().requests.length === 1, 60_000);
       expect(copy.text).not.toBe(identity);
       expect(copy.codes).toContain('IDENTITY_GIVEN_UP');
-      world.runUntil(() => original.swarm!.status().state === 'member' && [founder, attic].every((node) => viewOf(node, original).liveness === 'up'), 60_000);
+      world.runUntil(
+        () =>
+          original.swarm!.status().state === 'member' &&
+          [founder, attic].every((node) => viewOf(node, original).liveness === 'up'),
+        60_000,
+      );
       const { fingerprint } = founder.swarm!.status().requests[0]!;
       reply(founder, world.command(founder, { kind: 'approve', fingerprint })) as AdmissionRequest;
-      world.runUntil(() => [founder, attic, original, copy].every((node) => nodes(node).filter(({ liveness }) => liveness === 'up').length === 4), 60_000);
+      world.runUntil(
+        () =>
+          [founder, attic, original, copy].every(
+            (node) => nodes(node).filter(({ liveness }) => liveness === 'up').length === 4,
+          ),
+        60_000,
+      );
       world.run(130_000);
       for (const node of [founder, attic]) {
         expect(contestOn(node, original)).toBeNull();
         expect(viewOf(node, original).trust).toMatchObject({ standing: 'clear' });
-        expect(Object.keys(viewOf(node, original).trust!.breaks).filter((kind) => kind !== 'B4' && kind !== 'B1')).toEqual([]);
+        expect(
+          Object.keys(viewOf(node, original).trust!.breaks).filter((kind) => kind !== 'B4' && kind !== 'B1'),
+        ).toEqual([]);
         expect(viewOf(node, copy).trust!.breaks).toEqual({});
       }
       for (const node of [founder, attic, original, copy])
@@ -252,13 +299,17 @@ describe('settling', () => {
     world.runUntil(() => [founder, attic].every((node) => viewOf(node, kitchen).liveness === 'up'), 30_000);
     for (const { address } of [attic, copy]) world.side.add(address.host);
     world.start(copy);
-    world.runUntil(() => viewOf(attic, kitchen).address === addressText(copy.address) && viewOf(founder, attic).link !== 'open', 60_000);
+    world.runUntil(
+      () => viewOf(attic, kitchen).address === addressText(copy.address) && viewOf(founder, attic).link !== 'open',
+      60_000,
+    );
     world.side.clear();
     world.runUntil(() => contestOn(founder, kitchen)?.believed === true, 20_000);
     reply(founder, settle(world, founder, kitchen.text, copy.address.host));
     world.runUntil(() => copy.former.length === 1, 60_000);
     world.runUntil(() => [founder, attic].every((node) => viewOf(node, kitchen).link === 'open'), 30_000);
-    for (const node of [founder, attic]) expect(viewOf(node, kitchen).address, node.name).toBe(addressText(kitchen.address));
+    for (const node of [founder, attic])
+      expect(viewOf(node, kitchen).address, node.name).toBe(addressText(kitchen.address));
   });
 
   it('H-42: a copy that was switched off learns of it when it comes back, also after a restart', () => {
@@ -325,17 +376,26 @@ describe('settling', () => {
       kitchen.disk = backup;
       world.run(500);
       world.start(kitchen);
-      world.runUntil(() => [founder, attic].every((node) => node.codes.includes('ROLLED_BACK') && viewOf(node, kitchen).liveness === 'up'), 60_000);
+      world.runUntil(
+        () =>
+          [founder, attic].every(
+            (node) => node.codes.includes('ROLLED_BACK') && viewOf(node, kitchen).liveness === 'up',
+          ),
+        60_000,
+      );
       // Who met it first held it up; by then it has gone on, and the other one sees no more than a restart.
       const judge = [founder, attic].find((node) => breakClass in viewOf(node, kitchen).trust!.breaks)!;
       const told = judge.events.find(({ code }) => code === 'ROLLED_BACK')!;
       expect(told).toMatchObject({ data: { benign: true, frozen: breakClass === 'B3' } });
-      expect(told.text).toMatch(/benign rollback; it continued as incarnation \d+ from the last common entry, frame \d+ of incarnation \d+/);
+      expect(told.text).toMatch(
+        /benign rollback; it continued as incarnation \d+ from the last common entry, frame \d+ of incarnation \d+/,
+      );
       expect(kitchen.events.find(({ code }) => code === 'STATE_RESTORED')!.text).toContain('benign rollback');
       expect(viewOf(judge, kitchen).trust!.breaks).toMatchObject({ [breakClass]: 1 });
       expect(viewOf(judge, kitchen).trust!.score).toBeLessThan(before.get(judge)!);
       expect(kitchen.swarm!.status().state).toBe('member');
-      for (const node of [founder, attic, kitchen]) expect(node.codes.filter((code) => code === 'IDENTITY_CONTESTED' || code === 'EQUIVOCATION')).toEqual([]);
+      for (const node of [founder, attic, kitchen])
+        expect(node.codes.filter((code) => code === 'IDENTITY_CONTESTED' || code === 'EQUIVOCATION')).toEqual([]);
       if (breakClass === 'B2') return;
       expect(told.text).toContain('robonet identity settle kitchen --restored');
       const frozenAt = viewOf(judge, kitchen).trust!;

@@ -99,9 +99,17 @@ export function createLayers(node: NodeContext): Layers {
   const members = new MemberTracker(node, { access, presence });
   const links = new Links(node, { access, presence, members });
   const gossip = new GossipRouter(node, { presence, members, links });
-  const topology = new Topology(node, { presence, links, gossip }, { mayDial: () => departures.mayDial, isIdle: (member) => rpc.table.isIdle(member) });
+  const topology = new Topology(
+    node,
+    { presence, links, gossip },
+    { mayDial: () => departures.mayDial, isIdle: (member) => rpc.table.isIdle(member) },
+  );
   const rpc = new Rpc(node, { access, links, topology });
-  const connections = new Connections(node, { presence, links, rpc }, { joinAttempt: () => joining.joiner, sessionHost: () => host });
+  const connections = new Connections(
+    node,
+    { presence, links, rpc },
+    { joinAttempt: () => joining.joiner, sessionHost: () => host },
+  );
 
   // log
   const replica = new LogReplica(
@@ -128,9 +136,16 @@ export function createLayers(node: NodeContext): Layers {
   const forwarder = new CommandForwarder(
     node,
     { access, rpc, replica, partitions, proposals },
-    { hostOf: (command) => admission.hostOf(command), execute: (id, command, by) => commands.onCommand(id, command, by) },
+    {
+      hostOf: (command) => admission.hostOf(command),
+      execute: (id, command, by) => commands.onCommand(id, command, by),
+    },
   );
-  const forks = new ForkHandler(node, { members, links, replica }, { isDisputed: (member) => conflicts.isDisputed(member) });
+  const forks = new ForkHandler(
+    node,
+    { members, links, replica },
+    { isDisputed: (member) => conflicts.isDisputed(member) },
+  );
   const names = new NameSync(node, { gossip, replica, proposals });
   const versions = new VersionGate(node, { replica, proposals });
   const store = createStoreReplica(node, { access, replica, fence, proposals });
@@ -138,15 +153,39 @@ export function createLayers(node: NodeContext): Layers {
   // history
   const penalties = new Penalties(node, { access, links });
   const evidence = new EvidenceRegistry(node, { links, gossip, replica, penalties });
-  const statements = new Statements(node, { links, gossip, evidence }, { acceptReport: (peer, object, statement) => audit.onReport(peer, object, statement) });
+  const statements = new Statements(
+    node,
+    { links, gossip, evidence },
+    { acceptReport: (peer, object, statement) => audit.onReport(peer, object, statement) },
+  );
   const audit = new HistoryAudit(node, { access, links, penalties, evidence, statements });
   const rotations = new KeyRotations(node, { access, members, links, replica, proposals, evidence });
   const copies = new KnownCopies(node);
   const conflicts = new IdentityConflicts(node, { access, links, gossip, penalties, rotations, copies });
   const resolutions = new ConflictResolutions(node, { access, replica, forks, copies, conflicts });
   const rechecks = new RecordRecheck(node);
-  const selfEvidence = new SelfEvidence(node, { links, replica, evidence, statements, audit, rotations, conflicts, resolutions, rechecks });
-  const history = new LinkHistory(node, { access, links, penalties, evidence, rotations, conflicts, resolutions, rechecks, selfEvidence });
+  const selfEvidence = new SelfEvidence(node, {
+    links,
+    replica,
+    evidence,
+    statements,
+    audit,
+    rotations,
+    conflicts,
+    resolutions,
+    rechecks,
+  });
+  const history = new LinkHistory(node, {
+    access,
+    links,
+    penalties,
+    evidence,
+    rotations,
+    conflicts,
+    resolutions,
+    rechecks,
+    selfEvidence,
+  });
 
   // approvals
   const requests = new ApprovalRequests(node, { presence, replica, proposals, forwarder });
@@ -156,7 +195,17 @@ export function createLayers(node: NodeContext): Layers {
     { access, presence, links, gossip, replica, proposals, evidence, conflicts, requests, endorsements },
     { mayVote: (member) => growth.mayVote(member) },
   );
-  const rollout = new Rollout(node, { gossip, rpc, replica, proposals, evidence, statements, conflicts, requests, endorsements });
+  const rollout = new Rollout(node, {
+    gossip,
+    rpc,
+    replica,
+    proposals,
+    evidence,
+    statements,
+    conflicts,
+    requests,
+    endorsements,
+  });
   const leaderWatch = new LeaderWatch(node, { gossip, requests, approver });
   const bans = new ConvictionBans(node, { replica, evidence, requests });
 
@@ -171,14 +220,52 @@ export function createLayers(node: NodeContext): Layers {
   const secrets = new InvitationSecrets(node, { links, gossip, replica, conflicts });
   const joining = new Joining(node, { links, connections, replica });
   const founding = new Founding(node, { replica, proposals, joining });
-  const admission = new Admissions(node, { access, links, gossip, connections, replica, membership, proposals, history, requests, secrets });
+  const admission = new Admissions(node, {
+    access,
+    links,
+    gossip,
+    connections,
+    replica,
+    membership,
+    proposals,
+    history,
+    requests,
+    secrets,
+  });
   const lobby = new LobbyProtocol(node, { members, links, joining, admission });
-  const handshakes = new HandshakeChecks(node, { members, connections, evidence, statements, rotations, resolutions, history, secrets, joining, admission });
+  const handshakes = new HandshakeChecks(node, {
+    members,
+    connections,
+    evidence,
+    statements,
+    rotations,
+    resolutions,
+    history,
+    secrets,
+    joining,
+    admission,
+  });
   const resolver = new ConflictResolver(node, { replica, proposals, copies, conflicts, requests });
-  const departures = new Departures(node, { presence, rpc, proposals, evidence, conflicts, requests }, { describe: (peer) => views.nodeView(peer) });
+  const departures = new Departures(
+    node,
+    { presence, rpc, proposals, evidence, conflicts, requests },
+    { describe: (peer) => views.nodeView(peer) },
+  );
 
   // above all layers
-  const views = new StatusViews(node, { access, presence, connections, forks, evidence, statements, conflicts, approver, repairs, joining, admission });
+  const views = new StatusViews(node, {
+    access,
+    presence,
+    connections,
+    forks,
+    evidence,
+    statements,
+    conflicts,
+    approver,
+    repairs,
+    joining,
+    admission,
+  });
   const commands = new CommandRouter(node, {
     links,
     topology,

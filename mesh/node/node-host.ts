@@ -12,7 +12,15 @@ import type { KeyRotations } from '#mesh/node/history/key-rotations.ts';
 import type { Links } from '#mesh/node/links/links.ts';
 import type { Rpc } from '#mesh/node/links/rpc.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
-import type { Ending, HelloVerdict, LocalIdentity, PeerIdentity, PeerVerdict, SessionHost, Rejection } from '#mesh/session/host.ts';
+import type {
+  Ending,
+  HelloVerdict,
+  LocalIdentity,
+  PeerIdentity,
+  PeerVerdict,
+  SessionHost,
+  Rejection,
+} from '#mesh/session/host.ts';
 import type { Session } from '#mesh/session/session.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
 import type { Accept, HandshakePayload, Hello, HelloMode, LinkMessage, ResumeBlock } from '#mesh/wire/message.ts';
@@ -110,7 +118,11 @@ export class NodeHost implements SessionHost {
     return this.#deps.handshakes.onHelloAnswer(session, hello);
   }
 
-  onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection {
+  onResponder(
+    session: Session,
+    peer: PeerIdentity,
+    payload: HandshakePayload,
+  ): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection {
     return this.#deps.handshakes.onResponder(session, peer, payload);
   }
 

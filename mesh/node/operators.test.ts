@@ -23,19 +23,27 @@ const votersAt = (node) =>
     .status()
     .nodes.flatMap(({ name, voter }) => (voter ? [name] : []))
     .sort();
-const steps = (node) => node.events.filter(({ code }) => code === 'COMMAND_TURN').map(({ text }) => text.split(' ').at(-1));
+const steps = (node) =>
+  node.events.filter(({ code }) => code === 'COMMAND_TURN').map(({ text }) => text.split(' ').at(-1));
 
 /** A laptop that founded a mesh on default settings, with ada as admin, and verified members a, b, ... */
 function home(count, { sleeps = false, verified = true, gapMs = 0 } = {}) {
   const world = new World(crypto);
   const run = (node, command) => valueOf(node, world.command(node, command), world);
   const laptop = world.add('laptop', { choosesVoters: true });
-  if (sleeps) world.input(laptop, { kind: 'announce-self', facts: { name: 'laptop', capabilities: { ...UNKNOWN_CAPABILITIES, sleeps }, conditions: [] } });
+  if (sleeps)
+    world.input(laptop, {
+      kind: 'announce-self',
+      facts: { name: 'laptop', capabilities: { ...UNKNOWN_CAPABILITIES, sleeps }, conditions: [] },
+    });
   run(laptop, { kind: 'found', options: { name: 'home', admission: 'approve', trustProfile: 'home' } });
   run(laptop, operator('operator-add', 'ada', 'admin', ada));
   const pis = ['a', 'b', 'c', 'd'].slice(0, count).map((name) => {
     world.run(gapMs);
-    const { token } = run(laptop, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const { token } = run(laptop, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     const pi = world.add(name, { choosesVoters: true });
     const joined = world.command(pi, { kind: 'join', options: { mode: 'token', token, peers: [] } });
     world.hint(pi, laptop, laptop.swarm.status().mesh.tag);
@@ -54,12 +62,24 @@ function home(count, { sleeps = false, verified = true, gapMs = 0 } = {}) {
     return request;
   };
   const until = (node, request, phase) => world.runUntil(() => node.swarm.request(request)?.phase === phase, 60_000);
-  const voters = (names) => world.runUntil(() => [laptop, ...pis].every((node) => votersAt(node).join(' ') === names), 60_000);
+  const voters = (names) =>
+    world.runUntil(() => [laptop, ...pis].every((node) => votersAt(node).join(' ') === names), 60_000);
   const off = (node) => {
     world.kill(node);
     world.run(30_000);
   };
-  return { world, laptop, pis, run, signature, signed, until, voters, off, refusal: (node, command) => refusalTo(world, node, world.command(node, command)) };
+  return {
+    world,
+    laptop,
+    pis,
+    run,
+    signature,
+    signed,
+    until,
+    voters,
+    off,
+    refusal: (node, command) => refusalTo(world, node, world.command(node, command)),
+  };
 }
 
 describe('voters of a new mesh', () => {
@@ -69,7 +89,9 @@ describe('voters of a new mesh', () => {
     world.run(5_000);
     world.cut.add(laptop.address.host);
     world.runUntil(() => pis.some((pi) => pi.swarm.leads), 2_800);
-    expect(run(pis[0], { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } }).token).toMatch(/^rnj1/);
+    expect(
+      run(pis[0], { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } }).token,
+    ).toMatch(/^rnj1/);
   });
 
   test('invited members must earn their vote', () => {
@@ -102,13 +124,17 @@ describe('operators', () => {
     const { request } = run(laptop, command);
     expect(refusal(laptop, signature(laptop, request, bob))).toMatch(/does not belong to an admin/);
     const valid = signature(laptop, request, ada);
-    expect(refusal(laptop, { ...valid, endorsement: valid.endorsement.with(-1, valid.endorsement.at(-1) ^ 1) })).toMatch(/signature is invalid/);
+    expect(
+      refusal(laptop, { ...valid, endorsement: valid.endorsement.with(-1, valid.endorsement.at(-1) ^ 1) }),
+    ).toMatch(/signature is invalid/);
     world.run(10_000);
     expect(laptop.swarm.status().approvals).toMatchObject([{ id: request, phase: 'open' }]);
     run(laptop, valid);
     until(pis[0], request, 'done');
     expect(auditLog(crypto, pis[0].swarm.log()).commands.at(-1)).toMatchObject({ id: request, operators: ['ada'] });
-    expect(pis[0].events.findLast(({ code }) => code === 'COMMAND_DONE').text).toContain('asked by laptop, signed by ada)');
+    expect(pis[0].events.findLast(({ code }) => code === 'COMMAND_DONE').text).toContain(
+      'asked by laptop, signed by ada)',
+    );
   });
 
   test('Q-30: neither a user nor a revoked admin confirms anything', () => {
@@ -118,7 +144,8 @@ describe('operators', () => {
     until(laptop, signed(laptop, operator('operator-add', 'bob', 'user', bob)), 'done');
     until(laptop, signed(laptop, operator('operator-revoke', 'ada', 'admin', ada)), 'done');
     const { request } = run(laptop, { kind: 'set-admission', admission: 'open' });
-    for (const key of [ada, bob]) expect(refusal(laptop, signature(laptop, request, key))).toMatch(/does not belong to an admin/);
+    for (const key of [ada, bob])
+      expect(refusal(laptop, signature(laptop, request, key))).toMatch(/does not belong to an admin/);
   });
 });
 

@@ -32,7 +32,10 @@ function join(world: World, founder: WorldNode, name: string): WorldNode {
 /** A founder and a device at T3: a life with two roots and a farewell, and one that has only begun. */
 function pair(world: World): readonly [WorldNode, WorldNode] {
   const founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  done(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }),
+  );
   const device = join(world, founder, 'device');
   world.run(21 * MINUTE);
   world.input(device, { kind: 'stop' });
@@ -41,7 +44,9 @@ function pair(world: World): readonly [WorldNode, WorldNode] {
   back(world, device, founder);
   world.run(4 * MINUTE);
   expect(trustOf(founder, device)).toMatchObject({ level: 3, standing: 'clear' });
-  expect(trustOf(founder, device).may).toEqual(expect.arrayContaining(['voter', 'receive-workloads', 'receive-secrets']));
+  expect(trustOf(founder, device).may).toEqual(
+    expect.arrayContaining(['voter', 'receive-workloads', 'receive-secrets']),
+  );
   return [founder, device];
 }
 
@@ -54,7 +59,12 @@ function trustOf(node: WorldNode, of: WorldNode): TrustView {
 }
 
 /** Orderly stop, something done to the disk, start; until both see each other. */
-function meddle(world: World, node: WorldNode, other: WorldNode, change: (records: readonly Uint8Array[]) => readonly Uint8Array[]): void {
+function meddle(
+  world: World,
+  node: WorldNode,
+  other: WorldNode,
+  change: (records: readonly Uint8Array[]) => readonly Uint8Array[],
+): void {
   world.input(node, { kind: 'stop' });
   world.run(2_000);
   world.kill(node);
@@ -93,8 +103,16 @@ describe('a stored history that was meddled with', () => {
       meddle(world, device, founder, change);
       const [own] = damages(device);
       const [told] = damages(founder);
-      expect(own).toMatchObject({ severity: 'critical', aid: device.text, data: { kind, index: 3, incarnation: 1, class: breakClass } });
-      expect(told).toMatchObject({ severity: 'warning', aid: device.text, data: { ...own!.data, level: trustOf(founder, device).level } });
+      expect(own).toMatchObject({
+        severity: 'critical',
+        aid: device.text,
+        data: { kind, index: 3, incarnation: 1, class: breakClass },
+      });
+      expect(told).toMatchObject({
+        severity: 'warning',
+        aid: device.text,
+        data: { ...own!.data, level: trustOf(founder, device).level },
+      });
       expect([damages(device).length, damages(founder).length]).toEqual([1, 1]);
       expect(device.swarm!.status().degraded.join()).toContain('entry 3 of the own stored history');
       // Trust falls by the stated amount, and what it permits with it.
@@ -103,7 +121,8 @@ describe('a stored history that was meddled with', () => {
       expect(after.debt).toBeCloseTo(before.debt + 0.7, 5);
       expect(after.timeCreditMs).toBeLessThanOrEqual(before.timeCreditMs / 2 + 2 * MINUTE);
       expect(after.level).toBeLessThan(2);
-      for (const action of ['voter', 'receive-workloads', 'receive-secrets', 'call-standard']) expect(after.may).not.toContain(action);
+      for (const action of ['voter', 'receive-workloads', 'receive-secrets', 'call-standard'])
+        expect(after.may).not.toContain(action);
       // The other half, by name, with the report that names what was found and what should stand there.
       const account = done(founder, world.command(founder, { kind: 'explain-trust', who: 'device' })) as TrustAccount;
       expect(account.lines.join('\n')).toContain('entry 3 of its stored history');
@@ -146,14 +165,19 @@ describe('a stored history that was meddled with', () => {
   it('H-53: a log cut off at its end says nothing by itself; the peer that holds its last boot event says it, to both', () => {
     const world = new World(crypto, 'past cut');
     const [founder, device] = pair(world);
-    const boots = device.disk.statements.flatMap((record, index) => (decodeBoot(unpackStatement(record)!.body) === undefined ? [] : [index]));
+    const boots = device.disk.statements.flatMap((record, index) =>
+      decodeBoot(unpackStatement(record)!.body) === undefined ? [] : [index],
+    );
     meddle(world, device, founder, (records) => records.slice(0, boots.at(-1)));
     // The boot event is named by the peer; the farewell that was said after it is given back, and reported as a lost end.
     expect(damages(founder)).toMatchObject([
       { severity: 'warning', data: { kind: 'dropped', incarnation: 2, number: 0, class: 'B2' } },
       { severity: 'notice', data: { kind: 'lost', incarnation: 2, number: 1, class: 'B1' } },
     ]);
-    expect(damages(device).at(0)).toMatchObject({ severity: 'critical', data: { kind: 'dropped', incarnation: 2, number: 0 } });
+    expect(damages(device).at(0)).toMatchObject({
+      severity: 'critical',
+      data: { kind: 'dropped', incarnation: 2, number: 0 },
+    });
     expect(trustOf(founder, device)).toMatchObject({ standing: 'clear' });
     expect(trustOf(founder, device).breaks['B2']).toBe(1);
     expect(trustOf(founder, device).debt).toBeGreaterThanOrEqual(0.35);

@@ -11,11 +11,17 @@ function done(node: WorldNode, id: number): unknown {
   return reply.value;
 }
 
-const invitation = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } } as const;
+const invitation = {
+  kind: 'invite',
+  options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+} as const;
 
 function pair(world: World): readonly [WorldNode, WorldNode] {
   const founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
+  done(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }),
+  );
   const { token } = done(founder, world.command(founder, invitation)) as Invitation;
   const device = world.add('device');
   world.command(device, { kind: 'join', options: { mode: 'token', token, peers: [] } });
@@ -45,7 +51,9 @@ describe('a power cut', () => {
           expect(sees(cut, other) && sees(other, cut)).toBe(true);
         }
         for (const node of [cut, other])
-          expect(node.codes.filter((code) => code === 'CHAIN_MISMATCH' || code === 'SEQ' || code === 'IDENTITY_STALE')).toEqual([]);
+          expect(
+            node.codes.filter((code) => code === 'CHAIN_MISMATCH' || code === 'SEQ' || code === 'IDENTITY_STALE'),
+          ).toEqual([]);
       });
     }
   }

@@ -20,7 +20,10 @@ function done(node: WorldNode, id: number): unknown {
 
 function pair(world: World): readonly [WorldNode, WorldNode] {
   const founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  done(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }),
+  );
   const invitation = { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } as const;
   const { token } = done(founder, world.command(founder, { kind: 'invite', options: invitation })) as Invitation;
   const device = world.add('device');
@@ -43,16 +46,27 @@ function breaksOf(node: WorldNode, of: WorldNode): unknown {
 }
 
 /** The founder restarts with another memory of the device than its disk has from then on. */
-function restartRemembering(world: World, founder: WorldNode, device: WorldNode, change: (record: PeerRecord) => PeerRecord): void {
+function restartRemembering(
+  world: World,
+  founder: WorldNode,
+  device: WorldNode,
+  change: (record: PeerRecord) => PeerRecord,
+): void {
   world.run(6 * MINUTE);
   world.kill(founder);
   const sound = founder.disk.peers.get(device.text)!;
-  founder.disk.peers.set(device.text, sealRecord(crypto, founder.identity.signKey, encodePeerRecord(change(storedPeer(sound)!))));
+  founder.disk.peers.set(
+    device.text,
+    sealRecord(crypto, founder.identity.signKey, encodePeerRecord(change(storedPeer(sound)!))),
+  );
   world.start(founder);
   founder.disk.peers.set(device.text, sound);
 }
 
-const ahead = (record: PeerRecord): PeerRecord => ({ ...record, received: { ...record.received!, sequence: record.received!.sequence + 10_000 } });
+const ahead = (record: PeerRecord): PeerRecord => ({
+  ...record,
+  received: { ...record.received!, sequence: record.received!.sequence + 10_000 },
+});
 
 describe('R6: the own record first', () => {
   it('H-55: a node whose own memory was wrong says so, goes on where the peer stands, and blames nobody', () => {
@@ -62,7 +76,9 @@ describe('R6: the own record first', () => {
     restartRemembering(world, founder, device, ahead);
     both(world, founder, device);
     world.run(2 * MINUTE);
-    expect(founder.events.filter(({ code }) => code === 'RECORD_UNSOUND')).toMatchObject([{ severity: 'warning', aid: device.text }]);
+    expect(founder.events.filter(({ code }) => code === 'RECORD_UNSOUND')).toMatchObject([
+      { severity: 'warning', aid: device.text },
+    ]);
     expect(founder.codes).not.toContain('CHAIN_MISMATCH');
     expect(breaksOf(founder, device)).toEqual({});
     expect(device.swarm!.self.boot.incarnation).toBe(incarnation);
@@ -81,7 +97,11 @@ describe('R6: the own record first', () => {
     world.run(6 * MINUTE);
     world.kill(founder);
     // Disk and memory agree, and no signature says otherwise: then it is the device that stands behind.
-    const sealed = sealRecord(crypto, founder.identity.signKey, encodePeerRecord(ahead(storedPeer(founder.disk.peers.get(device.text)!)!)));
+    const sealed = sealRecord(
+      crypto,
+      founder.identity.signKey,
+      encodePeerRecord(ahead(storedPeer(founder.disk.peers.get(device.text)!)!)),
+    );
     founder.disk.peers.set(device.text, sealed);
     world.start(founder);
     world.runUntil(() => founder.codes.includes('CHAIN_MISMATCH'), 60_000);
@@ -97,15 +117,24 @@ describe('R6: the own record first', () => {
     world.run(12 * MINUTE);
     expect(founder.swarm!.status().nodes.find((view) => view.aid === device.text)!.trust!.level).toBeGreaterThan(1);
     world.kill(founder);
-    const forged = sealRecord(crypto, device.identity.signKey, encodePeerRecord(ahead(storedPeer(founder.disk.peers.get(device.text)!)!)));
+    const forged = sealRecord(
+      crypto,
+      device.identity.signKey,
+      encodePeerRecord(ahead(storedPeer(founder.disk.peers.get(device.text)!)!)),
+    );
     founder.disk.peers.set(device.text, forged);
     world.start(founder);
     world.run(100);
-    expect(founder.events.filter(({ code }) => code === 'PAST_DAMAGED')).toMatchObject([{ severity: 'critical', data: { kind: 'edited' } }]);
+    expect(founder.events.filter(({ code }) => code === 'PAST_DAMAGED')).toMatchObject([
+      { severity: 'critical', data: { kind: 'edited' } },
+    ]);
     expect([...founder.disk.evidence.keys()].some((name) => name.startsWith('record-'))).toBe(true);
     expect(founder.swarm!.status().degraded.join()).toContain('stored record of device was edited');
     both(world, founder, device);
-    expect(founder.swarm!.status().nodes.find((view) => view.aid === device.text)!.trust).toMatchObject({ level: 0, breaks: {} });
+    expect(founder.swarm!.status().nodes.find((view) => view.aid === device.text)!.trust).toMatchObject({
+      level: 0,
+      breaks: {},
+    });
   });
 });
 
@@ -145,7 +174,10 @@ describe('a degraded start', () => {
     world.start(founder);
     world.run(5 * SECOND);
     // Alone and damaged: it decides nothing, admits nobody, says no farewell.
-    const asked = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const asked = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     expect(founder.replies.get(asked)).toMatchObject({ kind: 'refused' });
     world.input(founder, { kind: 'stop' });
     world.run(SECOND);
@@ -172,7 +204,10 @@ describe('a degraded start', () => {
     world.run(9 * SECOND);
     expect(signed().filter((label) => !MAY.has(label))).toEqual([]);
     world.run(2 * SECOND);
-    const asked = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const asked = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     done(founder, asked);
     expect(signed()).toContain('HCTH1:log');
   });

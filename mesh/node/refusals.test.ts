@@ -51,20 +51,31 @@ class Stage {
   }
 
   invite(expiresInMs = 3_600_000): Invitation {
-    return this.ask(this.founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs, label: null } }) as Invitation;
+    return this.ask(this.founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs, label: null },
+    }) as Invitation;
   }
 
   member(name = 'device'): WorldNode {
     const device = this.world.add(name);
     this.world.command(device, { kind: 'join', options: { mode: 'token', token: this.invite().token, peers: [] } });
     this.world.hint(device, this.founder, this.founder.swarm!.status().mesh!.tag);
-    this.world.runUntil(() => this.founder.swarm!.status().nodes.some((node) => node.aid === device.text && node.liveness === 'up'), 5_000);
+    this.world.runUntil(
+      () => this.founder.swarm!.status().nodes.some((node) => node.aid === device.text && node.liveness === 'up'),
+      5_000,
+    );
     this.world.run(500);
     return device;
   }
 
   stranger(): Identity {
-    const binding = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map<string, string>() } as const;
+    const binding = {
+      kind: 'none',
+      digest: new Uint8Array(32),
+      secret: new Uint8Array(32),
+      facts: new Map<string, string>(),
+    } as const;
     return createIdentity(crypto, this.world.entropy(IDENTITY_RANDOM_BYTES), binding).identity;
   }
 
@@ -92,12 +103,16 @@ class Stage {
   }
 
   end(outlaw: Outlaw): Provoked {
-    return { told: outlaw.ending?.by === 'peer' ? outlaw.ending.code : `nothing but ${JSON.stringify(outlaw.ending)}`, events: this.founder.events };
+    return {
+      told: outlaw.ending?.by === 'peer' ? outlaw.ending.code : `nothing but ${JSON.stringify(outlaw.ending)}`,
+      events: this.founder.events,
+    };
   }
 }
 
 const rejectIn = (received: readonly Uint8Array[]): string | undefined => rejectedWith(crypto, received);
-const frame = (type: number, payload: Uint8Array, sequence = 0, flags = 0): Uint8Array => strangeFrame(crypto, type, payload, { sequence, flags });
+const frame = (type: number, payload: Uint8Array, sequence = 0, flags = 0): Uint8Array =>
+  strangeFrame(crypto, type, payload, { sequence, flags });
 const greeting = (changes: Partial<Hello> = {}): Uint8Array => frame(MESSAGE_TYPE.HELLO, helloBody(changes));
 
 function changed(at: number, value: number, mend = true): Uint8Array {
@@ -108,7 +123,12 @@ function changed(at: number, value: number, mend = true): Uint8Array {
 }
 
 /** A checkpoint of the outlaw for where it stands, with changes. */
-function checkpoint(stage: Stage, outlaw: Outlaw, change: Partial<Checkpoint>, key = LABELS.checkpoint as 'HCTH1:ck'): ReturnType<typeof signObject> {
+function checkpoint(
+  stage: Stage,
+  outlaw: Outlaw,
+  change: Partial<Checkpoint>,
+  key = LABELS.checkpoint as 'HCTH1:ck',
+): ReturnType<typeof signObject> {
   const { sending } = outlaw.session.link!;
   const { self } = outlaw;
   const body = encodeCheckpoint({
@@ -129,7 +149,13 @@ function checkpoint(stage: Stage, outlaw: Outlaw, change: Partial<Checkpoint>, k
 function withToken(stage: Stage, invitation: Invitation, tokenId?: Uint8Array): OutlawOptions {
   const parsed = parseToken(invitation.token);
   if (parsed.kind !== 'token') throw new Error(parsed.why);
-  return { identity: stage.stranger(), meshTag: stage.tag, mode: 1, tokenId: tokenId ?? parsed.token.tokenId, psk: tokenPsk(crypto, parsed.token) };
+  return {
+    identity: stage.stranger(),
+    meshTag: stage.tag,
+    mode: 1,
+    tokenId: tokenId ?? parsed.token.tokenId,
+    psk: tokenPsk(crypto, parsed.token),
+  };
 }
 
 // --- one way to each code --------------------------------------------------------------------------------------------
@@ -161,11 +187,16 @@ const PROVOKED: Readonly<Record<RefusalCode, () => Provoked>> = {
     for (const line of lines) line.write(greeting());
     for (const line of lines) line.write(frame(MESSAGE_TYPE.HS1, crypto.dhKey(stage.world.entropy(32)).publicKey, 1));
     stage.world.run(50);
-    return { told: lines.map((line) => rejectIn(line.received)).find((code) => code !== undefined), events: stage.founder.events };
+    return {
+      told: lines.map((line) => rejectIn(line.received)).find((code) => code !== undefined),
+      events: stage.founder.events,
+    };
   },
   TOKEN_BAD: () => {
     const stage = new Stage();
-    return stage.end(new Outlaw(stage.world, stage.founder, withToken(stage, stage.invite(), new Uint8Array(8).fill(9))).run());
+    return stage.end(
+      new Outlaw(stage.world, stage.founder, withToken(stage, stage.invite(), new Uint8Array(8).fill(9))).run(),
+    );
   },
   TOKEN_EXPIRED: () => {
     const stage = new Stage();
@@ -243,15 +274,22 @@ const PROVOKED: Readonly<Record<RefusalCode, () => Provoked>> = {
   CHALLENGE_STALE: () => {
     const stage = new Stage();
     const outlaw = stage.turned();
-    return stage.end(outlaw.send({ kind: 'ckpt', checkpoint: checkpoint(stage, outlaw, { echo: new Uint8Array(16).fill(7) }) }).run());
+    return stage.end(
+      outlaw.send({ kind: 'ckpt', checkpoint: checkpoint(stage, outlaw, { echo: new Uint8Array(16).fill(7) }) }).run(),
+    );
   },
   EQUIVOCATION: () => {
     const stage = new Stage();
     const outlaw = stage.turned();
     outlaw.send({ kind: 'ping', id: 1, challenge: new Uint8Array(16) }).run(); // the place before the first frame is not one
     const { sequence } = outlaw.session.link!.sending;
-    const [one, two] = [checkpoint(stage, outlaw, {}), checkpoint(stage, outlaw, { sequence, head: new Uint8Array(32).fill(5) })];
-    return stage.end(outlaw.send({ kind: 'ckpt', checkpoint: one }).run().send({ kind: 'ckpt', checkpoint: two }).run());
+    const [one, two] = [
+      checkpoint(stage, outlaw, {}),
+      checkpoint(stage, outlaw, { sequence, head: new Uint8Array(32).fill(5) }),
+    ];
+    return stage.end(
+      outlaw.send({ kind: 'ckpt', checkpoint: one }).run().send({ kind: 'ckpt', checkpoint: two }).run(),
+    );
   },
   SLOW_PEER: () => {
     const stage = new Stage();
@@ -273,7 +311,9 @@ const PROVOKED: Readonly<Record<RefusalCode, () => Provoked>> = {
     const stage = new Stage();
     const device = stage.member();
     stage.world.kill(device);
-    device.disk.ledger = device.disk.ledger.map((record, index) => (index === 1 ? record.map((byte) => byte ^ 1) : record));
+    device.disk.ledger = device.disk.ledger.map((record, index) =>
+      index === 1 ? record.map((byte) => byte ^ 1) : record,
+    );
     stage.world.start(device);
     return { told: 'STATE_DEGRADED', events: device.events };
   },

@@ -21,7 +21,8 @@ const REPAIR = { kind: 'repair-quorum', reason: 'flood', plan: null } as const;
 const NO_SNAPSHOTS = { snapshots: { captureEntries: 1_000, keptEntriesMax: 256 } };
 
 const view = (node: WorldNode) => node.swarm!.status().mesh!;
-const logOf = (node: WorldNode): readonly SealedEntry[] => node.swarm!.log().map((record) => unpackEntry(crypto, record)!);
+const logOf = (node: WorldNode): readonly SealedEntry[] =>
+  node.swarm!.log().map((record) => unpackEntry(crypto, record)!);
 
 function audit(node: WorldNode) {
   const verdict = auditLog(crypto, node.swarm!.log());
@@ -32,7 +33,12 @@ function audit(node: WorldNode) {
 /** Four nodes, and their owner. */
 function stage(voters: number, options: WorldNodeOptions = {}) {
   const world = new World(crypto);
-  const [one, two, three, four] = meshOfNodes(world, 4, voters, { choosesVoters: false, ...options }) as [WorldNode, WorldNode, WorldNode, WorldNode];
+  const [one, two, three, four] = meshOfNodes(world, 4, voters, { choosesVoters: false, ...options }) as [
+    WorldNode,
+    WorldNode,
+    WorldNode,
+    WorldNode,
+  ];
   const say = (node: WorldNode, command: Command): unknown => valueOf(node, world.command(node, command), world);
   const confirm = (node: WorldNode, command: Extract<Command, { plan: unknown }>): unknown => {
     const done = say(node, { ...command, plan: (say(node, command) as RepairPlan).id });
@@ -48,7 +54,8 @@ function stage(voters: number, options: WorldNodeOptions = {}) {
     say,
     refusal: (node: WorldNode, command: Command) => refusalTo(world, node, world.command(node, command)),
     repair: (node: WorldNode) => confirm(node, REPAIR) as RepairPlan,
-    follow: (node: WorldNode, whom: WorldNode) => confirm(node, { kind: 'follow', who: whom.name, plan: null }) as FollowPlan,
+    follow: (node: WorldNode, whom: WorldNode) =>
+      confirm(node, { kind: 'follow', who: whom.name, plan: null }) as FollowPlan,
     lose: (...nodes: WorldNode[]) => {
       for (const node of nodes) world.kill(node);
       world.run(30_000);
@@ -64,7 +71,8 @@ describe('the repair of a lost quorum', () => {
   test('C-53: is refused while a quorum can be reached, just after a start, and for another plan', () => {
     const { world, one, two, three, four, lose, refusal } = stage(3);
     lose(one);
-    for (const node of [two, four]) expect(refusal(node, REPAIR)).toBe('RN-MESH-053 2 of 3 voters can be reached, and 2 are enough');
+    for (const node of [two, four])
+      expect(refusal(node, REPAIR)).toBe('RN-MESH-053 2 of 3 voters can be reached, and 2 are enough');
     expect(refusal(four, { kind: 'follow', who: two.name, plan: null })).toContain('nothing to follow');
     expect(refusal(four, { kind: 'follow', who: four.name, plan: null })).toContain('that is this node');
     lose(two, three);
@@ -97,7 +105,11 @@ describe('the repair of a lost quorum', () => {
     world.command(one, INVITE);
     lose();
     const before = four.disk.ledger.length;
-    expect(say(four, REPAIR)).toMatchObject({ lost: ['node-2', 'node-3'], survivors: [{ name: 'node-1', voter: true }, { name: 'node-4' }], repair: null });
+    expect(say(four, REPAIR)).toMatchObject({
+      lost: ['node-2', 'node-3'],
+      survivors: [{ name: 'node-1', voter: true }, { name: 'node-4' }],
+      repair: null,
+    });
     expect(four.disk.ledger).toHaveLength(before);
     const done = repair(one);
     expect(done.undecided).toBeGreaterThan(0);
@@ -106,36 +118,54 @@ describe('the repair of a lost quorum', () => {
     expect(audit(one).commands.find(({ operation }) => operation === 'policy-set')?.phase).toBe('stopped');
   });
 
-  test.each([0, 20])('C-54, C-56, C-58: the mesh stays itself through restarts, and a newcomer verifies the record, %i decisions later', (count) => {
-    const { world, one, two, three, four, say, lose, repair, follow, agree } = stage(3);
-    const { id } = view(three);
-    lose(one, two);
-    const done = repair(three);
-    for (let at = 0; at < count; at += 1) say(three, INVITE);
-    expect(view(three).repairs).toMatchObject([{ kind: 'unfollowed', nodes: ['node-4'] }]);
-    expect(view(four)).toMatchObject({ voters: 3, repairs: [{ kind: 'offered', next: expect.stringContaining('robonet voters follow node-3') as string }] });
-    expect(follow(four, three)).toMatchObject({ repair: { id: done.repair, heir: 'node-3' }, hasQuorum: false });
-    for (const node of [three, four]) world.kill(node);
-    for (const node of [three, four]) world.start(node);
-    world.run(15_000);
-    const late = world.add('late');
-    world.command(late, { kind: 'join', options: { mode: 'token', token: (say(four, INVITE) as Invitation).token, peers: [] } });
-    world.hint(late, three, view(three).tag);
-    world.run(10_000);
-    say(three, { kind: 'forget', who: one.name });
-    for (const { name } of [four, late]) say(three, { kind: 'add-voter', who: name, witness: false });
-    world.runUntil(() => [three, four, late].every((node) => view(node).voters === 3), 60_000);
-    lose(three);
-    say(late, INVITE);
-    agree(four, late);
-    for (const node of [four, late]) {
-      expect(view(node)).toMatchObject({ id, admission: 'token', repairs: [] });
-      expect(audit(node).repairs).toMatchObject([
-        { id: done.repair, by: { name: 'node-3' }, reason: 'flood', targets: [{ name: 'node-1' }, { name: 'node-2' }] },
-      ]);
-      expect(node.codes.filter((code) => /DEGRADED|DIVERGED|DAMAGED|FORKED|SNAPSHOT_REFUSED/.test(code) && code !== 'PAST_DAMAGED')).toEqual([]);
-    }
-  });
+  test.each([0, 20])(
+    'C-54, C-56, C-58: the mesh stays itself through restarts, and a newcomer verifies the record, %i decisions later',
+    (count) => {
+      const { world, one, two, three, four, say, lose, repair, follow, agree } = stage(3);
+      const { id } = view(three);
+      lose(one, two);
+      const done = repair(three);
+      for (let at = 0; at < count; at += 1) say(three, INVITE);
+      expect(view(three).repairs).toMatchObject([{ kind: 'unfollowed', nodes: ['node-4'] }]);
+      expect(view(four)).toMatchObject({
+        voters: 3,
+        repairs: [{ kind: 'offered', next: expect.stringContaining('robonet voters follow node-3') as string }],
+      });
+      expect(follow(four, three)).toMatchObject({ repair: { id: done.repair, heir: 'node-3' }, hasQuorum: false });
+      for (const node of [three, four]) world.kill(node);
+      for (const node of [three, four]) world.start(node);
+      world.run(15_000);
+      const late = world.add('late');
+      world.command(late, {
+        kind: 'join',
+        options: { mode: 'token', token: (say(four, INVITE) as Invitation).token, peers: [] },
+      });
+      world.hint(late, three, view(three).tag);
+      world.run(10_000);
+      say(three, { kind: 'forget', who: one.name });
+      for (const { name } of [four, late]) say(three, { kind: 'add-voter', who: name, witness: false });
+      world.runUntil(() => [three, four, late].every((node) => view(node).voters === 3), 60_000);
+      lose(three);
+      say(late, INVITE);
+      agree(four, late);
+      for (const node of [four, late]) {
+        expect(view(node)).toMatchObject({ id, admission: 'token', repairs: [] });
+        expect(audit(node).repairs).toMatchObject([
+          {
+            id: done.repair,
+            by: { name: 'node-3' },
+            reason: 'flood',
+            targets: [{ name: 'node-1' }, { name: 'node-2' }],
+          },
+        ]);
+        expect(
+          node.codes.filter(
+            (code) => /DEGRADED|DIVERGED|DAMAGED|FORKED|SNAPSHOT_REFUSED/.test(code) && code !== 'PAST_DAMAGED',
+          ),
+        ).toEqual([]);
+      }
+    },
+  );
 
   test.each(['forget', 'close'] as const)('status stops asking a member to follow after `node %s`', (kind) => {
     const { world, one, two, three, four, say, lose, repair } = stage(3);
@@ -182,7 +212,10 @@ describe('the repair of a lost quorum', () => {
     expect(view(one)).toMatchObject({ voters: 3, repairs: [{ kind: 'offered' }] });
     expect(view(one).term).toBeLessThan(1_000);
     expect(say(four, { kind: 'follow', who: three.name, plan: null })).toMatchObject({ hasQuorum: true, done: false });
-    expect(follow(three, one)).toMatchObject({ repair: null, differences: expect.arrayContaining(['20 invitations are void']) as string[] });
+    expect(follow(three, one)).toMatchObject({
+      repair: null,
+      differences: expect.arrayContaining(['20 invitations are void']) as string[],
+    });
     world.run(60_000);
     agree(one, two, three, four);
     lose(one);
@@ -205,7 +238,9 @@ describe('a repair that is smuggled in', () => {
     const { term, index: commit, previous: digest } = sealed.entry;
     const message = { term, commit, entries: [sealed] };
     const body =
-      kind === 'append' ? encodeLogMessage({ kind, ...message }) : encodeConsensusMessage({ kind, ...message, previous: last.entry, digest, round: 1 });
+      kind === 'append'
+        ? encodeLogMessage({ kind, ...message })
+        : encodeConsensusMessage({ kind, ...message, previous: last.entry, digest, round: 1 });
     as(world, three, two).send(raft(body)).run(500);
     expect(two.events.map(({ text }) => text).join()).toContain(`entry ${commit} is not signed by`);
     expect(audit(two).repairs).toEqual([]);
@@ -217,7 +252,20 @@ describe('a repair that is smuggled in', () => {
     const outlaw = as(world, three, two);
     const answered = (commit: number): string => {
       const id = world.command(two, REPAIR);
-      outlaw.send(raft(encodeStanding({ kind: 'standing', asks: false, isLed: true, repair: null, commit, end: { index: commit, term: 1 } }))).run();
+      outlaw
+        .send(
+          raft(
+            encodeStanding({
+              kind: 'standing',
+              asks: false,
+              isLed: true,
+              repair: null,
+              commit,
+              end: { index: commit, term: 1 },
+            }),
+          ),
+        )
+        .run();
       return refusalTo(world, two, id);
     };
     expect(answered(view(two).commitIndex)).toContain('RN-MESH-053 node-3 reports a leader');
@@ -235,7 +283,17 @@ describe('a repair that is smuggled in', () => {
     outlaw.send(raft(encodeLogMessage({ kind: 'append', term: 1, commit, entries: [] }))).run();
     for (let offset = 0; offset < parcel.length; offset += 3_000)
       outlaw
-        .send(raft(encodeLogMessage({ kind: 'snapshot', index: commit, bytes: parcel.length, offset, piece: parcel.subarray(offset, offset + 3_000) })))
+        .send(
+          raft(
+            encodeLogMessage({
+              kind: 'snapshot',
+              index: commit,
+              bytes: parcel.length,
+              offset,
+              piece: parcel.subarray(offset, offset + 3_000),
+            }),
+          ),
+        )
         .run(200);
     expect(two.codes).toContain('LEDGER_FORKED');
     expect(audit(two).repairs).toEqual([]);
@@ -252,13 +310,31 @@ describe('a repair that is smuggled in', () => {
     const offer = (heir: WorldNode, entries: readonly SealedEntry[]): string => {
       const id = world.command(two, { kind: 'follow', who: three.name, plan: null });
       const mark = { digest, heir: heir.identity.established.aid };
-      outlaw.send(raft(encodeStanding({ kind: 'standing', asks: false, isLed: true, repair: mark, commit: entry.index, end: entry }))).run();
-      for (const sealed of entries) outlaw.send(raft(encodeLogMessage({ kind: 'append', term: entry.term, commit: entry.index, entries: [sealed] }))).run();
+      outlaw
+        .send(
+          raft(
+            encodeStanding({
+              kind: 'standing',
+              asks: false,
+              isLed: true,
+              repair: mark,
+              commit: entry.index,
+              end: entry,
+            }),
+          ),
+        )
+        .run();
+      for (const sealed of entries)
+        outlaw
+          .send(raft(encodeLogMessage({ kind: 'append', term: entry.term, commit: entry.index, entries: [sealed] })))
+          .run();
       return refusalTo(world, two, id);
     };
     expect(offer(three, log)).toContain('no refusal');
     expect(offer(four, log)).toContain('is not the one that it announced');
-    expect(offer(three, log.with(1, sealEntry(crypto, outlaw.self.signKey, log[1]!.entry)))).toContain('entry 2 is not signed by an authorised voter');
+    expect(offer(three, log.with(1, sealEntry(crypto, outlaw.self.signKey, log[1]!.entry)))).toContain(
+      'entry 2 is not signed by an authorised voter',
+    );
   });
 
   test('C-58: at a node without a log, by somebody who has not admitted it, is only offered', () => {
@@ -277,8 +353,18 @@ describe('a repair that is smuggled in', () => {
     const { established: heir, signKey } = as(world, world.add('stranger'), one).self;
     const { entry, digest } = logOf(one).at(-1)!;
     const body = encodeRepair({ heir, membership: new Uint8Array(0), voters: [], lost: [], reason: '' });
-    const forged = sealEntry(crypto, signKey, { ...entry, index: entry.index + 1, previous: digest, kind: 'raft-repair', body, voter: heir.aid });
-    expect(auditLog(crypto, [...one.swarm!.log(), packEntry(forged)])).toMatchObject({ kind: 'broken', why: expect.stringContaining('signature') as string });
+    const forged = sealEntry(crypto, signKey, {
+      ...entry,
+      index: entry.index + 1,
+      previous: digest,
+      kind: 'raft-repair',
+      body,
+      voter: heir.aid,
+    });
+    expect(auditLog(crypto, [...one.swarm!.log(), packEntry(forged)])).toMatchObject({
+      kind: 'broken',
+      why: expect.stringContaining('signature') as string,
+    });
   });
 });
 
@@ -304,8 +390,16 @@ test('C-59: of two histories that have both passed a snapshot, a node takes the 
 
 test('C-57: a standing is read back whole, and no beginning of it is one', () => {
   const repair = { digest: new Uint8Array(32).fill(1), heir: new Uint8Array(32).fill(2) };
-  const standing: Standing = { kind: 'standing', asks: true, isLed: false, repair, commit: 7, end: { index: 9, term: 1_002 } };
+  const standing: Standing = {
+    kind: 'standing',
+    asks: true,
+    isLed: false,
+    repair,
+    commit: 7,
+    end: { index: 9, term: 1_002 },
+  };
   const bytes = encodeStanding(standing);
   expect(decodeStanding(bytes)).toEqual(standing);
-  for (let length = 0; length < bytes.length; length += 1) expect(decodeStanding(bytes.subarray(0, length))).toBeUndefined();
+  for (let length = 0; length < bytes.length; length += 1)
+    expect(decodeStanding(bytes.subarray(0, length))).toBeUndefined();
 });

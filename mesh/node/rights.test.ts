@@ -20,7 +20,10 @@ function meshOf(admission: AdmissionMode = 'approve', trustProfile: TrustProfile
   const laptop = add('laptop');
   run(laptop, { kind: 'found', options: { name: 'home', admission, trustProfile } });
   const invited = (name: string, { at = laptop, unattended = false } = {}) => {
-    const { token } = run(at, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null, unattended } }) as Invitation;
+    const { token } = run(at, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null, unattended },
+    }) as Invitation;
     const node = add(name);
     run(node, { kind: 'join', options: { mode: 'token', token, peers: [] } });
     return Object.assign(node, { token });
@@ -46,13 +49,20 @@ describe('an invited member', () => {
   it('hosts and reads at once, and starts work once it is verified; its trust stays 0', () => {
     const { laptop, run, invited, call, seen } = meshOf();
     const pi = invited('pi');
-    expect(seen('pi').access).toMatchObject({ admission: 'invited', isNew: true, rights: { read: true, host: true, work: false, receivesSecrets: false } });
+    expect(seen('pi').access).toMatchObject({
+      admission: 'invited',
+      isNew: true,
+      rights: { read: true, host: true, work: false, receivesSecrets: false },
+    });
     expect(call(pi, 'disk')).toBe('ok');
     expect(call(pi, 'start?')).toContain('`robonet node verify pi`');
     expect(call(pi, 'site.start')).toContain('`robonet node verify pi`');
     run(laptop, { kind: 'verify', who: 'pi' });
     expect(call(pi, 'start?')).toBe('ok');
-    expect(seen('pi')).toMatchObject({ trust: { score: 0, level: 0 }, access: { admission: 'verified', rights: { work: true, receivesSecrets: false } } });
+    expect(seen('pi')).toMatchObject({
+      trust: { score: 0, level: 0 },
+      access: { admission: 'verified', rights: { work: true, receivesSecrets: false } },
+    });
   });
 
   it('sends large and frequent frames without being paused', () => {
@@ -73,7 +83,11 @@ describe('an invited member', () => {
     const pi = invited('pi');
     world.command(add('second'), { kind: 'join', options: { mode: 'token', token: pi.token, peers: [] } });
     world.run(3_000);
-    expect(seen('pi').access).toMatchObject({ suspended: 'token-reused', isNew: false, rights: { host: false, fullSpeed: false } });
+    expect(seen('pi').access).toMatchObject({
+      suspended: 'token-reused',
+      isNew: false,
+      rights: { host: false, fullSpeed: false },
+    });
     expect(call(pi, 'disk')).toContain(`robonet approve ${fingerprintOf(pi)}`);
     run(laptop, { kind: 'approve', fingerprint: fingerprintOf(pi) });
     expect(call(pi, 'disk')).toBe('ok');
@@ -91,7 +105,10 @@ it('an approved fingerprint is verified, and can verify others', () => {
 it.each(['open', 'token'] as const)('an unattended member (%s) has no rights until it is verified', (way) => {
   const { laptop, run, invited, asking, call, seen } = meshOf(way);
   const pi = way === 'open' ? asking('pi') : invited('pi', { unattended: true });
-  expect(seen('pi').access).toMatchObject({ admission: 'unattended', rights: { read: false, host: false, fullSpeed: false } });
+  expect(seen('pi').access).toMatchObject({
+    admission: 'unattended',
+    rights: { read: false, host: false, fullSpeed: false },
+  });
   expect(call(pi, 'hello')).toBe('ok');
   expect(call(pi, 'disk')).toContain('`robonet node verify pi`');
   run(laptop, { kind: 'verify', who: 'pi' });
@@ -104,7 +121,9 @@ it('trust growth lets a member start work, but not give more than its own admiss
   while (seen('stray').trust!.level < 2 && world.now < HOUR) world.run(30_000);
   expect([call(card, 'start?'), call(stray, 'start?')]).toEqual(['ok', 'ok']);
   expect(seen('card').access).toMatchObject({ isNew: false, rights: { receivesSecrets: true } });
-  expect(refusalTo(world, card, world.command(card, { kind: 'verify', who: 'card' }))).toContain('card is not verified itself');
+  expect(refusalTo(world, card, world.command(card, { kind: 'verify', who: 'card' }))).toContain(
+    'card is not verified itself',
+  );
   run(card, { kind: 'approve', fingerprint: fingerprintOf(asking('friend')) });
   invited('other', { at: stray });
   expect([seen('friend').access!.admission, seen('other').access!.admission]).toEqual(['invited', 'unattended']);
@@ -125,13 +144,18 @@ it('verification and grants survive snapshots and power cuts', () => {
   const pi = invited('pi');
   run(laptop, { kind: 'verify', who: 'pi' });
   run(laptop, { kind: 'grant', who: 'pi', grants: ['audio'] });
-  for (let entry = 0; entry < 20; entry += 1) run(laptop, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null } });
+  for (let entry = 0; entry < 20; entry += 1)
+    run(laptop, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null } });
   for (const node of [laptop, pi]) world.kill(node);
   for (const node of [laptop, pi]) world.start(node);
   const late = invited('late');
   expect(late.codes).toContain('LEDGER_RESTORED');
   for (const at of [laptop, late])
-    expect(seen('pi', at).access).toMatchObject({ admission: 'verified', suspended: null, rights: { receivesAudio: true, receivesSecrets: false } });
+    expect(seen('pi', at).access).toMatchObject({
+      admission: 'verified',
+      suspended: null,
+      rights: { receivesAudio: true, receivesSecrets: false },
+    });
   expect(call(pi, 'start?')).toBe('ok');
   run(laptop, { kind: 'grant', who: 'pi', grants: [] });
   expect(seen('pi').access!.rights.receivesAudio).toBe(false);

@@ -31,7 +31,10 @@ function join(world: World, founder: WorldNode, name: string): WorldNode {
 /** A founder and members, all linked with all. */
 function meshOf(world: World, ...names: readonly string[]): readonly [WorldNode, ...WorldNode[]] {
   const founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }));
+  done(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'lab' } }),
+  );
   const devices = names.map((name) => join(world, founder, name));
   for (const a of devices) for (const b of devices) if (a !== b) world.hint(a, b, tagOf(founder));
   allSee(world, founder, ...devices);
@@ -66,7 +69,12 @@ function copyOf(node: WorldNode): { readonly identity: Identity; readonly record
 }
 
 function attack(world: World, victim: WorldNode, copy: ReturnType<typeof copyOf>, incarnation = 50): Outlaw {
-  return new Outlaw(world, victim, { identity: copy.identity, record: copy.record, meshTag: fromHex(tagOf(victim))!, incarnation }).run(200);
+  return new Outlaw(world, victim, {
+    identity: copy.identity,
+    record: copy.record,
+    meshTag: fromHex(tagOf(victim))!,
+    incarnation,
+  }).run(200);
 }
 
 describe('a planned rotation', () => {
@@ -86,11 +94,14 @@ describe('a planned rotation', () => {
       const after = viewOf(node, attic)!;
       expect(after).toMatchObject({ rotation: 1, name: 'attic', role: 'member', aid: before.aid });
       expect(after.trust!.breaks).toEqual({});
-      expect(eventsOf(node, 'KEY_ROTATED')).toEqual(['attic has a new key (rotation 1); its former key is refused from now on']);
+      expect(eventsOf(node, 'KEY_ROTATED')).toEqual([
+        'attic has a new key (rotation 1); its former key is refused from now on',
+      ]);
     }
     expect(viewOf(cellar, attic)!.trust!.score).toBeGreaterThanOrEqual(before.trust!.score);
     // The ledger has sealed it, on all three.
-    for (const node of [founder, attic, cellar]) expect(node.swarm!.status().mesh!.commitIndex).toBe(founder.swarm!.status().mesh!.commitIndex);
+    for (const node of [founder, attic, cellar])
+      expect(node.swarm!.status().mesh!.commitIndex).toBe(founder.swarm!.status().mesh!.commitIndex);
     expect(founder.disk.ledger.length).toBe(cellar.disk.ledger.length);
     world.run(5 * 60_000);
     expect(viewOf(cellar, attic)!.trust!.score).toBeGreaterThan(before.trust!.score);
@@ -177,7 +188,9 @@ describe('whoever holds an old key', () => {
     const thief = attack(world, founder, stolen);
     expect(thief.isOpen).toBe(false);
     expect(thief.ending).toMatchObject({ by: 'peer', code: 'IDENTITY_STALE' });
-    expect(eventsOf(founder, 'OLD_KEY_REFUSED')).toEqual([expect.stringContaining('a machine at 10.0.9.9 has an old key of attic')]);
+    expect(eventsOf(founder, 'OLD_KEY_REFUSED')).toEqual([
+      expect.stringContaining('a machine at 10.0.9.9 has an old key of attic'),
+    ]);
     expect(viewOf(founder, attic)!.trust!.breaks).toEqual({});
     // Again and again: one event.
     for (let round = 0; round < 5; round += 1) attack(world, founder, stolen, 60 + round);
@@ -219,7 +232,9 @@ describe('whoever holds an old key', () => {
     // What the copy did under the old key is not held against who has the next one.
     expect(viewOf(founder, attic)).toMatchObject({ rotation: 1, name: 'attic', role: 'member' });
     expect(viewOf(founder, attic)!.trust!.breaks).not.toHaveProperty('B2');
-    expect(eventsOf(founder, 'KEY_ROTATED')).toEqual([expect.stringContaining('recovered its identity with its next key (rotation 1)')]);
+    expect(eventsOf(founder, 'KEY_ROTATED')).toEqual([
+      expect.stringContaining('recovered its identity with its next key (rotation 1)'),
+    ]);
     expect(attack(world, founder, stolen, 70).isOpen).toBe(false);
   });
 
@@ -236,7 +251,10 @@ describe('whoever holds an old key', () => {
     world.start(attic);
     expect(attic.swarm!.rotationFault()).toContain('no member has been reached');
     world.runUntil(() => attic.codes.includes('IDENTITY_SUPERSEDED'), 60_000);
-    expect(attic.swarm!.status()).toMatchObject({ state: 'refused', stateReason: expect.stringContaining('rotation 1 of this identity was made elsewhere') });
+    expect(attic.swarm!.status()).toMatchObject({
+      state: 'refused',
+      stateReason: expect.stringContaining('rotation 1 of this identity was made elsewhere'),
+    });
     expect(attic.swarm!.rotationFault()).toContain('made elsewhere');
   });
 });
@@ -286,7 +304,9 @@ describe('rotations that cannot be right', () => {
     expect(founder.disk.ledger.length).toBe(entries);
     eve.send({ kind: 'est-fetch', aid: established.aid, from: 0 }).run(100);
     const answers = eve.messages.flatMap((message) => (message.kind === 'est' ? [message] : []));
-    expect(answers.map(({ from, events }) => [from, events.map(({ sig }) => hex(sig))])).toEqual([[0, [hex(established.events[0]!.sig)]]]);
+    expect(answers.map(({ from, events }) => [from, events.map(({ sig }) => hex(sig))])).toEqual([
+      [0, [hex(established.events[0]!.sig)]],
+    ]);
     // Events from behind the end of what is known: asked for.
     eve.send({ kind: 'est', aid: established.aid, from: 5, events: established.events }).run(100);
     expect(eve.messages.filter((message) => message.kind === 'est-fetch')).toMatchObject([{ from: 1 }]);
@@ -297,7 +317,14 @@ describe('rotations that cannot be right', () => {
     const world = new World(crypto);
     const { attic, eve } = member(world);
     for (let round = 0; round < 40; round += 1) {
-      eve.send(...Array.from({ length: 10 }, () => ({ kind: 'est-fetch', aid: attic.identity.established.aid, from: 0 }) as const)).run(50);
+      eve
+        .send(
+          ...Array.from(
+            { length: 10 },
+            () => ({ kind: 'est-fetch', aid: attic.identity.established.aid, from: 0 }) as const,
+          ),
+        )
+        .run(50);
     }
     const events = eve.messages.flatMap((message) => (message.kind === 'est' ? message.events : []));
     expect(events.length).toBe(256);
@@ -386,9 +413,12 @@ describe('closing an identity', () => {
       expect(status.nodes.map((view) => view.aid)).not.toContain(attic.text);
     }
     expect(viewOf(cellar, fresh)).toMatchObject({ name: 'attic', trust: { score: 0, level: 0 } });
-    for (const node of [founder, cellar]) expect(attack(world, node, copy).ending).toMatchObject({ code: 'IDENTITY_BARRED' });
+    for (const node of [founder, cellar])
+      expect(attack(world, node, copy).ending).toMatchObject({ code: 'IDENTITY_BARRED' });
     expect(eventsOf(cellar, 'IDENTITY_BARRED')).toEqual([expect.stringMatching(/is closed; .* has taken its place/)]);
-    expect(eventsOf(cellar, 'IDENTITY_CLOSED')).toEqual([expect.stringMatching(/^attic \(.*\) is closed; .* has taken its place$/)]);
+    expect(eventsOf(cellar, 'IDENTITY_CLOSED')).toEqual([
+      expect.stringMatching(/^attic \(.*\) is closed; .* has taken its place$/),
+    ]);
   });
 
   it('A-41: afterwards as well; not of a voter, not of this node itself, not by somebody unknown', () => {

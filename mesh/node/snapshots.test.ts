@@ -17,7 +17,9 @@ const PACE = { captureEntries: 10, keptEntriesMax: 2 };
 const invite = { kind: 'invite', options: { role: 'member', uses: 9, expiresInMs: 3_600_000, label: null } } as const;
 const meshView = (node: WorldNode) => node.swarm!.status().mesh!;
 const openInvitations = (world: World, node: WorldNode): number =>
-  (valueOf(node, world.command(node, { kind: 'invitations' }), world) as readonly Invitation[]).filter(({ standing }) => standing === 'open').length;
+  (valueOf(node, world.command(node, { kind: 'invitations' }), world) as readonly Invitation[]).filter(
+    ({ standing }) => standing === 'open',
+  ).length;
 
 /** So many decisions, at one node; the last invitation. */
 function decide(world: World, node: WorldNode, count: number): Invitation {
@@ -45,12 +47,20 @@ describe('C-49: snapshots on nodes', () => {
       expect(meshView(node).commitIndex).toBe(commitIndex);
       // Snapshot, what it kept, a few entries and hard states; never all of it.
       expect(node.disk.ledger.length, node.name).toBeLessThan(30);
-      expect(node.events.filter(({ code }) => ['LEDGER_DIVERGED', 'VOTER_DAMAGED', 'STATE_DEGRADED'].includes(code))).toEqual([]);
+      expect(
+        node.events.filter(({ code }) => ['LEDGER_DIVERGED', 'VOTER_DAMAGED', 'STATE_DEGRADED'].includes(code)),
+      ).toEqual([]);
     }
     for (const node of nodes) world.kill(node);
     for (const node of nodes) world.start(node);
     const isUp = (node: WorldNode): boolean => node.swarm!.status().nodes.every(({ liveness }) => liveness === 'up');
-    world.runUntil(() => nodes.every((node) => isUp(node) && meshView(node).leader !== null && meshView(node).commitIndex >= commitIndex), 60_000);
+    world.runUntil(
+      () =>
+        nodes.every(
+          (node) => isUp(node) && meshView(node).leader !== null && meshView(node).commitIndex >= commitIndex,
+        ),
+      60_000,
+    );
     expect(nodes[3]!.events.filter(({ code }) => code === 'STATE_DEGRADED')).toEqual([]);
     expect(openInvitations(world, nodes[3]!)).toBe(open);
     decide(world, nodes[3]!, 1);
@@ -67,7 +77,14 @@ describe('C-49: snapshots on nodes', () => {
     const late = join(world, two!, 'late', token);
     for (const node of away) world.start(node);
     const all = [...nodes, late];
-    world.runUntil(() => all.every((node) => node.swarm!.status().nodes.length === 5 && meshView(node).commitIndex === meshView(one!).commitIndex), 60_000);
+    world.runUntil(
+      () =>
+        all.every(
+          (node) =>
+            node.swarm!.status().nodes.length === 5 && meshView(node).commitIndex === meshView(one!).commitIndex,
+        ),
+      60_000,
+    );
     for (const node of [observer!, late]) expect(node.events.map(({ code }) => code)).toContain('LEDGER_RESTORED');
     for (const node of all) expect(openInvitations(world, node)).toBe(openInvitations(world, one!));
     valueOf(one!, world.command(one!, { kind: 'verify', who: 'late' }), world);
@@ -79,7 +96,8 @@ describe('C-49: snapshots on nodes', () => {
     const world = new World(crypto);
     const [one, two, three] = meshOfNodes(world, 3, 1, { snapshots: PACE });
     const card = structuredClone(one!.disk);
-    for (const { name } of [two!, three!]) valueOf(one!, world.command(one!, { kind: 'add-voter', who: name, witness: false }), world);
+    for (const { name } of [two!, three!])
+      valueOf(one!, world.command(one!, { kind: 'add-voter', who: name, witness: false }), world);
     world.runUntil(() => [two!, three!].every((node) => meshView(node).voters === 3), 60_000);
     world.kill(one!);
     world.run(20_000);
@@ -115,9 +133,15 @@ describe('C-49: snapshots on nodes', () => {
     decide(world, one!, 30);
     const records = three!.swarm!.log();
     const verdict = auditLog(crypto, records);
-    expect(verdict).toMatchObject({ kind: 'holds', entries: meshView(three!).commitIndex, mesh: { genesis: { name: 'attic' } } });
+    expect(verdict).toMatchObject({
+      kind: 'holds',
+      entries: meshView(three!).commitIndex,
+      mesh: { genesis: { name: 'attic' } },
+    });
     const [snapshot, ...rest] = records;
-    expect(auditLog(crypto, [snapshot!.with(snapshot!.length - 70, snapshot!.at(-70)! ^ 1), ...rest])).toMatchObject({ kind: 'broken' });
+    expect(auditLog(crypto, [snapshot!.with(snapshot!.length - 70, snapshot!.at(-70)! ^ 1), ...rest])).toMatchObject({
+      kind: 'broken',
+    });
     expect(auditLog(crypto, rest)).toMatchObject({ kind: 'broken' });
   });
 });

@@ -23,7 +23,10 @@ function done(node: WorldNode, id: number): unknown {
 
 function pair(world: World): readonly [WorldNode, WorldNode] {
   const founder = world.add('founder');
-  done(founder, world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }));
+  done(
+    founder,
+    world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } }),
+  );
   const invitation = { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } as const;
   const { token } = done(founder, world.command(founder, { kind: 'invite', options: invitation })) as Invitation;
   const device = world.add('device');
@@ -52,15 +55,23 @@ describe('the statement log in life', () => {
     const world = new World(crypto, 'statements');
     const [founder, device] = pair(world);
     world.run(31 * MINUTE);
-    expect(statementsOf(device).map(({ kind, number }) => `${kind} ${number}`)).toEqual(['ckroot 1', 'ckroot 2', 'ckroot 3']);
+    expect(statementsOf(device).map(({ kind, number }) => `${kind} ${number}`)).toEqual([
+      'ckroot 1',
+      'ckroot 2',
+      'ckroot 3',
+    ]);
     const roots = statementsOf(device).map(({ body }) => decodeCheckpointRoot(body)!);
-    expect(roots.every(({ links, commit }) => links === 1 && commit === founder.swarm!.status().mesh!.commitIndex)).toBe(true);
+    expect(
+      roots.every(({ links, commit }) => links === 1 && commit === founder.swarm!.status().mesh!.commitIndex),
+    ).toBe(true);
     expect(new Set(roots.map(({ root }) => hex(root))).size).toBe(3);
     world.input(device, { kind: 'stop' });
     world.run(1_000);
     const objects = device.disk.statements.map((record) => unpackStatement(record)!);
     const boot = objects.findIndex(({ body }) => decodeBoot(body) !== undefined);
-    expect(verifyStatements(crypto, device.identity.established, objects[boot]!, objects.slice(boot + 1))).toMatchObject({ kind: 'valid', tip: { number: 4 } });
+    expect(
+      verifyStatements(crypto, device.identity.established, objects[boot]!, objects.slice(boot + 1)),
+    ).toMatchObject({ kind: 'valid', tip: { number: 4 } });
     world.input(founder, { kind: 'stop' });
     expect(keptOf(founder, device)).toMatchObject({ kind: 'bye', number: 4 });
   });
@@ -124,7 +135,10 @@ describe('the statement log in life', () => {
     device.disk.ledger = device.disk.ledger.slice(0, 1);
     world.start(device);
     expect(device.codes).toContain('STATE_DEGRADED');
-    world.runUntil(() => device.swarm!.status().mesh!.commitIndex === founder.swarm!.status().mesh!.commitIndex, 40_000);
+    world.runUntil(
+      () => device.swarm!.status().mesh!.commitIndex === founder.swarm!.status().mesh!.commitIndex,
+      40_000,
+    );
   });
 
   it('P-11: a membership that is gone is written again from the ledger', () => {

@@ -22,7 +22,17 @@ import type { MeshState } from '#mesh/node/state/mesh-state.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { Peer } from '#mesh/node/state/peer.ts';
 import type { TrustAccount } from '#mesh/node/state/trust-explanation.ts';
-import type { AccessView, BannedView, ClosedView, MeshView, NodeState, NodeView, OwnStatusView, StatusView, TrustView } from '#mesh/node/state/views.ts';
+import type {
+  AccessView,
+  BannedView,
+  ClosedView,
+  MeshView,
+  NodeState,
+  NodeView,
+  OwnStatusView,
+  StatusView,
+  TrustView,
+} from '#mesh/node/state/views.ts';
 import type { QuorumRepair } from '#mesh/node/voters/quorum-repair.ts';
 import { explainBeginning, explainResult, explainTrust, trustSteps } from '#mesh/trust/explain.ts';
 import { exportTrust } from '#mesh/trust/export/export-trust.ts';
@@ -57,7 +67,10 @@ export class StatusViews {
   status(): StatusView {
     const mesh = this.#node.mesh;
     const own = this.ownStatus();
-    const nodes = mesh === null ? [own.self] : mesh.members().map((member) => (member.text === own.self.aid ? own.self : this.#memberView(member)));
+    const nodes =
+      mesh === null
+        ? [own.self]
+        : mesh.members().map((member) => (member.text === own.self.aid ? own.self : this.#memberView(member)));
     return {
       ...own,
       nodes,
@@ -78,7 +91,10 @@ export class StatusViews {
       startReason: this.#node.options.startReason,
       degraded: this.#node.health.degraded,
       strangers: this.#deps.connections.strangers.alerts,
-      mesh: mesh === null ? null : { ...meshView(mesh), parting: this.#deps.forks.view(mesh), repairs: this.#deps.repairs.advice(mesh) },
+      mesh:
+        mesh === null
+          ? null
+          : { ...meshView(mesh), parting: this.#deps.forks.view(mesh), repairs: this.#deps.repairs.advice(mesh) },
     };
   }
 
@@ -91,7 +107,9 @@ export class StatusViews {
   }
 
   #approvals(mesh: MeshState): readonly CommandView[] {
-    const states = [...mesh.approvals.requests.values()].filter(({ phase }) => phase === 'open' || phase === 'certified');
+    const states = [...mesh.approvals.requests.values()].filter(
+      ({ phase }) => phase === 'open' || phase === 'certified',
+    );
     return states.map((state) => this.#deps.approver.liveView(mesh, state));
   }
 
@@ -99,12 +117,15 @@ export class StatusViews {
   request(typed: string): CommandView | undefined {
     const { mesh } = this.#node;
     const state = mesh === null ? undefined : findRequest(mesh.approvals, typed);
-    return mesh === null || state === undefined || state === 'several' ? undefined : this.#deps.approver.liveView(mesh, state);
+    return mesh === null || state === undefined || state === 'several'
+      ? undefined
+      : this.#deps.approver.liveView(mesh, state);
   }
 
   #state(): { readonly state: NodeState; readonly reason: string | null } {
     // A refusal is final, so it takes precedence over an unresolved conflict.
-    if (this.#node.mesh !== null && this.#node.health.refused !== null) return { state: 'refused', reason: this.#node.health.refused };
+    if (this.#node.mesh !== null && this.#node.health.refused !== null)
+      return { state: 'refused', reason: this.#node.health.refused };
     if (this.#node.health.contested !== null) return { state: 'contested', reason: this.#node.health.contested };
     if (this.#node.mesh !== null) return { state: 'member', reason: null };
     const joiner = this.#deps.joining.joiner;
@@ -114,8 +135,13 @@ export class StatusViews {
         : { state: 'refused', reason: this.#node.health.refused };
     const lobby = this.#deps.joining.lobbyMesh;
     if (joiner.lobby !== null && lobby !== null) {
-      const trust = lobby.firstUse ? `; to be sure that this is your mesh, check that \`robonet nodes\` on a member lists that fingerprint` : '';
-      return { state: 'lobby', reason: `waiting for approval to join the mesh "${lobby.name}" through its member ${lobby.member}${trust}` };
+      const trust = lobby.firstUse
+        ? `; to be sure that this is your mesh, check that \`robonet nodes\` on a member lists that fingerprint`
+        : '';
+      return {
+        state: 'lobby',
+        reason: `waiting for approval to join the mesh "${lobby.name}" through its member ${lobby.member}${trust}`,
+      };
     }
     return { state: 'joining', reason: joiner.refusal?.text ?? 'looking for a member of the mesh' };
   }
@@ -168,7 +194,12 @@ export class StatusViews {
       leader: this.#node.mesh?.log.leader === peer.text,
       liveness: this.#deps.presence.livenessOf(peer.text),
       unstable: this.#deps.presence.isUnstable(peer.text),
-      link: peer.session !== null ? 'open' : peer.restriction === 'disconnect' || this.#node.dials.isFailing(peer.text) ? 'failing' : 'none',
+      link:
+        peer.session !== null
+          ? 'open'
+          : peer.restriction === 'disconnect' || this.#node.dials.isFailing(peer.text)
+            ? 'failing'
+            : 'none',
       lastSeen: peer.heardWall,
       rttMs: peer.rttMs,
       address: address === undefined ? null : addressText(address),
@@ -216,7 +247,11 @@ export class StatusViews {
     const { history, profile } = peer.trust;
     const votersScore = this.#deps.access.votersScoreOf(peer);
     const voters =
-      votersScore === null ? [] : [`The voters share more history with it, so their median score of ${scoreNumber(votersScore).toFixed(2)} counts here.`];
+      votersScore === null
+        ? []
+        : [
+            `The voters share more history with it, so their median score of ${scoreNumber(votersScore).toFixed(2)} counts here.`,
+          ];
     return {
       beginning: explainBeginning(history, profile),
       steps: trustSteps(history, profile),
@@ -262,7 +297,14 @@ function accessView(member: Member | undefined, basis: RightsBasis, isClean: boo
   const suspended = basis.suspended ?? (basis.isRestricted === true ? 'quarantine' : null);
   const rights = rightsFrom(basis);
   const remedy = rights.work && suspended === null ? null : remedyFor(basis, member);
-  return { admission, rights, grants, suspended, isNew: suspended === null && basis.earnedLevel < 2 && isClean, remedy };
+  return {
+    admission,
+    rights,
+    grants,
+    suspended,
+    isNew: suspended === null && basis.earnedLevel < 2 && isClean,
+    remedy,
+  };
 }
 
 function bannedView({ aid, fingerprint, name, at, bar }: RemovedIdentity): BannedView | undefined {
@@ -286,7 +328,9 @@ function countsOf(breaks: Readonly<Partial<Record<BreakClass, number>>>): Readon
 }
 
 function closedViews(mesh: MeshState): readonly ClosedView[] {
-  const closed = [...mesh.registry.removed.values()].filter((removed) => removed.how === 'close').slice(-LIMITS.closedShownMax);
+  const closed = [...mesh.registry.removed.values()]
+    .filter((removed) => removed.how === 'close')
+    .slice(-LIMITS.closedShownMax);
   return closed.reverse().map(({ aid, fingerprint, name, at, successor }) => ({
     aid: aidText(aid),
     fingerprint,

@@ -32,7 +32,13 @@ function found(
 }
 
 function invite(world: World, founder: WorldNode, uses = 1): Invitation {
-  return reply(founder, world.command(founder, { kind: 'invite', options: { role: 'member', uses, expiresInMs: 3_600_000, label: 'test' } })) as Invitation;
+  return reply(
+    founder,
+    world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses, expiresInMs: 3_600_000, label: 'test' },
+    }),
+  ) as Invitation;
 }
 
 function joinByToken(world: World, node: WorldNode, token: string): number {
@@ -47,7 +53,10 @@ function request(world: World, device: WorldNode, expect: string | null = null):
   return world.command(device, { kind: 'join', options: { mode: 'request', mesh: null, expect, peers: [] } });
 }
 
-function linked(world: World, trustProfile: 'home' | 'lab' = 'home'): { founder: WorldNode; device: WorldNode; invitation: Invitation } {
+function linked(
+  world: World,
+  trustProfile: 'home' | 'lab' = 'home',
+): { founder: WorldNode; device: WorldNode; invitation: Invitation } {
   const founder = found(world, 'approve', {}, trustProfile);
   const invitation = invite(world, founder);
   const device = world.add('device');
@@ -79,15 +88,23 @@ describe('a mesh is founded and found', () => {
   it('a member does not found a second mesh', () => {
     const world = new World(crypto);
     const founder = found(world);
-    expect(refusalOf(founder, world.command(founder, { kind: 'found', options: { name: 'b', admission: 'approve', trustProfile: 'home' } }))).toBe(
-      'RN-MESH-004',
-    );
+    expect(
+      refusalOf(
+        founder,
+        world.command(founder, { kind: 'found', options: { name: 'b', admission: 'approve', trustProfile: 'home' } }),
+      ),
+    ).toBe('RN-MESH-004');
   });
 
   it('a name that cannot be a name is refused with the reason', () => {
     const world = new World(crypto);
     const node = world.add('one');
-    expect(refusalOf(node, world.command(node, { kind: 'found', options: { name: '', admission: 'approve', trustProfile: 'home' } }))).toBe('RN-MESH-028');
+    expect(
+      refusalOf(
+        node,
+        world.command(node, { kind: 'found', options: { name: '', admission: 'approve', trustProfile: 'home' } }),
+      ),
+    ).toBe('RN-MESH-028');
     expect(node.swarm!.status().state).toBe('unjoined');
   });
 
@@ -114,7 +131,10 @@ describe('joining by invitation', () => {
     world.hint(device, founder, tagOf(founder));
     world.run(2_000);
     expect(reply(device, id)).toBe(null);
-    expect(device.swarm!.status()).toMatchObject({ state: 'member', mesh: { name: 'attic', commitIndex: founder.swarm!.status().mesh!.commitIndex } });
+    expect(device.swarm!.status()).toMatchObject({
+      state: 'member',
+      mesh: { name: 'attic', commitIndex: founder.swarm!.status().mesh!.commitIndex },
+    });
     expect(founder.swarm!.status().nodes.map((node) => node.name)).toEqual(['founder', 'device']);
     expect(liveness(founder, device)).toBe('up');
     expect(liveness(device, founder)).toBe('up');
@@ -143,7 +163,10 @@ describe('joining by invitation', () => {
     const world = new World(crypto);
     const founder = found(world);
     const other = world.add('other');
-    reply(other, world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'home' } }));
+    reply(
+      other,
+      world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'home' } }),
+    );
     const expired = invite(world, founder);
     world.run(3_700_000);
     const revoked = invite(world, founder);
@@ -178,7 +201,10 @@ describe('joining by invitation', () => {
     const founder = found(world);
     const { token } = invite(world, founder);
     const device = world.add('device');
-    const broken = world.command(device, { kind: 'join', options: { mode: 'token', token: token.slice(0, -8), peers: [] } });
+    const broken = world.command(device, {
+      kind: 'join',
+      options: { mode: 'token', token: token.slice(0, -8), peers: [] },
+    });
     expect(refusalOf(device, broken)).toBe('RN-MESH-006');
   });
 
@@ -256,8 +282,13 @@ describe('joining by request', () => {
     expect(device.swarm!.status().state).toBe('lobby');
     const [waiting] = founder.swarm!.status().requests;
     expect(waiting).toMatchObject({ name: 'device', aid: device.text, capabilities: { arch: 'x64' } });
-    expect(refusalOf(founder, world.command(founder, { kind: 'approve', fingerprint: waiting!.fingerprint.slice(0, 9) }))).toBe('RN-MESH-026');
-    reply(founder, world.command(founder, { kind: 'approve', fingerprint: waiting!.fingerprint.toLowerCase().replaceAll('-', '') }));
+    expect(
+      refusalOf(founder, world.command(founder, { kind: 'approve', fingerprint: waiting!.fingerprint.slice(0, 9) })),
+    ).toBe('RN-MESH-026');
+    reply(
+      founder,
+      world.command(founder, { kind: 'approve', fingerprint: waiting!.fingerprint.toLowerCase().replaceAll('-', '') }),
+    );
     world.run(2_000);
     expect(device.swarm!.status().state).toBe('member');
     expect(liveness(founder, device)).toBe('up');
@@ -286,7 +317,9 @@ describe('joining by request', () => {
     request(world, device);
     world.hint(device, founder, tagOf(founder));
     world.run(1_000);
-    expect(refusalOf(founder, world.command(founder, { kind: 'approve', fingerprint: 'AAAA-BBBB-CCCC-DDDD' }))).toBe('RN-MESH-018');
+    expect(refusalOf(founder, world.command(founder, { kind: 'approve', fingerprint: 'AAAA-BBBB-CCCC-DDDD' }))).toBe(
+      'RN-MESH-018',
+    );
     expect(founder.events.find((event) => event.code === 'APPROVAL_MISMATCH')?.text).toContain('AAAA-BBBB-CCCC-DDDD');
     expect(founder.swarm!.status().nodes).toHaveLength(1);
   });
@@ -298,7 +331,14 @@ describe('joining by request', () => {
     request(world, device);
     world.hint(device, founder, tagOf(founder));
     world.run(1_000);
-    reply(founder, world.command(founder, { kind: 'deny', fingerprint: device.swarm!.status().self.fingerprint, reason: 'not ours' }));
+    reply(
+      founder,
+      world.command(founder, {
+        kind: 'deny',
+        fingerprint: device.swarm!.status().self.fingerprint,
+        reason: 'not ours',
+      }),
+    );
     world.run(1_000);
     expect(founder.codes).toContain('APPROVAL_DENIED');
     expect(device.codes).toContain('APPROVAL_DENIED');
@@ -310,7 +350,10 @@ describe('joining by request', () => {
     const world = new World(crypto);
     const founder = found(world);
     const device = world.add('device');
-    const id = world.command(device, { kind: 'join', options: { mode: 'request', mesh: null, expect: 'AAAA-BBBB-CCCC-DDDD', peers: ['10.0.0.1:7411'] } });
+    const id = world.command(device, {
+      kind: 'join',
+      options: { mode: 'request', mesh: null, expect: 'AAAA-BBBB-CCCC-DDDD', peers: ['10.0.0.1:7411'] },
+    });
     world.run(5_000);
     expect(refusalOf(device, id)).toBe('RN-MESH-017');
     expect(founder.swarm!.status().requests).toEqual([]);
@@ -320,12 +363,18 @@ describe('joining by request', () => {
     const world = new World(crypto);
     const founder = found(world);
     const other = world.add('other');
-    reply(other, world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'home' } }));
+    reply(
+      other,
+      world.command(other, { kind: 'found', options: { name: 'cellar', admission: 'approve', trustProfile: 'home' } }),
+    );
     const device = world.add('device');
     world.hint(device, founder, tagOf(founder));
     world.hint(device, other, tagOf(other));
     expect(refusalOf(device, request(world, device))).toBe('RN-MESH-012');
-    const id = world.command(device, { kind: 'join', options: { mode: 'request', mesh: 'cellar', expect: null, peers: [] } });
+    const id = world.command(device, {
+      kind: 'join',
+      options: { mode: 'request', mesh: 'cellar', expect: null, peers: [] },
+    });
     world.hint(device, founder, tagOf(founder));
     world.hint(device, other, tagOf(other));
     world.run(5_000);
@@ -352,7 +401,10 @@ describe('joining by request', () => {
     request(world, device);
     world.hint(device, founder, tagOf(founder));
     world.run(3_000);
-    expect(founder.swarm!.status().nodes.find((node) => node.aid === device.text)).toMatchObject({ role: 'quarantine', trust: { level: 0, score: 0 } });
+    expect(founder.swarm!.status().nodes.find((node) => node.aid === device.text)).toMatchObject({
+      role: 'quarantine',
+      trust: { level: 0, score: 0 },
+    });
     expect(device.swarm!.status().state).toBe('member');
   });
 
@@ -383,7 +435,9 @@ describe('links live on', () => {
     world.breakAfter = null;
     world.runUntil(() => liveness(founder, device) === 'up' && liveness(device, founder) === 'up', 10_000);
     world.run(1_000);
-    expect(founder.events.filter((event) => event.code === 'RESUMED').map((event) => event.data['case'])).toContain('R0');
+    expect(founder.events.filter((event) => event.code === 'RESUMED').map((event) => event.data['case'])).toContain(
+      'R0',
+    );
     expect(trustOf(founder, device).received.sequence).toBeGreaterThan(before.sequence);
     expect(trustOf(founder, device).breaks).toEqual({});
     expect(trustOf(device, founder).breaks).toEqual({});
@@ -412,7 +466,9 @@ describe('links live on', () => {
     world.start(founder);
     world.runUntil(() => liveness(founder, device) === 'up' && liveness(device, founder) === 'up', 15_000);
     world.run(2_000);
-    expect(founder.events.filter((event) => event.code === 'RESUMED').map((event) => event.data['case'])).toContain('R7');
+    expect(founder.events.filter((event) => event.code === 'RESUMED').map((event) => event.data['case'])).toContain(
+      'R7',
+    );
     expect(trustOf(founder, device).breaks).toEqual({});
   });
 
@@ -547,7 +603,10 @@ describe('leaving and forgetting', () => {
       const { founder, device } = linked(world);
       const { token } = reply(
         founder,
-        world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } }),
+        world.command(founder, {
+          kind: 'invite',
+          options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+        }),
       ) as {
         token: string;
       };
@@ -588,7 +647,10 @@ describe('leaving and forgetting', () => {
   it('what a newcomer asks of the leader is refused there; without the leader it is refused at once', () => {
     const world = new World(crypto);
     const { founder, device } = linked(world);
-    const asked = world.command(device, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const asked = world.command(device, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     world.run(1_000);
     expect(device.replies.get(asked)).toMatchObject({
       refusal: { code: 'RN-MESH-030', text: expect.stringContaining('robonet node verify device') as string },
@@ -613,7 +675,12 @@ describe('three nodes', () => {
     });
     const all = [founder, ...devices];
     world.runUntil(
-      () => all.every((node) => node.swarm!.status().nodes.length === 4 && node.swarm!.status().nodes.every((view) => view.liveness === 'up')),
+      () =>
+        all.every(
+          (node) =>
+            node.swarm!.status().nodes.length === 4 &&
+            node.swarm!.status().nodes.every((view) => view.liveness === 'up'),
+        ),
       20_000,
     );
     expect(new Set(all.map((node) => node.swarm!.status().mesh!.commitIndex)).size).toBe(1);
@@ -674,7 +741,10 @@ describe('trust', () => {
     const world = new World(crypto);
     const { founder, device } = linked(world, 'lab');
     const explain = (): { lines: string[]; exported: unknown } =>
-      reply(founder, world.command(founder, { kind: 'explain-trust', who: 'device' })) as { lines: string[]; exported: unknown };
+      reply(founder, world.command(founder, { kind: 'explain-trust', who: 'device' })) as {
+        lines: string[];
+        exported: unknown;
+      };
     const check = (): unknown => checkTrustExport(crypto, JSON.parse(JSON.stringify(explain().exported)));
     expect(check()).toMatchObject({ kind: 'consistent' });
     world.run(700_000);
@@ -720,7 +790,9 @@ describe('calls', () => {
 
   it('once the frame rate of the peer runs short, all calls of one turn travel in one frame', () => {
     const world = new World(crypto);
-    const founder = found(world, 'open', { rates: LEVEL_RATES.map(() => ({ framesPerSecond: 20, bytesPerSecond: 1e9 })) });
+    const founder = found(world, 'open', {
+      rates: LEVEL_RATES.map(() => ({ framesPerSecond: 20, bytesPerSecond: 1e9 })),
+    });
     const device = world.add('device');
     request(world, device);
     world.hint(device, founder, tagOf(founder));
@@ -778,9 +850,14 @@ describe('a ledger that lost its end', () => {
     const { founder, device } = linked(world);
     world.kill(device);
     const entries = device.disk.ledger.length;
-    device.disk.ledger = device.disk.ledger.map((record, index) => (index === 1 ? record.map((byte) => byte ^ 1) : record));
+    device.disk.ledger = device.disk.ledger.map((record, index) =>
+      index === 1 ? record.map((byte) => byte ^ 1) : record,
+    );
     world.start(device);
-    world.runUntil(() => device.swarm!.status().mesh!.commitIndex === founder.swarm!.status().mesh!.commitIndex, 10_000);
+    world.runUntil(
+      () => device.swarm!.status().mesh!.commitIndex === founder.swarm!.status().mesh!.commitIndex,
+      10_000,
+    );
     expect(device.codes).toContain('STATE_DEGRADED');
     world.kill(device);
     expect(device.disk.ledger).toHaveLength(entries);

@@ -70,7 +70,9 @@ export class Swarm {
   }
 
   /** A member or this node, without the cost of a full status. `version` is the highest mesh version it is known to support. */
-  findMember(who: string): { readonly aid: string; readonly name: string; readonly self: boolean; readonly version: number } | undefined {
+  findMember(
+    who: string,
+  ): { readonly aid: string; readonly name: string; readonly self: boolean; readonly version: number } | undefined {
     const { mesh, self, facts, peers } = this.#node;
     const member = who === self.text ? { text: who, name: facts.name } : (mesh?.member(who) ?? mesh?.find(who));
     if (member === undefined) return undefined;
@@ -145,7 +147,10 @@ export class Swarm {
     const entries = log?.committed ?? [];
     // A compacted log starts with its snapshot and that snapshot's proof.
     if (snapshot === undefined || snapshot.proof.length === 0) return entries.map(packEntry);
-    return [packSnapshot(snapshot), ...entries.filter(({ entry }) => entry.index > snapshot.base.index + snapshot.proof.length).map(packEntry)];
+    return [
+      packSnapshot(snapshot),
+      ...entries.filter(({ entry }) => entry.index > snapshot.base.index + snapshot.proof.length).map(packEntry),
+    ];
   }
 
   /** This node's record of the last partition; null if it has seen none. */
@@ -185,7 +190,11 @@ export class Swarm {
         this.#onTick();
         break;
       case 'accepted':
-        this.#layers.connections.onConnection(input.connection, { remote: input.remote, local: input.local ?? null, mac: input.mac ?? null }, null);
+        this.#layers.connections.onConnection(
+          input.connection,
+          { remote: input.remote, local: input.local ?? null, mac: input.mac ?? null },
+          null,
+        );
         break;
       case 'connected':
         this.#layers.connections.onConnected(input.connection, input.remote, input.local ?? null);
@@ -270,7 +279,14 @@ export class Swarm {
   // Requests and responses are most of the traffic, so they have entry points that skip the dispatch in `step`.
 
   /** The input `ask`. The request is encoded before this returns. */
-  ask<Request>(id: number, who: string, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis, now: Instant): SwarmEffects {
+  ask<Request>(
+    id: number,
+    who: string,
+    verb: RpcMethod<Request, unknown>,
+    question: Request,
+    timeoutMs: Millis,
+    now: Instant,
+  ): SwarmEffects {
     this.#node.beginStep(now);
     this.#layers.rpc.ask(id, who, verb, question, timeoutMs);
     return this.#effects();
@@ -329,6 +345,7 @@ export class Swarm {
     for (const timer of this.#layers.timers) timer.tick();
     const { mesh, now } = this.#node;
     if (mesh !== null && !this.#layers.statements.listening) this.#layers.replica.onLog(mesh.log.tick(now));
-    if (this.#layers.departures.mayDial) for (const { target, address } of this.#node.dials.due(now.mono)) this.#layers.connections.dial(target, address);
+    if (this.#layers.departures.mayDial)
+      for (const { target, address } of this.#node.dials.due(now.mono)) this.#layers.connections.dial(target, address);
   }
 }

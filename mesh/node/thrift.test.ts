@@ -27,7 +27,10 @@ test('C-79: commands that come together cost each voter one write of the keys; e
   const leader = nodes[0]!;
   const writes = nodes.map((node) => writesOf(node, 'token-secrets'));
   const good = Array.from({ length: 20 }, (_, at) => ({ id: 9_001 + at, command: invite }));
-  world.input(leader, { kind: 'commands', commands: [{ id: 9_000, command: { kind: 'revoke-invitation', tokenId: 'none' } }, ...good] });
+  world.input(leader, {
+    kind: 'commands',
+    commands: [{ id: 9_000, command: { kind: 'revoke-invitation', tokenId: 'none' } }, ...good],
+  });
   expect(writes.map(({ count }) => count)).toEqual([1, 0, 0]);
   expect(refusalTo(world, leader, 9_000)).toContain('RN-MESH-033');
   const made = good.map(({ id }) => valueOf(leader, id, world) as Invitation);
@@ -35,19 +38,22 @@ test('C-79: commands that come together cost each voter one write of the keys; e
   for (const node of nodes) expect(made.filter((invitation) => hasKey(node, invitation))).toHaveLength(20);
 });
 
-test.each([false, true])('C-80: a revoked key opens nothing while it is on the disk, and goes within a minute (power cut: %s)', (isCut) => {
-  const world = new World(crypto);
-  const founder = meshOfNodes(world, 1, 1)[0]!;
-  const made = valueOf(founder, world.command(founder, invite), world) as Invitation;
-  valueOf(founder, world.command(founder, { kind: 'revoke-invitation', tokenId: made.tokenId }), world);
-  if (isCut) {
-    world.kill(founder);
-    world.start(founder);
-  }
-  const until = world.now + 60_001;
-  const late = world.add('late');
-  expect(refusalTo(world, late, join(world, late, made))).toContain('RN-MESH-008');
-  expect(hasKey(founder, made)).toBe(true);
-  world.run(until - world.now);
-  expect(hasKey(founder, made)).toBe(false);
-});
+test.each([false, true])(
+  'C-80: a revoked key opens nothing while it is on the disk, and goes within a minute (power cut: %s)',
+  (isCut) => {
+    const world = new World(crypto);
+    const founder = meshOfNodes(world, 1, 1)[0]!;
+    const made = valueOf(founder, world.command(founder, invite), world) as Invitation;
+    valueOf(founder, world.command(founder, { kind: 'revoke-invitation', tokenId: made.tokenId }), world);
+    if (isCut) {
+      world.kill(founder);
+      world.start(founder);
+    }
+    const until = world.now + 60_001;
+    const late = world.add('late');
+    expect(refusalTo(world, late, join(world, late, made))).toContain('RN-MESH-008');
+    expect(hasKey(founder, made)).toBe(true);
+    world.run(until - world.now);
+    expect(hasKey(founder, made)).toBe(false);
+  },
+);

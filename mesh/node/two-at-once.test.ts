@@ -12,7 +12,12 @@ it('H-24: a peer that opens two connections at once does not get two different h
   const world = new World(crypto, 'two at once');
   const founder = world.add('founder');
   world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
-  const reply = founder.replies.get(world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } }));
+  const reply = founder.replies.get(
+    world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    }),
+  );
   const member = world.add('member');
   const { token } = (reply?.kind === 'done' ? reply.value : null) as Invitation;
   world.command(member, { kind: 'join', options: { mode: 'token', token, peers: [] } });
@@ -24,13 +29,17 @@ it('H-24: a peer that opens two connections at once does not get two different h
   world.start(founder);
   world.run(100);
   const meshTag = fromHex(founder.swarm!.status().mesh!.tag)!;
-  const outlaws = [7, 8].map((incarnation) => new Outlaw(world, founder, { identity: member.identity, meshTag, incarnation, holdAccept: true }).run(20));
+  const outlaws = [7, 8].map((incarnation) =>
+    new Outlaw(world, founder, { identity: member.identity, meshTag, incarnation, holdAccept: true }).run(20),
+  );
   // Before its acceptance can come, and have a gap announced that the other connection knows nothing of.
   expect(outlaws.map((outlaw) => outlaw.run(20).isClosed)).toEqual([true, false]);
   for (const outlaw of outlaws) outlaw.proceed().run(20);
   world.run(61_000);
   for (const outlaw of outlaws) outlaw.run(20);
-  const signed = outlaws.map((outlaw) => outlaw.messages.flatMap((message) => (message.kind === 'ckpt' ? [decodeCheckpoint(message.checkpoint.body)!] : [])));
+  const signed = outlaws.map((outlaw) =>
+    outlaw.messages.flatMap((message) => (message.kind === 'ckpt' ? [decodeCheckpoint(message.checkpoint.body)!] : [])),
+  );
   expect(outlaws.map((outlaw) => outlaw.accepted?.verdict)).toEqual(['restart', 'restart']);
   expect(signed.flat().length).toBeGreaterThan(0);
   const heads = new Map<string, Set<string>>();

@@ -73,7 +73,9 @@ test('a member that is too old stops applying, says so, and can still call its p
   expect(member.codes).toContain('UPGRADE_REQUIRED');
   install(world, member, MESH_VERSION);
   expect(meshOf(member).upgradeRequired).toContain(`the mesh is at version ${MESH_VERSION + 1}`);
-  expect(valueOf(member, world.request(member, leader.name, 'echo?', Uint8Array.of(7)), world)).toEqual(Uint8Array.of(7));
+  expect(valueOf(member, world.request(member, leader.name, 'echo?', Uint8Array.of(7)), world)).toEqual(
+    Uint8Array.of(7),
+  );
 });
 
 test('unknown Raft messages from a newer agent cost neither trust nor the link', () => {
@@ -81,7 +83,11 @@ test('unknown Raft messages from a newer agent cost neither trust nor the link',
   const [old, newer] = meshOfNodes(world, 2, 1, { supportedVersion: 1 });
   world.kill(newer);
   world.run(100);
-  const peer = new Outlaw(world, old, { identity: newer.identity, meshTag: Buffer.from(meshOf(old).tag, 'hex'), incarnation: 2 }).run();
+  const peer = new Outlaw(world, old, {
+    identity: newer.identity,
+    meshTag: Buffer.from(meshOf(old).tag, 'hex'),
+    incarnation: 2,
+  }).run();
   for (let count = 0; count < 5; count += 1) peer.send({ kind: 'raft', body: encodeRmp([99, count]) }).run();
   const { link, trust } = old.swarm!.status().nodes[1];
   expect([link, trust.breaks.PV]).toEqual(['open', undefined]);

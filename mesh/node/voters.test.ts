@@ -15,12 +15,17 @@ const crypto = new KeyRegistry().port();
 const invite = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } } as const;
 const meshView = (node: WorldNode) => node.swarm!.status().mesh!;
 const openInvitations = (world: World, node: WorldNode): number =>
-  (valueOf(node, world.command(node, { kind: 'invitations' }), world) as readonly Invitation[]).filter(({ standing }) => standing === 'open').length;
-const others = (nodes: readonly WorldNode[], node: WorldNode): readonly WorldNode[] => nodes.filter((one) => one !== node);
+  (valueOf(node, world.command(node, { kind: 'invitations' }), world) as readonly Invitation[]).filter(
+    ({ standing }) => standing === 'open',
+  ).length;
+const others = (nodes: readonly WorldNode[], node: WorldNode): readonly WorldNode[] =>
+  nodes.filter((one) => one !== node);
 
 /** Asked for at one node, and approved by a person at another. */
 function approved(world: World, by: WorldNode, asker: WorldNode, command: Command): void {
-  const { request } = valueOf(asker, world.command(asker, command), world) as Ordered<unknown> & { readonly request: string };
+  const { request } = valueOf(asker, world.command(asker, command), world) as Ordered<unknown> & {
+    readonly request: string;
+  };
   world.run(500);
   valueOf(by, world.command(by, { kind: 'answer', request, approves: true, reason: '' }), world);
 }
@@ -30,8 +35,10 @@ describe('a mesh of several voters', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 5, 3);
     world.run(1_000);
-    for (const node of nodes) expect(meshView(node)).toMatchObject({ voters: 3, quorum: 2, leader: 'node-1', term: meshView(nodes[0]!).term });
-    for (const node of nodes) expect(valueOf(node, world.command(node, invite), world)).toMatchObject({ standing: 'open' });
+    for (const node of nodes)
+      expect(meshView(node)).toMatchObject({ voters: 3, quorum: 2, leader: 'node-1', term: meshView(nodes[0]!).term });
+    for (const node of nodes)
+      expect(valueOf(node, world.command(node, invite), world)).toMatchObject({ standing: 'open' });
     world.run(1_000);
     for (const node of nodes) expect(meshView(node).commitIndex).toBe(meshView(nodes[0]!).commitIndex);
   });
@@ -43,15 +50,23 @@ describe('a mesh of several voters', () => {
     const before = meshView(second!);
     world.kill(leader!);
     const rest = others(nodes, leader!);
-    const tookMs = world.runUntil(() => rest.every((node) => !['node-1', null].includes(meshView(node).leader)), 10_000);
+    const tookMs = world.runUntil(
+      () => rest.every((node) => !['node-1', null].includes(meshView(node).leader)),
+      10_000,
+    );
     expect(tookMs).toBeLessThan(5_000);
     expect(meshView(second!).term).toBeGreaterThan(before.term);
-    for (const node of rest) expect(valueOf(node, world.command(node, invite), world)).toMatchObject({ standing: 'open' });
+    for (const node of rest)
+      expect(valueOf(node, world.command(node, invite), world)).toMatchObject({ standing: 'open' });
     world.start(leader!);
     world.runUntil(() => meshView(leader!).commitIndex === meshView(second!).commitIndex, 30_000);
     world.run(3_000);
     for (const node of nodes)
-      expect(meshView(node)).toMatchObject({ leader: meshView(second!).leader, term: meshView(second!).term, commitIndex: meshView(second!).commitIndex });
+      expect(meshView(node)).toMatchObject({
+        leader: meshView(second!).leader,
+        term: meshView(second!).term,
+        commitIndex: meshView(second!).commitIndex,
+      });
   });
 
   test('C-61: a leader that is stopped in order has a successor at once', () => {
@@ -103,11 +118,21 @@ describe('a mesh of several voters', () => {
     const [leader, second, third] = nodes;
     const { id, tag } = leader!.swarm!.status().mesh!;
     world.kill(third!);
-    const outlaw = new Outlaw(world, leader!, { identity: third!.identity, meshTag: fromHex(tag)!, incarnation: 50 }).run(60);
+    const outlaw = new Outlaw(world, leader!, {
+      identity: third!.identity,
+      meshTag: fromHex(tag)!,
+      incarnation: 50,
+    }).run(60);
     const vote = (number: number, term: number, candidate: WorldNode): void => {
       const scope = { aid: outlaw.self.aid, incarnation: 50, nonce: outlaw.self.boot.nonce };
       const said = { kind: 'vote', body: encodeVote(fromHex(id)!, { term, candidate: candidate.text }) } as const;
-      const { object } = makeStatement(crypto, outlaw.self.signKey, scope, { number, digest: new Uint8Array(32) }, said);
+      const { object } = makeStatement(
+        crypto,
+        outlaw.self.signKey,
+        scope,
+        { number, digest: new Uint8Array(32) },
+        said,
+      );
       outlaw.send({ kind: 'raft', body: encodeConsensusMessage({ kind: 'vote-reply', term, vote: object }) }).run();
     };
     vote(1, 8, leader!);
@@ -115,7 +140,9 @@ describe('a mesh of several voters', () => {
     vote(3, 9, leader!);
     expect(leader!.codes).not.toContain('EQUIVOCATION');
     vote(4, 9, second!);
-    expect(leader!.events.find(({ code }) => code === 'EQUIVOCATION')?.text).toContain('for the vote of term 9 of incarnation 50');
+    expect(leader!.events.find(({ code }) => code === 'EQUIVOCATION')?.text).toContain(
+      'for the vote of term 9 of incarnation 50',
+    );
     world.runUntil(() => others(nodes, third!).every((node) => node.codes.includes('EQUIVOCATION')), 5_000);
     // The others decide without it.
     expect(valueOf(leader!, world.command(leader!, invite), world)).toMatchObject({ standing: 'open' });
@@ -155,7 +182,8 @@ describe('a mesh of several voters', () => {
     world.run(3_500);
     for (const { node, id } of [...asked, ...late]) expect(node.replies.has(id), node.name).toBe(true);
     for (const { node, id } of late) expect(refusalTo(world, node, id)).toContain('read-only: 2 of 5, need 3');
-    for (const node of [leader!, follower!]) expect(refusalTo(world, node, world.command(node, invite))).toMatch(/^RN-MESH-019 read-only: 2 of 5, need 3$/);
+    for (const node of [leader!, follower!])
+      expect(refusalTo(world, node, world.command(node, invite))).toMatch(/^RN-MESH-019 read-only: 2 of 5, need 3$/);
     world.cut.clear();
     world.runUntil(() => nodes.every((node) => meshView(node).leader !== null), 30_000);
     expect(valueOf(leader!, world.command(leader!, invite), world)).toMatchObject({ standing: 'open' });
@@ -178,7 +206,9 @@ describe('a mesh of several voters', () => {
   test('a mesh that lost most of its voters for good is left on the owner’s word; one that has a quorum is not', () => {
     const world = new World(crypto);
     const [one, two, three] = meshOfNodes(world, 3, 3);
-    expect(refusalTo(world, one!, world.command(one!, { kind: 'leave', votersLost: true }))).toMatch(/enough voters are reachable/);
+    expect(refusalTo(world, one!, world.command(one!, { kind: 'leave', votersLost: true }))).toMatch(
+      /enough voters are reachable/,
+    );
     world.kill(two!);
     world.kill(three!);
     world.run(20_000);
@@ -193,7 +223,10 @@ describe('a mesh of several voters', () => {
     const { commitIndex, term } = meshView(nodes[0]!);
     for (const node of nodes) world.kill(node);
     for (const node of nodes) world.start(node);
-    world.runUntil(() => nodes.every((node) => meshView(node).leader !== null && meshView(node).commitIndex > commitIndex), 60_000);
+    world.runUntil(
+      () => nodes.every((node) => meshView(node).leader !== null && meshView(node).commitIndex > commitIndex),
+      60_000,
+    );
     for (const node of nodes) expect(meshView(node).term).toBeGreaterThan(term);
     expect(valueOf(nodes[2]!, world.command(nodes[2]!, invite), world)).toMatchObject({ standing: 'open' });
     // Each change was told once; after the start only the newest again: its disk did not know yet that it was committed.
@@ -204,7 +237,11 @@ describe('a mesh of several voters', () => {
   test('A-42: an invitation is answered by every voter, also when the one that made it is gone', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 3, 3);
-    const { token } = valueOf(nodes[0]!, world.command(nodes[0]!, { ...invite, options: { ...invite.options, uses: 2 } }), world) as Invitation;
+    const { token } = valueOf(
+      nodes[0]!,
+      world.command(nodes[0]!, { ...invite, options: { ...invite.options, uses: 2 } }),
+      world,
+    ) as Invitation;
     const joinAt = (name: string, host: WorldNode): WorldNode => {
       const late = world.add(name);
       world.command(late, { kind: 'join', options: { mode: 'token', token, peers: [] } });
@@ -248,14 +285,18 @@ describe('a mesh of several voters', () => {
   test("C-39: a voter that is taken out of service is followed by another one, by nobody's word but its own", () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 4, 1, { choosesVoters: true });
-    const votersNow = (): readonly string[] => nodes[3]!.swarm!.status().nodes.flatMap(({ name, voter }) => (voter ? [name] : []));
+    const votersNow = (): readonly string[] =>
+      nodes[3]!.swarm!.status().nodes.flatMap(({ name, voter }) => (voter ? [name] : []));
     world.runUntil(() => meshView(nodes[0]!).voters === 3, 12 * 60_000);
     // Scores are in the log after ten minutes: until then nobody could follow.
     world.run(12 * 60_000);
     const [leaver] = nodes;
     const { capabilities, name } = leaver!.swarm!.status().self;
     const drain = (stage: DrainStage): void =>
-      world.input(leaver!, { kind: 'announce-self', facts: { name, capabilities: { ...capabilities!, drain: stage }, conditions: [] } });
+      world.input(leaver!, {
+        kind: 'announce-self',
+        facts: { name, capabilities: { ...capabilities!, drain: stage }, conditions: [] },
+      });
     drain('tasks');
     world.run(60_000);
     expect(votersNow(), 'its vote goes last').toContain(name);
@@ -301,7 +342,10 @@ describe('a mesh of several voters', () => {
     world.run(2_000);
     const wanted = one!.swarm!.status().approvals;
     expect(wanted).toMatchObject([{ operation: 'token-voter', phase: 'open', given: 0 }]);
-    const invitedAs = () => (valueOf(one!, world.command(one!, { kind: 'invitations' }), world) as readonly Invitation[]).map(({ role }) => role);
+    const invitedAs = () =>
+      (valueOf(one!, world.command(one!, { kind: 'invitations' }), world) as readonly Invitation[]).map(
+        ({ role }) => role,
+      );
     expect(invitedAs()).not.toContain('voter');
     // The person at the voter decides.
     valueOf(one!, world.command(one!, { kind: 'answer', request: wanted[0]!.id, approves: true, reason: '' }), world);
@@ -321,7 +365,10 @@ describe('a mesh of several voters', () => {
     const world = new World(crypto);
     const nodes = meshOfNodes(world, 4, 3);
     const quorumOf = (quorum: number) => ({ kind: 'set-quorum', command: 'decisions', quorum }) as const;
-    for (const quorum of [1, 4]) expect(refusalTo(world, nodes[3]!, world.command(nodes[3]!, quorumOf(quorum)))).toMatch(/with 3 voters it can be 2 to 3/);
+    for (const quorum of [1, 4])
+      expect(refusalTo(world, nodes[3]!, world.command(nodes[3]!, quorumOf(quorum)))).toMatch(
+        /with 3 voters it can be 2 to 3/,
+      );
     valueOf(nodes[3]!, world.command(nodes[3]!, quorumOf(3)), world);
     world.runUntil(() => nodes.every((node) => meshView(node).quorum === 3), 10_000);
   });
@@ -345,7 +392,8 @@ describe('a mesh of several voters', () => {
     const nodes = meshOfNodes(world, 3, 1);
     const [one, two, three] = nodes;
     // The only voter has learners, so it has to be elected after the restart that a rotation is.
-    for (const who of ['node-2', 'node-3']) valueOf(one!, world.command(one!, { kind: 'add-voter', who, witness: false }), world);
+    for (const who of ['node-2', 'node-3'])
+      valueOf(one!, world.command(one!, { kind: 'add-voter', who, witness: false }), world);
     world.rotate(one!);
     world.runUntil(() => nodes.every((node) => meshView(node).voters === 3), 60_000);
     expect(valueOf(two!, world.command(two!, invite), world)).toMatchObject({ standing: 'open' });
@@ -357,7 +405,9 @@ describe('a mesh of several voters', () => {
     const nodes = meshOfNodes(world, 2, 1);
     const [one, two] = nodes;
     expect(refusalTo(world, one!, world.command(one!, { kind: 'remove-voter', who: 'node-1' }))).toMatch(/only voter/);
-    expect(refusalTo(world, one!, world.command(one!, { kind: 'add-voter', who: 'node-1', witness: false }))).toMatch(/a voter already/);
+    expect(refusalTo(world, one!, world.command(one!, { kind: 'add-voter', who: 'node-1', witness: false }))).toMatch(
+      /a voter already/,
+    );
     // A verified member may have a vote at once; taking one away needs a person at another voter.
     valueOf(two!, world.command(two!, { kind: 'add-voter', who: 'node-2', witness: false }), world);
     world.runUntil(() => nodes.every((node) => meshView(node).voters === 2), 60_000);
@@ -372,7 +422,13 @@ describe('a mesh of several voters', () => {
     const nodes = meshOfNodes(world, 3, 3);
     const [one, two, three] = nodes;
     valueOf(one!, world.command(one!, { kind: 'remove-voter', who: 'node-1' }), world);
-    world.runUntil(() => [two!, three!].every((node) => meshView(node).voters === 2 && !['node-1', null].includes(meshView(node).leader)), 60_000);
+    world.runUntil(
+      () =>
+        [two!, three!].every(
+          (node) => meshView(node).voters === 2 && !['node-1', null].includes(meshView(node).leader),
+        ),
+      60_000,
+    );
     world.runUntil(() => meshView(one!).leader !== null && meshView(one!).leader !== 'node-1', 60_000);
     world.command(one!, { kind: 'leave' });
     world.runUntil(() => [two!, three!].every((node) => node.swarm!.status().nodes.length === 2), 30_000);

@@ -16,11 +16,17 @@ function weather(seed: string): { world: World; nodes: WorldNode[]; hurt: Record
   const { tag } = founder.swarm!.status().mesh!;
   const nodes = [founder];
   for (const name of ['a', 'b', 'c', 'd']) {
-    const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const id = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     const answer = founder.replies.get(id);
     if (answer?.kind !== 'done') throw new Error('no invitation');
     const node = world.add(name);
-    world.command(node, { kind: 'join', options: { mode: 'token', token: (answer.value as Invitation).token, peers: [] } });
+    world.command(node, {
+      kind: 'join',
+      options: { mode: 'token', token: (answer.value as Invitation).token, peers: [] },
+    });
     world.hint(node, founder, tag);
     world.run(1_000);
     nodes.push(node);
@@ -69,14 +75,25 @@ describe('five honest nodes in bad weather', () => {
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     it(`seed ${seed}: nobody is blamed for more than declared losses, and all find each other again`, () => {
       const { world, nodes, hurt } = weather(String(seed));
-      world.runUntil(() => nodes.every((node) => node.swarm!.status().nodes.filter((view) => view.liveness === 'up').length === nodes.length), 120_000);
+      world.runUntil(
+        () =>
+          nodes.every(
+            (node) => node.swarm!.status().nodes.filter((view) => view.liveness === 'up').length === nodes.length,
+          ),
+        120_000,
+      );
       for (const node of nodes) {
         const status = node.swarm!.status();
         expect(status.state, node.name).toBe('member');
         expect(
-          node.codes.filter((code) => ['IDENTITY_CONTESTED', 'IDENTITY_STALE', 'EQUIVOCATION', 'AEAD_FAIL', 'SEQ', 'CHAIN_MISMATCH'].includes(code)),
+          node.codes.filter((code) =>
+            ['IDENTITY_CONTESTED', 'IDENTITY_STALE', 'EQUIVOCATION', 'AEAD_FAIL', 'SEQ', 'CHAIN_MISMATCH'].includes(
+              code,
+            ),
+          ),
         ).toEqual([]);
-        for (const view of status.nodes) expect(Object.keys(view.trust?.breaks ?? {}).filter((breakClass) => breakClass !== 'B1')).toEqual([]);
+        for (const view of status.nodes)
+          expect(Object.keys(view.trust?.breaks ?? {}).filter((breakClass) => breakClass !== 'B1')).toEqual([]);
       }
       expect(new Set(nodes.map((node) => node.swarm!.status().mesh!.commitIndex)).size).toBe(1);
       for (const [key, count] of Object.entries(hurt)) totals[key as keyof typeof totals] += count;

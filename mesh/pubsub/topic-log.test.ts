@@ -8,7 +8,13 @@ it('delivers or counts every message for subscribers of any speed, in bounded me
   for (let seed = 0; seed < 10; seed += 1) {
     const rng = createRng(`topics/${seed}`);
     const log = new TopicLog();
-    const readers = [1, rng.next(), 0].map((speed) => ({ speed, cursor: log.subscribe(), next: 0, dropped: 0, misplaced: 0 }));
+    const readers = [1, rng.next(), 0].map((speed) => ({
+      speed,
+      cursor: log.subscribe(),
+      next: 0,
+      dropped: 0,
+      misplaced: 0,
+    }));
     const take = (reader) => {
       const entry = log.take(reader.cursor);
       if (entry === undefined) return false;

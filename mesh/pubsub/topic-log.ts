@@ -31,7 +31,12 @@ export class TopicLog {
   #dropped = 0;
 
   get stats(): TopicStats {
-    return { subscribers: this.#cursors.size, published: this.#first + this.#queue.length, dropped: this.#dropped, queuedBytes: this.#bytes };
+    return {
+      subscribers: this.#cursors.size,
+      published: this.#first + this.#queue.length,
+      dropped: this.#dropped,
+      queuedBytes: this.#bytes,
+    };
   }
 
   /** Starts at the next message published. */

@@ -52,5 +52,7 @@ export interface Entry extends Ticket<Job> {
 
 /** Orders tickets by priority, turn and arrival. */
 export function compareEntries(a: Ticket, b: Ticket): number {
-  return PRIORITIES.indexOf(a.job.priority) - PRIORITIES.indexOf(b.job.priority) || a.turn - b.turn || a.number - b.number;
+  return (
+    PRIORITIES.indexOf(a.job.priority) - PRIORITIES.indexOf(b.job.priority) || a.turn - b.turn || a.number - b.number
+  );
 }

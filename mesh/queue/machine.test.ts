@@ -5,7 +5,15 @@ import type { Entry, Job, Priority } from './job.ts';
 import { QUEUE_LIMITS as LIMITS } from './limits.ts';
 import { type QueueEvent, type QueueInput, type QueueOutput, WorkQueue } from './machine.ts';
 
-const job = (id: string, change: Partial<Job> = {}): Job => ({ id, owner: 'ann', priority: 'normal', wish: '', repeatable: false, bytes: 100, ...change });
+const job = (id: string, change: Partial<Job> = {}): Job => ({
+  id,
+  owner: 'ann',
+  priority: 'normal',
+  wish: '',
+  repeatable: false,
+  bytes: 100,
+  ...change,
+});
 
 /** A queue with a clock, and with what it wants to begin. */
 class Harness {
@@ -71,8 +79,16 @@ describe('the order', () => {
   it('a full queue, or a person’s full share of it, says when to try again, and forgets nobody (K-17)', () => {
     const harness = new Harness();
     harness.queue = new WorkQueue([], 0, 0);
-    for (let at = 0; at <= LIMITS.waitingPerOwnerMax; at += 1) harness.step({ kind: 'submit', job: job(`a${String(at)}`) });
-    expect(harness.events).toEqual([{ kind: 'refused', id: `a${String(LIMITS.waitingPerOwnerMax)}`, why: 'share', retryAfterMs: LIMITS.retryAfterMsMax }]);
+    for (let at = 0; at <= LIMITS.waitingPerOwnerMax; at += 1)
+      harness.step({ kind: 'submit', job: job(`a${String(at)}`) });
+    expect(harness.events).toEqual([
+      {
+        kind: 'refused',
+        id: `a${String(LIMITS.waitingPerOwnerMax)}`,
+        why: 'share',
+        retryAfterMs: LIMITS.retryAfterMsMax,
+      },
+    ]);
     for (let at = 0; at <= LIMITS.waitingMax - LIMITS.waitingPerOwnerMax; at += 1)
       harness.step({ kind: 'submit', job: job(`b${String(at)}`, { owner: `b${String(at % 2)}` }) });
     expect(harness.events.slice(1)).toMatchObject([{ why: 'full' }]);
@@ -82,7 +98,13 @@ describe('the order', () => {
 
 /** What happens in the world, drawn by chance. */
 type Happening =
-  | { readonly kind: 'ask'; readonly owner: number; readonly priority: Priority; readonly repeatable: boolean; readonly wish: number }
+  | {
+      readonly kind: 'ask';
+      readonly owner: number;
+      readonly priority: Priority;
+      readonly repeatable: boolean;
+      readonly wish: number;
+    }
   | { readonly kind: 'pass'; readonly ms: number }
   | { readonly kind: 'power'; readonly node: number }
   | { readonly kind: 'cable'; readonly node: number }
@@ -106,7 +128,10 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   },
   { weight: 6, arbitrary: fc.record({ kind: fc.constant('pass' as const), ms: fc.integer({ min: 1, max: 4_000 }) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('power' as const, 'cable' as const), node: fc.nat(2) }) },
-  { weight: 4, arbitrary: fc.record({ kind: fc.constantFrom('finish' as const, 'finish' as const, 'cancel' as const) }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({ kind: fc.constantFrom('finish' as const, 'finish' as const, 'cancel' as const) }),
+  },
   { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('restart' as const, 'crash' as const) }) },
 );
 
@@ -145,13 +170,16 @@ class World {
     }
     for (const id of output.begin) if (this.queue === queue) this.find(id);
     const own = new Map<string, number>();
-    for (const { phase, job: each } of this.queue.entries) if (phase === 'running') own.set(each.owner, (own.get(each.owner) ?? 0) + 1);
+    for (const { phase, job: each } of this.queue.entries)
+      if (phase === 'running') own.set(each.owner, (own.get(each.owner) ?? 0) + 1);
     expect(Math.max(0, ...own.values())).toBeLessThanOrEqual(CAP);
   }
 
   find(id: string): void {
     const { wish, priority, owner } = this.jobs.get(id)!;
-    const node = NODES.find((name) => (wish === '' || wish === name) && !this.off.has(name) && this.running.get(name)!.size < ROOM);
+    const node = NODES.find(
+      (name) => (wish === '' || wish === name) && !this.off.has(name) && this.running.get(name)!.size < ROOM,
+    );
     if (node === undefined) return this.do({ kind: 'no-room', id });
     // Nobody of the same person and with the same wish who is more urgent is passed over.
     const passed = this.queue.waiting.slice(0, this.queue.waiting.indexOf(id)).filter((other) => {
@@ -235,7 +263,15 @@ class World {
   happen(what: Happening): void {
     if (what.kind === 'ask') {
       const id = `t${String(this.jobs.size)}`;
-      this.jobs.set(id, job(id, { owner: `o${String(what.owner)}`, priority: what.priority, repeatable: what.repeatable, wish: ['', 'n0', 'n1'][what.wish]! }));
+      this.jobs.set(
+        id,
+        job(id, {
+          owner: `o${String(what.owner)}`,
+          priority: what.priority,
+          repeatable: what.repeatable,
+          wish: ['', 'n0', 'n1'][what.wish]!,
+        }),
+      );
       this.do({ kind: 'submit', job: this.jobs.get(id)! });
     } else if (what.kind === 'pass') this.pass(what.ms);
     else if (what.kind === 'finish') this.finish();
@@ -294,7 +330,9 @@ describe('in a world where things fail', () => {
     harness.step({ kind: 'look', online: new Set() });
     expect(harness.events).toEqual([{ kind: 'again', id: 'again', node: 'cellar', attempt: 2 }]);
     expect(harness.beginAll('attic')).toEqual(['again']);
-    expect(harness.step({ kind: 'lost', id: 'once' }).events).toEqual([{ kind: 'unknown', id: 'once', node: 'cellar' }]);
+    expect(harness.step({ kind: 'lost', id: 'once' }).events).toEqual([
+      { kind: 'unknown', id: 'once', node: 'cellar' },
+    ]);
     const { dismiss } = harness.step({ kind: 'look', online: new Set(['cellar', 'attic']) });
     expect(dismiss).toEqual([
       { id: 'again', node: 'cellar', attempt: 1, ends: true },

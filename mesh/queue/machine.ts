@@ -76,7 +76,12 @@ export class WorkQueue {
       // It was being sent there when this node stopped: it may have arrived.
       const ticket: Ticket<Job> = kept.phase === 'waiting' && kept.node !== null ? { ...kept, phase: 'running' } : kept;
       this.#queue.restore(ticket);
-      this.#tracked.set(ticket.job.id, { ...newLine(ticket, now), dismissals, isKept: true, seenAt: now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax });
+      this.#tracked.set(ticket.job.id, {
+        ...newLine(ticket, now),
+        dismissals,
+        isKept: true,
+        seenAt: now + LIMITS.goneMsMaxAtStart - LIMITS.goneMsMax,
+      });
     }
     for (const { job } of this.#queue.waiting()) this.#paused.set(job.wish, now); // the first tick starts them
   }
@@ -94,7 +99,8 @@ export class WorkQueue {
   /** When the next `look` tick is due. Other inputs do not postpone it. */
   get wakeAt(): Millis {
     for (const { ticket, dismissals } of this.#tracked.values())
-      if (dismissals.length > 0 || (ticket.phase === 'running' && ticket.job.repeatable)) return this.#checkedAt + LIMITS.lookMs;
+      if (dismissals.length > 0 || (ticket.phase === 'running' && ticket.job.repeatable))
+        return this.#checkedAt + LIMITS.lookMs;
     return this.#queue.waitingCount === 0 ? NEVER : Math.min(NEVER, ...this.#paused.values());
   }
 
@@ -102,7 +108,8 @@ export class WorkQueue {
     this.#out = newOutput();
     if (input.kind === 'submit') this.#submit(input.job, now);
     else if (input.kind === 'look') this.#checkNodes(input.online, now);
-    else if (input.kind === 'abandon') this.#abandon(input.job, { node: input.node, attempt: input.attempt, ends: true }, now);
+    else if (input.kind === 'abandon')
+      this.#abandon(input.job, { node: input.node, attempt: input.attempt, ends: true }, now);
     else {
       const line = this.#tracked.get(input.id);
       if (line !== undefined) this.#onJobEvent(line, input, now);
@@ -118,11 +125,20 @@ export class WorkQueue {
     const queue = this.#queue;
     const isFull = queue.waitingCount >= LIMITS.waitingMax || queue.waitingBytes + job.bytes > LIMITS.waitingBytesMax;
     if (isFull || queue.countOf(job.owner, 'waiting') >= LIMITS.waitingPerOwnerMax)
-      this.#out.events.push({ kind: 'refused', id: job.id, why: isFull ? 'full' : 'share', retryAfterMs: this.#retryAfterMs(now) });
+      this.#out.events.push({
+        kind: 'refused',
+        id: job.id,
+        why: isFull ? 'full' : 'share',
+        retryAfterMs: this.#retryAfterMs(now),
+      });
     else this.#tracked.set(job.id, newLine(queue.add(job), now));
   }
 
-  #onJobEvent(line: TrackedEntry, input: Exclude<QueueInput, { kind: 'submit' | 'look' | 'abandon' }>, now: Millis): void {
+  #onJobEvent(
+    line: TrackedEntry,
+    input: Exclude<QueueInput, { kind: 'submit' | 'look' | 'abandon' }>,
+    now: Millis,
+  ): void {
     const { ticket } = line;
     switch (input.kind) {
       case 'try':
@@ -198,7 +214,10 @@ export class WorkQueue {
     const known = this.#tracked.get(job.id);
     const ticket = known?.ticket ?? this.#queue.add(job, dismissal.attempt);
     this.#queue.finish(ticket);
-    const line = { ...newLine(ticket, now), dismissals: [...(known?.dismissals ?? []).filter(({ node }) => node !== dismissal.node), dismissal] };
+    const line = {
+      ...newLine(ticket, now),
+      dismissals: [...(known?.dismissals ?? []).filter(({ node }) => node !== dismissal.node), dismissal],
+    };
     this.#tracked.set(job.id, line);
     this.#paused.clear();
     this.#keep(line);
@@ -215,12 +234,16 @@ export class WorkQueue {
   /** Starts placing the first eligible jobs, up to the concurrency limit. */
   #plan(now: Millis): void {
     for (const [wish, until] of this.#paused) if (until <= now) this.#paused.delete(wish);
-    const beginning = [...this.#tracked.values()].filter(({ isBeginning }) => isBeginning).map(({ ticket }) => ticket.job.owner);
+    const beginning = [...this.#tracked.values()]
+      .filter(({ isBeginning }) => isBeginning)
+      .map(({ ticket }) => ticket.job.owner);
     for (const { job } of this.#queue.waiting()) {
       if (beginning.length >= LIMITS.beginningMax) return;
       const line = this.#tracked.get(job.id);
-      const running = this.#queue.countOf(job.owner, 'running') + beginning.filter((owner) => owner === job.owner).length;
-      if (line === undefined || line.isBeginning || this.#paused.has(job.wish) || running >= this.runningPerOwnerMax) continue;
+      const running =
+        this.#queue.countOf(job.owner, 'running') + beginning.filter((owner) => owner === job.owner).length;
+      if (line === undefined || line.isBeginning || this.#paused.has(job.wish) || running >= this.runningPerOwnerMax)
+        continue;
       line.isBeginning = true;
       beginning.push(job.owner);
       this.#out.begin.push(job.id);
@@ -251,14 +274,24 @@ export class WorkQueue {
   }
 }
 
-type Mutable<Output> = { -readonly [Key in keyof Output]: Output[Key] extends readonly (infer Item)[] ? Item[] : Output[Key] };
+type Mutable<Output> = {
+  -readonly [Key in keyof Output]: Output[Key] extends readonly (infer Item)[] ? Item[] : Output[Key];
+};
 
 function newOutput(): Mutable<QueueOutput> {
   return { keep: [], drop: [], dismiss: [], begin: [], events: [] };
 }
 
 function newLine(ticket: Ticket<Job>, now: Millis): TrackedEntry {
-  return { ticket, dismissals: [], isKept: false, isBeginning: false, seenAt: now, dismissedAt: -Infinity, overAt: now };
+  return {
+    ticket,
+    dismissals: [],
+    isKept: false,
+    isBeginning: false,
+    seenAt: now,
+    dismissedAt: -Infinity,
+    overAt: now,
+  };
 }
 
 function entryOf({ ticket: { job, number, turn, attempt, phase, node }, dismissals }: TrackedEntry): Entry {

@@ -49,7 +49,8 @@ export class JobQueue<Job extends QueuedJob> {
   /** Puts back a ticket from before a restart. */
   restore(ticket: Ticket<Job>): void {
     this.#number = Math.max(this.#number, ticket.number);
-    if (ticket.phase === 'waiting') this.#turn = this.#waitingCount === 0 ? ticket.turn - 1 : Math.min(this.#turn, ticket.turn - 1);
+    if (ticket.phase === 'waiting')
+      this.#turn = this.#waitingCount === 0 ? ticket.turn - 1 : Math.min(this.#turn, ticket.turn - 1);
     this.#count(ticket, 1);
   }
 

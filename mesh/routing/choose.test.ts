@@ -20,7 +20,12 @@ const pi: NodeFacts = {
   troubles: [],
   busyPercent: null,
 };
-const like = (name: string, difference: Partial<NodeFacts> = {}): NodeFacts => ({ ...pi, aid: `rn1${name}`, name, ...difference });
+const like = (name: string, difference: Partial<NodeFacts> = {}): NodeFacts => ({
+  ...pi,
+  aid: `rn1${name}`,
+  name,
+  ...difference,
+});
 
 function terms(text: string): readonly Term[] {
   const read = parseTerms(text);
@@ -43,7 +48,10 @@ describe('choosing a node', () => {
 
   it('says what each node lacks where none fits, the nearest first (K-2)', () => {
     const weak = like('weak', { trust: 0.4199, cores: 1 });
-    const { misses, ranked } = best([weak, pi, like('off', { online: false, cores: 1, trust: 0 })], 'cores=2,trust=0.71');
+    const { misses, ranked } = best(
+      [weak, pi, like('off', { online: false, cores: 1, trust: 0 })],
+      'cores=2,trust=0.71',
+    );
     expect(ranked).toEqual([]);
     expect(misses.map(({ node, misses: all }) => [node.name, ...all])).toEqual([
       ['pi', 'trust 0.70 < 0.71'],
@@ -79,14 +87,24 @@ describe('choosing a node', () => {
 
   it('chooses the same among equals whatever their order, and others for other requests (K-5)', () => {
     const equals = Array.from({ length: 40 }, (_, at) => like(`n${String(at)}`));
-    const chosen = Array.from({ length: 30 }, (_, at) => best(equals, '', '', `request ${String(at)}`).ranked[0]?.node.name);
-    expect(Array.from({ length: 30 }, (_, at) => best(equals.toReversed(), '', '', `request ${String(at)}`).ranked[0]?.node.name)).toEqual(chosen);
+    const chosen = Array.from(
+      { length: 30 },
+      (_, at) => best(equals, '', '', `request ${String(at)}`).ranked[0]?.node.name,
+    );
+    expect(
+      Array.from(
+        { length: 30 },
+        (_, at) => best(equals.toReversed(), '', '', `request ${String(at)}`).ranked[0]?.node.name,
+      ),
+    ).toEqual(chosen);
     expect(new Set(chosen).size).toBeGreaterThan(10);
     expect(best(equals).deciding).toContain('tied with');
   });
 
   it('ranks the best of many as it would rank them all', () => {
-    const many = Array.from({ length: 500 }, (_, at) => like(`n${String(at)}`, { trust: (at % 50) / 50, cores: 1 + (at % 7) }));
+    const many = Array.from({ length: 500 }, (_, at) =>
+      like(`n${String(at)}`, { trust: (at % 50) / 50, cores: 1 + (at % 7) }),
+    );
     const { ranked, fitting } = best(many);
     expect([ranked.length, fitting]).toEqual([ROUTING_LIMITS.rankedMax, 500]);
     const scores = many.map((node) => best([node]).ranked[0]?.score ?? 0).sort((a, b) => b - a);
@@ -135,5 +153,8 @@ describe('choosing several nodes (K-30)', () => {
 it('prefers the more trusted of two otherwise equal nodes, whatever the request', () => {
   const nodes = [like('younger', { trust: 0.02 }), like('older', { trust: 0.07 })];
   for (const seed of 'abcdefgh')
-    expect(choose(nodes, { needs: [], preferences: [], seed })).toMatchObject({ ranked: [{ node: { name: 'older' } }, {}], deciding: 'trusted more' });
+    expect(choose(nodes, { needs: [], preferences: [], seed })).toMatchObject({
+      ranked: [{ node: { name: 'older' } }, {}],
+      deciding: 'trusted more',
+    });
 });

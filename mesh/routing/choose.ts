@@ -61,13 +61,19 @@ const WORDS: Readonly<Record<keyof ScoreComponents, string>> = {
 
 export function choose(nodes: readonly NodeFacts[], request: Request): Choice {
   const fitting = nodes.filter((node) => fits(node, request.needs));
-  if (fitting.length === 0) return { ranked: [], fitting: 0, deciding: null, misses: nearestMisses(nodes, request.needs) };
+  if (fitting.length === 0)
+    return { ranked: [], fitting: 0, deciding: null, misses: nearestMisses(nodes, request.needs) };
   const candidates = fitting.map((node) => candidateOf(node, request.preferences));
   const best = candidates.reduce((most, { score }) => Math.max(most, score), -Infinity);
   // Break ties only among the nodes that can reach the top.
   const top = candidates.length <= ROUTING_LIMITS.rankedMax ? candidates : contenders(candidates, best);
   const ranked = inOrder(top, request.seed);
-  return { ranked: ranked.slice(0, ROUTING_LIMITS.rankedMax), fitting: fitting.length, deciding: decidingOf(ranked[0], ranked[1]), misses: [] };
+  return {
+    ranked: ranked.slice(0, ROUTING_LIMITS.rankedMax),
+    fitting: fitting.length,
+    deciding: decidingOf(ranked[0], ranked[1]),
+    misses: [],
+  };
 }
 
 /**
@@ -79,7 +85,9 @@ export function chooseSet(
   request: Request,
   { count, spread }: { readonly count: number; readonly spread: string | null },
 ): Choice {
-  const candidates = nodes.filter((node) => fits(node, request.needs)).map((node) => candidateOf(node, request.preferences));
+  const candidates = nodes
+    .filter((node) => fits(node, request.needs))
+    .map((node) => candidateOf(node, request.preferences));
   if (candidates.length === 0) return choose(nodes, request);
   const best = inOrder(candidates, request.seed);
   const taken = new Map<string | undefined, number>();
@@ -103,7 +111,11 @@ export function chooseSet(
 function inOrder(candidates: Candidate[], seed: string): readonly Candidate[] {
   const places = new Map(candidates.map((candidate) => [candidate, placeOf(seed, candidate.node.aid)]));
   return candidates.sort(
-    (a, b) => b.score - a.score || trustPercent(b) - trustPercent(a) || (places.get(a) ?? 0) - (places.get(b) ?? 0) || (a.node.aid < b.node.aid ? -1 : 1),
+    (a, b) =>
+      b.score - a.score ||
+      trustPercent(b) - trustPercent(a) ||
+      (places.get(a) ?? 0) - (places.get(b) ?? 0) ||
+      (a.node.aid < b.node.aid ? -1 : 1),
   );
 }
 
@@ -125,7 +137,9 @@ function fits(node: NodeFacts, needs: readonly Term[]): boolean {
 export function missesOf(node: NodeFacts, needs: readonly Term[]): readonly string[] {
   const misses = needs.flatMap((need) => need.miss(node) ?? []);
   if (!node.trusted && !needs.some(isAboutTrust))
-    misses.push(`trust ${(Math.floor(node.trust * 100) / 100).toFixed(2)} is not enough for work yet${node.remedy == null ? '' : `: ${node.remedy}`}`);
+    misses.push(
+      `trust ${(Math.floor(node.trust * 100) / 100).toFixed(2)} is not enough for work yet${node.remedy == null ? '' : `: ${node.remedy}`}`,
+    );
   for (const { kind, critical } of node.troubles) if (critical) misses.push(kind);
   return node.online ? misses : ['offline', ...misses];
 }
@@ -151,7 +165,11 @@ function candidateOf(node: NodeFacts, preferences: readonly Term[]): Candidate {
     room: 5 * (magnitude(node.cores) + magnitude(node.memoryBytes / 2 ** 30)),
     nearness: node.self ? 4 : 0,
   };
-  return { node, merits, score: merits.preferences + merits.health + merits.load + merits.trust + merits.room + merits.nearness };
+  return {
+    node,
+    merits,
+    score: merits.preferences + merits.health + merits.load + merits.trust + merits.room + merits.nearness,
+  };
 }
 
 /** Rounds to powers of two, so that small differences do not matter. */
@@ -173,7 +191,8 @@ function contenders(candidates: readonly Candidate[], best: number): Candidate[]
 /** FNV-1a, for a tie-break that differs between requests. */
 function placeOf(seed: string, aid: string): number {
   let hash = 0x81_1c_9d_c5;
-  for (const text of [seed, aid]) for (let at = 0; at < text.length; at += 1) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01_00_01_93);
+  for (const text of [seed, aid])
+    for (let at = 0; at < text.length; at += 1) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01_00_01_93);
   return hash >>> 0;
 }
 
@@ -183,7 +202,16 @@ function decidingOf(first: Candidate | undefined, second: Candidate | undefined)
   const reasons = MERITS.map((merit) => ({ merit, ahead: first.merits[merit] - second.merits[merit] }));
   const most = reasons.reduce((a, b) => (b.ahead > a.ahead ? b : a));
   if (most.ahead <= 0 && trustPercent(first) > trustPercent(second)) return WORDS.trust;
-  return most.ahead > 0 ? WORDS[most.merit] : `tied with ${second.node.name}; the same request always picks the same node`;
+  return most.ahead > 0
+    ? WORDS[most.merit]
+    : `tied with ${second.node.name}; the same request always picks the same node`;
 }
 
-const MERITS = ['preferences', 'health', 'load', 'trust', 'room', 'nearness'] as const satisfies readonly (keyof ScoreComponents)[];
+const MERITS = [
+  'preferences',
+  'health',
+  'load',
+  'trust',
+  'room',
+  'nearness',
+] as const satisfies readonly (keyof ScoreComponents)[];

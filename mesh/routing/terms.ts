@@ -23,7 +23,8 @@ export const RESOURCES = ['cores', 'memory', 'disk', 'trust', 'arch', 'gpu'] as 
 /** Read `cores=4,memory=2G,ai-inference`; terms are separated by commas or blanks. */
 export function parseTerms(text: string): Parsed<readonly Term[]> {
   const words = text.split(/[\s,]+/).filter((word) => word !== '');
-  if (words.length > ROUTING_LIMITS.termsMax) return problem(`${String(words.length)} needs exceed the limit of ${String(ROUTING_LIMITS.termsMax)}`);
+  if (words.length > ROUTING_LIMITS.termsMax)
+    return problem(`${String(words.length)} needs exceed the limit of ${String(ROUTING_LIMITS.termsMax)}`);
   const terms: Term[] = [];
   for (const word of words) {
     const term = parseTerm(word);
@@ -35,7 +36,10 @@ export function parseTerms(text: string): Parsed<readonly Term[]> {
 
 function parseTerm(text: string): Parsed<Term> {
   const match = /^([a-z][\w./-]{0,62})(?:>?=(.{1,63}))?$/i.exec(text);
-  if (match === null) return problem(`'${text}' is not a need; write for example cores=4, memory=2G, arch=arm64, trust=0.6, ai-inference or room=attic`);
+  if (match === null)
+    return problem(
+      `'${text}' is not a need; write for example cores=4, memory=2G, arch=arm64, trust=0.6, ai-inference or room=attic`,
+    );
   const [, what = '', value] = match;
   switch (what) {
     case 'cores':
@@ -57,10 +61,20 @@ function parseTerm(text: string): Parsed<Term> {
   }
 }
 
-function atLeast(text: string, what: string, least: Parsed<number>, of: (node: NodeFacts) => number, words: (value: number) => string): Parsed<Term> {
+function atLeast(
+  text: string,
+  what: string,
+  least: Parsed<number>,
+  of: (node: NodeFacts) => number,
+  words: (value: number) => string,
+): Parsed<Term> {
   if (least.kind === 'problem') return problem(`${text}: ${least.problem}`);
   const { value } = least;
-  return parsed({ text, what, miss: (node) => (of(node) >= value ? null : `${what} ${words(of(node))} < ${words(value)}`) });
+  return parsed({
+    text,
+    what,
+    miss: (node) => (of(node) >= value ? null : `${what} ${words(of(node))} < ${words(value)}`),
+  });
 }
 
 /** Rounds down, so that 0.599 is not shown as 0.60. */

@@ -10,12 +10,17 @@ describe('connection gate', () => {
   it('counts one machine behind many addresses as one', () => {
     const gate = new ConnectionGate(20, 0);
     let halfOpen = 0;
-    for (let index = 0; index < 60; index += 1) if (gate.arrive(from(`s${index}`, false, 'aa:bb'), 0) === undefined) halfOpen += 1;
+    for (let index = 0; index < 60; index += 1)
+      if (gate.arrive(from(`s${index}`, false, 'aa:bb'), 0) === undefined) halfOpen += 1;
     expect(halfOpen).toBe(GATE_LIMITS.halfOpenPerMachineMax);
     expect(gate.arrive(from('s99', false, 'aa:bb'), 0)).toBe('half-open-machine');
     expect(gate.arrive(from('honest', false, 'cc:dd'), 0)).toBeUndefined();
     for (let index = 0; index < halfOpen; index += 1) gate.abandoned(from(`s${index}`, false, 'aa:bb'));
-    for (let index = halfOpen; index < GATE_LIMITS.connectionBurst * GATE_LIMITS.connectionsPerMachineFactor; index += 1) {
+    for (
+      let index = halfOpen;
+      index < GATE_LIMITS.connectionBurst * GATE_LIMITS.connectionsPerMachineFactor;
+      index += 1
+    ) {
       expect(gate.arrive(from(`t${index}`, false, 'aa:bb'), 0)).toBeUndefined();
       gate.abandoned(from(`t${index}`, false, 'aa:bb'));
     }
@@ -32,7 +37,8 @@ describe('connection gate', () => {
 
   it('admits four half-open connections per source and counts them down again', () => {
     const gate = new ConnectionGate(20, 0);
-    for (let index = 0; index < GATE_LIMITS.halfOpenPerSourceMax; index += 1) expect(gate.arrive(from('a', false), 0)).toBeUndefined();
+    for (let index = 0; index < GATE_LIMITS.halfOpenPerSourceMax; index += 1)
+      expect(gate.arrive(from('a', false), 0)).toBeUndefined();
     expect(gate.arrive(from('a', false), 0)).toBe('half-open-source');
     expect(gate.arrive(from('b', false), 0)).toBeUndefined();
     gate.abandoned(from('a'));
@@ -41,7 +47,8 @@ describe('connection gate', () => {
 
   it('admits 64 half-open connections altogether; addresses of members are let in beyond', () => {
     const gate = new ConnectionGate(20, 0);
-    for (let index = 0; index < GATE_LIMITS.halfOpenMax; index += 1) expect(gate.arrive(from(`s${index}`, false), 0)).toBeUndefined();
+    for (let index = 0; index < GATE_LIMITS.halfOpenMax; index += 1)
+      expect(gate.arrive(from(`s${index}`, false), 0)).toBeUndefined();
     expect(gate.arrive(from('one more', false), 0)).toBe('half-open');
     expect(gate.arrive(from('member', true), 0)).toBeUndefined();
   });
@@ -96,7 +103,12 @@ describe('connection gate', () => {
 describe('token bucket', () => {
   it('fills with time up to its burst', () => {
     const bucket = new TokenBucket(2, 4, 0);
-    expect([bucket.take(4, 0), bucket.take(1, 0), bucket.take(1, 500), bucket.take(1, 500)]).toEqual([true, false, true, false]);
+    expect([bucket.take(4, 0), bucket.take(1, 0), bucket.take(1, 500), bucket.take(1, 500)]).toEqual([
+      true,
+      false,
+      true,
+      false,
+    ]);
     expect(bucket.take(4, 60_000)).toBe(true);
     expect(bucket.take(1, 60_000)).toBe(false);
   });

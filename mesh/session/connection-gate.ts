@@ -69,7 +69,8 @@ export class ConnectionGate {
     if (entry.halfOpen >= LIMITS.halfOpenPerSourceMax * (known ? 4 : 1)) return 'half-open-source';
     if (!known && behind !== null && behind.halfOpen >= LIMITS.halfOpenPerMachineMax) return 'half-open-machine';
     if (!known && !entry.connections.take(1, now)) return 'connection-rate';
-    if (!known && behind !== null && !behind.connections.take(1 / LIMITS.connectionsPerMachineFactor, now)) return 'connection-rate-machine';
+    if (!known && behind !== null && !behind.connections.take(1 / LIMITS.connectionsPerMachineFactor, now))
+      return 'connection-rate-machine';
     entry.halfOpen += 1;
     if (behind !== null) behind.halfOpen += 1;
     this.#halfOpen += 1;

@@ -16,7 +16,8 @@ test('W-28 the second sight of a completed handshake is a replay, our own key a 
 
 test('W-28 the oldest is forgotten, and no more is kept than the limit', () => {
   const memory = new HandshakeMemory();
-  for (let index = 0; index <= SESSION_LIMITS.handshakesRememberedMax; index += 1) memory.completed(key(`${index}`), { at: index, source: 'x' });
+  for (let index = 0; index <= SESSION_LIMITS.handshakesRememberedMax; index += 1)
+    memory.completed(key(`${index}`), { at: index, source: 'x' });
   expect(memory.recognize(key('0'))).toBeUndefined();
   expect(memory.recognize(key('1'))?.kind).toBe('replayed');
 });

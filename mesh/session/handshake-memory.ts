@@ -41,7 +41,10 @@ export class HandshakeMemory {
   }
 }
 
-function forgetOldest(keys: { readonly size: number; keys(): Iterable<string>; delete(key: string): boolean }, max: number): void {
+function forgetOldest(
+  keys: { readonly size: number; keys(): Iterable<string>; delete(key: string): boolean },
+  max: number,
+): void {
   if (keys.size < max) return;
   for (const key of keys.keys()) {
     keys.delete(key);

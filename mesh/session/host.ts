@@ -8,7 +8,16 @@ import type { Aid, AidText } from '#mesh/hcth/identity-text.ts';
 import type { Address } from '#mesh/membership/address-policy.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { ReqInPlace, ResInPlace } from '#mesh/wire/codec/call.ts';
-import type { Accept, HandshakePayload, Hello, HelloMode, LinkMessage, Reject, ResumeBlock, SignedBytes } from '#mesh/wire/message.ts';
+import type {
+  Accept,
+  HandshakePayload,
+  Hello,
+  HelloMode,
+  LinkMessage,
+  Reject,
+  ResumeBlock,
+  SignedBytes,
+} from '#mesh/wire/message.ts';
 import type { FarewellCode, RefusalCode } from '#mesh/wire/refusal.ts';
 import type { LevelRate } from './limits.ts';
 import type { LinkStart } from './link.ts';
@@ -72,10 +81,15 @@ export interface Rejection {
 }
 
 /** The responder's verdict on a HELLO. */
-export type HelloVerdict = { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array } | Rejection;
+export type HelloVerdict =
+  | { readonly kind: 'go'; readonly psk: Uint8Array | null; readonly answerTag: Uint8Array }
+  | Rejection;
 
 /** The verdict on an authenticated peer. */
-export type PeerVerdict = { readonly kind: 'accept'; readonly accept: Accept; readonly link: LinkStart } | { readonly kind: 'wait' } | Rejection;
+export type PeerVerdict =
+  | { readonly kind: 'accept'; readonly accept: Accept; readonly link: LinkStart }
+  | { readonly kind: 'wait' }
+  | Rejection;
 
 /** Why a connection ended, and which side ended it. */
 export interface Ending {
@@ -107,7 +121,11 @@ export interface SessionHost {
   /** The other side proved itself with this ephemeral key. */
   completedHandshake(session: SessionHandle, ephemeral: Uint8Array): void;
   /** Initiator: the responder proved itself; our resume block for it, or a refusal. */
-  onResponder(session: SessionHandle, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection;
+  onResponder(
+    session: SessionHandle,
+    peer: PeerIdentity,
+    payload: HandshakePayload,
+  ): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection;
   /** Responder: the initiator proved itself. `wait` promises a later call of `session.decide`. */
   onInitiator(session: SessionHandle, peer: PeerIdentity, payload: HandshakePayload): PeerVerdict;
   /** Initiator: the responder accepted us; accept it in turn. */

@@ -55,7 +55,10 @@ export class Link {
 
   /** A checkpoint is due: a new slot, or enough frames or bytes. */
   isCheckpointDue(slot: number): boolean {
-    return this.sending.signable && (slot !== this.#slot || this.#frames >= LIMITS.checkpointFrames || this.#bytes >= LIMITS.checkpointBytes);
+    return (
+      this.sending.signable &&
+      (slot !== this.#slot || this.#frames >= LIMITS.checkpointFrames || this.#bytes >= LIMITS.checkpointBytes)
+    );
   }
 
   /** Sign our present position. The frame that carries it must be the next one. */

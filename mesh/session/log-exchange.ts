@@ -31,7 +31,8 @@ export class LogServer {
 
   /** Undefined if the peer asks for events that it may not have, or has already been sent. */
   answer(fetch: EstFetch, own: Established): Est | undefined {
-    if (!bytesEqual(fetch.aid, own.aid) || fetch.from !== this.#served || fetch.from >= own.events.length) return undefined;
+    if (!bytesEqual(fetch.aid, own.aid) || fetch.from !== this.#served || fetch.from >= own.events.length)
+      return undefined;
     const piece = logPiece(own.aid, own.events, fetch.from, LIMITS.logPieceBytesMax);
     this.#served += piece.events.length;
     return piece;
@@ -60,8 +61,10 @@ export class LogFetch {
 
   /** Take a piece; the reason where it is not the next one. */
   take(piece: Est): string | undefined {
-    if (!bytesEqual(piece.aid, this.#aid) || piece.from !== this.events.length) return 'it sent other establishment events than it was asked for';
-    if (piece.events.length === 0 || this.events.length + piece.events.length > this.#count) return 'its establishment log is not as long as it had said';
+    if (!bytesEqual(piece.aid, this.#aid) || piece.from !== this.events.length)
+      return 'it sent other establishment events than it was asked for';
+    if (piece.events.length === 0 || this.events.length + piece.events.length > this.#count)
+      return 'its establishment log is not as long as it had said';
     for (const { body, sig } of piece.events) this.events.push({ body: body.slice(), sig: sig.slice() });
     return undefined;
   }

@@ -5,7 +5,12 @@
 import { concat } from '#core/bytes/bytes.ts';
 import type { Millis } from '#core/time/time.ts';
 import { createHandshake, type Handshake } from '#mesh/channel/handshake.ts';
-import { establishmentPart, type HandshakeRole, signBinding, verifyHandshakePayload } from '#mesh/hcth/handshake-payload.ts';
+import {
+  establishmentPart,
+  type HandshakeRole,
+  signBinding,
+  verifyHandshakePayload,
+} from '#mesh/hcth/handshake-payload.ts';
 import type { EstablishmentEvent } from '#mesh/hcth/establishment-events.ts';
 import { aidText } from '#mesh/hcth/identity-text.ts';
 import { labelled } from '#mesh/hcth/labels.ts';
@@ -214,7 +219,8 @@ export class Opening {
 
   #onReject(plaintext: Uint8Array, sealed: boolean): void {
     const decoded = decodeMessage(MESSAGE_TYPE.REJECT, plaintext);
-    if (decoded.kind === 'refused' || decoded.message.kind !== 'reject') return this.#turn('RMP_INVALID', 'a REJECT does not decode');
+    if (decoded.kind === 'refused' || decoded.message.kind !== 'reject')
+      return this.#turn('RMP_INVALID', 'a REJECT does not decode');
     this.#stage = 'over';
     this.#session.rejected(decoded.message, sealed);
   }
@@ -280,7 +286,10 @@ export class Opening {
     const ephemeral = crypto.dhKey(entropy(32));
     if (this.#options.initiator) this.#host.beganHandshake(ephemeral.publicKey);
     const common = { initiator: this.#options.initiator, prologue, staticKey: self.staticKey, ephemeral };
-    this.#handshake = createHandshake(crypto, psk === null ? { ...common, pattern: 'XX' } : { ...common, pattern: 'XXpsk0', psk });
+    this.#handshake = createHandshake(
+      crypto,
+      psk === null ? { ...common, pattern: 'XX' } : { ...common, pattern: 'XXpsk0', psk },
+    );
   }
 
   #onHs1(message: Uint8Array): void {
@@ -288,7 +297,8 @@ export class Opening {
     const seen = this.#host.recognize(this.#session, this.#theirEphemeral);
     if (seen !== undefined) return this.#refuse(seen);
     // With a token the first message is checked by one AEAD before anything expensive is done.
-    if (this.mode !== 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('too many handshakes from unknown machines');
+    if (this.mode !== 1 && !this.#host.maySpendHandshake(this.#session))
+      return this.#defer('too many handshakes from unknown machines');
     const read = this.#noise().read(message);
     if (read.kind === 'failed') return this.#turn(this.mode === 1 ? 'TOKEN_BAD' : 'HS_FAIL', read.why);
     if (this.mode === 1 && !this.#host.maySpendHandshake(this.#session)) return this.#defer('too many handshakes');
@@ -331,7 +341,8 @@ export class Opening {
 
   #onAccept(plaintext: Uint8Array): void {
     const decoded = decodeMessage(MESSAGE_TYPE.ACCEPT, plaintext);
-    if (decoded.kind === 'refused' || decoded.message.kind !== 'accept') return this.#turn('RMP_INVALID', 'an ACCEPT does not decode');
+    if (decoded.kind === 'refused' || decoded.message.kind !== 'accept')
+      return this.#turn('RMP_INVALID', 'an ACCEPT does not decode');
     this.#theirs = decoded.message;
     if (!this.#options.initiator) return this.#finish();
     if (this.#peer === null) return this.#turn('HS_FAIL', 'accepted by nobody');
@@ -350,7 +361,8 @@ export class Opening {
 
   #finish(): void {
     const [peer, channel, link, theirs] = [this.#peer, this.#channel, this.#link, this.#theirs];
-    if (peer === null || channel === null || link === null || theirs === null) return this.#turn('HS_FAIL', 'the handshake is incomplete');
+    if (peer === null || channel === null || link === null || theirs === null)
+      return this.#turn('HS_FAIL', 'the handshake is incomplete');
     this.#stage = 'over';
     this.#session.open(peer, channel, link, theirs);
   }
@@ -385,7 +397,10 @@ export class Opening {
   #read(message: Uint8Array): HandshakePayload | undefined {
     const read = this.#noise().read(message);
     if (read.kind === 'failed') {
-      this.#turn('HS_FAIL', `${read.why}: it was not made for this handshake, as when a recorded one is replayed, or it was changed on the way`);
+      this.#turn(
+        'HS_FAIL',
+        `${read.why}: it was not made for this handshake, as when a recorded one is replayed, or it was changed on the way`,
+      );
       return undefined;
     }
     const decoded = decodeHandshakePayload(read.payload);
@@ -420,7 +435,13 @@ export class Opening {
       }
       case 'verified': {
         const { established, boot, bootEvent } = proof;
-        const peer: PeerIdentity = { aid: established.aid, text: aidText(established.aid), established, bootObject: bootEvent, boot };
+        const peer: PeerIdentity = {
+          aid: established.aid,
+          text: aidText(established.aid),
+          established,
+          bootObject: bootEvent,
+          boot,
+        };
         this.#peer = peer;
         this.#session.peer = peer;
         this.#host.completedHandshake(this.#session, this.#theirEphemeral);
@@ -439,9 +460,11 @@ export class Opening {
 
   #onLogFetch(plaintext: Uint8Array): void {
     const decoded = decodeMessage(MESSAGE_TYPE.EST_FETCH, plaintext);
-    if (decoded.kind === 'refused' || decoded.message.kind !== 'est-fetch') return this.#turn('RMP_INVALID', 'an EST_FETCH does not decode');
+    if (decoded.kind === 'refused' || decoded.message.kind !== 'est-fetch')
+      return this.#turn('RMP_INVALID', 'an EST_FETCH does not decode');
     const answer = this.#ownLog.answer(decoded.message, this.#host.self.established);
-    if (answer === undefined) return this.#turn('NOT_PERMITTED', 'it asks for another log than ours, or for the same events again');
+    if (answer === undefined)
+      return this.#turn('NOT_PERMITTED', 'it asks for another log than ours, or for the same events again');
     this.#send(MESSAGE_TYPE.EST, encodeMessage(answer), this.#channel);
   }
 
@@ -452,9 +475,11 @@ export class Opening {
   #onLog(plaintext: Uint8Array): void {
     const unproved = this.#unproved;
     const decoded = decodeMessage(MESSAGE_TYPE.EST, plaintext);
-    if (unproved === null || decoded.kind === 'refused' || decoded.message.kind !== 'est') return this.#turn('RMP_INVALID', 'an EST does not decode');
+    if (unproved === null || decoded.kind === 'refused' || decoded.message.kind !== 'est')
+      return this.#turn('RMP_INVALID', 'an EST does not decode');
     // Each piece of a stranger's log is charged like a handshake, because it must be verified.
-    if (!this.#options.initiator && !this.#host.maySpendHandshake(this.#session)) return this.#turn('RATE_LIMIT', 'no budget left for long logs');
+    if (!this.#options.initiator && !this.#host.maySpendHandshake(this.#session))
+      return this.#turn('RATE_LIMIT', 'no budget left for long logs');
     const why = unproved.log.take(decoded.message);
     if (why !== undefined) return this.#turn('IDENTITY_BAD', why);
     if (!unproved.log.isComplete) return this.#askForLog(unproved.log);

@@ -36,7 +36,11 @@ export class SealedChannel {
     const { send } = this.#states;
     const frame = sealRecord(crypto, send, fields, plaintext);
     if (fields.type === MESSAGE_TYPE.CKPT) this.#sentCheckpoints += 1;
-    if (send.records % REKEY_RECORDS === 0 || (fields.type === MESSAGE_TYPE.CKPT && this.#sentCheckpoints % LIMITS.rekeyCheckpoints === 0)) send.rekey();
+    if (
+      send.records % REKEY_RECORDS === 0 ||
+      (fields.type === MESSAGE_TYPE.CKPT && this.#sentCheckpoints % LIMITS.rekeyCheckpoints === 0)
+    )
+      send.rekey();
     return frame;
   }
 
@@ -46,7 +50,10 @@ export class SealedChannel {
     const opened = openRecord(receive, frame);
     if (opened.kind === 'refused') return undefined;
     if (frame.type === MESSAGE_TYPE.CKPT) this.#receivedCheckpoints += 1;
-    if (receive.records % REKEY_RECORDS === 0 || (frame.type === MESSAGE_TYPE.CKPT && this.#receivedCheckpoints % LIMITS.rekeyCheckpoints === 0))
+    if (
+      receive.records % REKEY_RECORDS === 0 ||
+      (frame.type === MESSAGE_TYPE.CKPT && this.#receivedCheckpoints % LIMITS.rekeyCheckpoints === 0)
+    )
       receive.rekey();
     return opened.plaintext;
   }

@@ -21,7 +21,16 @@ import { CHANNEL, FLAG, isOpeningType, MESSAGE_TYPE, MESSAGE_TYPE_IGNORABLE_MIN 
 import type { Accept, HelloMode, Reject, SessionMessage } from '#mesh/wire/message.ts';
 import type { FarewellCode, RefusalCode } from '#mesh/wire/refusal.ts';
 import type { RpcMethod } from '#mesh/wire/rpc-method.ts';
-import type { Ending, PeerIdentity, PeerVerdict, SessionHost, Rejection, SessionHandle, SessionOptions, SessionState } from './host.ts';
+import type {
+  Ending,
+  PeerIdentity,
+  PeerVerdict,
+  SessionHost,
+  Rejection,
+  SessionHandle,
+  SessionOptions,
+  SessionState,
+} from './host.ts';
 import { LEVEL_RATES, type LevelRate, RATE_BURST_SECONDS, SESSION_LIMITS as LIMITS } from './limits.ts';
 import { type Link, type LinkStart, slotOf } from './link.ts';
 import { Opening, type OpeningPort } from './opening.ts';
@@ -76,9 +85,21 @@ export class Session implements SessionHandle, OpeningPort {
     this.#now = now;
     this.#handshakeUntil = now + LIMITS.handshakeMsMax;
     this.#reader = new FrameReader(host.crypto, PAYLOAD_BYTES_MAX_PRE_AUTH);
-    this.#frames = new TokenBucket(LEVEL_RATE_LOBBY.framesPerSecond, LEVEL_RATE_LOBBY.framesPerSecond * RATE_BURST_SECONDS, now);
-    this.#bytes = new TokenBucket(LEVEL_RATE_LOBBY.bytesPerSecond, LEVEL_RATE_LOBBY.bytesPerSecond * RATE_BURST_SECONDS, now);
-    this.#allowance = new TokenBucket(LEVEL_RATE_LOBBY.framesPerSecond, LEVEL_RATE_LOBBY.framesPerSecond * RATE_BURST_SECONDS, now);
+    this.#frames = new TokenBucket(
+      LEVEL_RATE_LOBBY.framesPerSecond,
+      LEVEL_RATE_LOBBY.framesPerSecond * RATE_BURST_SECONDS,
+      now,
+    );
+    this.#bytes = new TokenBucket(
+      LEVEL_RATE_LOBBY.bytesPerSecond,
+      LEVEL_RATE_LOBBY.bytesPerSecond * RATE_BURST_SECONDS,
+      now,
+    );
+    this.#allowance = new TokenBucket(
+      LEVEL_RATE_LOBBY.framesPerSecond,
+      LEVEL_RATE_LOBBY.framesPerSecond * RATE_BURST_SECONDS,
+      now,
+    );
     this.#opening = new Opening(this, host, options);
     if (options.initiator) this.#opening.start();
   }
@@ -228,15 +249,24 @@ export class Session implements SessionHandle, OpeningPort {
     if (this.#state === 'closed') return;
     this.#now = now;
     if (this.#state === 'opening' && now >= this.#handshakeUntil) {
-      this.refuse({ kind: 'refuse', code: 'HS_TIMEOUT', why: `the handshake was not complete after ${LIMITS.handshakeMsMax} ms` });
+      this.refuse({
+        kind: 'refuse',
+        code: 'HS_TIMEOUT',
+        why: `the handshake was not complete after ${LIMITS.handshakeMsMax} ms`,
+      });
       return;
     }
     if (this.#partialSince !== NEVER && now >= this.#partialSince + this.#partialMsMax()) {
-      this.refuse({ kind: 'refuse', code: 'SLOW_PEER', why: `a frame was not complete ${Math.round(now - this.#partialSince)} ms after its first byte` });
+      this.refuse({
+        kind: 'refuse',
+        code: 'SLOW_PEER',
+        why: `a frame was not complete ${Math.round(now - this.#partialSince)} ms after its first byte`,
+      });
       return;
     }
     this.#maybeCheckpoint();
-    if (this.#state === 'open' && (now >= this.openedAt + LIMITS.sessionMsMax || (this.#channel?.isExhausted ?? false))) this.close('RENEW');
+    if (this.#state === 'open' && (now >= this.openedAt + LIMITS.sessionMsMax || (this.#channel?.isExhausted ?? false)))
+      this.close('RENEW');
   }
 
   /** When {@link tick} is next needed. */
@@ -252,7 +282,11 @@ export class Session implements SessionHandle, OpeningPort {
   backlog(bytes: number): void {
     this.#backlog = bytes;
     if (bytes > LIMITS.outboundBytesMax)
-      this.refuse({ kind: 'refuse', code: 'SLOW_CONSUMER', why: `${bytes} bytes wait unsent, the limit is ${LIMITS.outboundBytesMax}` });
+      this.refuse({
+        kind: 'refuse',
+        code: 'SLOW_CONSUMER',
+        why: `${bytes} bytes wait unsent, the limit is ${LIMITS.outboundBytesMax}`,
+      });
   }
 
   /** How long reading should pause so that the peer keeps to its rate; 0 for not at all (back-pressure, no break). */
@@ -279,7 +313,9 @@ export class Session implements SessionHandle, OpeningPort {
       const { crypto, self } = this.#host;
       this.#flushBatch();
       const checkpoint =
-        this.#recorded && this.#link.sending.signable ? this.#link.checkpoint(crypto, self.signKey, self.aid, this.peer.aid, slotOf(this.#now)) : null;
+        this.#recorded && this.#link.sending.signable
+          ? this.#link.checkpoint(crypto, self.signKey, self.aid, this.peer.aid, slotOf(this.#now))
+          : null;
       this.#batch.add({ kind: 'bye', code, checkpoint });
       this.#flushBatch();
     }
@@ -293,7 +329,12 @@ export class Session implements SessionHandle, OpeningPort {
       this.#batch.add({ kind: 'bye', code: turned.code, checkpoint: null });
       this.#flushBatch();
     } else {
-      const reject: Reject = { kind: 'reject', code: turned.code, evidence: turned.evidence ?? [], retryAfterMs: turned.retryAfterMs ?? null };
+      const reject: Reject = {
+        kind: 'reject',
+        code: turned.code,
+        evidence: turned.evidence ?? [],
+        retryAfterMs: turned.retryAfterMs ?? null,
+      };
       this.#opening.reject(reject);
     }
     this.#end({ by: 'us', code: turned.code, why: turned.why }, true);
@@ -315,7 +356,10 @@ export class Session implements SessionHandle, OpeningPort {
   /** Write one frame that is not chained. Returns its bytes: both HELLO frames are part of the prologue. */
   sendOpening(type: number, sequence: number, payload: Uint8Array, sealed: SealedChannel | null): Uint8Array {
     const fields = { type, flags: sealed === null ? 0 : FLAG.ENC, channel: CHANNEL.CONTROL, sequence };
-    const frame = sealed === null ? encodeFrame(this.#host.crypto, fields, payload) : sealed.seal(this.#host.crypto, fields, payload);
+    const frame =
+      sealed === null
+        ? encodeFrame(this.#host.crypto, fields, payload)
+        : sealed.seal(this.#host.crypto, fields, payload);
     this.#out.push(frame);
     return frame;
   }
@@ -346,7 +390,10 @@ export class Session implements SessionHandle, OpeningPort {
 
   /** Handles the peer's refusal during the handshake. Only an encrypted REJECT is authenticated. */
   rejected(reject: Reject, sealed: boolean): void {
-    this.#end({ by: 'peer', code: reject.code, why: `the peer refused: ${reject.code}`, reject: { ...reject, sealed } }, true);
+    this.#end(
+      { by: 'peer', code: reject.code, why: `the peer refused: ${reject.code}`, reject: { ...reject, sealed } },
+      true,
+    );
   }
 
   #isClosed(): boolean {
@@ -359,10 +406,15 @@ export class Session implements SessionHandle, OpeningPort {
     if (channel === null || link === null) return;
     const plaintext = channel.open(frame);
     if (plaintext === undefined) {
-      this.refuse({ kind: 'refuse', code: 'AEAD_FAIL', why: 'a frame with a good checksum and a bad seal: tampering on the path, or keys out of step' });
+      this.refuse({
+        kind: 'refuse',
+        code: 'AEAD_FAIL',
+        why: 'a frame with a good checksum and a bad seal: tampering on the path, or keys out of step',
+      });
       return;
     }
-    if (frame.type === MESSAGE_TYPE.REJECT && this.initiator && this.#peerFrames === 0) return this.#onLateReject(frame, plaintext);
+    if (frame.type === MESSAGE_TYPE.REJECT && this.initiator && this.#peerFrames === 0)
+      return this.#onLateReject(frame, plaintext);
     const isVoid = frame.type === MESSAGE_TYPE.VOID && (frame.flags & FLAG.BATCH) === 0;
     if (isVoid && !this.#applyVoid(plaintext)) return;
     const wrong = checkHeader(frame, link.receiving.sequence + 1);
@@ -384,7 +436,8 @@ export class Session implements SessionHandle, OpeningPort {
     const wrong = checkHeader(frame, this.#opening.framesRead);
     if (wrong !== undefined) return this.#violation(wrong.code, wrong.why);
     const decoded = decodeMessage(MESSAGE_TYPE.REJECT, plaintext);
-    if (decoded.kind === 'refused' || decoded.message.kind !== 'reject') return this.#violation('RMP_INVALID', 'a REJECT does not decode');
+    if (decoded.kind === 'refused' || decoded.message.kind !== 'reject')
+      return this.#violation('RMP_INVALID', 'a REJECT does not decode');
     this.rejected(decoded.message, true);
   }
 
@@ -395,7 +448,9 @@ export class Session implements SessionHandle, OpeningPort {
       return false;
     }
     const outcome =
-      this.#peerFrames > 0 ? { kind: 'refused' as const, why: 'a VOID in the middle of a session' } : this.#link?.receiving.applyVoid(decoded.message);
+      this.#peerFrames > 0
+        ? { kind: 'refused' as const, why: 'a VOID in the middle of a session' }
+        : this.#link?.receiving.applyVoid(decoded.message);
     if (outcome === undefined || outcome.kind === 'refused') {
       this.#violation('SEQ', outcome?.why ?? 'no link');
       return false;
@@ -451,7 +506,8 @@ export class Session implements SessionHandle, OpeningPort {
         return; // read in place before
       default:
         this.#host.onMessage(this, message);
-        if (message.kind === 'bye') this.#end({ by: 'peer', code: message.code, why: `the peer said ${message.code}` }, true);
+        if (message.kind === 'bye')
+          this.#end({ by: 'peer', code: message.code, why: `the peer said ${message.code}` }, true);
     }
   }
 
@@ -482,13 +538,23 @@ export class Session implements SessionHandle, OpeningPort {
       this.#host.onTooLarge(this, batch.payload.length, this.#payloadBytesMax - TAG_BYTES);
       return;
     }
-    const fields = { type: batch.type, flags: batch.flags | FLAG.ENC, channel: batch.channel, sequence: link.sending.sequence + 1 };
+    const fields = {
+      type: batch.type,
+      flags: batch.flags | FLAG.ENC,
+      channel: batch.channel,
+      sequence: link.sending.sequence + 1,
+    };
     const frame = channel.seal(this.#host.crypto, fields, batch.payload);
     link.sending.append(frame.subarray(0, HEADER_BYTES_COVERED), batch.payload);
     link.sent(batch.payload.length);
     this.#allowance.charge(1, this.#now);
     this.#out.push(frame);
-    if (this.#recorded && link.isCheckpointDue(slotOf(this.#now)) && batch.type !== MESSAGE_TYPE.CKPT && batch.type !== MESSAGE_TYPE.BYE)
+    if (
+      this.#recorded &&
+      link.isCheckpointDue(slotOf(this.#now)) &&
+      batch.type !== MESSAGE_TYPE.CKPT &&
+      batch.type !== MESSAGE_TYPE.BYE
+    )
       this.#maybeCheckpoint();
   }
 
@@ -506,4 +572,7 @@ export class Session implements SessionHandle, OpeningPort {
   }
 }
 
-const LEVEL_RATE_LOBBY: LevelRate = LEVEL_RATES[0] ?? { framesPerSecond: LIMITS.lobbyFramesPerSecond, bytesPerSecond: 8_192 };
+const LEVEL_RATE_LOBBY: LevelRate = LEVEL_RATES[0] ?? {
+  framesPerSecond: LIMITS.lobbyFramesPerSecond,
+  bytesPerSecond: 8_192,
+};

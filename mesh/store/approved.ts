@@ -29,7 +29,8 @@ export function approvalWords(crypto: Hash, id: string, staged: Uint8Array): rea
 }
 
 function describe(write: Write): string {
-  if (write.kind === 'rule') return `rule ${write.prefix} writers=${write.writers} quota=${write.quotaBytes ?? 'default'}`;
+  if (write.kind === 'rule')
+    return `rule ${write.prefix} writers=${write.writers} quota=${write.quotaBytes ?? 'default'}`;
   return `${write.kind} ${write.kind === 'delete-prefix' ? write.prefix : write.key}`;
 }
 
@@ -37,7 +38,8 @@ function describe(write: Write): string {
 export function applyApproved(crypto: Hash, state: StoreState, words: readonly string[]): void {
   const [, id = ''] = words;
   const staged = state.get(stagedKey(id));
-  if (staged === undefined || approvalWords(crypto, id, staged.value).some((word, index) => word !== words[index])) return;
+  if (staged === undefined || approvalWords(crypto, id, staged.value).some((word, index) => word !== words[index]))
+    return;
   const write = (only: Write): void => {
     const bytes = encodeMutation({ kind: 'transaction', writes: [only] });
     if (bytes instanceof Uint8Array) state.apply(bytes, APPROVED);
@@ -53,6 +55,12 @@ export function applyApproved(crypto: Hash, state: StoreState, words: readonly s
 export function approvedOutcome(state: StoreState, id: string): Outcome | undefined {
   const entry = state.get(outcomeKey(id));
   if (entry === undefined) return undefined;
-  const [first, revision, deleted] = JSON.parse(textOf(entry.value) ?? '') as [boolean | Extract<Outcome, { code: unknown }>['code'], number, number];
-  return typeof first === 'boolean' ? { succeeded: first, revision, deleted } : { code: first, text: 'the transaction was approved, but the store refused it' };
+  const [first, revision, deleted] = JSON.parse(textOf(entry.value) ?? '') as [
+    boolean | Extract<Outcome, { code: unknown }>['code'],
+    number,
+    number,
+  ];
+  return typeof first === 'boolean'
+    ? { succeeded: first, revision, deleted }
+    : { code: first, text: 'the transaction was approved, but the store refused it' };
 }

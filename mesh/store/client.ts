@@ -39,7 +39,9 @@ export class StoreClient {
   #queuedBytes = 0;
   readonly #reads: WaitingRead[] = [];
   #write: (InFlight<WaitingWrite> & { batch: Batch; refusal?: string }) | null = null;
-  #read: (InFlight<WaitingRead> & { readonly nonce: number; reply?: Extract<StoreMessage, { kind: 'read-index' }> }) | null = null;
+  #read:
+    | (InFlight<WaitingRead> & { readonly nonce: number; reply?: Extract<StoreMessage, { kind: 'read-index' }> })
+    | null = null;
   #wakeAt: Millis = NEVER;
 
   /** @param nonce a random number, different in each run of the node */
@@ -59,7 +61,10 @@ export class StoreClient {
   request(id: number, request: StoreRequest, since: Millis): void {
     const { length } = request.kind === 'read' ? this.#reads : this.#writes;
     if (length >= LIMITS.queuedRequestsMax || (request.kind === 'write' && this.#queuedBytes >= LIMITS.queuedBytesMax))
-      return this.#host.reply(id, { code: STORE_ERRORS.busy, text: `${length} ${request.kind}s are already waiting on this node` });
+      return this.#host.reply(id, {
+        code: STORE_ERRORS.busy,
+        text: `${length} ${request.kind}s are already waiting on this node`,
+      });
     if (request.kind === 'read') return void this.#reads.push({ id, since, renew: request.renew });
     this.#writes.push({ id, since, mutation: request.mutation });
     this.#queuedBytes += request.mutation.length;
@@ -95,7 +100,10 @@ export class StoreClient {
     const last = state.lastBatch(this.#host.self);
     if (last?.nonce === write.batch.nonce) {
       this.#write = null;
-      const unknown = { code: STORE_ERRORS.unknownOutcome, text: 'the write was processed while this node was behind, and its result is no longer available' };
+      const unknown = {
+        code: STORE_ERRORS.unknownOutcome,
+        text: 'the write was processed while this node was behind, and its result is no longer available',
+      };
       for (const [index, { id }] of write.requests.entries()) this.#host.reply(id, last.outcomes?.[index] ?? unknown);
     } else if (last !== undefined && last.sequence >= write.batch.sequence) {
       // An abandoned batch took the sequence number, so no copy of this one can apply under it.
@@ -108,7 +116,8 @@ export class StoreClient {
     if (read?.reply === undefined || commitIndex < read.reply.index) return;
     this.#read = null;
     const renewed = new Set(read.reply.renewed);
-    for (const { id, renew } of read.requests) this.#host.reply(id, { succeeded: renew === 0 || renewed.has(renew), revision, deleted: 0 });
+    for (const { id, renew } of read.requests)
+      this.#host.reply(id, { succeeded: renew === 0 || renewed.has(renew), revision, deleted: 0 });
   }
 
   #send(view: StoreView, leader: string): void {
@@ -118,22 +127,38 @@ export class StoreClient {
         bytes += mutation.length + MUTATION_HEAD_BYTES;
         return index === 0 || (index < LIMITS.itemsMax && bytes <= LIMITS.transactionBytesMax);
       });
-      const batch = { sequence: view.state.nextSequence(this.#host.self), nonce: this.#nextNonce(), mutations: requests.map(({ mutation }) => mutation) };
+      const batch = {
+        sequence: view.state.nextSequence(this.#host.self),
+        nonce: this.#nextNonce(),
+        mutations: requests.map(({ mutation }) => mutation),
+      };
       this.#write = { requests, batch, ...UNSENT };
     }
-    if (this.#read === null && this.#reads.length > 0) this.#read = { requests: this.#reads.splice(0, LIMITS.leasesMax), nonce: this.#nextNonce(), ...UNSENT };
+    if (this.#read === null && this.#reads.length > 0)
+      this.#read = { requests: this.#reads.splice(0, LIMITS.leasesMax), nonce: this.#nextNonce(), ...UNSENT };
     const [write, read] = [this.#write, this.#read];
     if (write !== null && beginAttempt(write, view)) this.#host.send(leader, { kind: 'write', batch: write.batch });
     if (read !== null && read.reply === undefined && beginAttempt(read, view))
-      this.#host.send(leader, { kind: 'read', nonce: read.nonce, renew: read.requests.map(({ renew }) => renew).filter((lease) => lease !== 0) });
+      this.#host.send(leader, {
+        kind: 'read',
+        nonce: read.nonce,
+        renew: read.requests.map(({ renew }) => renew).filter((lease) => lease !== 0),
+      });
   }
 
   #expire({ now, electionMs }: StoreView): void {
     const outage = this.#host.outage();
-    const isLate = ({ since }: Waiting): boolean => now - since >= electionMs * (outage === undefined ? TIMEOUT_ELECTIONS : 1);
-    const error = outage ?? { code: STORE_ERRORS.unavailable, text: this.#write?.refusal ?? 'no leader answered in time' };
+    const isLate = ({ since }: Waiting): boolean =>
+      now - since >= electionMs * (outage === undefined ? TIMEOUT_ELECTIONS : 1);
+    const error = outage ?? {
+      code: STORE_ERRORS.unavailable,
+      text: this.#write?.refusal ?? 'no leader answered in time',
+    };
     if (this.#write?.requests.every(isLate) === true) {
-      this.#fail(this.#write.requests, { code: STORE_ERRORS.unknownOutcome, text: `the write was sent but not confirmed: ${error.text}` });
+      this.#fail(this.#write.requests, {
+        code: STORE_ERRORS.unknownOutcome,
+        text: `the write was sent but not confirmed: ${error.text}`,
+      });
       this.#write = null;
     }
     if (this.#read?.requests.every(isLate) === true) {

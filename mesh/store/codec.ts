@@ -3,7 +3,17 @@ import { RmpReader } from '#core/msgpack/reader.ts';
 import { readList } from '#core/msgpack/shape.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
 import { STORE_LIMITS as LIMITS } from './limits.ts';
-import { type AuthoredBatch, type Batch, type Check, type Mutation, type Rule, type StoreEntry, type StoreError, type Write, WRITERS } from './types.ts';
+import {
+  type AuthoredBatch,
+  type Batch,
+  type Check,
+  type Mutation,
+  type Rule,
+  type StoreEntry,
+  type StoreError,
+  type Write,
+  WRITERS,
+} from './types.ts';
 import { tooLarge, validateMutation } from './validate.ts';
 
 // The position in each list is the code in the log.
@@ -19,7 +29,11 @@ export const MUTATION_HEAD_BYTES = 5;
 const scratch = new RmpWriter();
 
 /** Writes a count and then each item. */
-export function writeList<Item>(writer: RmpWriter, items: readonly Item[], write: (writer: RmpWriter, item: Item) => void): void {
+export function writeList<Item>(
+  writer: RmpWriter,
+  items: readonly Item[],
+  write: (writer: RmpWriter, item: Item) => void,
+): void {
   writer.arrayHead(items.length);
   for (const item of items) write(writer, item);
 }
@@ -29,15 +43,20 @@ export function encodeMutation(mutation: Mutation): Uint8Array | StoreError {
   const error = validateMutation(mutation);
   if (error !== undefined) return error;
   const writer = scratch.reset();
-  writer.int(MUTATIONS.indexOf(mutation.kind === 'transaction' && mutation.dryRun === true ? 'dry-run' : mutation.kind));
+  writer.int(
+    MUTATIONS.indexOf(mutation.kind === 'transaction' && mutation.dryRun === true ? 'dry-run' : mutation.kind),
+  );
   if (mutation.kind === 'transaction') {
     // Checked before encoding, so that the shared buffer stays small.
     const valueBytes = mutation.writes.reduce((sum, write) => sum + (write.kind === 'put' ? write.value.length : 0), 0);
-    if (valueBytes > LIMITS.transactionBytesMax) return tooLarge('the transaction', valueBytes, LIMITS.transactionBytesMax);
+    if (valueBytes > LIMITS.transactionBytesMax)
+      return tooLarge('the transaction', valueBytes, LIMITS.transactionBytesMax);
     writeList(writer, mutation.checks ?? [], writeCheck);
     writeList(writer, mutation.writes, writeWrite);
   } else writer.int(mutation.kind === 'grant' ? mutation.ttlMs : mutation.lease);
-  return writer.length > LIMITS.transactionBytesMax ? tooLarge('the transaction', writer.length, LIMITS.transactionBytesMax) : writer.copy();
+  return writer.length > LIMITS.transactionBytesMax
+    ? tooLarge('the transaction', writer.length, LIMITS.transactionBytesMax)
+    : writer.copy();
 }
 
 /** Decodes a mutation without validating it. */
@@ -47,7 +66,9 @@ export function decodeMutation(bytes: Uint8Array): Mutation | undefined {
   if (kind === 'transaction' || kind === 'dry-run') {
     const checks = readList(reader, LIMITS.itemsMax, readCheck);
     const writes = readList(reader, LIMITS.itemsMax, readWrite);
-    return checks === undefined || writes === undefined || !reader.atEnd ? undefined : { kind: 'transaction', checks, writes, dryRun: kind === 'dry-run' };
+    return checks === undefined || writes === undefined || !reader.atEnd
+      ? undefined
+      : { kind: 'transaction', checks, writes, dryRun: kind === 'dry-run' };
   }
   const number = reader.uint();
   if (kind === undefined || number === undefined || !reader.atEnd) return undefined;
@@ -112,7 +133,9 @@ export function readRule(reader: RmpReader): Rule | undefined {
   const prefix = reader.str(LIMITS.keyBytesMax);
   const writers = readCode(reader, WRITERS);
   const quotaBytes = reader.nil() ? null : reader.uint();
-  return prefix === undefined || writers === undefined || quotaBytes === undefined ? undefined : { prefix, writers, quotaBytes };
+  return prefix === undefined || writers === undefined || quotaBytes === undefined
+    ? undefined
+    : { prefix, writers, quotaBytes };
 }
 
 /** Upper bound of the encoded size of a batch's mutations. */
@@ -132,7 +155,9 @@ export function readBatch(reader: RmpReader): Batch | undefined {
   const [sequence, nonce] = [reader.uint(), reader.uint()];
   const mutations = readList(reader, LIMITS.itemsMax, () => reader.bin());
   if (sequence === undefined || nonce === undefined || mutations === undefined) return undefined;
-  return batchBytes({ mutations }) > LIMITS.transactionBytesMax + MUTATION_HEAD_BYTES ? undefined : { sequence, nonce, mutations };
+  return batchBytes({ mutations }) > LIMITS.transactionBytesMax + MUTATION_HEAD_BYTES
+    ? undefined
+    : { sequence, nonce, mutations };
 }
 
 /** Writes lease ids. */
@@ -167,5 +192,7 @@ export function decodeStoreEntry(body: Uint8Array): StoreEntry | undefined {
 
 function readAuthoredBatch(reader: RmpReader): AuthoredBatch | undefined {
   const [author, trusted, batch] = [reader.str(ID_BYTES_MAX), reader.flag(), readBatch(reader)];
-  return author === undefined || trusted === undefined || batch === undefined ? undefined : { author, trusted, ...batch };
+  return author === undefined || trusted === undefined || batch === undefined
+    ? undefined
+    : { author, trusted, ...batch };
 }

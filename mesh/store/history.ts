@@ -6,7 +6,8 @@ import type { AppliedChange } from './types.ts';
 /** Approximate heap cost of a change besides its key and value. Previous values are not counted: those of no earlier change fit into one store. */
 const CHANGE_OVERHEAD_BYTES = 256;
 
-const sizeOf = ({ key, entry }: AppliedChange): number => key.length + (entry?.value.length ?? 0) + CHANGE_OVERHEAD_BYTES;
+const sizeOf = ({ key, entry }: AppliedChange): number =>
+  key.length + (entry?.value.length ?? 0) + CHANGE_OVERHEAD_BYTES;
 
 /** Not replicated: after a restart or a snapshot it begins at the snapshot's revision. */
 export class History {

@@ -37,10 +37,12 @@ export class StoreLeader {
   onWrite(author: string, batch: Batch): void {
     const rights = this.#host.rightsOf(author);
     if (rights === 'none') {
-      const reason = 'this node may not write to the store: it is quarantined, suspended, or not yet verified or trusted';
+      const reason =
+        'this node may not write to the store: it is quarantined, suspended, or not yet verified or trusted';
       return this.#host.send(author, { kind: 'write-refused', nonce: batch.nonce, forbidden: true, reason });
     }
-    for (const batches of this.#inFlight) if (batches.some((other) => other.author === author && other.sequence === batch.sequence)) return;
+    for (const batches of this.#inFlight)
+      if (batches.some((other) => other.author === author && other.sequence === batch.sequence)) return;
     this.#batches.set(author, { author, trusted: rights === 'trusted', ...batch });
   }
 
@@ -57,11 +59,15 @@ export class StoreLeader {
 
   advance(view: StoreView): void {
     const { term, state, now } = view;
-    if (this.#leadership !== null && (!view.leads || this.#leadership.term !== term || this.#leadership.state !== state))
+    if (
+      this.#leadership !== null &&
+      (!view.leads || this.#leadership.term !== term || this.#leadership.state !== state)
+    )
       [this.#leadership, this.#round] = [null, null];
     if (!view.leads) {
       // A leader that was just elected keeps requests until it can append.
-      if (view.leader !== this.#host.self) for (const queue of [this.#batches, this.#reads]) if (queue.size > 0) queue.clear();
+      if (view.leader !== this.#host.self)
+        for (const queue of [this.#batches, this.#reads]) if (queue.size > 0) queue.clear();
       return;
     }
     this.#leadership ??= { term, state, timers: new LeaseTimers(state, this.#host.clockRate) };
@@ -82,7 +88,10 @@ export class StoreLeader {
       const { index, reads } = this.#round;
       this.#round = null;
       for (const [from, { nonce, renew }] of reads) {
-        const renewed = renew.length > 0 && this.#host.rightsOf(from) !== 'none' ? renew.filter((id) => timers.renew(id, from, now)) : [];
+        const renewed =
+          renew.length > 0 && this.#host.rightsOf(from) !== 'none'
+            ? renew.filter((id) => timers.renew(id, from, now))
+            : [];
         this.#host.send(from, { kind: 'read-index', nonce, index, renewed });
       }
     }
@@ -111,7 +120,9 @@ export class StoreLeader {
     this.#inFlight.add(batches);
     this.#host.append('store', encodeStoreEntry(entry), (reason) => {
       this.#inFlight.delete(batches);
-      if (reason !== undefined) for (const { author, nonce } of batches) this.#host.send(author, { kind: 'write-refused', nonce, forbidden: false, reason });
+      if (reason !== undefined)
+        for (const { author, nonce } of batches)
+          this.#host.send(author, { kind: 'write-refused', nonce, forbidden: false, reason });
     });
   }
 

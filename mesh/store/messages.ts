@@ -11,7 +11,12 @@ export type StoreMessage =
   | { readonly kind: 'write-refused'; readonly nonce: number; readonly forbidden: boolean; readonly reason: string }
   /** Asks for the commit index, and renews leases. */
   | { readonly kind: 'read'; readonly nonce: number; readonly renew: readonly number[] }
-  | { readonly kind: 'read-index'; readonly nonce: number; readonly index: number; readonly renewed: readonly number[] };
+  | {
+      readonly kind: 'read-index';
+      readonly nonce: number;
+      readonly index: number;
+      readonly renewed: readonly number[];
+    };
 
 const KINDS = { write: 28, 'write-refused': 29, read: 30, 'read-index': 31 } as const;
 const REASON_LENGTH_MAX = 256;
@@ -57,7 +62,9 @@ function read(reader: RmpReader, kind: number | undefined): StoreMessage | undef
   if (nonce === undefined) return undefined;
   if (kind === KINDS['write-refused']) {
     const [forbidden, reason] = [reader.flag(), reader.str(3 * REASON_LENGTH_MAX)];
-    return forbidden === undefined || reason === undefined ? undefined : { kind: 'write-refused', nonce, forbidden, reason };
+    return forbidden === undefined || reason === undefined
+      ? undefined
+      : { kind: 'write-refused', nonce, forbidden, reason };
   }
   if (kind === KINDS.read) {
     const renew = readLeaseIds(reader);

@@ -15,7 +15,10 @@ export class StoreReplica {
 
   /** @param nonce a random number, different in each run of the node */
   constructor(host: StoreHost, nonce: number) {
-    this.#host = { ...host, send: (to, message) => (to === host.self ? this.onMessage(to, message) : host.send(to, message)) };
+    this.#host = {
+      ...host,
+      send: (to, message) => (to === host.self ? this.onMessage(to, message) : host.send(to, message)),
+    };
     this.#client = new StoreClient(this.#host, nonce);
     this.#leader = new StoreLeader(this.#host);
   }
@@ -40,7 +43,8 @@ export class StoreReplica {
   /** The log may have a new commit index or leader, and answers to ReadIndex rounds. */
   onLog(answers: readonly { readonly kind: string; readonly id?: number; readonly index?: number }[]): void {
     this.#hasWork = true;
-    for (const { kind, id = 0, index = null } of answers) if (kind === 'readable' || kind === 'unreadable') this.#leader.onReadIndex(id, index);
+    for (const { kind, id = 0, index = null } of answers)
+      if (kind === 'readable' || kind === 'unreadable') this.#leader.onReadIndex(id, index);
   }
 
   endStep(now: Millis): void {

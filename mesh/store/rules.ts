@@ -29,27 +29,45 @@ export function checkWriter(rules: readonly Rule[], key: string, author: Author)
   if (author.approved) return undefined;
   const second = key.indexOf('/') + 1;
   let error: StoreError | undefined;
-  for (const [segment, writers] of BUILT_IN) if (key.startsWith(segment, second)) error ??= checkRule(key.slice(0, second) + segment, writers, key, author);
-  for (const { prefix, writers } of rules) if (key.startsWith(prefix)) error ??= checkRule(prefix, writers, key, author);
+  for (const [segment, writers] of BUILT_IN)
+    if (key.startsWith(segment, second)) error ??= checkRule(key.slice(0, second) + segment, writers, key, author);
+  for (const { prefix, writers } of rules)
+    if (key.startsWith(prefix)) error ??= checkRule(prefix, writers, key, author);
   return error;
 }
 
-function checkRule(prefix: string, writers: Writers, key: string, { id, trusted, voter }: Author): StoreError | undefined {
-  const allowed = { members: true, trusted, voters: voter, owner: `${key}/`.startsWith(`${id}/`, prefix.length), approved: false }[writers];
-  return allowed ? undefined : { code: STORE_ERRORS.forbidden, text: `only ${WRITER_NAMES[writers]} can write keys under "${prefix}"` };
+function checkRule(
+  prefix: string,
+  writers: Writers,
+  key: string,
+  { id, trusted, voter }: Author,
+): StoreError | undefined {
+  const allowed = {
+    members: true,
+    trusted,
+    voters: voter,
+    owner: `${key}/`.startsWith(`${id}/`, prefix.length),
+    approved: false,
+  }[writers];
+  return allowed
+    ? undefined
+    : { code: STORE_ERRORS.forbidden, text: `only ${WRITER_NAMES[writers]} can write keys under "${prefix}"` };
 }
 
 /** The prefixes whose quotas a key counts against: the whole store, its first segment, and matching rules. */
 export function quotaPrefixes(rules: readonly Rule[], key: string): readonly string[] {
   const namespace = key.slice(0, key.indexOf('/') + 1);
   const prefixes = namespace === '' ? [''] : ['', namespace];
-  for (const { prefix, quotaBytes } of rules) if (quotaBytes !== null && prefix !== namespace && key.startsWith(prefix)) prefixes.push(prefix);
+  for (const { prefix, quotaBytes } of rules)
+    if (quotaBytes !== null && prefix !== namespace && key.startsWith(prefix)) prefixes.push(prefix);
   return prefixes;
 }
 
 /** The quota of one of the {@link quotaPrefixes}. */
 export function quotaOf(rules: readonly Rule[], prefix: string): number {
-  return prefix === '' ? LIMITS.totalBytesMax : (rules.find((rule) => rule.prefix === prefix)?.quotaBytes ?? LIMITS.namespaceBytesMax);
+  return prefix === ''
+    ? LIMITS.totalBytesMax
+    : (rules.find((rule) => rule.prefix === prefix)?.quotaBytes ?? LIMITS.namespaceBytesMax);
 }
 
 /** The rules with one set, replaced or removed. */

@@ -64,11 +64,26 @@ function readLease(reader: RmpReader): LeaseRecord | undefined {
 
 function readLastBatch(reader: RmpReader): LastBatch | undefined {
   const [author, sequence, nonce] = [reader.str(ID_BYTES_MAX), reader.uint(), reader.uint()];
-  return author === undefined || sequence === undefined || nonce === undefined ? undefined : { author, sequence, nonce };
+  return author === undefined || sequence === undefined || nonce === undefined
+    ? undefined
+    : { author, sequence, nonce };
 }
 
 function readEntry(reader: RmpReader): Entry | undefined {
-  const [key, value, revision, created, lease] = [reader.str(LIMITS.keyBytesMax), reader.bin(), reader.uint(), reader.uint(), reader.uint()];
-  if (key === undefined || value === undefined || revision === undefined || created === undefined || lease === undefined) return undefined;
+  const [key, value, revision, created, lease] = [
+    reader.str(LIMITS.keyBytesMax),
+    reader.bin(),
+    reader.uint(),
+    reader.uint(),
+    reader.uint(),
+  ];
+  if (
+    key === undefined ||
+    value === undefined ||
+    revision === undefined ||
+    created === undefined ||
+    lease === undefined
+  )
+    return undefined;
   return { key, value: new Uint8Array(value), revision, created, lease };
 }

@@ -24,7 +24,9 @@ describe('transactions', () => {
     const absent: Check = { kind: 'revision', key: 'a', equals: 0 };
     expect(state.apply(tx([put('a'), put('b')], [absent]), ADA)).toEqual({ succeeded: true, revision: 1, deleted: 0 });
     expect(state.apply(tx([put('c')], [absent]), ADA)).toEqual({ succeeded: false, revision: 1, deleted: 0 });
-    expect(state.apply(tx([put('a', 'y'), { kind: 'delete', key: 'b' }], [{ ...absent, equals: 1 }]), ADA)).toMatchObject({ revision: 2, deleted: 1 });
+    expect(
+      state.apply(tx([put('a', 'y'), { kind: 'delete', key: 'b' }], [{ ...absent, equals: 1 }]), ADA),
+    ).toMatchObject({ revision: 2, deleted: 1 });
     expect(state.list('')).toEqual([{ key: 'a', value: utf8('y'), revision: 2, created: 1, lease: 0 }]);
   });
 
@@ -62,7 +64,9 @@ describe('transactions', () => {
     }
     const sorted = [...model.keys()].sort();
     expect(sorted.length).toBeGreaterThan(1_024);
-    expect(state.list('').map(({ key, value }) => [key, textOf(value)])).toEqual(sorted.map((key) => [key, model.get(key)]));
+    expect(state.list('').map(({ key, value }) => [key, textOf(value)])).toEqual(
+      sorted.map((key) => [key, model.get(key)]),
+    );
     expect(state.list('ü/', sorted[99], 600).map(({ key }) => key)).toEqual(sorted.slice(100, 700));
     expect([hex(encodeStore(restored)), restored.bytes]).toEqual([hex(encodeStore(state)), state.bytes]);
   });
@@ -76,9 +80,13 @@ describe('rules', () => {
     ['app/nodes/adam/x', { voter: true }, { id: 'adam' }],
   ])('%s is protected without any setup', (key, refused, allowed) => {
     const state = new StoreState();
-    expect(state.apply(tx([put('app/free'), put(key)]), { ...ADA, ...refused })).toMatchObject({ code: STORE_ERRORS.forbidden });
+    expect(state.apply(tx([put('app/free'), put(key)]), { ...ADA, ...refused })).toMatchObject({
+      code: STORE_ERRORS.forbidden,
+    });
     expect(state.apply(tx([put(key)]), { ...ADA, ...allowed })).toMatchObject({ succeeded: true });
-    expect(state.apply(tx([{ kind: 'delete-prefix', prefix: 'a' }]), { ...ADA, ...refused })).toMatchObject({ code: STORE_ERRORS.forbidden });
+    expect(state.apply(tx([{ kind: 'delete-prefix', prefix: 'a' }]), { ...ADA, ...refused })).toMatchObject({
+      code: STORE_ERRORS.forbidden,
+    });
     expect(keys(state)).toEqual([key]);
   });
 
@@ -99,7 +107,8 @@ describe('rules', () => {
   test('one namespace cannot fill the store, and history stays bounded', () => {
     const state = new StoreState();
     const value = 'x'.repeat(65_000);
-    for (const space of ['one/', 'two/']) for (let index = 0; index < 140; index += 1) state.apply(tx([put(`${space}${index}`, value)]), ADA);
+    for (const space of ['one/', 'two/'])
+      for (let index = 0; index < 140; index += 1) state.apply(tx([put(`${space}${index}`, value)]), ADA);
     expect([keys(state, 'one/').length, keys(state, 'two/').length]).toEqual([128, 65]);
     expect(encodeStore(state).length).toBeLessThan(STORE_LIMITS.totalBytesMax);
     state.applyEntry({ expired: [], batches: [] }, member);
@@ -118,7 +127,11 @@ describe('rules', () => {
     applyApproved(crypto, state, words.with(0, 'put app/harmless'));
     expect(keys(state, 'app/')).toEqual([]);
     for (const _ of [1, 2]) applyApproved(crypto, state, words);
-    expect(approvedOutcome(state, '1')).toEqual({ succeeded: true, revision: state.get('app/approved/a')!.created, deleted: 0 });
+    expect(approvedOutcome(state, '1')).toEqual({
+      succeeded: true,
+      revision: state.get('app/approved/a')!.created,
+      deleted: 0,
+    });
   });
 });
 
@@ -128,9 +141,13 @@ test('the end of a lease deletes its keys and fences its holder', () => {
   state.apply(tx([put('lock', 'x', 1), put('kept', 'x', 1)]), ADA);
   state.apply(tx([put('kept')]), ADA);
   state = decodeStore(encodeStore(state))!;
-  expect(state.apply(encoded({ kind: 'revoke', lease: 1 }), { ...ADA, id: 'bob' })).toMatchObject({ code: STORE_ERRORS.forbidden });
+  expect(state.apply(encoded({ kind: 'revoke', lease: 1 }), { ...ADA, id: 'bob' })).toMatchObject({
+    code: STORE_ERRORS.forbidden,
+  });
   state.applyEntry({ expired: [1], batches: [] }, member);
-  expect(state.history.after(3, '')).toMatchObject([{ key: 'lock', revision: 4, entry: null, previous: { key: 'lock' }, writer: '' }]);
+  expect(state.history.after(3, '')).toMatchObject([
+    { key: 'lock', revision: 4, entry: null, previous: { key: 'lock' }, writer: '' },
+  ]);
   expect(state.apply(tx([put('a')], [{ kind: 'lease', lease: 1 }]), ADA)).toMatchObject({ succeeded: false });
   expect(state.apply(tx([put('a', 'x', 1)]), ADA)).toMatchObject({ code: STORE_ERRORS.leaseEnded });
   expect(keys(state)).toEqual(['kept']);
@@ -147,7 +164,11 @@ test('rewriting an expiring key replaces its lease', () => {
 });
 
 describe('formats', () => {
-  const batch = { sequence: 1, nonce: 7, mutations: [encoded({ kind: 'grant', ttlMs: 1_000 }), tx([put('a', 'x', 1)], [{ kind: 'lease', lease: 1 }])] };
+  const batch = {
+    sequence: 1,
+    nonce: 7,
+    mutations: [encoded({ kind: 'grant', ttlMs: 1_000 }), tx([put('a', 'x', 1)], [{ kind: 'lease', lease: 1 }])],
+  };
   const entry = encodeStoreEntry({ expired: [9], batches: [{ author: 'ada', trusted: true, ...batch }] });
 
   test('stored bytes do not change', () => {
@@ -159,7 +180,8 @@ describe('formats', () => {
 
   test('damaged input is refused or decodes to what was sent', () => {
     const rng = createRng('damage');
-    const damage = (bytes: Uint8Array) => bytes.with(Math.floor(rng.next() * bytes.length), Math.floor(rng.next() * 256));
+    const damage = (bytes: Uint8Array) =>
+      bytes.with(Math.floor(rng.next() * bytes.length), Math.floor(rng.next() * 256));
     for (let round = 0; round < 2_000; round += 1) {
       const [state, bytes] = [new StoreState(), damage(encodeStoreMessage({ kind: 'write', batch }))];
       const message = decodeStoreMessage(bytes);

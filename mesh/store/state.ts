@@ -49,7 +49,10 @@ export interface StoreImage {
 /** The effect of a transaction before it is committed; undefined deletes the key. */
 type Draft = Map<string, Entry | undefined>;
 
-const TOO_MANY_LEASES: StoreError = { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.leasesMax} leases and expiring keys` };
+const TOO_MANY_LEASES: StoreError = {
+  code: STORE_ERRORS.quota,
+  text: `the store can hold ${LIMITS.leasesMax} leases and expiring keys`,
+};
 const EMPTY: StoreImage = { revision: 0, rules: [], leases: [], batches: [], entries: [] };
 
 /** Mutable. Callers must not modify the values that it returns. */
@@ -117,11 +120,20 @@ export class StoreState {
   }
 
   image(): StoreImage {
-    return { revision: this.#revision, rules: this.#rules, leases: [...this.#leases.values()], batches: [...this.#batches.values()], entries: this.list('') };
+    return {
+      revision: this.#revision,
+      rules: this.#rules,
+      leases: [...this.#leases.values()],
+      batches: [...this.#batches.values()],
+      entries: this.list(''),
+    };
   }
 
   /** Applies a committed entry. `memberOf` returns undefined for a node that is not a member at this point of the log. */
-  applyEntry({ expired, batches }: StoreEntry, memberOf: (id: string) => { readonly voter: boolean } | undefined): void {
+  applyEntry(
+    { expired, batches }: StoreEntry,
+    memberOf: (id: string) => { readonly voter: boolean } | undefined,
+  ): void {
     // Before the entry, so that a watcher that keeps up sees even a very large deletion.
     this.history.trim();
     for (const lease of expired) this.#endLease(lease);
@@ -129,7 +141,12 @@ export class StoreState {
       const member = memberOf(id);
       if (member === undefined || sequence !== this.nextSequence(id)) continue;
       const author = { id, trusted, voter: member.voter, approved: false };
-      this.#batches.set(id, { author: id, sequence, nonce, outcomes: mutations.map((bytes) => this.apply(bytes, author)) });
+      this.#batches.set(id, {
+        author: id,
+        sequence,
+        nonce,
+        outcomes: mutations.map((bytes) => this.apply(bytes, author)),
+      });
     }
   }
 
@@ -142,7 +159,9 @@ export class StoreState {
     if (mutation.kind === 'transaction') return this.#transact(mutation, author);
     if (mutation.kind === 'grant') return this.#grant(mutation.ttlMs, author.id);
     const holder = this.#leases.get(mutation.lease)?.holder ?? author.id;
-    return holder === author.id ? this.#endLease(mutation.lease) : { code: STORE_ERRORS.forbidden, text: `lease ${mutation.lease} belongs to another node` };
+    return holder === author.id
+      ? this.#endLease(mutation.lease)
+      : { code: STORE_ERRORS.forbidden, text: `lease ${mutation.lease} belongs to another node` };
   }
 
   #transact({ checks = [], writes, dryRun = false }: Transaction, author: Author): Outcome {
@@ -154,14 +173,21 @@ export class StoreState {
       if (write.kind === 'rule') rules = withRule(rules, write);
       else error ??= this.#stage(draft, write);
     }
-    if (rules !== this.#rules && !author.approved) return { code: STORE_ERRORS.forbidden, text: 'only an approved high-risk command can change a rule' };
-    if (rules.length > LIMITS.rulesMax) return { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.rulesMax} rules` };
+    if (rules !== this.#rules && !author.approved)
+      return { code: STORE_ERRORS.forbidden, text: 'only an approved high-risk command can change a rule' };
+    if (rules.length > LIMITS.rulesMax)
+      return { code: STORE_ERRORS.quota, text: `the store can hold ${LIMITS.rulesMax} rules` };
     for (const key of draft.keys()) error ??= checkWriter(this.#rules, key, author);
-    const expires = ttlOf(writes) !== undefined && [...draft.values()].some((entry) => entry?.lease === this.#revision + 1);
+    const expires =
+      ttlOf(writes) !== undefined && [...draft.values()].some((entry) => entry?.lease === this.#revision + 1);
     if (expires && this.#leases.size >= LIMITS.leasesMax) error ??= TOO_MANY_LEASES;
     error ??= this.#charge(draft, dryRun);
     if (error !== undefined) return error;
-    if (dryRun) return this.#result(true, [...draft].filter(([key, entry]) => entry === undefined && this.#entries.has(key)).length);
+    if (dryRun)
+      return this.#result(
+        true,
+        [...draft].filter(([key, entry]) => entry === undefined && this.#entries.has(key)).length,
+      );
     if (expires) this.#addLease(this.#revision + 1, '', ttlOf(writes) ?? 0);
     const result = this.#commit(draft, rules !== this.#rules, author.id);
     if (rules !== this.#rules) {
@@ -172,17 +198,26 @@ export class StoreState {
   }
 
   #holds(check: Check): boolean {
-    return check.kind === 'lease' ? this.#leases.has(check.lease) : (this.#entries.get(check.key)?.[check.kind] ?? 0) === check.equals;
+    return check.kind === 'lease'
+      ? this.#leases.has(check.lease)
+      : (this.#entries.get(check.key)?.[check.kind] ?? 0) === check.equals;
   }
 
   #stage(draft: Draft, write: Exclude<Write, { kind: 'rule' }>): StoreError | undefined {
     if (write.kind === 'put') {
       const { key, lease = 0 } = write;
-      if (lease !== 0 && !this.#leases.has(lease)) return { code: STORE_ERRORS.leaseEnded, text: `lease ${lease} has ended` };
+      if (lease !== 0 && !this.#leases.has(lease))
+        return { code: STORE_ERRORS.leaseEnded, text: `lease ${lease} has ended` };
       const revision = this.#revision + 1;
       const created = (draft.has(key) ? draft : this.#entries).get(key)?.created ?? revision;
       // A copy: a view would keep the whole log entry in memory.
-      draft.set(key, { key, value: new Uint8Array(write.value), revision, created, lease: write.ttlMs === undefined ? lease : revision });
+      draft.set(key, {
+        key,
+        value: new Uint8Array(write.value),
+        revision,
+        created,
+        lease: write.ttlMs === undefined ? lease : revision,
+      });
     } else if (write.kind === 'delete') draft.set(write.key, undefined);
     else {
       for (const key of draft.keys()) if (key.startsWith(write.prefix)) draft.set(key, undefined);
@@ -196,7 +231,9 @@ export class StoreState {
     let growth: Map<string, number> | undefined;
     for (const [key, entry] of draft) {
       const bytes = chargeOf(entry) - chargeOf(this.#entries.get(key));
-      if (bytes !== 0) for (const prefix of quotaPrefixes(this.#rules, key)) addTo((growth ??= new Map<string, number>()), prefix, bytes);
+      if (bytes !== 0)
+        for (const prefix of quotaPrefixes(this.#rules, key))
+          addTo((growth ??= new Map<string, number>()), prefix, bytes);
     }
     if (growth === undefined) return undefined;
     for (const [prefix, bytes] of growth) {
@@ -204,7 +241,10 @@ export class StoreState {
       const quota = quotaOf(this.#rules, prefix);
       if (bytes < 0 || used + bytes <= quota) continue;
       const what = prefix === '' ? 'the store' : `the prefix "${prefix}"`;
-      return { code: STORE_ERRORS.quota, text: `${what} uses ${used} of ${quota} bytes, and this write needs ${bytes} more` };
+      return {
+        code: STORE_ERRORS.quota,
+        text: `${what} uses ${used} of ${quota} bytes, and this write needs ${bytes} more`,
+      };
     }
     if (!dryRun) for (const [prefix, bytes] of growth) addTo(this.#usage, prefix, bytes);
     return undefined;
@@ -212,7 +252,8 @@ export class StoreState {
 
   #recount(): void {
     this.#usage.clear();
-    for (const entry of this.#entries.values()) for (const prefix of quotaPrefixes(this.#rules, entry.key)) addTo(this.#usage, prefix, chargeOf(entry));
+    for (const entry of this.#entries.values())
+      for (const prefix of quotaPrefixes(this.#rules, entry.key)) addTo(this.#usage, prefix, chargeOf(entry));
   }
 
   #commit(draft: Draft, changesMore: boolean, writer: string): Committed {

@@ -55,7 +55,13 @@ export interface Rule {
 /** One step of a transaction. */
 export type Write<Value = Uint8Array> =
   /** The key is deleted when `lease` ends, or after `ttlMs`. All puts of one transaction that have a `ttlMs` must have the same. */
-  | { readonly kind: 'put'; readonly key: string; readonly value: Value; readonly lease?: number; readonly ttlMs?: Millis }
+  | {
+      readonly kind: 'put';
+      readonly key: string;
+      readonly value: Value;
+      readonly lease?: number;
+      readonly ttlMs?: Millis;
+    }
   | { readonly kind: 'delete'; readonly key: string }
   | { readonly kind: 'delete-prefix'; readonly prefix: string }
   /** Needs approval. */

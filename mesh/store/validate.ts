@@ -24,7 +24,9 @@ export function validateMutation(mutation: Mutation): StoreError | undefined {
   if (mutation.kind === 'grant') {
     const { ttlMs } = mutation;
     if (Number.isInteger(ttlMs) && ttlMs >= LIMITS.leaseMsMin && ttlMs <= LIMITS.leaseMsMax) return undefined;
-    return invalid(`a time to live must be between ${LIMITS.leaseMsMin} and ${LIMITS.leaseMsMax} whole milliseconds, not ${ttlMs}`);
+    return invalid(
+      `a time to live must be between ${LIMITS.leaseMsMin} and ${LIMITS.leaseMsMax} whole milliseconds, not ${ttlMs}`,
+    );
   }
   const { checks = [], writes } = mutation;
   if (Math.max(checks.length, writes.length) > LIMITS.itemsMax)
@@ -46,7 +48,9 @@ export function ttlOf(writes: readonly Write[]): number | undefined {
 }
 
 function validateCheck(check: Check): StoreError | undefined {
-  return check.kind === 'lease' ? validateNumber('a lease id', check.lease) : (validateKey(check.key) ?? validateNumber('a revision', check.equals));
+  return check.kind === 'lease'
+    ? validateNumber('a lease id', check.lease)
+    : (validateKey(check.key) ?? validateNumber('a revision', check.equals));
 }
 
 function validateWrite(write: Write, ttlMs: number | undefined): StoreError | undefined {
@@ -54,7 +58,8 @@ function validateWrite(write: Write, ttlMs: number | undefined): StoreError | un
     case 'put':
       if (write.ttlMs !== undefined && (write.ttlMs !== ttlMs || (write.lease ?? 0) !== 0))
         return invalid('a transaction can have one time to live, and a key cannot have both that and a lease');
-      if (write.value.length > LIMITS.valueBytesMax) return tooLarge('the value', write.value.length, LIMITS.valueBytesMax);
+      if (write.value.length > LIMITS.valueBytesMax)
+        return tooLarge('the value', write.value.length, LIMITS.valueBytesMax);
       return validateKey(write.key) ?? validateNumber('a lease id', write.lease ?? 0);
     case 'delete':
       return validateKey(write.key);
@@ -74,5 +79,7 @@ function validateKey(key: string): StoreError | undefined {
 }
 
 function validateNumber(what: string, value: number): StoreError | undefined {
-  return Number.isSafeInteger(value) && value >= 0 ? undefined : invalid(`${what} must be a whole number of at least 0, not ${value}`);
+  return Number.isSafeInteger(value) && value >= 0
+    ? undefined
+    : invalid(`${what} must be a whole number of at least 0, not ${value}`);
 }

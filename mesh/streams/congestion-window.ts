@@ -31,7 +31,10 @@ export class CongestionWindow {
   }
 
   get segmentBytesMax(): number {
-    return Math.min(this.#frameBytes - HEADER_BYTES, Math.max(LIMITS.inFlightBytesMin / 2, Math.floor(this.#bytes / 4)));
+    return Math.min(
+      this.#frameBytes - HEADER_BYTES,
+      Math.max(LIMITS.inFlightBytesMin / 2, Math.floor(this.#bytes / 4)),
+    );
   }
 
   sent(bytes: number): void {
@@ -52,8 +55,10 @@ export class CongestionWindow {
     this.#noteSpeed(bytes / Math.max(rttMs, 1), now);
     // So little cannot queue on this link, so the delay comes from a busy processor. Smaller segments would only cost that more time.
     const harmless = Math.min(this.#bytes, (this.#speed * LIMITS.queueDelayMsMax) / 2);
-    if (delayMs > LIMITS.queueDelayMsMax) this.#bytes = Math.max(LIMITS.inFlightBytesMin, harmless, this.#bytes - bytes / 2);
-    else if (delayMs < LIMITS.queueDelayMsMax / 2 && this.#inFlight * 2 >= this.#bytes) this.#bytes = Math.min(LIMITS.inFlightBytesMax, this.#bytes + bytes);
+    if (delayMs > LIMITS.queueDelayMsMax)
+      this.#bytes = Math.max(LIMITS.inFlightBytesMin, harmless, this.#bytes - bytes / 2);
+    else if (delayMs < LIMITS.queueDelayMsMax / 2 && this.#inFlight * 2 >= this.#bytes)
+      this.#bytes = Math.min(LIMITS.inFlightBytesMax, this.#bytes + bytes);
     this.#inFlight -= bytes;
   }
 
@@ -77,7 +82,8 @@ export class CongestionWindow {
   /** The peer accepts no frame with `dataBytes` of data: use the next smaller frame size. */
   tooLarge(bytes: number, dataBytes: number): void {
     this.#inFlight -= bytes;
-    const smaller = dataBytes + HEADER_BYTES > PAYLOAD_BYTES_MAX_NEWCOMER ? PAYLOAD_BYTES_MAX_NEWCOMER : PAYLOAD_BYTES_MAX_STRANGER;
+    const smaller =
+      dataBytes + HEADER_BYTES > PAYLOAD_BYTES_MAX_NEWCOMER ? PAYLOAD_BYTES_MAX_NEWCOMER : PAYLOAD_BYTES_MAX_STRANGER;
     this.#frameBytes = Math.min(this.#frameBytes, smaller);
   }
 }

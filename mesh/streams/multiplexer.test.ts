@@ -47,7 +47,9 @@ describe('streams in the simulator', () => {
       const { client, server } = world.nodes;
       const runs = Array.from({ length: 1 + below(3) }, () => {
         const stream = client.open('server', 'echo', 0);
-        const sent = Array.from({ length: 1 + below(12) }, () => DATA.subarray(below(1_000)).subarray(0, below([2, 300, 20_000, 500_000][below(4)])));
+        const sent = Array.from({ length: 1 + below(12) }, () =>
+          DATA.subarray(below(1_000)).subarray(0, below([2, 300, 20_000, 500_000][below(4)])),
+        );
         for (const message of sent) client.write(stream, message);
         client.end(stream);
         return { stream, sent, got: [] };
@@ -55,7 +57,8 @@ describe('streams in the simulator', () => {
       const served = new Set();
       world.onChanged = (side, stream) =>
         world.after(below(30), () => {
-          if (side === 'client') for (let message; (message = client.read(stream));) runs[stream.id - 1].got.push(message);
+          if (side === 'client')
+            for (let message; (message = client.read(stream));) runs[stream.id - 1].got.push(message);
           else {
             served.add(stream);
             for (let message; (message = server.read(stream));) server.write(stream, message);
@@ -83,14 +86,17 @@ describe('streams in the simulator', () => {
     }
   }, 60_000);
 
-  it.each([1, 10, 100])('fill a link of %i Mbit/s in fair shares, and delay other traffic by less than 250 ms', (mbit) => {
-    const world = new StreamWorld({ bytesPerMs: mbit * 125, latencyMs: 3, frameBytes: 262_144 });
-    const { bytes } = flood(world, 3);
-    const ms = 300_000 / mbit;
-    world.run(ms);
-    for (const share of bytes) expect(share / (mbit * 125 * ms)).toBeGreaterThan(0.3);
-    expect(world.queueDelayMsMax).toBeLessThan(250);
-  });
+  it.each([1, 10, 100])(
+    'fill a link of %i Mbit/s in fair shares, and delay other traffic by less than 250 ms',
+    (mbit) => {
+      const world = new StreamWorld({ bytesPerMs: mbit * 125, latencyMs: 3, frameBytes: 262_144 });
+      const { bytes } = flood(world, 3);
+      const ms = 300_000 / mbit;
+      world.run(ms);
+      for (const share of bytes) expect(share / (mbit * 125 * ms)).toBeGreaterThan(0.3);
+      expect(world.queueDelayMsMax).toBeLessThan(250);
+    },
+  );
 
   it('bound the data held for a stalled reader, without blocking other streams', () => {
     const world = lan();
@@ -138,7 +144,14 @@ describe('streams in the simulator', () => {
     const rng = createRng('codec');
     const number = () => Math.floor(2 ** (rng.next() * 52));
     for (let round = 0; round < 300; round += 1) {
-      const segment = { stream: number(), kind: round % 5, offset: number(), received: number(), limit: number(), data: DATA.slice(0, round % 40) };
+      const segment = {
+        stream: number(),
+        kind: round % 5,
+        offset: number(),
+        received: number(),
+        limit: number(),
+        data: DATA.slice(0, round % 40),
+      };
       const writer = new RmpWriter();
       SEGMENT_CODEC.write(writer, segment);
       expect(SEGMENT_CODEC.read(new RmpReader(writer.copy()))).toEqual(segment);

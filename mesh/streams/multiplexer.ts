@@ -108,7 +108,12 @@ export class Multiplexer {
     const peer = this.#peers.get(from);
     let stream = (method === null ? peer?.opened : peer?.served)?.get(segment.stream);
     if (stream === undefined) {
-      if (method === null || segment.offset !== 0 || (segment.kind !== SEGMENT.PART && segment.kind !== SEGMENT.MESSAGE)) return 'unknown';
+      if (
+        method === null ||
+        segment.offset !== 0 ||
+        (segment.kind !== SEGMENT.PART && segment.kind !== SEGMENT.MESSAGE)
+      )
+        return 'unknown';
       if (this.#servedCount >= LIMITS.streamsMax || (peer?.served.size ?? 0) >= LIMITS.streamsPerPeerMax) return 'busy';
       stream = this.#add(from, method, segment.stream, false, now);
     }
@@ -167,7 +172,9 @@ export class Multiplexer {
         if (!peer.window.hasRoom) break;
         peer.ready.delete(stream);
         const wasFull = stream.outgoing.isFull;
-        const fragment = stream.outgoing.take(peer.window.segmentBytesMax) ?? (stream.isProbeDue || stream.incoming.isCreditDue ? CREDIT : undefined);
+        const fragment =
+          stream.outgoing.take(peer.window.segmentBytesMax) ??
+          (stream.isProbeDue || stream.incoming.isCreditDue ? CREDIT : undefined);
         if (fragment === undefined) continue;
         out.push(transmit(stream, peer, fragment, now));
         peer.ready.add(stream);
@@ -217,7 +224,14 @@ export class Multiplexer {
   #peer(aid: string, now: Millis): Peer {
     let peer = this.#peers.get(aid);
     if (peer === undefined) {
-      peer = { opened: new Map(), served: new Map(), ready: new Set(), window: new CongestionWindow(), retryAt: now, usedAt: now };
+      peer = {
+        opened: new Map(),
+        served: new Map(),
+        ready: new Set(),
+        window: new CongestionWindow(),
+        retryAt: now,
+        usedAt: now,
+      };
       this.#peers.set(aid, peer);
       this.#sweepAt = Math.min(this.#sweepAt, now + SWEEP_MS);
     }
@@ -257,7 +271,14 @@ export class Multiplexer {
 }
 
 function transmit(stream: StreamState, peer: Peer, { kind, offset, data }: Fragment, now: Millis): Transmission {
-  const segment = { stream: stream.id, kind, offset, received: stream.incoming.received, limit: stream.incoming.grant(), data };
+  const segment = {
+    stream: stream.id,
+    kind,
+    offset,
+    received: stream.incoming.received,
+    limit: stream.incoming.grant(),
+    data,
+  };
   stream.isProbeDue = false;
   peer.usedAt = now;
   peer.window.sent(costOf(segment));

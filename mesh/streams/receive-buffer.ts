@@ -58,7 +58,12 @@ export class ReceiveBuffer {
     if (kind === SEGMENT.END) this.#trailer = data;
     else {
       this.#messageBytes += data.length;
-      if (offset >= this.#granted || this.#messageBytes > LIMITS.messageBytesMax || (kind === SEGMENT.PART && data.length < PART_BYTES_MIN)) return false;
+      if (
+        offset >= this.#granted ||
+        this.#messageBytes > LIMITS.messageBytesMax ||
+        (kind === SEGMENT.PART && data.length < PART_BYTES_MIN)
+      )
+        return false;
       if (kind === SEGMENT.MESSAGE) this.#messageBytes = 0;
       // A small view would keep its whole frame in memory.
       this.#unread.push({ kind, offset, data: data.length * 2 < data.buffer.byteLength ? new Uint8Array(data) : data });
@@ -94,7 +99,10 @@ export class ReceiveBuffer {
   #grow(bytes: number): void {
     if (this.#isReleased || bytes < LIMITS.inFlightBytesMin / 2) return;
     // The emptier the pool, the smaller the windows, which leaves some credit for later streams.
-    const growth = Math.max(0, Math.min(2 * bytes, Math.min(LIMITS.creditBytesMax, Math.floor(this.#pool.free / 4)) - this.#window));
+    const growth = Math.max(
+      0,
+      Math.min(2 * bytes, Math.min(LIMITS.creditBytesMax, Math.floor(this.#pool.free / 4)) - this.#window),
+    );
     this.#window += growth;
     this.#pool.free -= growth;
   }

@@ -42,8 +42,21 @@ export const SEGMENT_CODEC: Shape<Segment> = {
     writer.raw(data);
   },
   read(reader) {
-    const [stream, kind, offset, received, limit] = [reader.uint(), reader.uint(SEGMENT.CANCEL), reader.uint(), reader.uint(), reader.uint()];
-    if (stream === undefined || kind === undefined || offset === undefined || received === undefined || limit === undefined) return undefined;
+    const [stream, kind, offset, received, limit] = [
+      reader.uint(),
+      reader.uint(SEGMENT.CANCEL),
+      reader.uint(),
+      reader.uint(),
+      reader.uint(),
+    ];
+    if (
+      stream === undefined ||
+      kind === undefined ||
+      offset === undefined ||
+      received === undefined ||
+      limit === undefined
+    )
+      return undefined;
     return { stream, kind, offset, received, limit, data: reader.rest() };
   },
 };

@@ -47,7 +47,11 @@ export class SendBuffer {
     if (message === undefined || (this.#next >= this.#limit && message.kind !== SEGMENT.END)) return undefined;
     const start = this.#next - message.offset;
     const isLast = message.data.length - start <= bytesMax;
-    const fragment = { kind: isLast ? message.kind : SEGMENT.PART, offset: this.#next, data: message.data.subarray(start, start + bytesMax) };
+    const fragment = {
+      kind: isLast ? message.kind : SEGMENT.PART,
+      offset: this.#next,
+      data: message.data.subarray(start, start + bytesMax),
+    };
     this.#next = endOf(fragment);
     if (isLast) this.#cursor += 1;
     return fragment;

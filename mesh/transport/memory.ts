@@ -4,7 +4,16 @@
  */
 import { Fault } from '#core/errors/fault.ts';
 import { WRITABLE_BYTES_HIGH } from './limits.ts';
-import type { Address, CloseReason, Connection, ConnectionEvents, DialEvents, Dialling, Listener, Transport } from './transport.ts';
+import type {
+  Address,
+  CloseReason,
+  Connection,
+  ConnectionEvents,
+  DialEvents,
+  Dialling,
+  Listener,
+  Transport,
+} from './transport.ts';
 
 type Accept = (connection: Connection) => void;
 
@@ -30,7 +39,10 @@ export function createMemoryNetwork(): MemoryNetwork {
     listen(address, accept): Promise<Listener> {
       const bound: Address = { host, port: address.port === 0 ? freePort() : address.port };
       const name = nameOf(bound);
-      if (listeners.has(name)) return Promise.reject(new Fault('RN-MESH-003', `port ${String(bound.port)} on ${host} cannot be opened: EADDRINUSE`));
+      if (listeners.has(name))
+        return Promise.reject(
+          new Fault('RN-MESH-003', `port ${String(bound.port)} on ${host} cannot be opened: EADDRINUSE`),
+        );
       listeners.set(name, accept);
       return Promise.resolve({
         address: bound,

@@ -47,7 +47,11 @@ export function describeFailure(result: ProbeResult): string | null {
 }
 
 /** Calls `done` once the connection is closed. */
-function readGreeting(connection: Connection, { greetingMs = 0, farewell }: ProbeOptions, done: (greeting: string) => void): void {
+function readGreeting(
+  connection: Connection,
+  { greetingMs = 0, farewell }: ProbeOptions,
+  done: (greeting: string) => void,
+): void {
   let greeting: string | undefined;
   let timer: NodeJS.Timeout | undefined;
   const leave = (text: string): void => {

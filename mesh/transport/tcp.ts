@@ -5,7 +5,16 @@ import { freeBuffer } from '#core/node/free-buffer.ts';
 import { connectOutgoing } from '#core/node/outgoing.ts';
 import { returnOnceSent } from '#core/node/send-buffers.ts';
 import { BACKLOG, WRITABLE_BYTES_HIGH, READ_SLICE_MS, RELEASED_BYTES_MIN } from './limits.ts';
-import type { Address, CloseReason, Connection, ConnectionEvents, DialEvents, Dialling, Listener, Transport } from './transport.ts';
+import type {
+  Address,
+  CloseReason,
+  Connection,
+  ConnectionEvents,
+  DialEvents,
+  Dialling,
+  Listener,
+  Transport,
+} from './transport.ts';
 
 /** The operating system's TCP; `from` is the address to dial from, the system's choice where absent. */
 export function createTcpTransport({ from }: { readonly from?: string } = {}): Transport {
@@ -20,7 +29,13 @@ function listenTcp(address: Address, accept: (connection: Connection) => void): 
   });
   return new Promise((resolve, reject) => {
     server.once('error', (error: Error & { code?: string }) => {
-      reject(new Fault('RN-MESH-003', `port ${String(address.port)} on ${address.host} cannot be opened: ${error.code ?? error.message}`, { cause: error }));
+      reject(
+        new Fault(
+          'RN-MESH-003',
+          `port ${String(address.port)} on ${address.host} cannot be opened: ${error.code ?? error.message}`,
+          { cause: error },
+        ),
+      );
     });
     server.listen({ host: address.host, port: address.port, backlog: BACKLOG }, () => {
       // After start-up an error can only concern one connection (out of descriptors); it must not end the process.
@@ -43,7 +58,12 @@ function closed(server: Server): Promise<void> {
 
 function dialTcp(address: Address, from: string | undefined, events: DialEvents): Dialling {
   if (from === undefined && isIP(address.host) === 0) return dialName(address, events);
-  const socket = connect({ host: address.host, port: address.port, noDelay: true, ...(from === undefined ? {} : { localAddress: from }) });
+  const socket = connect({
+    host: address.host,
+    port: address.port,
+    noDelay: true,
+    ...(from === undefined ? {} : { localAddress: from }),
+  });
   let settled = false;
   socket.once('error', (error: Error & { code?: string }) => {
     if (settled) return;

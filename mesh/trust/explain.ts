@@ -107,7 +107,10 @@ function permissionSentence(level: TrustLevel): string {
 function sentence(event: TrustEvent, before: TrustState, after: TrustState): string {
   switch (event.kind) {
     case 'credited': {
-      const idle = before.standing === 'frozen' || before.standing === 'convicted' ? ', which count for nothing while it is ' + before.standing : '';
+      const idle =
+        before.standing === 'frozen' || before.standing === 'convicted'
+          ? ', which count for nothing while it is ' + before.standing
+          : '';
       return `${event.slots} ${event.slots === 1 ? 'slot' : 'slots'} of ${spanText(event.slotMs)} with a fresh signed checkpoint and ${event.frames} counted ${event.frames === 1 ? 'frame' : 'frames'} each${idle}`;
     }
     case 'connected':
@@ -127,7 +130,10 @@ function breakSentence(event: Extract<TrustEvent, { kind: 'break' }>, before: Tr
   const debt = after.debtMicros - presentDebtMicros(before);
   const free = after.debtMicros === before.debtMicros && after.creditedSinceDebtMs === before.creditedSinceDebtMs;
   const { historyTenths, title } = BREAK_RULES[event.class];
-  const cost = [free ? 'no debt' : `debt +${round(debt / 1_000_000)}`, ...(historyTenths === 10 ? [] : [`credits ×0.${historyTenths}`])].join(', ');
+  const cost = [
+    free ? 'no debt' : `debt +${round(debt / 1_000_000)}`,
+    ...(historyTenths === 10 ? [] : [`credits ×0.${historyTenths}`]),
+  ].join(', ');
   return `break ${event.class}, ${event.why === '' ? title : event.why} (${cost})`;
 }
 

@@ -4,7 +4,14 @@
  * folded at once or slot by slot.
  */
 import type { Millis } from '#core/time/time.ts';
-import { BREAK_RULES, BREAK_WINDOW_MS, type BreakClass, type BreakStanding, DECLARED_LOSS_DEBT_MICROS_MAX, violationDebtMicros } from '#mesh/hcth/breaks.ts';
+import {
+  BREAK_RULES,
+  BREAK_WINDOW_MS,
+  type BreakClass,
+  type BreakStanding,
+  DECLARED_LOSS_DEBT_MICROS_MAX,
+  violationDebtMicros,
+} from '#mesh/hcth/breaks.ts';
 import { HCTH_LIMITS } from '#mesh/hcth/limits.ts';
 import type { TrustEvent } from './event.ts';
 import { decayed } from './exact-math.ts';
@@ -88,7 +95,10 @@ function credit(state: TrustState, slots: number, frames: number, slotMs: Millis
   return {
     ...state,
     elapsedMs,
-    lengthMilli: Math.min(LIMITS.capScales * profile.lengthScale * 1_000, lengthMilli + slots * Math.min(LIMITS.slotFramesMax, frames) * 1_000),
+    lengthMilli: Math.min(
+      LIMITS.capScales * profile.lengthScale * 1_000,
+      lengthMilli + slots * Math.min(LIMITS.slotFramesMax, frames) * 1_000,
+    ),
     timeMs: Math.min(LIMITS.capScales * profile.timeScaleMs, timeMs + counted),
     creditedSinceDebtMs: state.creditedSinceDebtMs + counted,
     absentMs: 0,
@@ -97,10 +107,18 @@ function credit(state: TrustState, slots: number, frames: number, slotMs: Millis
 
 function punish(state: TrustState, breakClass: BreakClass): TrustState {
   const rule = BREAK_RULES[breakClass];
-  const counted: TrustState = { ...state, counts: { ...state.counts, [breakClass]: (state.counts[breakClass] ?? 0) + 1 } };
+  const counted: TrustState = {
+    ...state,
+    counts: { ...state.counts, [breakClass]: (state.counts[breakClass] ?? 0) + 1 },
+  };
   const violations = breakClass === 'PV' ? nextInWindow(state.violations, state.elapsedMs) : state.violations;
   const losses = breakClass === 'B1' ? nextInWindow(state.losses, state.elapsedMs) : state.losses;
-  const debt = breakClass === 'PV' ? violationDebtMicros(violations.count) : breakClass === 'B1' ? lossDebtMicros(losses.count) : rule.debtMicros;
+  const debt =
+    breakClass === 'PV'
+      ? violationDebtMicros(violations.count)
+      : breakClass === 'B1'
+        ? lossDebtMicros(losses.count)
+        : rule.debtMicros;
   return {
     ...counted,
     lengthMilli: Math.floor((state.lengthMilli * rule.historyTenths) / 10),
@@ -137,7 +155,13 @@ export function presentDebtMicros(state: Pick<TrustState, 'debtMicros' | 'credit
 }
 
 /** ℓ and A now: decayed by the absence beyond its grace. */
-export function presentCredits(state: Pick<TrustState, 'lengthMilli' | 'timeMs' | 'absentMs'>): { readonly lengthMilli: number; readonly timeMs: Millis } {
+export function presentCredits(state: Pick<TrustState, 'lengthMilli' | 'timeMs' | 'absentMs'>): {
+  readonly lengthMilli: number;
+  readonly timeMs: Millis;
+} {
   const beyond = state.absentMs - LIMITS.absenceGraceMs;
-  return { lengthMilli: decayed(state.lengthMilli, beyond, LIMITS.absenceHalfLifeMs), timeMs: decayed(state.timeMs, beyond, LIMITS.absenceHalfLifeMs) };
+  return {
+    lengthMilli: decayed(state.lengthMilli, beyond, LIMITS.absenceHalfLifeMs),
+    timeMs: decayed(state.timeMs, beyond, LIMITS.absenceHalfLifeMs),
+  };
 }

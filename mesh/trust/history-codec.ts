@@ -24,7 +24,9 @@ const LINE_CHARACTERS_MAX = 64 + LIMITS.whyCharactersMax;
 export function eventLine(event: TrustEvent): string {
   switch (event.kind) {
     case 'credited':
-      return event.slotMs === LIMITS.slotMs ? `c ${event.slots} ${event.frames}` : `c ${event.slots} ${event.frames} ${event.slotMs}`;
+      return event.slotMs === LIMITS.slotMs
+        ? `c ${event.slots} ${event.frames}`
+        : `c ${event.slots} ${event.frames} ${event.slotMs}`;
     case 'connected':
       return `n ${event.ms}`;
     case 'absent':
@@ -63,7 +65,9 @@ export function parseEventLine(line: string): TrustEvent | undefined {
       return a === undefined || second !== '' ? undefined : { kind: letter === 'n' ? 'connected' : 'absent', ms: a };
     case 'b': {
       const breakClass = BREAK_CLASSES.find((candidate) => candidate === first);
-      return breakClass === undefined || b === undefined ? undefined : { kind: 'break', class: breakClass, at: b, why: rest.join(' ') };
+      return breakClass === undefined || b === undefined
+        ? undefined
+        : { kind: 'break', class: breakClass, at: b, why: rest.join(' ') };
     }
     case 's':
       return a === undefined || second !== '' ? undefined : { kind: 'settled', at: a };
@@ -145,7 +149,8 @@ function decodeWindow(outer: Fields, name: string): BreakWindow {
 function decodeCounts(outer: Fields): TrustState['counts'] {
   const fields = outer.nested('counts');
   const counts: Partial<Record<BreakClass, number>> = {};
-  for (const breakClass of BREAK_CLASSES) if (fields.has(breakClass)) counts[breakClass] = fields.integer(breakClass, 0, NUMBER_MAX);
+  for (const breakClass of BREAK_CLASSES)
+    if (fields.has(breakClass)) counts[breakClass] = fields.integer(breakClass, 0, NUMBER_MAX);
   outer.require(fields.sound, 'counts are malformed');
   return counts;
 }

@@ -42,7 +42,11 @@ const SUSPENDING_DEBT_MICROS = 250_000;
 export function unsettledBreak({ base, events }: TrustHistory): BreakClass | null {
   const newest = events.findLast(changesSuspension);
   if (newest !== undefined) return newest.kind === 'break' ? newest.class : null;
-  return SUSPENDING_BREAKS.find((name) => (base.counts[name] ?? 0) > 0 && presentDebtMicros(base) >= SUSPENDING_DEBT_MICROS) ?? null;
+  return (
+    SUSPENDING_BREAKS.find(
+      (name) => (base.counts[name] ?? 0) > 0 && presentDebtMicros(base) >= SUSPENDING_DEBT_MICROS,
+    ) ?? null
+  );
 }
 
 function changesSuspension(event: TrustEvent): boolean {
@@ -61,7 +65,12 @@ function foldEvents(base: TrustState, events: readonly TrustEvent[], profile: Tr
 }
 
 function mergedRun(last: TrustEvent, event: TrustEvent): TrustEvent | undefined {
-  if (last.kind === 'credited' && event.kind === 'credited' && last.frames === event.frames && last.slotMs === event.slotMs)
+  if (
+    last.kind === 'credited' &&
+    event.kind === 'credited' &&
+    last.frames === event.frames &&
+    last.slotMs === event.slotMs
+  )
     return { ...last, slots: last.slots + event.slots };
   if (last.kind === 'connected' && event.kind === 'connected') return { kind: 'connected', ms: last.ms + event.ms };
   if (last.kind === 'absent' && event.kind === 'absent') return { kind: 'absent', ms: last.ms + event.ms };

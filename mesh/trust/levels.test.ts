@@ -10,7 +10,9 @@ import { thetaEffective } from './young-mesh.ts';
 
 describe('trust levels', () => {
   test('T-14: a level is reached at its threshold and kept down to 0.05 below it', () => {
-    expect([0, 499, 500, 2_999, 3_000, 5_999, 6_000, 8_499, 8_500, 10_000].map(bareLevel)).toEqual([0, 0, 1, 1, 2, 2, 3, 3, 4, 4]);
+    expect([0, 499, 500, 2_999, 3_000, 5_999, 6_000, 8_499, 8_500, 10_000].map(bareLevel)).toEqual([
+      0, 0, 1, 1, 2, 2, 3, 3, 4, 4,
+    ]);
     expect(nextLevel(2, 2_999, 'clear')).toBe(2);
     expect(nextLevel(2, 2_500, 'clear')).toBe(2);
     expect(nextLevel(2, 2_499, 'clear')).toBe(1);
@@ -68,7 +70,8 @@ describe('trust levels', () => {
       [1_000, 32 << 20],
       [1_000, 32 << 20],
     ]);
-    const from = (action: Parameters<typeof permits>[1]): number => TRUST_LEVELS.findIndex((level) => permits(level, action));
+    const from = (action: Parameters<typeof permits>[1]): number =>
+      TRUST_LEVELS.findIndex((level) => permits(level, action));
     expect([
       from('heartbeat'),
       from('see-names'),

@@ -18,7 +18,13 @@ export const LEVEL_ONE_KEPT: Score = 250;
 export const TRUST_LEVELS: readonly TrustLevel[] = [0, 1, 2, 3, 4];
 
 /** What the levels are called. */
-export const LEVEL_NAMES: readonly [string, string, string, string, string] = ['stranger', 'newcomer', 'member', 'trusted', 'core'];
+export const LEVEL_NAMES: readonly [string, string, string, string, string] = [
+  'stranger',
+  'newcomer',
+  'member',
+  'trusted',
+  'core',
+];
 
 /** The level that a score gives by itself. */
 export function bareLevel(score: Score): TrustLevel {
@@ -28,11 +34,16 @@ export function bareLevel(score: Score): TrustLevel {
 }
 
 /** The level after the score has changed. */
-export function nextLevel(present: TrustLevel, score: Score, standing: 'clear' | 'frozen' | 'contested' | 'convicted'): TrustLevel {
+export function nextLevel(
+  present: TrustLevel,
+  score: Score,
+  standing: 'clear' | 'frozen' | 'contested' | 'convicted',
+): TrustLevel {
   const bare = bareLevel(score);
   if (bare >= present || standing !== 'clear') return bare;
   let level = bare;
-  for (const candidate of TRUST_LEVELS) if (candidate <= present && candidate > level && score >= keptFrom(candidate)) level = candidate;
+  for (const candidate of TRUST_LEVELS)
+    if (candidate <= present && candidate > level && score >= keptFrom(candidate)) level = candidate;
   return level;
 }
 

@@ -37,11 +37,26 @@ export interface LevelPermissions {
 
 const T0: readonly TrustAction[] = ['heartbeat', 'status', 'see-own-entry'];
 const T1: readonly TrustAction[] = [...T0, 'see-names', 'receive-test-jobs', 'gossip-proofs', 'call-read-only'];
-const T2: readonly TrustAction[] = [...T1, 'see-membership', 'receive-workloads', 'gossip', 'call-standard', 'receive-secrets', 'request-high-risk', 'learner'];
+const T2: readonly TrustAction[] = [
+  ...T1,
+  'see-membership',
+  'receive-workloads',
+  'gossip',
+  'call-standard',
+  'receive-secrets',
+  'request-high-risk',
+  'learner',
+];
 const T3: readonly TrustAction[] = [...T2, 'accuse', 'voter', 'approve'];
 const T4: readonly TrustAction[] = [...T3, 'gateway', 'sign-images'];
 
-export const LEVEL_PERMISSIONS: readonly [LevelPermissions, LevelPermissions, LevelPermissions, LevelPermissions, LevelPermissions] = [
+export const LEVEL_PERMISSIONS: readonly [
+  LevelPermissions,
+  LevelPermissions,
+  LevelPermissions,
+  LevelPermissions,
+  LevelPermissions,
+] = [
   { level: 0, framesPerSecondMax: 6, bytesPerSecondMax: 8_192, actions: T0 },
   { level: 1, framesPerSecondMax: 20, bytesPerSecondMax: 262_144, actions: T1 },
   { level: 2, framesPerSecondMax: 200, bytesPerSecondMax: 4_194_304, actions: T2 },
@@ -57,6 +72,9 @@ export function permits(level: TrustLevel, action: TrustAction): boolean {
 }
 
 /** Approve, admit, revoke: T4 always; below it a voter whose score reaches θ_eff of the mesh's age (young-mesh.ts). */
-export function mayApprove(peer: { readonly level: TrustLevel; readonly score: Score; readonly voter: boolean }, thetaEffective: Score): boolean {
+export function mayApprove(
+  peer: { readonly level: TrustLevel; readonly score: Score; readonly voter: boolean },
+  thetaEffective: Score,
+): boolean {
   return peer.level === 4 || (peer.voter && peer.score >= thetaEffective);
 }

@@ -26,7 +26,9 @@ function after(events: readonly TrustEvent[], history: TrustHistory = NEW_HISTOR
   return trust;
 }
 
-const anySlots = fc.tuple(fc.integer({ min: 1, max: 3_000 }), fc.nat({ max: 8 })).map(([count, frames]) => slots(count, frames));
+const anySlots = fc
+  .tuple(fc.integer({ min: 1, max: 3_000 }), fc.nat({ max: 8 }))
+  .map(([count, frames]) => slots(count, frames));
 const anyBreak = fc.constantFrom<BreakClass>('B0', 'B1', 'PV', 'B2', 'B3', 'B4', 'SELF', 'SENT').map(broken);
 const anyEvent = fc.oneof(
   { weight: 5, arbitrary: anySlots },
@@ -51,7 +53,8 @@ function linked(minutes: number, eachMinute: (meter: SlotMeter, minute: number) 
 
 describe('properties of trust', () => {
   test('T-1: it starts at exactly 0, whoever asks', () => {
-    for (const profile of Object.values(TRUST_PROFILES)) expect([new PeerTrust(profile).score, new PeerTrust(profile).level]).toEqual([0, 0]);
+    for (const profile of Object.values(TRUST_PROFILES))
+      expect([new PeerTrust(profile).score, new PeerTrust(profile).level]).toEqual([0, 0]);
   });
 
   test('T-3: a flooder of 10⁶ frames a minute has 0.012 after ten minutes, exactly like everybody else', () => {
@@ -105,12 +108,15 @@ describe('properties of trust', () => {
   test('T-7: absence never raises it, costs nothing for seven days, then only falls, halving the credits in 30 days', () => {
     fc.assert(
       fc.property(anyPast, fc.nat({ max: 400 * DAY }), fc.nat({ max: 400 * DAY }), (past, short, more) => {
-        const [here, away, longer] = [[], [short], [short, more]].map((spans) => after([...past, ...spans.map((ms): TrustEvent => ({ kind: 'absent', ms }))]));
+        const [here, away, longer] = [[], [short], [short, more]].map((spans) =>
+          after([...past, ...spans.map((ms): TrustEvent => ({ kind: 'absent', ms }))]),
+        );
         expect(away!.score).toBeLessThanOrEqual(here!.score);
         expect(longer!.score).toBeLessThanOrEqual(away!.score);
       }),
     );
-    const days = (ms: number): { lengthCredit: number; timeCreditMs: number } => after([slots(1_440), { kind: 'absent', ms }]).reading();
+    const days = (ms: number): { lengthCredit: number; timeCreditMs: number } =>
+      after([slots(1_440), { kind: 'absent', ms }]).reading();
     expect(days(7 * DAY).timeCreditMs).toBe(DAY);
     expect(days(37 * DAY)).toMatchObject({ timeCreditMs: DAY / 2, lengthCredit: (1_440 * 8) / 2 });
     expect(days(67 * DAY).timeCreditMs).toBe(DAY / 4);

@@ -6,15 +6,28 @@ import { TRUST_PROFILES } from './profiles.ts';
 import { hasAccess, permittedActions, type RightsBasis, rightsFrom } from './rights.ts';
 import { ADMISSION_KINDS, GRANTS } from '#mesh/wire/access-names.ts';
 
-const VERIFIED: RightsBasis = { admission: 'verified', grants: GRANTS, policy: 'admission', suspended: null, level: 0, earnedLevel: 0, levelMax: 4 };
-const held = (basis: Partial<RightsBasis>) => Object.entries(rightsFrom({ ...VERIFIED, ...basis })).flatMap(([right, has]) => (has ? [right] : []));
+const VERIFIED: RightsBasis = {
+  admission: 'verified',
+  grants: GRANTS,
+  policy: 'admission',
+  suspended: null,
+  level: 0,
+  earnedLevel: 0,
+  levelMax: 4,
+};
+const held = (basis: Partial<RightsBasis>) =>
+  Object.entries(rightsFrom({ ...VERIFIED, ...basis })).flatMap(([right, has]) => (has ? [right] : []));
 
 it('admission never takes away what a trust level permits, and the strict policy adds nothing to it', () => {
   for (const admission of ADMISSION_KINDS)
     for (const level of TRUST_LEVELS) {
       const basis = { ...VERIFIED, admission, level, earnedLevel: level };
-      expect(permittedActions(rightsFrom(basis), level)).toEqual(expect.arrayContaining([...LEVEL_PERMISSIONS[level].actions]));
-      expect(permittedActions(rightsFrom({ ...basis, policy: 'strict' }), level)).toEqual(LEVEL_PERMISSIONS[level].actions);
+      expect(permittedActions(rightsFrom(basis), level)).toEqual(
+        expect.arrayContaining([...LEVEL_PERMISSIONS[level].actions]),
+      );
+      expect(permittedActions(rightsFrom({ ...basis, policy: 'strict' }), level)).toEqual(
+        LEVEL_PERMISSIONS[level].actions,
+      );
     }
 });
 
@@ -27,7 +40,11 @@ it('role and suspension limit what the owner gave', () => {
 it('a vote gives site access but no sensitive data', () => {
   expect(held({ grants: [], level: 2 })).toEqual(['read', 'host', 'work', 'fullSpeed']);
   const rights = rightsFrom({ ...VERIFIED, admission: 'unattended' });
-  expect([hasAccess(rights, 'site', true), hasAccess(rights, 'site', false), hasAccess(rights, 'work', true)]).toEqual([true, false, false]);
+  expect([hasAccess(rights, 'site', true), hasAccess(rights, 'site', false), hasAccess(rights, 'work', true)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });
 
 it.each([
@@ -38,14 +55,19 @@ it.each([
   ['SELF', 'chain-break'],
   ['B4', 'identity-conflict'],
   ['SENT', 'quarantine'],
-] as const)('a break of class %s suspends as %s, through compaction and a restart, until it is settled', (breakClass, cause) => {
-  const trust = new PeerTrust(TRUST_PROFILES.home);
-  trust.record({ kind: 'break', class: breakClass, at: 0, why: '' });
-  expect(trust.suspension).toBe(cause);
-  for (let flap = 0; flap < 600; flap += 1) trust.record({ kind: flap % 2 === 0 ? 'absent' : 'connected', ms: 60_000 });
-  const restarted = new PeerTrust(trust.profile, trust.history);
-  expect(restarted.suspension).toBe(cause);
-  restarted.record({ kind: 'settled', at: 0 });
-  for (let flap = 0; flap < 1_200; flap += 1) restarted.record({ kind: flap % 2 === 0 ? 'absent' : 'connected', ms: 60_000 });
-  expect(restarted.suspension).toBeNull();
-});
+] as const)(
+  'a break of class %s suspends as %s, through compaction and a restart, until it is settled',
+  (breakClass, cause) => {
+    const trust = new PeerTrust(TRUST_PROFILES.home);
+    trust.record({ kind: 'break', class: breakClass, at: 0, why: '' });
+    expect(trust.suspension).toBe(cause);
+    for (let flap = 0; flap < 600; flap += 1)
+      trust.record({ kind: flap % 2 === 0 ? 'absent' : 'connected', ms: 60_000 });
+    const restarted = new PeerTrust(trust.profile, trust.history);
+    expect(restarted.suspension).toBe(cause);
+    restarted.record({ kind: 'settled', at: 0 });
+    for (let flap = 0; flap < 1_200; flap += 1)
+      restarted.record({ kind: flap % 2 === 0 ? 'absent' : 'connected', ms: 60_000 });
+    expect(restarted.suspension).toBeNull();
+  },
+);

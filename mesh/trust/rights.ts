@@ -45,12 +45,22 @@ const ADMISSION_LEVELS: Readonly<Record<AdmissionKind, { readonly calls: TrustLe
   unattended: { calls: 0, hosts: 0 },
 };
 
-export function rightsFrom({ admission, grants, policy, suspended, level, earnedLevel, levelMax: roleMax, isRestricted }: RightsBasis): Rights {
+export function rightsFrom({
+  admission,
+  grants,
+  policy,
+  suspended,
+  level,
+  earnedLevel,
+  levelMax: roleMax,
+  isRestricted,
+}: RightsBasis): Rights {
   const levelMax = isRestricted === true ? 0 : roleMax;
   const isOwnerHeard = policy === 'admission' && suspended === null;
   const given = ADMISSION_LEVELS[isOwnerHeard ? admission : 'unattended'];
   const calls = Math.min(levelMax, Math.max(level, given.calls));
-  const receives = (grant: Grant): boolean => levelMax >= 2 && suspended === null && (earnedLevel >= 2 || (isOwnerHeard && grants.includes(grant)));
+  const receives = (grant: Grant): boolean =>
+    levelMax >= 2 && suspended === null && (earnedLevel >= 2 || (isOwnerHeard && grants.includes(grant)));
   return {
     read: calls >= 1,
     host: Math.min(levelMax, Math.max(level, given.hosts)) >= 2,
@@ -101,8 +111,10 @@ export function remedyFor(
     case 'quarantine':
       return `it is suspended after ${suspended === 'quarantine' ? 'a quarantine' : 'a break in its history'}; read \`robonet trust ${name}\`, then run \`robonet identity settle ${name} --restored\``;
     case null:
-      if (levelMax === 1) return 'it is an observer; run `robonet leave` on it and join again with a token from `robonet invite --role member`';
-      if (policy === 'strict') return 'the strict policy ties rights to trust; wait until it reaches T2, or run `robonet policy rights admission`';
+      if (levelMax === 1)
+        return 'it is an observer; run `robonet leave` on it and join again with a token from `robonet invite --role member`';
+      if (policy === 'strict')
+        return 'the strict policy ties rights to trust; wait until it reaches T2, or run `robonet policy rights admission`';
       return `it ${admission === 'invited' ? 'joined with an invitation' : 'was admitted unattended'}; run \`robonet node verify ${name}\` on a verified member`;
   }
 }

@@ -56,15 +56,19 @@ describe('the trust score', () => {
   test('T-1: it starts at exactly 0 and stays within 0 and 1, whatever happens', () => {
     expect(new PeerTrust(home).score).toBe(0);
     fc.assert(
-      fc.property(fc.array(anyEvent, { maxLength: 40 }), fc.constantFrom(home, lab, TRUST_PROFILES.fleet), (events, profile) => {
-        const trust = new PeerTrust(profile);
-        for (const event of events) {
-          trust.record(event);
-          expect(trust.score).toBeGreaterThanOrEqual(0);
-          expect(trust.score).toBeLessThanOrEqual(10_000);
-          expect(Number.isInteger(trust.score)).toBe(true);
-        }
-      }),
+      fc.property(
+        fc.array(anyEvent, { maxLength: 40 }),
+        fc.constantFrom(home, lab, TRUST_PROFILES.fleet),
+        (events, profile) => {
+          const trust = new PeerTrust(profile);
+          for (const event of events) {
+            trust.record(event);
+            expect(trust.score).toBeGreaterThanOrEqual(0);
+            expect(trust.score).toBeLessThanOrEqual(10_000);
+            expect(Number.isInteger(trust.score)).toBe(true);
+          }
+        },
+      ),
     );
   });
 
@@ -87,7 +91,8 @@ describe('the trust score', () => {
       expect(scored(slots(minutes))).toBe(perfectScore(minutes * MINUTE, home));
     }
     // The laboratory's curve is the same with hours read as minutes.
-    for (const hours of [1, 5, 14, 24, 48]) expect(Math.abs(perfectScore(hours * MINUTE, lab) - perfectScore(hours * HOUR, home))).toBeLessThan(200);
+    for (const hours of [1, 5, 14, 24, 48])
+      expect(Math.abs(perfectScore(hours * MINUTE, lab) - perfectScore(hours * HOUR, home))).toBeLessThan(200);
   });
 
   test('T-3: frames beyond eight in a slot earn nothing, so volume cannot buy trust', () => {
@@ -151,7 +156,9 @@ describe('the trust score', () => {
     const gone = scored(base, { kind: 'absent', ms: 37 * DAY });
     expect(gone).toBe(Math.floor(10_000 * (1 - Math.exp(-2))));
     // Coming back keeps what was lost, and begins a new grace.
-    expect(Math.abs(scored(base, { kind: 'absent', ms: 37 * DAY }, slots(1), { kind: 'absent', ms: 6 * DAY }) - gone)).toBeLessThan(10);
+    expect(
+      Math.abs(scored(base, { kind: 'absent', ms: 37 * DAY }, slots(1), { kind: 'absent', ms: 6 * DAY }) - gone),
+    ).toBeLessThan(10);
   });
 
   test('T-11: a contested identity scores at most 0.29, a frozen one earns nothing, a convicted one is at 0 for ever', () => {
@@ -159,7 +166,9 @@ describe('the trust score', () => {
     expect(scored(base, broken('B4'))).toBe(2_900);
     expect(scored(base, broken('B4'), { kind: 'settled', at: 0 })).toBe(scored(base));
     expect(scored(base, broken('B3'), slots(1_000))).toBe(scored(base, broken('B3')));
-    expect(scored(base, broken('B3'), { kind: 'settled', at: 0 }, slots(1_000))).toBeGreaterThan(scored(base, broken('B3')));
+    expect(scored(base, broken('B3'), { kind: 'settled', at: 0 }, slots(1_000))).toBeGreaterThan(
+      scored(base, broken('B3')),
+    );
     expect(scored(base, broken('B5'), { kind: 'settled', at: 0 }, slots(10_000))).toBe(0);
   });
 
@@ -196,10 +205,15 @@ describe('the trust score', () => {
 
   test('T-20: restarting, reconnecting or staying away never raises it', () => {
     fc.assert(
-      fc.property(fc.array(anyEvent, { maxLength: 20 }), fc.constantFrom('B0' as const, 'B1' as const), fc.nat({ max: 60 * DAY }), (past, how, awayMs) => {
-        const events: TrustEvent[] = [...past, broken(how), { kind: 'absent', ms: awayMs }];
-        expect(scored(...events)).toBeLessThanOrEqual(scored(...past));
-      }),
+      fc.property(
+        fc.array(anyEvent, { maxLength: 20 }),
+        fc.constantFrom('B0' as const, 'B1' as const),
+        fc.nat({ max: 60 * DAY }),
+        (past, how, awayMs) => {
+          const events: TrustEvent[] = [...past, broken(how), { kind: 'absent', ms: awayMs }];
+          expect(scored(...events)).toBeLessThanOrEqual(scored(...past));
+        },
+      ),
     );
   });
 
@@ -212,7 +226,8 @@ describe('the trust score', () => {
         for (const event of events) {
           whole.record(event);
           state = applyEvent(state, event, home);
-          if (event.kind === 'credited') for (let index = 0; index < event.slots; index += 1) single.record({ ...event, slots: 1 });
+          if (event.kind === 'credited')
+            for (let index = 0; index < event.slots; index += 1) single.record({ ...event, slots: 1 });
           else single.record(event);
         }
         expect(single.history).toEqual(whole.history);
@@ -230,7 +245,10 @@ describe('the trust score', () => {
     const endless = new PeerTrust(home);
     let state = NEW_HISTORY.base;
     for (let index = 0; index < 2_000; index += 1) {
-      const event: TrustEvent = index % 50 === 49 ? ({ ...broken('PV'), why: 'x'.repeat(500) } as TrustEvent) : slots(1 + (index % 3), index % 9);
+      const event: TrustEvent =
+        index % 50 === 49
+          ? ({ ...broken('PV'), why: 'x'.repeat(500) } as TrustEvent)
+          : slots(1 + (index % 3), index % 9);
       history = appendEvent(history, event, home);
       endless.record(event);
       state = applyEvent(state, event, home);
@@ -273,7 +291,12 @@ describe('the trust score', () => {
     for (const { name, profile, events, score, level, standing } of vectors.scores) {
       const parsed = parseEventLines(events);
       const trust = new PeerTrust(TRUST_PROFILES[profile as 'home'], { base: NEW_HISTORY.base, events: parsed! });
-      expect({ name, score: trust.score, level: trust.level, standing: trust.standing }).toEqual({ name, score, level, standing });
+      expect({ name, score: trust.score, level: trust.level, standing: trust.standing }).toEqual({
+        name,
+        score,
+        level,
+        standing,
+      });
     }
   });
 

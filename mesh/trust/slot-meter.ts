@@ -69,7 +69,13 @@ export class SlotMeter {
   }
 
   #settle(): TrustEvent {
-    if (this.#fresh && !this.#broken) return { kind: 'credited', slots: 1, frames: Math.min(LIMITS.slotFramesMax, this.#frames), slotMs: LIMITS.slotMs };
+    if (this.#fresh && !this.#broken)
+      return {
+        kind: 'credited',
+        slots: 1,
+        frames: Math.min(LIMITS.slotFramesMax, this.#frames),
+        slotMs: LIMITS.slotMs,
+      };
     return { kind: this.#linkedInSlot ? 'connected' : 'absent', ms: LIMITS.slotMs };
   }
 }

@@ -98,7 +98,10 @@ export class FrameReader {
     if (version !== undefined && version !== FRAME_VERSION)
       return refused('FRAME_VERSION', `frame version ${String(version)} instead of ${String(FRAME_VERSION)}`);
     if (length !== undefined && length > this.payloadBytesMax) {
-      return refused('FRAME_SIZE', `a payload of ${String(length)} bytes exceeds the limit of ${String(this.payloadBytesMax)}`);
+      return refused(
+        'FRAME_SIZE',
+        `a payload of ${String(length)} bytes exceeds the limit of ${String(this.payloadBytesMax)}`,
+      );
     }
     return undefined;
   }
@@ -135,7 +138,8 @@ export class FrameReader {
     if (total > this.#heldBytes) this.#hold(total - this.#heldBytes);
     const isLarge = total > REUSED_BYTES_MIN;
     // Copy a small frame out of a large buffer.
-    const bytes = isLarge || this.#held.length <= REUSED_BYTES_MIN ? this.#held.subarray(0, total) : this.#held.slice(0, total);
+    const bytes =
+      isLarge || this.#held.length <= REUSED_BYTES_MIN ? this.#held.subarray(0, total) : this.#held.slice(0, total);
     const rest = this.#held.subarray(total, this.#heldBytes);
     if (isLarge && this.#held.length <= REUSED_BYTES_MAX) this.#spent = this.#held;
     this.#held = rest.length === 0 ? EMPTY : rest.slice();
@@ -165,7 +169,9 @@ export class FrameReader {
 }
 
 function uint32At(bytes: Uint8Array, at: number): number {
-  return (((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)) >>> 0;
+  return (
+    (((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)) >>> 0
+  );
 }
 
 const EMPTY = new Uint8Array(0);

@@ -28,33 +28,60 @@ function readAll(stream: Uint8Array, sizes: readonly number[], limit = LIMIT): (
 }
 
 describe('the reader', () => {
-  test.each(frames.accepted.map((vector) => [vector.rule, vector.name, vector] as const))('%s %s', (_rule, _name, vector) => {
-    const [frame] = readAll(bytes(vector.hex), [vector.hex.length]);
-    if (frame?.kind !== 'frame') throw new Error(frame?.why ?? 'no frame');
-    const { type, flags, channel, sequence } = frame;
-    expect({ type, flags, channel, sequence, payload: `h'${hex(frame.payload)}'` }).toEqual(vector.value);
-    expect(hex(encodeFrame(checksum, frame, frame.payload))).toBe(vector.hex);
-  });
+  test.each(frames.accepted.map((vector) => [vector.rule, vector.name, vector] as const))(
+    '%s %s',
+    (_rule, _name, vector) => {
+      const [frame] = readAll(bytes(vector.hex), [vector.hex.length]);
+      if (frame?.kind !== 'frame') throw new Error(frame?.why ?? 'no frame');
+      const { type, flags, channel, sequence } = frame;
+      expect({ type, flags, channel, sequence, payload: `h'${hex(frame.payload)}'` }).toEqual(vector.value);
+      expect(hex(encodeFrame(checksum, frame, frame.payload))).toBe(vector.hex);
+    },
+  );
 
-  test.each(frames.refused.map((vector) => [vector.rule, vector.name, vector] as const))('%s refused: %s', (_rule, _name, vector) => {
-    for (const size of [1, 7, vector.hex.length]) expect(readAll(bytes(vector.hex), [size]).at(-1)).toMatchObject({ kind: 'refused', code: vector.error });
-  });
+  test.each(frames.refused.map((vector) => [vector.rule, vector.name, vector] as const))(
+    '%s refused: %s',
+    (_rule, _name, vector) => {
+      for (const size of [1, 7, vector.hex.length])
+        expect(readAll(bytes(vector.hex), [size]).at(-1)).toMatchObject({ kind: 'refused', code: vector.error });
+    },
+  );
 
   test('W-3 any stream of frames, cut anywhere, gives the same frames', () => {
-    const frame = fc.record({ type: fc.nat(255), flags: fc.nat(3), channel: fc.nat(5), sequence: fc.nat(2 ** 40), payload: fc.uint8Array({ maxLength: 80 }) });
+    const frame = fc.record({
+      type: fc.nat(255),
+      flags: fc.nat(3),
+      channel: fc.nat(5),
+      sequence: fc.nat(2 ** 40),
+      payload: fc.uint8Array({ maxLength: 80 }),
+    });
     fc.assert(
-      fc.property(fc.array(frame, { maxLength: 12 }), fc.array(fc.integer({ min: 1, max: 120 }), { minLength: 1, maxLength: 5 }), (sent, sizes) => {
-        const stream = concat(...sent.map((item) => encodeFrame(checksum, item, item.payload)));
-        const got = readAll(stream, sizes).map((item) =>
-          item.kind === 'frame' ? `${String(item.type)} ${String(item.flags)} ${String(item.sequence)} ${hex(item.payload)}` : item.why,
-        );
-        expect(got).toEqual(sent.map((item) => `${String(item.type)} ${String(item.flags)} ${String(item.sequence)} ${hex(item.payload)}`));
-      }),
+      fc.property(
+        fc.array(frame, { maxLength: 12 }),
+        fc.array(fc.integer({ min: 1, max: 120 }), { minLength: 1, maxLength: 5 }),
+        (sent, sizes) => {
+          const stream = concat(...sent.map((item) => encodeFrame(checksum, item, item.payload)));
+          const got = readAll(stream, sizes).map((item) =>
+            item.kind === 'frame'
+              ? `${String(item.type)} ${String(item.flags)} ${String(item.sequence)} ${hex(item.payload)}`
+              : item.why,
+          );
+          expect(got).toEqual(
+            sent.map(
+              (item) => `${String(item.type)} ${String(item.flags)} ${String(item.sequence)} ${hex(item.payload)}`,
+            ),
+          );
+        },
+      ),
     );
   });
 
   test('W-3 frames stay what they were while later bytes are read', () => {
-    const stream = concat(...[1, 2, 3].map((sequence) => encodeFrame(checksum, { type: 0x10, flags: 0, channel: 0, sequence }, Uint8Array.of(sequence))));
+    const stream = concat(
+      ...[1, 2, 3].map((sequence) =>
+        encodeFrame(checksum, { type: 0x10, flags: 0, channel: 0, sequence }, Uint8Array.of(sequence)),
+      ),
+    );
     const got = readAll(stream, [5]);
     expect(got.map((frame) => (frame.kind === 'frame' ? hex(frame.payload) : ''))).toEqual(['01', '02', '03']);
   });
@@ -62,7 +89,13 @@ describe('the reader', () => {
   test('W-3 a large frame is whole until the next one is asked for, and small ones around it stay what they were', () => {
     const sizes = [10, 5_000, 20, 9_000, 4_000, 30, 7_000];
     const stream = concat(
-      ...sizes.map((size, index) => encodeFrame(checksum, { type: 0x10, flags: 0, channel: 0, sequence: index }, new Uint8Array(size).fill(index + 1))),
+      ...sizes.map((size, index) =>
+        encodeFrame(
+          checksum,
+          { type: 0x10, flags: 0, channel: 0, sequence: index },
+          new Uint8Array(size).fill(index + 1),
+        ),
+      ),
     );
     for (const piece of [3_000, 4_096, 7_001]) {
       const reader = new FrameReader(checksum, 10_000);
@@ -125,15 +158,21 @@ describe('the reader', () => {
 });
 
 describe('header checks behind authentication', () => {
-  test.each(frames.headers.map((vector) => [vector.rule, vector.name, vector] as const))('%s refused: %s', (_rule, _name, vector) => {
-    const [frame] = readAll(bytes(vector.hex), [1_000]);
-    if (frame?.kind !== 'frame') throw new Error('the reader refused it already');
-    expect(checkHeader(frame, 1)).toMatchObject({ kind: 'refused', code: vector.error });
-  });
+  test.each(frames.headers.map((vector) => [vector.rule, vector.name, vector] as const))(
+    '%s refused: %s',
+    (_rule, _name, vector) => {
+      const [frame] = readAll(bytes(vector.hex), [1_000]);
+      if (frame?.kind !== 'frame') throw new Error('the reader refused it already');
+      expect(checkHeader(frame, 1)).toMatchObject({ kind: 'refused', code: vector.error });
+    },
+  );
 
   test('W-8 a known and an ignorable type with the expected sequence pass', () => {
     for (const type of [0x10, 0x80, 0xff]) {
-      const [frame] = readAll(encodeFrame(checksum, { type, flags: 3, channel: 5, sequence: 7 }, new Uint8Array(0)), [100]);
+      const [frame] = readAll(
+        encodeFrame(checksum, { type, flags: 3, channel: 5, sequence: 7 }, new Uint8Array(0)),
+        [100],
+      );
       expect(frame?.kind === 'frame' && checkHeader(frame, 7)).toBeUndefined();
     }
   });

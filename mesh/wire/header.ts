@@ -80,10 +80,14 @@ export function encodeFrame(checksum: Checksum, fields: FrameFields, payload: Ui
  * all is well; a refusal is a protocol violation by the authenticated peer.
  */
 export function checkHeader(frame: Frame, sequenceExpected: number): Refused | undefined {
-  if (!isPermittedType(frame.type)) return refused('FRAME_TYPE', `message type ${messageTypeName(frame.type)} is not known in version 1`);
-  if ((frame.flags & ~FLAGS_KNOWN) !== 0) return refused('FRAME_FLAGS', `flags 0x${frame.flags.toString(16)} have reserved bits set`);
-  if (frame.reserved !== 0) return refused('FRAME_FLAGS', `the reserved field is ${String(frame.reserved)} instead of 0`);
-  if (frame.channel > CHANNEL_MAX) return refused('FRAME_FLAGS', `channel ${String(frame.channel)} is above ${String(CHANNEL_MAX)}`);
+  if (!isPermittedType(frame.type))
+    return refused('FRAME_TYPE', `message type ${messageTypeName(frame.type)} is not known in version 1`);
+  if ((frame.flags & ~FLAGS_KNOWN) !== 0)
+    return refused('FRAME_FLAGS', `flags 0x${frame.flags.toString(16)} have reserved bits set`);
+  if (frame.reserved !== 0)
+    return refused('FRAME_FLAGS', `the reserved field is ${String(frame.reserved)} instead of 0`);
+  if (frame.channel > CHANNEL_MAX)
+    return refused('FRAME_FLAGS', `channel ${String(frame.channel)} is above ${String(CHANNEL_MAX)}`);
   if (frame.sequence !== sequenceExpected) {
     return refused('SEQ', `sequence number ${String(frame.sequence)} instead of ${String(sequenceExpected)}`);
   }

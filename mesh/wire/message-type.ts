@@ -55,7 +55,10 @@ export const FLAGS_KNOWN = FLAG.ENC | FLAG.BATCH;
 
 const names = new Map<number, string>(Object.entries(MESSAGE_TYPE).map(([name, type]) => [type, name]));
 /** A lookup table, because this is checked for every message. */
-const permitted: readonly boolean[] = Array.from({ length: 0x100 }, (_, type) => type >= MESSAGE_TYPE_IGNORABLE_MIN || names.has(type));
+const permitted: readonly boolean[] = Array.from(
+  { length: 0x100 },
+  (_, type) => type >= MESSAGE_TYPE_IGNORABLE_MIN || names.has(type),
+);
 
 /** Whether a type may appear in a frame at all: known, or ignorable. */
 export function isPermittedType(type: number): boolean {

@@ -91,7 +91,11 @@ export interface Accept {
   readonly verdict: ResumeVerdict;
   /** Only from the responder, which learns the initiator's identity after sending its handshake payload. */
   readonly resume: ResumeBlock | null;
-  readonly limits: { readonly payloadBytesMax: number; readonly framesPerSecond: number; readonly bytesPerSecond: number };
+  readonly limits: {
+    readonly payloadBytesMax: number;
+    readonly framesPerSecond: number;
+    readonly bytesPerSecond: number;
+  };
   /** Genesis and signed membership record for a joiner; opaque here. */
   readonly proof: Uint8Array | null;
 }

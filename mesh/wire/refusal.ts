@@ -11,11 +11,13 @@ const texts = {
   FRAME_CRC: 'the frame was corrupted in transit (checksum mismatch); the nodes reconnect without a penalty',
   FRAME_SIZE: 'the frame exceeds the current size limit for this peer',
   FRAME_FLAGS: 'reserved bits of the frame header are set',
-  AEAD_FAIL: 'a frame has a valid checksum but fails authentication: the traffic was tampered with, or the session keys are out of sync',
+  AEAD_FAIL:
+    'a frame has a valid checksum but fails authentication: the traffic was tampered with, or the session keys are out of sync',
   SEQ: 'the peer skipped or repeated a sequence number inside an authenticated session',
   HS_TIMEOUT: 'the handshake was not completed in time',
   HS_FAIL: 'the handshake could not be verified; the two ends disagree on the keys or the transcript',
-  VERSION_FLOOR: 'the two agents have no protocol version in common, or one offers an older version than before; upgrade the older agent first',
+  VERSION_FLOOR:
+    'the two agents have no protocol version in common, or one offers an older version than before; upgrade the older agent first',
   MESH_MISMATCH: 'the peer belongs to another mesh',
   TOKEN_BAD: 'the invitation belongs to another mesh, or its secret is wrong',
   TOKEN_EXPIRED: 'the invitation has expired; make a new one with "robonet invite"',

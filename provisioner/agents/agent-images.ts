@@ -44,7 +44,8 @@ const chunkBytes = 262_144;
 export function findAgentImages(folder: string | null, programPath: string = process.execPath): AgentImages {
   if (folder !== null) {
     const found = fromFolder(folder);
-    if (found.available.length === 0) throw new Fault('RN-PROV-026', `${folder} contains no agent (looked for ${arches.map(fileName).join(', ')})`);
+    if (found.available.length === 0)
+      throw new Fault('RN-PROV-026', `${folder} contains no agent (looked for ${arches.map(fileName).join(', ')})`);
     return found;
   }
   const embedded = fromAssets();
@@ -102,7 +103,8 @@ function imagesOf(where: string, source: Source): AgentImages {
 async function describe(arch: AgentArch, where: string, source: Source): Promise<AgentImage> {
   const gzipBytes = source.size(fileName(arch)) ?? 0;
   const entry = indexEntry(arch, source);
-  if (entry !== undefined && entry.gzipBytes === gzipBytes) return { arch, bytes: entry.bytes, gzipBytes, sha256: entry.sha256 };
+  if (entry !== undefined && entry.gzipBytes === gzipBytes)
+    return { arch, bytes: entry.bytes, gzipBytes, sha256: entry.sha256 };
   const hash = createHash('sha256');
   let bytes = 0;
   try {
@@ -113,9 +115,13 @@ async function describe(arch: AgentArch, where: string, source: Source): Promise
       }
     });
   } catch (error) {
-    throw new Fault('RN-PROV-026', `${fileName(arch)} (${where}) cannot be unpacked: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    });
+    throw new Fault(
+      'RN-PROV-026',
+      `${fileName(arch)} (${where}) cannot be unpacked: ${error instanceof Error ? error.message : String(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
   return { arch, bytes, gzipBytes, sha256: hash.digest('hex') };
 }
@@ -142,5 +148,6 @@ function parseIndex(text: string): unknown {
 }
 
 function* slices(bytes: Uint8Array): Generator<Buffer> {
-  for (let at = 0; at < bytes.length; at += chunkBytes) yield Buffer.from(bytes.buffer, bytes.byteOffset + at, Math.min(chunkBytes, bytes.length - at));
+  for (let at = 0; at < bytes.length; at += chunkBytes)
+    yield Buffer.from(bytes.buffer, bytes.byteOffset + at, Math.min(chunkBytes, bytes.length - at));
 }

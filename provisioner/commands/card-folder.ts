@@ -14,9 +14,15 @@ import { seedsOf } from './card-seeds.ts';
 import { findSponsor } from './colonize.ts';
 import { makeRunContext } from './run-context.ts';
 
-export async function personaliseFolder(folder: string, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function personaliseFolder(
+  folder: string,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
   if (invocation.texts('name').length > 1 || (invocation.text('write') ?? invocation.text('out')) !== undefined)
-    throw new Fault('RN-CLI-001', `${folder} is a single card and is changed in place`, { next: 'Give at most one --name, and leave out --write and --out.' });
+    throw new Fault('RN-CLI-001', `${folder} is a single card and is changed in place`, {
+      next: 'Give at most one --name, and leave out --write and --out.',
+    });
   const { output } = context;
   const tools = makeRunContext(invocation, context);
   const partition = await mountedPartition(folder);
@@ -44,7 +50,8 @@ export async function personaliseFolder(folder: string, invocation: Invocation, 
     });
     if (replaced !== null) await revokeReplaced(replaced, { invocation, context, sponsor });
     output.line(`${name}: ${folder} is ready; eject the card, put it into the board and switch it on`);
-    if (plan.needsAgent) output.note('this takes effect at the first boot; for a card that has booted before, use `provision HOST`');
+    if (plan.needsAgent)
+      output.note('this takes effect at the first boot; for a card that has booted before, use `provision HOST`');
     output.document('cards', { cards: [{ name, place: folder, ...admission }] });
     return EXIT.ok;
   } finally {

@@ -40,12 +40,20 @@ export async function withInvitation(
     meshName: mesh,
     token,
     tokenId,
-  } = await member.invite(cardLabel(plan.machine, plan.name), context.signal, invocation.number('expires') ?? INVITATION_MS_DEFAULT);
+  } = await member.invite(
+    cardLabel(plan.machine, plan.name),
+    context.signal,
+    invocation.number('expires') ?? INVITATION_MS_DEFAULT,
+  );
   try {
     await write({ ...plan, seed: { ...plan.seed, mesh, invitation: token } });
   } catch (error) {
     const isRevoked = await member.revoke(tokenId);
-    context.output.note(isRevoked ? `its invitation ${tokenId} is revoked` : `its invitation is still open: robonet invite revoke ${tokenId}`);
+    context.output.note(
+      isRevoked
+        ? `its invitation ${tokenId} is revoked`
+        : `its invitation is still open: robonet invite revoke ${tokenId}`,
+    );
     throw error;
   }
   return { mesh, tokenId };

@@ -11,7 +11,10 @@ import { seedText } from '#provisioner/seed/seed-text.ts';
 
 export const seedOptions: readonly OptionSpec[] = [
   { flags: '--name <name>', text: 'name of the board; repeat it to make several cards', repeatable: true },
-  { flags: '--wifi <network>', text: 'Wi-Fi network name; prompts for the password unless --wifi-password-file is given' },
+  {
+    flags: '--wifi <network>',
+    text: 'Wi-Fi network name; prompts for the password unless --wifi-password-file is given',
+  },
   { flags: '--wifi-password-file <file>', text: 'read the Wi-Fi password from the first line of this file' },
   { flags: '--wifi-country <code>', text: 'two-letter country code for the radio, such as DE' },
   { flags: '--ssh-key <file>', text: 'public key that may log in over SSH; without one, SSH stays off' },
@@ -21,13 +24,18 @@ export const seedOptions: readonly OptionSpec[] = [
 ];
 
 /** One seed per name, or one unnamed seed. Each is validated with the reader that the board uses. */
-export async function seedsOf(invocation: Invocation, asker: Asker, output: VerbContext['output']): Promise<readonly Seed[]> {
+export async function seedsOf(
+  invocation: Invocation,
+  asker: Asker,
+  output: VerbContext['output'],
+): Promise<readonly Seed[]> {
   const file = invocation.text('seed');
   const given = file === undefined ? {} : readSeedFile(file, output);
   const wanted: Seed = { ...given, ...(await wifiOf(invocation, asker)), ...keyOf(invocation), ...plainOf(invocation) };
   if (invocation.text('wifi') !== undefined && wanted.wifi?.password === undefined)
     output.note('warning: no Wi-Fi password was given, so the board looks for an open network');
-  if (/^\s|\s$/.test(wanted.wifi?.password ?? '')) output.note('warning: the Wi-Fi password begins or ends with a space, which is kept as part of it');
+  if (/^\s|\s$/.test(wanted.wifi?.password ?? ''))
+    output.note('warning: the Wi-Fi password begins or ends with a space, which is kept as part of it');
   const names = invocation.texts('name');
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined) throw new Fault('RN-PROV-077', `two boards have the name ${twice}`);
@@ -44,9 +52,14 @@ async function wifiOf(invocation: Invocation, asker: Asker): Promise<Pick<Seed, 
   if (network === undefined) return {};
   const country = invocation.text('wifiCountry')?.toUpperCase();
   if (country === undefined)
-    throw new Fault('RN-CLI-001', '--wifi needs --wifi-country', { next: 'Add the country the board will be in, for example --wifi-country DE.' });
+    throw new Fault('RN-CLI-001', '--wifi needs --wifi-country', {
+      next: 'Add the country the board will be in, for example --wifi-country DE.',
+    });
   const file = invocation.text('wifiPasswordFile');
-  const password = file === undefined ? await asker.secret(`password of the Wi-Fi ${network} (empty for an open one)`) : wifiPassword(file);
+  const password =
+    file === undefined
+      ? await asker.secret(`password of the Wi-Fi ${network} (empty for an open one)`)
+      : wifiPassword(file);
   return { wifi: { country, network, ...(password === null || password === '' ? {} : { password }) } };
 }
 
@@ -64,7 +77,9 @@ function keyOf(invocation: Invocation): Pick<Seed, 'ssh_key'> {
   if (file === undefined) return {};
   const text = textOf(file, 'the SSH key');
   if (text.includes('PRIVATE KEY'))
-    throw new Fault('RN-PROV-077', `${file} is a private key and must not be put on a card`, { next: `Use the public key: ${file}.pub` });
+    throw new Fault('RN-PROV-077', `${file} is a private key and must not be put on a card`, {
+      next: `Use the public key: ${file}.pub`,
+    });
   return { ssh_key: splitLines(text).filter((line) => line.trim() !== '' && !line.startsWith('#')) };
 }
 

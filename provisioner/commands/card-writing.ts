@@ -25,23 +25,38 @@ export const TOO_SMALL = 'the card is too small';
 export async function writeCard(
   path: string,
   bytes: number,
-  { invocation, context, asker, live }: Pick<RunContext, 'asker' | 'live'> & { readonly invocation: Invocation; readonly context: VerbContext },
+  {
+    invocation,
+    context,
+    asker,
+    live,
+  }: Pick<RunContext, 'asker' | 'live'> & { readonly invocation: Invocation; readonly context: VerbContext },
 ): Promise<(disk: string) => Promise<void>> {
   const [device] = readDevices(await useTool([...lsblkWords, path]));
   if (device === undefined) throw new Fault('RN-PROV-074', `there is no disk ${path}`);
   const why = whyNotDevice(device, bytes, invocation.flag('fixedDisk'));
-  if (why !== null) throw new Fault('RN-PROV-074', why, why === whyNotDevice(device, 0, invocation.flag('fixedDisk')) ? {} : { cause: TOO_SMALL });
+  if (why !== null)
+    throw new Fault(
+      'RN-PROV-074',
+      why,
+      why === whyNotDevice(device, 0, invocation.flag('fixedDisk')) ? {} : { cause: TOO_SMALL },
+    );
   const about = printable(describeDevice(device));
   context.output.note(`${device.path}: ${about}. Everything on it will be erased.`);
   const typed = invocation.text('confirm') ?? (await asker.text(`Type ${device.path} to continue`, ''));
   if (typed !== device.path)
-    throw new Fault('RN-PROV-074', typed === null ? `erasing ${device.path} was not confirmed` : `"${printable(typed)}" is not ${device.path}`, {
-      next: `Type the device at the prompt, or add --confirm ${device.path} in a script.`,
-    });
+    throw new Fault(
+      'RN-PROV-074',
+      typed === null ? `erasing ${device.path} was not confirmed` : `"${printable(typed)}" is not ${device.path}`,
+      {
+        next: `Type the device at the prompt, or add --confirm ${device.path} in a script.`,
+      },
+    );
   let told = '';
   const progress = (what: 'writing' | 'checking', done: number, all: number): void => {
     const percent = Math.floor((done / all) * 100);
-    if (live.enabled) live.show([`${what} ${device.path}: ${String(percent)} %, ${formatBytes(done)} of ${formatBytes(all)}`]);
+    if (live.enabled)
+      live.show([`${what} ${device.path}: ${String(percent)} %, ${formatBytes(done)} of ${formatBytes(all)}`]);
     const step = `${what} ${String(Math.floor(percent / STEP_PERCENT) * STEP_PERCENT)} %`;
     if (!live.enabled && step !== told) context.output.note(step);
     told = step;

@@ -28,10 +28,19 @@ const TOLD: ReadonlySet<string> = new Set<FaultCode>(['RN-PROV-072', 'RN-PROV-07
 
 /** The options of `--personalise`. */
 export const cardOptions: readonly OptionSpec[] = [
-  { flags: '--personalise <image>', text: 'an image file, or the mounted boot folder of a card: roboNet, or Raspberry Pi OS from November 2025 on' },
+  {
+    flags: '--personalise <image>',
+    text: 'an image file, or the mounted boot folder of a card: roboNet, or Raspberry Pi OS from November 2025 on',
+  },
   ...seedOptions,
   viaOption,
-  { flags: '--expires <duration>', text: 'how long the invitations are valid', parse: parseDuration, default: INVITATION_MS_DEFAULT, defaultText: '7d' },
+  {
+    flags: '--expires <duration>',
+    text: 'how long the invitations are valid',
+    parse: parseDuration,
+    default: INVITATION_MS_DEFAULT,
+    defaultText: '7d',
+  },
   ...writeOptions,
 ];
 
@@ -48,7 +57,8 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   const { output, signal } = context;
   const image = invocation.text('personalise') ?? '';
   // On Windows, `E:` alone means the working directory of that drive.
-  if (existsSync(image) && (await stat(image)).isDirectory()) return personaliseFolder(resolve(image.replace(/^[a-z]:$/i, '$&/')), invocation, context);
+  if (existsSync(image) && (await stat(image)).isDirectory())
+    return personaliseFolder(resolve(image.replace(/^[a-z]:$/i, '$&/')), invocation, context);
   // A user's mistake is not reported to the mesh.
   await expectImage(image);
   if (process.platform !== 'linux')
@@ -63,10 +73,14 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
       next: 'Write one card after the other, or leave out --write.',
     });
   const folder = resolve(invocation.text('out') ?? '.');
-  const placeOf = ({ name }: Seed): string => device ?? join(folder, `${basename(image).replace(/\.img(\.\w+)?$/, '')}-${name ?? 'card'}.img`);
+  const placeOf = ({ name }: Seed): string =>
+    device ?? join(folder, `${basename(image).replace(/\.img(\.\w+)?$/, '')}-${name ?? 'card'}.img`);
   if (invocation.flag('dryRun')) {
     const invited = seeds.filter(needsInvitation).map(({ name }) => `create an invitation for ${name ?? 'this card'}`);
-    const would = [...invited, ...seeds.map((seed) => (device === undefined ? `write ${placeOf(seed)}` : `erase ${device} and write the card`))];
+    const would = [
+      ...invited,
+      ...seeds.map((seed) => (device === undefined ? `write ${placeOf(seed)}` : `erase ${device} and write the card`)),
+    ];
     sayWould(context, ...would);
     return EXIT.ok;
   }
@@ -75,7 +89,14 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
   const kept: Session[] = [];
   let sponsor: Promise<Sponsor> | null = null;
   const master = join(work, 'master.img');
-  const runContext: CardContext = { ...tools, invocation, context, work, master, sponsor: () => (sponsor ??= findSponsor(invocation, context, tools, kept)) };
+  const runContext: CardContext = {
+    ...tools,
+    invocation,
+    context,
+    work,
+    master,
+    sponsor: () => (sponsor ??= findSponsor(invocation, context, tools, kept)),
+  };
   const cards: object[] = [];
   try {
     output.note(`unpacking ${basename(image)}`);
@@ -84,7 +105,8 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
     output.document('cards', { cards });
     return EXIT.ok;
   } catch (error) {
-    if (isFault(error) && (TOLD.has(error.code) || error.cause === TOO_SMALL)) await tellMesh(seeds.slice(cards.length), error, runContext);
+    if (isFault(error) && (TOLD.has(error.code) || error.cause === TOO_SMALL))
+      await tellMesh(seeds.slice(cards.length), error, runContext);
     throw error;
   } finally {
     tools.live.clear();
@@ -94,14 +116,20 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
 }
 
 /** Tells the mesh why these boards will not join. If no member is reachable, that is noted, and the original fault is still the result. */
-async function tellMesh(seeds: readonly Seed[], { message, code }: Fault, { sponsor, context, live }: CardContext): Promise<void> {
+async function tellMesh(
+  seeds: readonly Seed[],
+  { message, code }: Fault,
+  { sponsor, context, live }: CardContext,
+): Promise<void> {
   live.clear();
   const boards = `${seeds[0]?.name ?? 'a board'}${seeds.length > 1 ? ` and ${String(seeds.length - 1)} more` : ''}`;
   try {
     const member = await sponsor();
     const isTold = await member.cardFailed(`no card was made for ${boards}: ${message} (${code})`);
     context.output.note(
-      isTold ? 'the failure was reported to the mesh: `robonet events`' : `the failure was not reported to the mesh: ${member.where} did not accept the report`,
+      isTold
+        ? 'the failure was reported to the mesh: `robonet events`'
+        : `the failure was not reported to the mesh: ${member.where} did not accept the report`,
     );
   } catch (error) {
     if (!isFault(error)) throw error;
@@ -123,6 +151,10 @@ async function makeCard(plain: Seed, place: string, runContext: CardContext): Pr
     if (write === null) await rename(disk, place);
     else await write(disk);
   });
-  context.output.line(isWritten ? `${name}: ${place} is written and verified; put it into the board and switch it on` : `${name}: ${place}`);
+  context.output.line(
+    isWritten
+      ? `${name}: ${place} is written and verified; put it into the board and switch it on`
+      : `${name}: ${place}`,
+  );
   return { name, place, ...admission };
 }

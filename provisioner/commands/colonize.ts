@@ -28,7 +28,12 @@ import type { RunContext } from './run-context.ts';
 const parallelDefault = 10;
 
 /** Colonize, print the recap, return the exit code. */
-export async function colonize(hosts: readonly NamedHost[], invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
+export async function colonize(
+  hosts: readonly NamedHost[],
+  invocation: Invocation,
+  context: VerbContext,
+  runContext: RunContext,
+): Promise<ExitCode> {
   const { output } = context;
   const images = findAgentImages(invocation.text('agents') ?? null);
   const fleet = hosts.map((host) => runContext.reach.bind(host));
@@ -42,7 +47,10 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
     escrow,
     podman: invocation.flag('podman'),
     dryRun,
-    upgrader: rollingUpgrader(async (question) => invocation.flag('upgrade') || (!dryRun && (await runContext.asker.confirm(question))), dryRun),
+    upgrader: rollingUpgrader(
+      async (question) => invocation.flag('upgrade') || (!dryRun && (await runContext.asker.confirm(question))),
+      dryRun,
+    ),
     replacer: createReplacer(invocation.flag('replace'), (question) => runContext.asker.confirm(question), dryRun),
     report: (host, news) => screen.news(host, news),
     signal: context.signal,
@@ -73,9 +81,12 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
       if (founder.root !== null) sponsor = await Sponsor.at(founder.root, { address: founder.address });
       else if (rest.length > 0) {
         const cause =
-          outcome.kind === 'failed' ? `the first host could not create the mesh: ${outcome.fault.message}` : `the mesh "${found}" does not exist yet`;
+          outcome.kind === 'failed'
+            ? `the first host could not create the mesh: ${outcome.fault.message}`
+            : `the mesh "${found}" does not exist yet`;
         outcomes.push(...(dryRun && outcome.kind !== 'failed' ? [] : rest.map((host) => notStarted(host, cause))));
-        if (dryRun && outcome.kind !== 'failed') output.note(`the other ${rest.length} hosts would then join "${found}"`);
+        if (dryRun && outcome.kind !== 'failed')
+          output.note(`the other ${rest.length} hosts would then join "${found}"`);
         rest = [];
       }
     }
@@ -87,18 +98,32 @@ export async function colonize(hosts: readonly NamedHost[], invocation: Invocati
       return outcome;
     });
     outcomes.push(...settled);
-    if (found !== null && sponsor !== null && !dryRun) saved = addContext(context.env, { id: sponsor.meshId, name: sponsor.meshName }, await sponsor.members());
+    if (found !== null && sponsor !== null && !dryRun)
+      saved = addContext(context.env, { id: sponsor.meshId, name: sponsor.meshName }, await sponsor.members());
   } finally {
     screen.close();
     for (const session of kept) await session.close();
   }
   if (saved !== undefined)
-    output.note(printable(`Saved the mesh as the context ${saved}. Operate it from here with \`robonet status\`; \`robonet context\` lists your meshes.`));
-  return finish(outcomes, { dryRun, mesh: sponsor === null ? null : { id: sponsor.meshId, name: sponsor.meshName, sponsor: sponsor.where } }, context);
+    output.note(
+      printable(
+        `Saved the mesh as the context ${saved}. Operate it from here with \`robonet status\`; \`robonet context\` lists your meshes.`,
+      ),
+    );
+  return finish(
+    outcomes,
+    { dryRun, mesh: sponsor === null ? null : { id: sponsor.meshId, name: sponsor.meshName, sponsor: sponsor.where } },
+    context,
+  );
 }
 
 /** Take the colonization of hosts back, in parallel as well. */
-export async function undo(hosts: readonly NamedHost[], invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
+export async function undo(
+  hosts: readonly NamedHost[],
+  invocation: Invocation,
+  context: VerbContext,
+  runContext: RunContext,
+): Promise<ExitCode> {
   const fleet = hosts.map((host) => runContext.reach.bind(host));
   const screen = new FleetScreen(context.output, runContext.live, fleet);
   const dryRun = invocation.flag('dryRun');
@@ -106,7 +131,11 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
   let outcomes: readonly HostOutcome[] = [];
   try {
     outcomes = await undoFleet(fleet, parallelOf(invocation), async (host) => {
-      const outcome = await undoHost(host, { ...common, report: (about, news) => screen.news(about, news), signal: context.signal });
+      const outcome = await undoHost(host, {
+        ...common,
+        report: (about, news) => screen.news(about, news),
+        signal: context.signal,
+      });
       screen.ended(outcome);
       return outcome;
     });
@@ -116,7 +145,10 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
   for (const outcome of outcomes) {
     if (outcome.kind === 'undo-planned') {
       const leaving = outcome.leaves === null ? '' : `leave the mesh ${printable(outcome.leaves)}, `;
-      context.output.line(`${printable(outcome.label)}: would ${leaving}remove the service and`, ...outcome.paths.map((path) => `  remove ${printable(path)}`));
+      context.output.line(
+        `${printable(outcome.label)}: would ${leaving}remove the service and`,
+        ...outcome.paths.map((path) => `  remove ${printable(path)}`),
+      );
     }
     if (outcome.kind === 'undone') context.output.note(`${printable(outcome.label)}: kept: ${outcome.left.join(', ')}`);
   }
@@ -124,9 +156,17 @@ export async function undo(hosts: readonly NamedHost[], invocation: Invocation, 
 }
 
 /** The member that makes the invitations: named by `--via`, or the one that `robonet` reaches from this machine. */
-export async function findSponsor(invocation: Invocation, context: VerbContext, runContext: RunContext, kept: Session[]): Promise<Sponsor> {
+export async function findSponsor(
+  invocation: Invocation,
+  context: VerbContext,
+  runContext: RunContext,
+  kept: Session[],
+): Promise<Sponsor> {
   const via = invocation.text('via');
-  if (via === undefined) return await Sponsor.at(sessionHere(), { known: readContexts(context.env).contexts.flatMap(({ members }) => members) });
+  if (via === undefined)
+    return await Sponsor.at(sessionHere(), {
+      known: readContexts(context.env).contexts.flatMap(({ members }) => members),
+    });
   const host = runContext.reach.bind(hostOf(via));
   const session = await host.connect(context.signal);
   kept.push(session);
@@ -141,7 +181,13 @@ export function parallelOf(invocation: Invocation): number {
 }
 
 function notStarted(host: FleetHost, why: string, code: 'RN-PROV-022' | 'RN-PROV-031' = 'RN-PROV-022'): HostOutcome {
-  return { label: host.label, address: null, seconds: 0, kind: 'failed', fault: new Fault(code, `${host.label} was not changed: ${why}`) };
+  return {
+    label: host.label,
+    address: null,
+    seconds: 0,
+    kind: 'failed',
+    fault: new Fault(code, `${host.label} was not changed: ${why}`),
+  };
 }
 
 function finish(
@@ -157,7 +203,9 @@ function finish(
       output.line(`${outcome.label}: ${outcome.steps.length} steps`);
       for (const [index, step] of outcome.steps.entries()) {
         const back = describeUndo(step);
-        output.line(`  ${String(index + 1).padStart(2)}. ${describeStep(step)}${back === null ? '' : `  [undo: ${back}]`}`);
+        output.line(
+          `  ${String(index + 1).padStart(2)}. ${describeStep(step)}${back === null ? '' : `  [undo: ${back}]`}`,
+        );
         if (output.verbose) output.line(...shellLines(step, outcome.label).map((line) => `      $ ${line}`));
       }
     }

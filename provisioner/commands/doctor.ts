@@ -34,14 +34,22 @@ export async function doctor(invocation: Invocation, context: VerbContext): Prom
   ];
   const paint = context.output.palette;
   const mark = { ok: paint.good('ok     '), note: paint.dim('note   '), problem: paint.bad('problem') };
-  context.output.line(...findings.map(({ subject, state, text }) => `${mark[state]}  ${subject === 'sponsor' ? 'mesh' : subject}: ${text}`));
+  context.output.line(
+    ...findings.map(
+      ({ subject, state, text }) => `${mark[state]}  ${subject === 'sponsor' ? 'mesh' : subject}: ${text}`,
+    ),
+  );
   context.output.document('doctor', { findings });
   return findings.some((finding) => finding.state === 'problem') ? EXIT.failed : EXIT.ok;
 }
 
 async function network(): Promise<readonly Finding[]> {
   const verdicts = await localInterfaces();
-  const rows = verdicts.map((verdict): Finding => ({ subject: `interface ${verdict.name}`, state: verdict.used ? 'ok' : 'note', text: verdict.text }));
+  const rows = verdicts.map((verdict): Finding => ({
+    subject: `interface ${verdict.name}`,
+    state: verdict.used ? 'ok' : 'note',
+    text: verdict.text,
+  }));
   return verdicts.some((verdict) => verdict.used)
     ? rows
     : [...rows, { subject: 'network', state: 'problem', text: 'no interface is on a LAN; connect this machine first' }];
@@ -51,7 +59,13 @@ async function agents(folder: string | null): Promise<readonly Finding[]> {
   try {
     const images = findAgentImages(folder);
     if (images.available.length === 0)
-      return [{ subject: 'agents', state: 'problem', text: `none found (${images.where}); name their folder with --agents FOLDER` }];
+      return [
+        {
+          subject: 'agents',
+          state: 'problem',
+          text: `none found (${images.where}); name their folder with --agents FOLDER`,
+        },
+      ];
     return await Promise.all(
       images.available.map(async (arch): Promise<Finding> => {
         const image = await images.describe(arch);
@@ -70,7 +84,14 @@ async function agents(folder: string | null): Promise<readonly Finding[]> {
 
 async function sshAgent(): Promise<readonly Finding[]> {
   const socket = process.env['SSH_AUTH_SOCK'] ?? localSystem.defaultSshAgent;
-  if (socket === null) return [{ subject: 'ssh agent', state: 'note', text: 'none (SSH_AUTH_SOCK is not set); key files and passwords are used' }];
+  if (socket === null)
+    return [
+      {
+        subject: 'ssh agent',
+        state: 'note',
+        text: 'none (SSH_AUTH_SOCK is not set); key files and passwords are used',
+      },
+    ];
   const count = await countAgentKeys(socket);
   if (count === null) return [{ subject: 'ssh agent', state: 'note', text: `none answers at ${socket}` }];
   return [
@@ -84,7 +105,9 @@ async function sshAgent(): Promise<readonly Finding[]> {
 
 async function knownHosts(file: string): Promise<readonly Finding[]> {
   try {
-    return [{ subject: 'known hosts', state: 'ok', text: `${file} with ${(await readKnownHosts([file])).length} keys` }];
+    return [
+      { subject: 'known hosts', state: 'ok', text: `${file} with ${(await readKnownHosts([file])).length} keys` },
+    ];
   } catch (error) {
     if (!isFault(error)) throw error;
     return [{ subject: 'known hosts', state: 'problem', text: error.message }];
@@ -94,8 +117,15 @@ async function knownHosts(file: string): Promise<readonly Finding[]> {
 async function clientConfig(env: NodeJS.ProcessEnv): Promise<readonly Finding[]> {
   try {
     const { openSsh } = await new RouteResolver(env).resolve({ host: 'localhost', user: null, port: null });
-    if (openSsh !== undefined) return [{ subject: 'ssh configuration', state: 'ok', text: 'read by the installed OpenSSH' }];
-    return [{ subject: 'ssh configuration', state: 'note', text: 'OpenSSH is not installed: ProxyCommand, certificates and security keys are unavailable' }];
+    if (openSsh !== undefined)
+      return [{ subject: 'ssh configuration', state: 'ok', text: 'read by the installed OpenSSH' }];
+    return [
+      {
+        subject: 'ssh configuration',
+        state: 'note',
+        text: 'OpenSSH is not installed: ProxyCommand, certificates and security keys are unavailable',
+      },
+    ];
   } catch (error) {
     if (!isFault(error)) throw error;
     return [{ subject: 'ssh configuration', state: 'problem', text: error.message }];
@@ -108,6 +138,12 @@ async function sponsor(): Promise<readonly Finding[]> {
     return [{ subject: 'sponsor', state: 'ok', text: `the agent here is a member of ${found.meshName}` }];
   } catch (error) {
     if (!isFault(error)) throw error;
-    return [{ subject: 'sponsor', state: 'note', text: `${error.message}; run \`sudo robonet init NAME\`, or use --via HOST or --found NAME` }];
+    return [
+      {
+        subject: 'sponsor',
+        state: 'note',
+        text: `${error.message}; run \`sudo robonet init NAME\`, or use --via HOST or --found NAME`,
+      },
+    ];
   }
 }

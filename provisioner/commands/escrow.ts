@@ -28,8 +28,12 @@ async function openStore({ env, output, signal }: VerbContext): Promise<EscrowSt
       return undefined;
     });
   const reply = result === undefined ? undefined : readReply(result, nodesSchema);
-  if (reply?.kind !== 'reply') output.detail(`using the names stored in escrow: ${reply?.message ?? '`robonet nodes` did not finish'}`);
-  return new EscrowStore(escrowFolder(env), new Map(reply?.kind === 'reply' ? reply.value.nodes.map(({ aid, name }) => [aid, name]) : []));
+  if (reply?.kind !== 'reply')
+    output.detail(`using the names stored in escrow: ${reply?.message ?? '`robonet nodes` did not finish'}`);
+  return new EscrowStore(
+    escrowFolder(env),
+    new Map(reply?.kind === 'reply' ? reply.value.nodes.map(({ aid, name }) => [aid, name]) : []),
+  );
 }
 
 /** `provision escrow list`. */
@@ -96,7 +100,10 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
   const store = await openStore(context);
   const hosts = hostsOf(invocation);
   if (invocation.flag('dryRun')) {
-    sayWould(context, ...hosts.map(({ label }) => `move the next key of ${label} to ${store.folder} and delete it from the device`));
+    sayWould(
+      context,
+      ...hosts.map(({ label }) => `move the next key of ${label} to ${store.folder} and delete it from the device`),
+    );
     return EXIT.ok;
   }
   const runContext = makeRunContext(invocation, context);
@@ -113,7 +120,11 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
         return host.connect(signal);
       });
       const root = asRoot(session, await findRootAccess(session, host.sudoPassword, signal));
-      const taken = await collectNextKey(root, store, host.label, { signal, fingerprint, destination: host.destination });
+      const taken = await collectNextKey(root, store, host.label, {
+        signal,
+        fingerprint,
+        destination: host.destination,
+      });
       output.line(
         `${printable(host.label)}: next key of ${printable(taken.name)} (${taken.fingerprint}) for rotation ${String(taken.rotation)} is in ${taken.path}`,
       );
@@ -135,5 +146,9 @@ export async function pullEscrow(invocation: Invocation, context: VerbContext): 
   output.document('escrow-pull', { folder: store.folder, hosts: results });
   if (failed.length === 0) return EXIT.ok;
   const [only] = failed;
-  return results.length === 1 && only !== undefined ? only.exit : failed.length === results.length ? EXIT.failed : EXIT.partlyFailed;
+  return results.length === 1 && only !== undefined
+    ? only.exit
+    : failed.length === results.length
+      ? EXIT.failed
+      : EXIT.partlyFailed;
 }

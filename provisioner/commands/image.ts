@@ -23,7 +23,10 @@ import { agentsOption, loginOptions } from './options.ts';
 const buildOptions: readonly OptionSpec[] = [
   { flags: '--mirror <address>', text: 'URL of a Debian mirror or snapshot' },
   { flags: '--no-pack', text: 'write only the raw image, without a compressed copy, checksum or description' },
-  { flags: '--only-pc', text: 'mini-pc: build a smaller image faster, without the wrong-card message for a Raspberry Pi' },
+  {
+    flags: '--only-pc',
+    text: 'mini-pc: build a smaller image faster, without the wrong-card message for a Raspberry Pi',
+  },
   { flags: '--recipes <folder>', text: 'use the recipes in this folder instead of the bundled ones' },
 ];
 
@@ -43,18 +46,33 @@ export const imageVerb: VerbSpec = {
     ...under('SSH login for --via', loginOptions),
   ],
   examples: [
-    ['provision image --personalise /media/me/bootfs', 'a card that Raspberry Pi Imager wrote; the board joins your mesh when it starts'],
+    [
+      'provision image --personalise /media/me/bootfs',
+      'a card that Raspberry Pi Imager wrote; the board joins your mesh when it starts',
+    ],
     ['provision image raspberry-pi', 'build the image, once'],
-    ['provision image --personalise robonet-raspberry-pi.img.xz --name attic --write /dev/sdb', 'write a card; the board joins your mesh when it starts'],
-    ['provision image --personalise robonet-raspberry-pi.img.xz --name shed --wifi Home --wifi-country DE', 'a disk file for one board with Wi-Fi'],
-    ['provision image --personalise raspios-lite-arm64.img.xz --name lab-1 --name lab-2 --out cards', 'two cards of Raspberry Pi OS, two invitations'],
+    [
+      'provision image --personalise robonet-raspberry-pi.img.xz --name attic --write /dev/sdb',
+      'write a card; the board joins your mesh when it starts',
+    ],
+    [
+      'provision image --personalise robonet-raspberry-pi.img.xz --name shed --wifi Home --wifi-country DE',
+      'a disk file for one board with Wi-Fi',
+    ],
+    [
+      'provision image --personalise raspios-lite-arm64.img.xz --name lab-1 --name lab-2 --out cards',
+      'two cards of Raspberry Pi OS, two invitations',
+    ],
   ],
   exits: [
     [EXIT.badInput, 'the image or the seed is invalid'],
     [EXIT.unavailable, 'a tool is missing, or no member can create an invitation'],
     [EXIT.notPermitted, 'refused to write to the disk'],
   ],
-  run: async (invocation, context) => (invocation.text('personalise') === undefined ? await build(invocation, context) : await makeCards(invocation, context)),
+  run: async (invocation, context) =>
+    invocation.text('personalise') === undefined
+      ? await build(invocation, context)
+      : await makeCards(invocation, context),
 };
 
 async function build(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
@@ -70,7 +88,11 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
     const would = [
       `reuse or build the Debian system ${recipe.id}-${baseKey(recipe, mirror)} in ${imageCache()}: ${recipe.packages.join(' ')}`,
       `add the agent ${agent.sha256.slice(0, 12)} (${formatBytes(agent.bytes)}) and ${String(recipe.files.size)} files`,
-      ...(warned === undefined ? [] : [`reuse or build ${warned.id}-${baseKey(warned, mirror)}, whose kernel shows a wrong-card message on a Raspberry Pi`]),
+      ...(warned === undefined
+        ? []
+        : [
+            `reuse or build ${warned.id}-${baseKey(warned, mirror)}, whose kernel shows a wrong-card message on a Raspberry Pi`,
+          ]),
       `write ${disk}${invocation.flag('pack') ? '.xz with checksum, block map and description' : ''}`,
     ];
     sayWould(context, ...would);
@@ -78,7 +100,8 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
   }
   await mkdir(folder, { recursive: true });
   const building = { mirror, signal, progress: (text: string): void => output.note(text) };
-  if (warned !== undefined) output.note('adding Raspberry Pi boot files for the wrong-card message; --only-pc skips this');
+  if (warned !== undefined)
+    output.note('adding Raspberry Pi boot files for the wrong-card message; --only-pc skips this');
   const other = warned === undefined ? null : { recipe: warned, disk: (await baseOf(warned, building)).disk };
   const base = await baseOf(recipe, building);
   const work = await mkdtemp(join(folder, '.image-'));
@@ -101,7 +124,9 @@ async function build(invocation: Invocation, context: VerbContext): Promise<Exit
   output.note('compressing; this takes a few minutes');
   const published = await publish(recipe, disk, base.packages);
   await rm(disk);
-  output.line(`${published.image}  ${formatBytes(published.bytes)}, ${formatBytes(published.diskBytes)} on the card, SHA-256 ${published.sha256}`);
+  output.line(
+    `${published.image}  ${formatBytes(published.bytes)}, ${formatBytes(published.diskBytes)} on the card, SHA-256 ${published.sha256}`,
+  );
   output.document('image', { recipe: recipe.id, ...published });
   return EXIT.ok;
 }
@@ -118,5 +143,7 @@ function chosenRecipe(invocation: Invocation): Recipe {
   const recipe = recipes.find(({ id }) => id === wanted);
   if (recipe !== undefined) return recipe;
   const list = recipes.map(({ id, summary }) => `${id} (${summary})`).join('; ');
-  throw new Fault('RN-CLI-001', wanted === undefined ? 'no image was named' : `there is no recipe "${wanted}"`, { next: `Choose one: ${list}.` });
+  throw new Fault('RN-CLI-001', wanted === undefined ? 'no image was named' : `there is no recipe "${wanted}"`, {
+    next: `Choose one: ${list}.`,
+  });
 }

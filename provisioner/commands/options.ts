@@ -14,7 +14,11 @@ export const parallelMax = 64;
 export const scanOptions: readonly OptionSpec[] = [
   { flags: '--scan', text: 'find machines on the LAN, without logging in or changing anything' },
   { flags: '--sweep', text: 'with --scan: also probe port 22 of every local address, at a limited rate' },
-  { flags: '--timeout <duration>', text: 'with --scan: how long to scan (default 10s, at most 10m)', parse: parseScanTime },
+  {
+    flags: '--timeout <duration>',
+    text: 'with --scan: how long to scan (default 10s, at most 10m)',
+    parse: parseScanTime,
+  },
 ];
 
 export const watchOptions: readonly OptionSpec[] = [
@@ -29,25 +33,47 @@ export const watchOptions: readonly OptionSpec[] = [
     choices: WATCH_POLICIES,
     default: 'ask',
   },
-  { flags: '--maker <name>', text: 'with --policy known-vendor: the vendor to accept (repeatable; default: Raspberry Pi)', repeatable: true },
+  {
+    flags: '--maker <name>',
+    text: 'with --policy known-vendor: the vendor to accept (repeatable; default: Raspberry Pi)',
+    repeatable: true,
+  },
   { flags: '--every <duration>', text: 'with --watch: time between scans (default 1m)', parse: parseScanTime },
   { flags: '--once', text: 'with --watch: scan once, and fail if provisioning is not possible' },
 ];
 
 export const loginOptions: readonly OptionSpec[] = [
-  { flags: '-u, --user <name>', text: 'log in as this user (default: from ~/.ssh/config, or your user name)', parse: parseUser },
+  {
+    flags: '-u, --user <name>',
+    text: 'log in as this user (default: from ~/.ssh/config, or your user name)',
+    parse: parseUser,
+  },
   { flags: '-p, --port <port>', text: 'SSH port', parse: parsePort },
   { flags: '-i, --identity <file>', text: 'private key to offer first', repeatable: true },
-  { flags: '--password-file <file>', text: 'read the login password from the first line of this file (- for standard input)' },
+  {
+    flags: '--password-file <file>',
+    text: 'read the login password from the first line of this file (- for standard input)',
+  },
   { flags: '--ask-password', text: 'ask once for the login password of all hosts', conflicts: ['passwordFile'] },
-  { flags: '--sudo-password-file <file>', text: 'read the sudo password from the first line of this file (default: the login password)' },
-  { flags: '--ask-sudo-password', text: 'ask once for the sudo password of all hosts', conflicts: ['sudoPasswordFile'] },
+  {
+    flags: '--sudo-password-file <file>',
+    text: 'read the sudo password from the first line of this file (default: the login password)',
+  },
+  {
+    flags: '--ask-sudo-password',
+    text: 'ask once for the sudo password of all hosts',
+    conflicts: ['sudoPasswordFile'],
+  },
   {
     flags: '--host-keys <mode>',
     text: 'unknown host keys: strict refuses them, ask prompts, accept-new prints and records them',
     choices: ['strict', 'ask', 'accept-new'],
   },
-  { flags: '--accept-new', text: 'same as --host-keys accept-new; changed keys are always refused', conflicts: ['hostKeys'] },
+  {
+    flags: '--accept-new',
+    text: 'same as --host-keys accept-new; changed keys are always refused',
+    conflicts: ['hostKeys'],
+  },
   {
     flags: '--transport <client>',
     text: 'SSH client (default auto: the installed ssh when your SSH configuration needs it, else the built-in one)',
@@ -75,14 +101,25 @@ export const runOptions: readonly OptionSpec[] = [
   ...inventoryOptions,
   viaOption,
   { flags: '--found <name>', text: 'create a mesh with this name on the first host' },
-  { flags: '--no-escrow', text: "leave each host's next key on the host (default: move it here; see `provision escrow list`)" },
-  { flags: '--podman', text: 'also install Podman, so that the hosts can run containers', conflicts: ['undo', 'watch'] },
+  {
+    flags: '--no-escrow',
+    text: "leave each host's next key on the host (default: move it here; see `provision escrow list`)",
+  },
+  {
+    flags: '--podman',
+    text: 'also install Podman, so that the hosts can run containers',
+    conflicts: ['undo', 'watch'],
+  },
   agentsOption,
   { flags: '--parallel <count>', text: `hosts at a time (default 10, at most ${parallelMax})`, parse: parseParallel },
   { flags: '-y, --yes', text: 'do not prompt; with --scan, select every candidate' },
   { flags: '--undo', text: 'remove the hosts from the mesh and uninstall the agent' },
   { flags: '--force', text: 'with --undo: also remove a voter that cannot leave; its mesh may become read-only' },
-  { flags: '--upgrade', text: 'upgrade hosts that run an older agent or another build, one at a time', conflicts: ['undo', 'watch'] },
+  {
+    flags: '--upgrade',
+    text: 'upgrade hosts that run an older agent or another build, one at a time',
+    conflicts: ['undo', 'watch'],
+  },
   {
     flags: '--replace',
     text: "give each host the name of the offline member with its host name, and close that member's identity for good",
@@ -93,7 +130,9 @@ export const runOptions: readonly OptionSpec[] = [
 
 function parseParallel(text: string): Parsed<number> {
   const number = Number(text);
-  return Number.isInteger(number) && number >= 1 && number <= parallelMax ? parsed(number) : problem(`'${text}' is not a number from 1 to ${parallelMax}`);
+  return Number.isInteger(number) && number >= 1 && number <= parallelMax
+    ? parsed(number)
+    : problem(`'${text}' is not a number from 1 to ${parallelMax}`);
 }
 
 /** The range of a scan's duration. */

@@ -39,7 +39,10 @@ export const program: ProgramSpec = {
     ['provision pi@192.168.1.20 pi@192.168.1.21 --ask-password', 'provision two machines with one password'],
     ['provision --inventory hosts.yaml --dry-run', 'show what would be done on each host'],
     ['provision --found home kitchen garage', 'create a mesh on the first host and join the second'],
-    ['provision --watch --policy known-vendor --user admin --accept-new', 'keep provisioning every new Raspberry Pi that accepts your SSH key'],
+    [
+      'provision --watch --policy known-vendor --user admin --accept-new',
+      'keep provisioning every new Raspberry Pi that accepts your SSH key',
+    ],
     ['provision pi@attic.local --replace', 'a new board or card takes the place of the dead member attic'],
     ['provision --undo kitchen', 'leave the mesh and remove everything that was installed'],
   ],
@@ -91,8 +94,14 @@ export const program: ProgramSpec = {
           summary: 'print a next key (secret)',
           arguments: [{ form: '<name>', text: 'name, host, fingerprint or identity' }],
           examples: [
-            ['provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -', 'rotate the key of attic'],
-            ['provision escrow show attic --json > attic.escrow', 'the whole file, for `robonet identity recover` on another device'],
+            [
+              'provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -',
+              'rotate the key of attic',
+            ],
+            [
+              'provision escrow show attic --json > attic.escrow',
+              'the whole file, for `robonet identity recover` on another device',
+            ],
           ],
           exits: [[EXIT.badInput, 'no such key']],
           run: showEscrow,
@@ -137,7 +146,9 @@ async function run(invocation: Invocation, context: VerbContext): Promise<ExitCo
 /** Points out a host name that resembles a command, as in `provision doctr`. */
 function sayVerbsMeant(hosts: readonly string[], { output }: VerbContext): void {
   for (const host of hosts) {
-    const meant = /^[a-z]+$/.test(host) ? nearest(host, [...(program.verbs ?? []).map((verb) => verb.name), 'help']) : undefined;
+    const meant = /^[a-z]+$/.test(host)
+      ? nearest(host, [...(program.verbs ?? []).map((verb) => verb.name), 'help'])
+      : undefined;
     if (meant !== undefined) output.note(`"${host}" is treated as a host name; did you mean \`provision ${meant}\`?`);
   }
 }

@@ -24,7 +24,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
   let transport: ReachOptions['transport'];
   const path = (name: string) => join(home, '.ssh', name);
   const write = (name: string, text: string) => (writeFileSync(path(name), text), path(name));
-  const keygen = (name: string) => (execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', path(name)]), path(name));
+  const keygen = (name: string) => (
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', path(name)]),
+    path(name)
+  );
   const publicKey = (file: string) => readFileSync(`${file}.pub`, 'utf8');
   const configure = (lines: string, sshd = near) =>
     write(
@@ -39,7 +42,15 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
     );
 
   async function login(options: Partial<ReachOptions> = {}, asker: Partial<Asker> = {}) {
-    const defaults = { user: null, port: null, identityFiles: [], passwordFile: null, askPassword: false, sudoPasswordFile: null, askSudoPassword: false };
+    const defaults = {
+      user: null,
+      port: null,
+      identityFiles: [],
+      passwordFile: null,
+      askPassword: false,
+      sudoPasswordFile: null,
+      askSudoPassword: false,
+    };
     const reach = new Reach(
       { ...defaults, hostKeys: 'accept-new', transport, ...options },
       { ...terminalAsker(false, (ask) => ask()), ...asker },
@@ -49,8 +60,15 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
     const host = reach.bind(hostOf('shed'));
     const session = await host.connect(new AbortController().signal);
     onTestFinished(() => session.close());
-    const [user, , , , port] = (await session.run({ argv: ['sh', '-c', 'echo $USER $SSH_CONNECTION'] })).stdout.split(' ');
-    return { session, user, port: Number(port), root: async () => asRoot(session, await findRootAccess(session, host.sudoPassword)) };
+    const [user, , , , port] = (await session.run({ argv: ['sh', '-c', 'echo $USER $SSH_CONNECTION'] })).stdout.split(
+      ' ',
+    );
+    return {
+      session,
+      user,
+      port: Number(port),
+      root: async () => asRoot(session, await findRootAccess(session, host.sudoPassword)),
+    };
   }
 
   async function startAgent(...keys: string[]) {
@@ -81,9 +99,15 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
     it('skips a missing key and a dead agent, and records the host key where ssh finds it', async () => {
       env['SSH_AUTH_SOCK'] = path('gone');
       const config = configure(`IdentityFile ${path('id_rsa')}\nIdentityFile ${near.key}`);
-      expect(await failure(login({ hostKeys: 'strict' }))).toMatchObject({ code: 'RN-PROV-003', message: expect.stringContaining(near.hostFingerprint) });
+      expect(await failure(login({ hostKeys: 'strict' }))).toMatchObject({
+        code: 'RN-PROV-003',
+        message: expect.stringContaining(near.hostFingerprint),
+      });
       expect((await failure(login({ hostKeys: 'ask' }))).code).toBe('RN-PROV-003');
-      const { session } = await login({ hostKeys: 'ask' }, { confirm: (question) => Promise.resolve(question.includes(near.hostFingerprint)) });
+      const { session } = await login(
+        { hostKeys: 'ask' },
+        { confirm: (question) => Promise.resolve(question.includes(near.hostFingerprint)) },
+      );
       expect(session).toMatchObject({ address: '127.0.0.1', ownAddress: '127.0.0.1' });
       expect(shown).toEqual([`accepted ${near.hostFingerprint}`]);
       execFileSync('ssh', ['-q', '-F', config, '-o', 'BatchMode=yes', 'shed', 'true']);
@@ -101,7 +125,9 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
 
     it.each(['127.0.0.1', 'shed'])('advises a command that removes the old key recorded for %s', async (name) => {
       configure(`IdentityFile ${near.key}\nStrictHostKeyChecking no`);
-      execFileSync('ssh-keygen', ['-H', '-f', write('known_hosts', `[${name}]:${near.port} ${publicKey(far.key)}`)], { stdio: 'ignore' });
+      execFileSync('ssh-keygen', ['-H', '-f', write('known_hosts', `[${name}]:${near.port} ${publicKey(far.key)}`)], {
+        stdio: 'ignore',
+      });
       const fault = await failure(login());
       expect(fault.code).toBe('RN-PROV-002');
       execFileSync('sh', ['-c', /`(.+?)`/.exec(fault.next)![1]!], { stdio: 'ignore' });
@@ -119,7 +145,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
       const root = await (await login(password())).root();
       const stdin = randomBytes(1_000_000);
       const stdout = `0\n${createHash('sha256').update(stdin).digest('hex')}  -\n`;
-      expect(await root.run({ argv: ['sh', '-c', 'id -u; sha256sum; exit 255'], stdin })).toMatchObject({ exitCode: 255, stdout });
+      expect(await root.run({ argv: ['sh', '-c', 'id -u; sha256sum; exit 255'], stdin })).toMatchObject({
+        exitCode: 255,
+        stdout,
+      });
     });
 
     it('tells wrong and expired passwords from an account without a shell', async () => {
@@ -129,7 +158,9 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
         message: expect.stringContaining('the password'),
       });
       expect((await failure(login({ user: 'expired', ...password() }))).next).toContain('Set a new password');
-      expect((await failure(login({ user: 'shut', identityFiles: [near.key] }))).message).toMatch(/does not run commands.*not available/);
+      expect((await failure(login({ user: 'shut', identityFiles: [near.key] }))).message).toMatch(
+        /does not run commands.*not available/,
+      );
       configure('', far);
       expect((await login({ user: 'pi', ...password() })).user).toBe('pi');
       expect((await failure(login({ user: 'expired', ...password() }))).next).toContain('Set a new password');
@@ -149,13 +180,21 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
       expect((await failure(session.run({ argv: ['sleep', '10'], timeoutMs: 300 }))).code).toBe('RN-PROV-009');
       expect((await session.run({ argv: ['echo', 'alive'] })).stdout).toBe('alive\n');
       expect(
-        (await failure(session.run({ argv: ['sh', '-c', 'p=$PPID; grep -q sshd /proc/$p/comm || p=$(cut -d" " -f4 /proc/$p/stat); kill -9 $p'] }))).code,
+        (
+          await failure(
+            session.run({
+              argv: ['sh', '-c', 'p=$PPID; grep -q sshd /proc/$p/comm || p=$(cut -d" " -f4 /proc/$p/stat); kill -9 $p'],
+            }),
+          )
+        ).code,
       ).toBe('RN-PROV-008');
     });
   });
 
   it('uses the built-in client for a plain host, after Include and Match exec', async () => {
-    configure(`Include ${write('more', 'Host barn\nPort 2200\n')}\nIdentityFile ${near.key}\nMatch exec true\nUser plain`);
+    configure(
+      `Include ${write('more', 'Host barn\nPort 2200\n')}\nIdentityFile ${near.key}\nMatch exec true\nUser plain`,
+    );
     expect(await new RouteResolver(env).resolve(hostOf('shed'))).toMatchObject({ openSsh: { requiredBy: null } });
     expect((await login()).user).toBe('plain');
     configure('Hostnam x');
@@ -169,7 +208,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
     expect((await login()).port).toBe(far.port);
     expect((await failure(login({ transport: 'builtin' }))).message).toContain('proxycommand');
     configure(`IdentityFile ${near.key}\nProxyCommand no-such-proxy`);
-    expect(await failure(login())).toMatchObject({ code: 'RN-PROV-001', message: expect.stringContaining('no-such-proxy') });
+    expect(await failure(login())).toMatchObject({
+      code: 'RN-PROV-001',
+      message: expect.stringContaining('no-such-proxy'),
+    });
     env['PATH'] = home;
     expect((await failure(login())).message).toContain('ProxyCommand');
     expect(near.log().match(/Accepted/g)?.length).toBe(before);
@@ -191,7 +233,9 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
     copyFileSync(near.key, path('locked'));
     execFileSync('ssh-keygen', ['-q', '-p', '-a', '1', '-N', 'sésame', '-f', path('locked')]);
     configure(`IdentityFile ${path('locked')}`);
-    const typing = (text: string) => ({ secret: (question: string) => Promise.resolve(question.includes('passphrase') ? text : null) });
+    const typing = (text: string) => ({
+      secret: (question: string) => Promise.resolve(question.includes('passphrase') ? text : null),
+    });
     expect((await login({}, typing('sésame'))).user).toBe('admin');
     expect((await failure(login({}, typing('nope')))).message).toMatch(/passphrase for .* is wrong/);
     chmodSync(path('locked'), 0o644);
@@ -199,7 +243,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
   });
 
   it('falls back to OpenSSH for a post-quantum key exchange, and says when a server takes only keys', async () => {
-    const hardened = await startSshd([], ['KexAlgorithms sntrup761x25519-sha512@openssh.com', 'AuthenticationMethods publickey']);
+    const hardened = await startSshd(
+      [],
+      ['KexAlgorithms sntrup761x25519-sha512@openssh.com', 'AuthenticationMethods publickey'],
+    );
     onTestFinished(() => hardened.stop());
     configure('', hardened);
     expect((await login({ identityFiles: [hardened.key] })).port).toBe(hardened.port);
@@ -208,7 +255,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
 
   it('refuses a name that now leads to another known machine', async () => {
     configure(`HostName localhost\nIdentityFile ${near.key}`);
-    write('known_hosts', `[localhost]:${near.port} ${publicKey(far.key)}[127.0.0.1]:${near.port} ${publicKey(join(near.dir, 'host'))}`);
+    write(
+      'known_hosts',
+      `[localhost]:${near.port} ${publicKey(far.key)}[127.0.0.1]:${near.port} ${publicKey(join(near.dir, 'host'))}`,
+    );
     expect((await failure(login())).code).toBe('RN-PROV-002');
   });
 
@@ -218,7 +268,10 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
     const ask = vi.fn<() => Promise<string>>().mockResolvedValue('raspberry');
     const session = await openSsh(
       { ...route, openSsh: { ...route.openSsh!, multiplex: false } },
-      { secrets: { password: ask, passphrase: ask, challenge: ask }, hostKeys: { mode: 'accept-new', confirm: () => Promise.resolve(false) } },
+      {
+        secrets: { password: ask, passphrase: ask, challenge: ask },
+        hostKeys: { mode: 'accept-new', confirm: () => Promise.resolve(false) },
+      },
     );
     onTestFinished(() => session.close());
     expect((await session.run({ argv: ['cat'], stdin: 'input' })).stdout).toBe('input');

@@ -89,7 +89,11 @@ export class Reach {
     };
     return {
       label: host.label,
-      destination: formatHostTarget({ host: host.host, user: host.user ?? this.#options.user, port: host.port ?? this.#options.port }),
+      destination: formatHostTarget({
+        host: host.host,
+        user: host.user ?? this.#options.user,
+        port: host.port ?? this.#options.port,
+      }),
       sudoPassword: () => this.#sudoPassword(host, loginPassword),
       connect: async (signal) =>
         openSsh(await this.route(host), {
@@ -102,7 +106,8 @@ export class Reach {
           hostKeys: {
             mode: this.#options.hostKeys,
             onKey: this.#showKey,
-            confirm: (key) => this.#asker.confirm(`${key.host}: the ${key.keyType} host key is ${key.fingerprint}; trust it?`),
+            confirm: (key) =>
+              this.#asker.confirm(`${key.host}: the ${key.keyType} host key is ${key.fingerprint}; trust it?`),
           },
         }),
     };
@@ -111,7 +116,10 @@ export class Reach {
   async #password(host: NamedHost, route: Pick<Route, 'name' | 'user'>, attempt: number): Promise<string | null> {
     const file = host.passwordFile ?? this.#options.passwordFile;
     if (file !== null) return attempt === 1 ? readSecret(file, () => this.#standardInput()) : null;
-    if (this.#options.askPassword) return attempt === 1 ? this.#once('login password', () => this.#asker.secret('login password for the hosts')) : null;
+    if (this.#options.askPassword)
+      return attempt === 1
+        ? this.#once('login password', () => this.#asker.secret('login password for the hosts'))
+        : null;
     if (attempt > passwordAttemptCountMax) return null;
     return this.#asker.secret(`${attempt === 1 ? '' : 'that was refused; '}password of ${route.user}@${route.name}`);
   }
@@ -119,10 +127,12 @@ export class Reach {
   async #sudoPassword(host: NamedHost, loginPassword: string | null): Promise<string | null> {
     const file = host.sudoPasswordFile ?? this.#options.sudoPasswordFile;
     if (file !== null) return readSecret(file, () => this.#standardInput());
-    if (this.#options.askSudoPassword) return this.#once('sudo password', () => this.#asker.secret('sudo password for the hosts'));
+    if (this.#options.askSudoPassword)
+      return this.#once('sudo password', () => this.#asker.secret('sudo password for the hosts'));
     if (loginPassword !== null) return loginPassword;
     // A key logged in, so the login password has not been read yet.
-    if ((host.passwordFile ?? this.#options.passwordFile) !== null || this.#options.askPassword) return this.#password(host, await this.route(host), 1);
+    if ((host.passwordFile ?? this.#options.passwordFile) !== null || this.#options.askPassword)
+      return this.#password(host, await this.route(host), 1);
     return this.#asker.secret(`sudo password on ${host.label}`);
   }
 
@@ -149,7 +159,8 @@ function readSecret(file: string, standardInput: () => string): string {
 
 function readSecretText(file: string): string {
   const read = readTextFile(file, secretFileBytesMax);
-  if (read.kind === 'problem') throw new Fault('RN-PROV-007', `the password cannot be read from ${nameOf(file)}: ${read.why}`);
+  if (read.kind === 'problem')
+    throw new Fault('RN-PROV-007', `the password cannot be read from ${nameOf(file)}: ${read.why}`);
   return read.text;
 }
 

@@ -30,7 +30,11 @@ export function makeRunContext(invocation: Invocation, context: VerbContext): Ru
   const present = output.noteInteractive && process.stdin.isTTY === true && !invocation.flag('yes');
   const asker = terminalAsker(present, (ask) => live.paused(ask));
   const reach = new Reach(reachOptions(invocation, present), asker, context.env, (key, status) => {
-    live.above(printable(`${key.host}: host key ${key.keyType} ${key.fingerprint} (${status === 'known' ? 'known' : 'new, recorded'})`));
+    live.above(
+      printable(
+        `${key.host}: host key ${key.keyType} ${key.fingerprint} (${status === 'known' ? 'known' : 'new, recorded'})`,
+      ),
+    );
   });
   return { asker, live, reach };
 }

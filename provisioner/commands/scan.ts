@@ -18,7 +18,11 @@ import type { RunContext } from './run-context.ts';
 const timeoutMsDefault = 10_000;
 
 /** Scans, and then provisions if there is a terminal or `--yes`. */
-export async function scanAndChoose(invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
+export async function scanAndChoose(
+  invocation: Invocation,
+  context: VerbContext,
+  runContext: RunContext,
+): Promise<ExitCode> {
   const { output } = context;
   const timeout = invocation.value('timeout');
   const shown = new Map<string, string>();
@@ -32,11 +36,13 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
     memberArch: own.arch,
     signal: context.signal,
     onRows: (rows) => {
-      if (runContext.live.enabled) runContext.live.show(['', ...scanLines(rows, output.notePalette), '', output.notePalette.dim('looking …')]);
+      if (runContext.live.enabled)
+        runContext.live.show(['', ...scanLines(rows, output.notePalette), '', output.notePalette.dim('looking …')]);
       else if (!invocation.flag('yes') || output.verbose)
         for (const row of rows) {
           // Without a terminal, print a line when a machine is first classified and whenever that changes.
-          if (shown.get(row.address) !== row.standing && row.standing !== 'unreachable') output.note(scanPlainLine(row));
+          if (shown.get(row.address) !== row.standing && row.standing !== 'unreachable')
+            output.note(scanPlainLine(row));
           shown.set(row.address, row.standing);
         }
     },
@@ -44,7 +50,10 @@ export async function scanAndChoose(invocation: Invocation, context: VerbContext
   runContext.live.clear();
   if (context.signal.aborted) return EXIT.interrupted;
   if (!result.interfaces.some((verdict) => verdict.used))
-    throw new Fault('RN-PROV-032', `no network interface can be scanned: ${result.interfaces.map((verdict) => `${verdict.name} ${verdict.text}`).join('; ')}`);
+    throw new Fault(
+      'RN-PROV-032',
+      `no network interface can be scanned: ${result.interfaces.map((verdict) => `${verdict.name} ${verdict.text}`).join('; ')}`,
+    );
   output.line(...(result.rows.length === 0 ? [] : scanLines(result.rows, output.palette)));
   for (const line of aboutScan(result)) output.note(line);
   const candidates = result.rows.filter((row) => row.standing === 'candidate');
@@ -81,23 +90,40 @@ async function choose(candidates: readonly HostRow[], runContext: RunContext): P
 }
 
 /** Asks once for the login name, unless it is already configured. */
-async function loginName(chosen: readonly HostRow[], invocation: Invocation, runContext: RunContext): Promise<string | null> {
+async function loginName(
+  chosen: readonly HostRow[],
+  invocation: Invocation,
+  runContext: RunContext,
+): Promise<string | null> {
   if (invocation.text('user') !== undefined || !runContext.asker.present) return null;
   const first = chosen[0];
-  const usual = first === undefined ? '' : (await runContext.reach.route({ host: first.address, user: null, port: null })).user;
-  return await runContext.asker.text('Log in as which user?', chosen.every((row) => row.maker === 'Raspberry Pi') ? 'pi' : usual);
+  const usual =
+    first === undefined ? '' : (await runContext.reach.route({ host: first.address, user: null, port: null })).user;
+  return await runContext.asker.text(
+    'Log in as which user?',
+    chosen.every((row) => row.maker === 'Raspberry Pi') ? 'pi' : usual,
+  );
 }
 
 /** Connect by address. A name from the network is only a label. */
 export function hostOfRow(row: HostRow, user: string | null): NamedHost {
-  return { label: row.name ?? row.address, host: row.address, user, port: row.sshPort === 22 ? null : row.sshPort, passwordFile: null, sudoPasswordFile: null };
+  return {
+    label: row.name ?? row.address,
+    host: row.address,
+    user,
+    port: row.sshPort === 22 ? null : row.sshPort,
+    passwordFile: null,
+    sudoPasswordFile: null,
+  };
 }
 
 /** From the local agent: the mesh's tag, which identifies members, and their architectures. */
 async function ownMesh(): Promise<{ readonly tag: string | null; readonly arch: ReadonlyMap<string, string> }> {
   const here = sessionHere();
   const [status, nodes] = await Promise.all(
-    ['status', 'nodes'].map((verb) => here.run({ argv: ['robonet', verb, '--json'], timeoutMs: 10_000 }).catch(() => undefined)),
+    ['status', 'nodes'].map((verb) =>
+      here.run({ argv: ['robonet', verb, '--json'], timeoutMs: 10_000 }).catch(() => undefined),
+    ),
   );
   const own = status === undefined ? null : readReply(status, statusSchema);
   const listed = nodes === undefined ? null : readReply(nodes, nodesSchema);
@@ -130,7 +156,9 @@ function aboutScan(result: ScanResult): readonly string[] {
     '  check        Wi-Fi: "AP isolation" or a guest network blocks traffic between machines; try a cable',
     '  check        VLAN or another subnet: name the machines by address (provision pi@192.168.7.20)',
     '  check        a local firewall that drops UDP 5353; `provision doctor` checks this machine',
-    ...(result.swept.length > 0 ? [] : ['  next         provision --scan --sweep also probes port 22 of every local address']),
+    ...(result.swept.length > 0
+      ? []
+      : ['  next         provision --scan --sweep also probes port 22 of every local address']),
     ...lines.slice(1),
   ];
 }

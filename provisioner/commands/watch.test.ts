@@ -11,7 +11,13 @@ test('an appliance that believes new host keys has no password to tell, of all m
   writeFileSync(inventory, 'hosts:\n  - host: attic\n    password_file: secret\n');
   const watch = async (...words: readonly string[]): Promise<number> => {
     const sink = { write: () => true };
-    return runProgram(program, { argv: ['--watch', ...words], env: { HOME: folder }, stdout: sink, stderr: sink, signal: AbortSignal.timeout(5_000) });
+    return runProgram(program, {
+      argv: ['--watch', ...words],
+      env: { HOME: folder },
+      stdout: sink,
+      stderr: sink,
+      signal: AbortSignal.timeout(5_000),
+    });
   };
   expect(await watch('--accept-new', '--password-file', join(folder, 'secret'))).toBe(64);
   expect(await watch('--accept-new', '--inventory', inventory)).toBe(64);

@@ -28,14 +28,20 @@ import type { RunContext } from './run-context.ts';
 const LOOK_MS = 10 * SECOND;
 
 /** Watch until the signal. */
-export async function watchLan(invocation: Invocation, context: VerbContext, runContext: RunContext): Promise<ExitCode> {
+export async function watchLan(
+  invocation: Invocation,
+  context: VerbContext,
+  runContext: RunContext,
+): Promise<ExitCode> {
   refusePasswords(invocation);
   const watch = new Watch(invocation, context, runContext);
   const every = invocation.value('every');
   while (!context.signal.aborted) {
     await watch.look();
     if (invocation.flag('once') && !context.signal.aborted) return EXIT.ok;
-    await wait(typeof every === 'number' ? every : MINUTE, undefined, { signal: context.signal }).catch(() => undefined);
+    await wait(typeof every === 'number' ? every : MINUTE, undefined, { signal: context.signal }).catch(
+      () => undefined,
+    );
   }
   return EXIT.interrupted;
 }
@@ -45,11 +51,17 @@ function refusePasswords(invocation: Invocation): void {
   const given =
     (['passwordFile', 'sudoPasswordFile'] as const).some((name) => invocation.text(name) !== undefined) ||
     (['askPassword', 'askSudoPassword'] as const).some((name) => invocation.flag(name)) ||
-    hostsOf(invocation).some(({ passwordFile, sudoPasswordFile }) => passwordFile !== null || sudoPasswordFile !== null);
+    hostsOf(invocation).some(
+      ({ passwordFile, sudoPasswordFile }) => passwordFile !== null || sudoPasswordFile !== null,
+    );
   if (given && (invocation.flag('acceptNew') || invocation.text('hostKeys') === 'accept-new'))
-    throw new Fault('RN-CLI-001', 'with --watch and --accept-new, the password would be sent to every machine that appears', {
-      next: 'Use a key (--identity) and an account with passwordless sudo. Or omit --accept-new, and first log in by hand to each machine that may receive the password.',
-    });
+    throw new Fault(
+      'RN-CLI-001',
+      'with --watch and --accept-new, the password would be sent to every machine that appears',
+      {
+        next: 'Use a key (--identity) and an account with passwordless sudo. Or omit --accept-new, and first log in by hand to each machine that may receive the password.',
+      },
+    );
 }
 
 /** The state of the appliance. It reports each event once. */
@@ -70,7 +82,9 @@ class Watch {
     const policy = WATCH_POLICIES.find((each) => each === invocation.text('policy')) ?? 'ask';
     this.#welcome = { policy, makers: makers.length === 0 ? ['Raspberry Pi'] : makers, invited: hostsOf(invocation) };
     if (policy === 'invited' && this.#welcome.invited.length === 0)
-      throw new Fault('RN-CLI-001', '--policy invited needs at least one host', { next: 'Name the expected machines, or give --inventory FILE.' });
+      throw new Fault('RN-CLI-001', '--policy invited needs at least one host', {
+        next: 'Name the expected machines, or give --inventory FILE.',
+      });
     this.#path = join(dirname(escrowFolder(context.env)), 'watch.json');
     const memory = readMemory(this.#path);
     if (memory === null) context.output.note(`${this.#path} is damaged; starting with an empty list of known machines`);
@@ -128,7 +142,11 @@ class Watch {
       this.#say(key, row, 'asks', `no terminal to ask on; run \`provision ${row.address}\` to add it`);
       return null;
     }
-    if (await this.#run.asker.confirm(`Found ${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}). Add it to the mesh?`))
+    if (
+      await this.#run.asker.confirm(
+        `Found ${printable(row.name ?? row.address)} (${row.address}, ${row.maker ?? 'maker unknown'}). Add it to the mesh?`,
+      )
+    )
       return hostOfRow(row, null);
     this.#memory = refused(this.#memory, key, { retry: 'never', now: Date.now(), spread: 0 });
     return null;
@@ -153,19 +171,29 @@ class Watch {
     });
     if (outcome.kind === 'failed') {
       const { message, next, retry, code } = outcome.fault;
-      if (!this.#context.signal.aborted) this.#memory = refused(this.#memory, key, { retry, now: Date.now(), spread: Math.random() });
+      if (!this.#context.signal.aborted)
+        this.#memory = refused(this.#memory, key, { retry, now: Date.now(), spread: Math.random() });
       this.#say(key, row, 'refused', `${message} (${code}); ${next}`, outcomeDocument(outcome));
       return;
     }
     this.#memory = adopted(this.#memory, key);
-    this.#say(key, row, 'adopted', outcome.kind === 'joined' ? `is a member: ${outcome.fingerprint}` : 'is a member already', outcomeDocument(outcome));
+    this.#say(
+      key,
+      row,
+      'adopted',
+      outcome.kind === 'joined' ? `is a member: ${outcome.fingerprint}` : 'is a member already',
+      outcomeDocument(outcome),
+    );
   }
 
   #say(key: string, row: HostRow | null, event: string, text: string, outcome: object | null = null): void {
     if (this.#said.get(key) === text) return;
     this.#said.set(key, text);
     const { output } = this.#context;
-    const who = row === null ? 'this machine' : `${row.name ?? row.address} (${row.address}${row.maker === null ? '' : `, ${row.maker}`})`;
+    const who =
+      row === null
+        ? 'this machine'
+        : `${row.name ?? row.address} (${row.address}${row.maker === null ? '' : `, ${row.maker}`})`;
     output.line(printable(`${who}: ${event === 'left' ? 'not provisioned: ' : ''}${text}`));
     output.document('watch', {
       at: Date.now(),

@@ -12,7 +12,9 @@ const debianNames = new Map([
 export function osOfBanner(banner: string): string | null {
   const release = /deb(\d+)u/.exec(banner)?.[1];
   const named = (system: string): string =>
-    release === undefined ? system : `${system} ${release}${debianNames.has(release) ? ` (${debianNames.get(release) ?? ''})` : ''}`;
+    release === undefined
+      ? system
+      : `${system} ${release}${debianNames.has(release) ? ` (${debianNames.get(release) ?? ''})` : ''}`;
   if (/Raspbian/i.test(banner)) return named('Raspbian');
   if (/Debian/i.test(banner)) return named('Debian');
   if (/Ubuntu/i.test(banner)) return 'Ubuntu';

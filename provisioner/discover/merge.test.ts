@@ -51,7 +51,11 @@ describe('merging sightings', () => {
       maker: 'Raspberry Pi',
       os: 'Debian 12 (bookworm)',
     });
-    expect(rows[1]).toMatchObject({ address: '10.0.0.7', standing: 'unreachable', because: 'no SSH server on port 22' });
+    expect(rows[1]).toMatchObject({
+      address: '10.0.0.7',
+      standing: 'unreachable',
+      because: 'no SSH server on port 22',
+    });
     fc.assert(
       fc.property(fc.shuffledSubarray([...pi], { minLength: pi.length }), (shuffled) => {
         expect(merged(shuffled)).toEqual(rows);
@@ -76,15 +80,29 @@ describe('merging sightings', () => {
 
   it('a board that waits is pending with its reason, machine and phrase, whatever else it answers', () => {
     const mac = 'dc:a6:32:01:02:03';
-    const pending = { reason: 'seed error, line 7: a tab', model: 'Raspberry Pi 4 Model B', memoryMebibytes: 4_096, mac };
-    const sighting = { ...service('10.0.0.5', 'unjoined', null), agent: { ...agentOf('unjoined', null), pending } } as Sighting;
+    const pending = {
+      reason: 'seed error, line 7: a tab',
+      model: 'Raspberry Pi 4 Model B',
+      memoryMebibytes: 4_096,
+      mac,
+    };
+    const sighting = {
+      ...service('10.0.0.5', 'unjoined', null),
+      agent: { ...agentOf('unjoined', null), pending },
+    } as Sighting;
     const [row] = merged([sighting, { kind: 'ssh', address: '10.0.0.5', banner }]);
     expect(row).toMatchObject({ standing: 'pending', mac });
-    expect(row?.because).toBe(`seed error, line 7: a tab; Raspberry Pi 4 Model B, 4 GiB, ${mac}, its screen shows AAAA-BBBB-CCCC-DDDD`);
+    expect(row?.because).toBe(
+      `seed error, line 7: a tab; Raspberry Pi 4 Model B, 4 GiB, ${mac}, its screen shows AAAA-BBBB-CCCC-DDDD`,
+    );
   });
 
   it('keeps four boards of one name apart, lists not itself, and shows no hostile name', () => {
-    const same = [2, 3, 4, 5].map((last): Sighting => ({ kind: 'name', address: `10.0.0.${last}`, name: 'raspberrypi.local' }));
+    const same = [2, 3, 4, 5].map((last): Sighting => ({
+      kind: 'name',
+      address: `10.0.0.${last}`,
+      name: 'raspberrypi.local',
+    }));
     expect(merged(same)).toHaveLength(4);
     expect(merged([{ kind: 'heard', address: '10.0.0.1' }])).toEqual([]);
     expect(merged([{ kind: 'name', address: '10.0.0.2', name: '$(reboot).local' }])[0]?.name).toBeNull();
@@ -104,21 +122,36 @@ describe('the sources', () => {
     expect(bannerIn(`welcome\r\n${banner}\r\n`)).toBe(banner);
     expect(bannerIn('HTTP/1.1 400 Bad Request\r\n')).toBeNull();
     expect(bannerIn('SSH-2.0-\u001b[2Jx\r\n')).toBeNull();
-    expect(['SSH-2.0-OpenSSH_7.9p1 Raspbian-10+deb10u2', 'SSH-2.0-OpenSSH_9.6p1 Ubuntu-3ubuntu13', 'SSH-2.0-x'].map(osOfBanner)).toEqual([
-      'Raspbian 10 (buster)',
-      'Ubuntu',
-      null,
-    ]);
-    expect(['b8:27:eb', 'dc:a6:32', 'e4:5f:01', '28:cd:c1', 'd8:3a:dd', '2c:cf:67'].map((prefix) => makerOf(`${prefix}:00:00:01`))).toEqual(
-      Array(6).fill('Raspberry Pi'),
-    );
+    expect(
+      ['SSH-2.0-OpenSSH_7.9p1 Raspbian-10+deb10u2', 'SSH-2.0-OpenSSH_9.6p1 Ubuntu-3ubuntu13', 'SSH-2.0-x'].map(
+        osOfBanner,
+      ),
+    ).toEqual(['Raspbian 10 (buster)', 'Ubuntu', null]);
+    expect(
+      ['b8:27:eb', 'dc:a6:32', 'e4:5f:01', '28:cd:c1', 'd8:3a:dd', '2c:cf:67'].map((prefix) =>
+        makerOf(`${prefix}:00:00:01`),
+      ),
+    ).toEqual(Array(6).fill('Raspberry Pi'));
   });
 
   it('look only through small private networks', () => {
-    const verdict = (address: string, prefix: number) => ({ name: 'eth0', used: true, reason: null, text: '', mac: null, ipv4: [{ address, prefix }] });
-    expect(subnetsOf([verdict('192.168.1.20', 24)]).subnets[0]).toMatchObject({ text: '192.168.1.0/24', hosts: expect.objectContaining({ length: 253 }) });
+    const verdict = (address: string, prefix: number) => ({
+      name: 'eth0',
+      used: true,
+      reason: null,
+      text: '',
+      mac: null,
+      ipv4: [{ address, prefix }],
+    });
+    expect(subnetsOf([verdict('192.168.1.20', 24)]).subnets[0]).toMatchObject({
+      text: '192.168.1.0/24',
+      hosts: expect.objectContaining({ length: 253 }),
+    });
     expect(subnetsOf([verdict('10.1.2.3', 22)]).subnets[0]?.hosts).toHaveLength(1021);
-    expect(subnetsOf([verdict('10.1.2.3', 16)])).toEqual({ subnets: [], skipped: [expect.stringContaining('larger than /22')] });
+    expect(subnetsOf([verdict('10.1.2.3', 16)])).toEqual({
+      subnets: [],
+      skipped: [expect.stringContaining('larger than /22')],
+    });
     expect(subnetsOf([verdict('8.8.8.8', 24)]).skipped).toEqual([expect.stringContaining('not a private network')]);
     expect(addressOfReverse(reverseName('192.168.1.20'))).toBe('192.168.1.20');
   });

@@ -49,7 +49,16 @@ export class SightingMerge {
       this.dropped += 1;
       return false;
     }
-    const host: Known = known ?? { address: sighting.address, mac: null, name: null, banner: null, noSsh: null, sshPort: 22, sshAnnounced: false, agent: null };
+    const host: Known = known ?? {
+      address: sighting.address,
+      mac: null,
+      name: null,
+      banner: null,
+      noSsh: null,
+      sshPort: 22,
+      sshAnnounced: false,
+      agent: null,
+    };
     const before = JSON.stringify(host);
     update(host, sighting);
     this.#known.set(sighting.address, host);
@@ -75,15 +84,20 @@ export class SightingMerge {
   rows(): readonly HostRow[] {
     const groups = new Map<string, Known[]>();
     for (const host of this.#known.values()) {
-      const key = host.mac ?? (host.agent === null || host.agent.fingerprint === '' ? host.address : `agent ${host.agent.fingerprint}`);
+      const key =
+        host.mac ??
+        (host.agent === null || host.agent.fingerprint === '' ? host.address : `agent ${host.agent.fingerprint}`);
       groups.set(key, [...(groups.get(key) ?? []), host]);
     }
     return [...groups.values()].map((group) => this.#row(group)).sort((a, b) => order(a.address) - order(b.address));
   }
 
   #row(group: readonly Known[]): HostRow {
-    const sorted = [...group].sort((a, b) => Number(b.banner !== null) - Number(a.banner !== null) || order(a.address) - order(b.address));
-    const first = <Value>(pick: (host: Known) => Value | null): Value | null => sorted.map(pick).find((value) => value !== null) ?? null;
+    const sorted = [...group].sort(
+      (a, b) => Number(b.banner !== null) - Number(a.banner !== null) || order(a.address) - order(b.address),
+    );
+    const first = <Value>(pick: (host: Known) => Value | null): Value | null =>
+      sorted.map(pick).find((value) => value !== null) ?? null;
     const [main] = sorted;
     const agent = first((host) => host.agent);
     const banner = first((host) => host.banner);
@@ -111,7 +125,12 @@ export class SightingMerge {
     };
   }
 
-  #judge(agent: AgentProperties | null, banner: string | null, os: string | null, noSsh: Known['noSsh']): { standing: Standing; because: string } {
+  #judge(
+    agent: AgentProperties | null,
+    banner: string | null,
+    os: string | null,
+    noSsh: Known['noSsh'],
+  ): { standing: Standing; because: string } {
     if (agent !== null && agent.state === 'member')
       return agent.meshTag !== null && this.#ownMeshTags.has(agent.meshTag)
         ? { standing: 'member', because: 'a member of your mesh' }
@@ -121,9 +140,19 @@ export class SightingMerge {
         ? { standing: 'pending', because: pendingWords(agent) }
         : { standing: 'foreign', because: `waits for admission to the mesh ${agent.meshTag}` };
     if (agent !== null && agent.pending !== null) return { standing: 'pending', because: pendingWords(agent) };
-    if (banner !== null && os === 'Windows') return { standing: 'unreachable', because: 'runs Windows; the agent is for Linux' };
-    if (banner !== null) return { standing: 'candidate', because: agent === null ? 'answers on SSH' : 'has an agent without a mesh, and answers on SSH' };
-    const why = noSsh === 'refused' ? 'no SSH server on port 22' : noSsh === 'not-ssh' ? 'port 22 is not an SSH server' : 'port 22 does not answer';
+    if (banner !== null && os === 'Windows')
+      return { standing: 'unreachable', because: 'runs Windows; the agent is for Linux' };
+    if (banner !== null)
+      return {
+        standing: 'candidate',
+        because: agent === null ? 'answers on SSH' : 'has an agent without a mesh, and answers on SSH',
+      };
+    const why =
+      noSsh === 'refused'
+        ? 'no SSH server on port 22'
+        : noSsh === 'not-ssh'
+          ? 'port 22 is not an SSH server'
+          : 'port 22 does not answer';
     return { standing: 'unreachable', because: agent === null ? why : `has an agent without a mesh; ${why}` };
   }
 }

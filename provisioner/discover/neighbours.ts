@@ -25,6 +25,8 @@ export function parseNeighbours(text: string): readonly Sighting[] {
     if (address === undefined || octets === undefined || /\b(FAILED|INCOMPLETE|0x0)\b/.test(line)) return [];
     // macOS omits leading zeros; macOS and Windows also list broadcast and multicast addresses.
     const mac = octets.map((octet) => octet.padStart(2, '0')).join(':');
-    return mac === '00:00:00:00:00:00' || Number.parseInt(mac, 16) % 2 === 1 ? [] : [{ kind: 'neighbour', address, mac }];
+    return mac === '00:00:00:00:00:00' || Number.parseInt(mac, 16) % 2 === 1
+      ? []
+      : [{ kind: 'neighbour', address, mac }];
   });
 }

@@ -6,7 +6,10 @@ import type { AgentProperties, PendingProperties } from './mdns/txt.ts';
 export function pendingWords({ state, fingerprint, pending }: AgentProperties): string {
   const lobby = state === 'lobby' ? [`waits for approval: robonet approve ${fingerprint}`] : [];
   const why = pending?.reason === null || pending === null ? [] : [pending.reason];
-  const machine = [...machineWords(pending), ...(state === 'lobby' || fingerprint === '' ? [] : [`its screen shows ${fingerprint}`])];
+  const machine = [
+    ...machineWords(pending),
+    ...(state === 'lobby' || fingerprint === '' ? [] : [`its screen shows ${fingerprint}`]),
+  ];
   return [...lobby, ...why, ...(machine.length === 0 ? [] : [machine.join(', ')])].join('; ');
 }
 
@@ -14,5 +17,7 @@ export function pendingWords({ state, fingerprint, pending }: AgentProperties): 
 export function machineWords(pending: PendingProperties | null): readonly string[] {
   if (pending === null) return [];
   const { model, memoryMebibytes, mac } = pending;
-  return [model, memoryMebibytes === null ? null : formatBytes(memoryMebibytes * 1024 ** 2), mac].filter((text) => text !== null);
+  return [model, memoryMebibytes === null ? null : formatBytes(memoryMebibytes * 1024 ** 2), mac].filter(
+    (text) => text !== null,
+  );
 }

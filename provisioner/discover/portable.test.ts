@@ -6,9 +6,18 @@ import { parseNeighbours, readNeighbours } from './neighbours.ts';
 
 it.each([
   ['ip', '10.0.0.5 dev eth0 lladdr dc:a6:32:00:0a:01 STALE\n10.0.0.6 dev eth0 FAILED\n'],
-  ['procfs', 'IP address HW type Flags HW address Mask Device\n10.0.0.5 0x1 0x2 dc:a6:32:00:0a:01 * eth0\n10.0.0.6 0x1 0x0 dc:a6:32:00:0a:02 * eth0\n'],
-  ['macOS', '? (10.0.0.5) at dc:a6:32:0:a:1 on en0 ifscope [ethernet]\n? (10.0.0.6) at (incomplete) on en0\n? (224.0.0.251) at 1:0:5e:0:0:fb on en0\n'],
-  ['Windows', 'Schnittstelle: 10.0.0.2 --- 0xb\r\n  10.0.0.5   dc-a6-32-00-0a-01   dynamisch\r\n  10.0.0.255   ff-ff-ff-ff-ff-ff   statisch\r\n'],
+  [
+    'procfs',
+    'IP address HW type Flags HW address Mask Device\n10.0.0.5 0x1 0x2 dc:a6:32:00:0a:01 * eth0\n10.0.0.6 0x1 0x0 dc:a6:32:00:0a:02 * eth0\n',
+  ],
+  [
+    'macOS',
+    '? (10.0.0.5) at dc:a6:32:0:a:1 on en0 ifscope [ethernet]\n? (10.0.0.6) at (incomplete) on en0\n? (224.0.0.251) at 1:0:5e:0:0:fb on en0\n',
+  ],
+  [
+    'Windows',
+    'Schnittstelle: 10.0.0.2 --- 0xb\r\n  10.0.0.5   dc-a6-32-00-0a-01   dynamisch\r\n  10.0.0.255   ff-ff-ff-ff-ff-ff   statisch\r\n',
+  ],
 ])('reads the live unicast neighbours from %s', (_source, text) => {
   expect(parseNeighbours(text)).toEqual([{ kind: 'neighbour', address: '10.0.0.5', mac: 'dc:a6:32:00:0a:01' }]);
 });
@@ -27,6 +36,13 @@ it.each([
   ['vEthernet (WSL)', 'Hyper-V Virtual Ethernet Adapter', 'bridge'],
   ['Ethernet 3', 'VirtualBox Host-Only Ethernet Adapter', 'bridge'],
 ])('classifies the interface %s without sysfs', (iface, ifaceName, reason) => {
-  const address = { family: 'IPv4', address: '10.0.0.2', netmask: '255.255.255.0', cidr: '10.0.0.2/24', mac: '02:00:00:00:00:01', internal: false } as const;
+  const address = {
+    family: 'IPv4',
+    address: '10.0.0.2',
+    netmask: '255.255.255.0',
+    cidr: '10.0.0.2/24',
+    mac: '02:00:00:00:00:01',
+    internal: false,
+  } as const;
   expect(judgeInterfaces(portableFacts({ [iface]: [address] }, [{ iface, ifaceName }]))).toMatchObject([{ reason }]);
 });

@@ -65,12 +65,17 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
   const { subnets, skipped } = subnetsOf(interfaces);
   const problems = new Set<string>();
   let changedAt = performance.now();
-  const known = new BannerProber({ perSecond: knownPerSecond, openMax: knownOpenMax, onSighting: (sighting) => take(sighting) });
+  const known = new BannerProber({
+    perSecond: knownPerSecond,
+    openMax: knownOpenMax,
+    onSighting: (sighting) => take(sighting),
+  });
   // A sweep probes unknown addresses, and lists only those that answer.
   const sweep = new BannerProber({
     perSecond: sweepPerSecond,
     openMax: sweepOpenMax,
-    onSighting: (sighting) => (sighting.kind === 'ssh' || (sighting.kind === 'no-ssh' && sighting.why !== 'silent')) && take(sighting),
+    onSighting: (sighting) =>
+      (sighting.kind === 'ssh' || (sighting.kind === 'no-ssh' && sighting.why !== 'silent')) && take(sighting),
   });
   const onLan = (address: string): boolean => used.some((verdict) => isOnInterface(address, verdict.ipv4));
   const take = (sighting: Sighting): void => {
@@ -86,7 +91,15 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
     onRecords: (records, from) => recordSightings(records, from).forEach(take),
     onProblem: (problem, name) => problems.add(`${name}: ${problem}`),
   });
-  if (used.length === 0) return { rows: [], interfaces, swept: [], skipped, problems: [], milliseconds: Math.round(performance.now() - began) };
+  if (used.length === 0)
+    return {
+      rows: [],
+      interfaces,
+      swept: [],
+      skipped,
+      problems: [],
+      milliseconds: Math.round(performance.now() - began),
+    };
   const here = sessionHere();
   try {
     await browser.useInterfaces(interfaces);
@@ -102,7 +115,10 @@ export async function scan(options: ScanOptions): Promise<ScanResult> {
         // In networks too large to query in full, look up the known neighbours' names individually.
         const nameless = merge.addresses().filter((address) => !merge.hasName(address) && !reversed.has(address));
         nameless.forEach((address) => reversed.add(address));
-        if (nameless.length > 0) browser.query(nameless.slice(0, questionsPerPacket).map((address) => ({ name: reverseName(address), type: 'PTR' })));
+        if (nameless.length > 0)
+          browser.query(
+            nameless.slice(0, questionsPerPacket).map((address) => ({ name: reverseName(address), type: 'PTR' })),
+          );
       }
       const elapsed = now - began;
       if (options.signal.aborted || elapsed >= options.timeoutMs) break;
@@ -149,15 +165,22 @@ async function askNames(browser: MdnsBrowser, subnets: readonly Subnet[], signal
 
 function serviceSightings(service: ServiceSighting): readonly Sighting[] {
   const agent = service.type === ROBONET_SERVICE ? (decodeTxt(service.txt) ?? null) : null;
-  return [{ kind: 'service', address: service.from, type: service.type, host: service.host, port: service.port, agent }];
+  return [
+    { kind: 'service', address: service.from, type: service.type, host: service.host, port: service.port, agent },
+  ];
 }
 
 function recordSightings(records: readonly MdnsRecord[], from: string): readonly Sighting[] {
   return records.flatMap((record): readonly Sighting[] => {
-    if (record.type === 'A') return record.data === from ? [{ kind: 'name', address: from, name: record.name }] : [{ kind: 'heard', address: from }];
+    if (record.type === 'A')
+      return record.data === from
+        ? [{ kind: 'name', address: from, name: record.name }]
+        : [{ kind: 'heard', address: from }];
     if (record.type !== 'PTR') return [];
     const address = addressOfReverse(record.name);
     // Accept a record only from the address that it describes.
-    return address !== null && address === from ? [{ kind: 'name', address, name: record.data }] : [{ kind: 'heard', address: from }];
+    return address !== null && address === from
+      ? [{ kind: 'name', address, name: record.data }]
+      : [{ kind: 'heard', address: from }];
   });
 }

@@ -26,7 +26,9 @@ export function probeSsh(address: string, port: number, timeoutMs: number = prob
       if (banner !== null) end({ kind: 'ssh', address, banner });
       else if (text.length > bannerBytesMax) end({ kind: 'no-ssh', address, why: 'not-ssh' });
     });
-    socket.on('error', (error) => end({ kind: 'no-ssh', address, why: 'code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'silent' }));
+    socket.on('error', (error) =>
+      end({ kind: 'no-ssh', address, why: 'code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'silent' }),
+    );
     socket.on('close', () => end({ kind: 'no-ssh', address, why: connected ? 'not-ssh' : 'silent' }));
   });
 }
@@ -42,7 +44,11 @@ export class BannerProber {
   #timer: NodeJS.Timeout | null = null;
   #stopped = false;
 
-  constructor(options: { readonly perSecond: number; readonly openMax: number; readonly onSighting: (sighting: Sighting) => void }) {
+  constructor(options: {
+    readonly perSecond: number;
+    readonly openMax: number;
+    readonly onSighting: (sighting: Sighting) => void;
+  }) {
     this.#onSighting = options.onSighting;
     this.#perSecond = options.perSecond;
     this.#openMax = options.openMax;

@@ -12,7 +12,10 @@ export interface Subnet {
 }
 
 /** The subnets that may be swept, and why others may not. */
-export function subnetsOf(verdicts: readonly InterfaceVerdict[]): { readonly subnets: readonly Subnet[]; readonly skipped: readonly string[] } {
+export function subnetsOf(verdicts: readonly InterfaceVerdict[]): {
+  readonly subnets: readonly Subnet[];
+  readonly skipped: readonly string[];
+} {
   const subnets: Subnet[] = [];
   const skipped: string[] = [];
   for (const verdict of verdicts.filter((each) => each.used))
@@ -28,7 +31,9 @@ export function subnetsOf(verdicts: readonly InterfaceVerdict[]): { readonly sub
         subnets.push({
           interface: verdict.name,
           text,
-          hosts: Array.from({ length: span - 2 }, (_, index) => dotted(base + 1 + index)).filter((host) => host !== address),
+          hosts: Array.from({ length: span - 2 }, (_, index) => dotted(base + 1 + index)).filter(
+            (host) => host !== address,
+          ),
         });
     }
   return { subnets, skipped };

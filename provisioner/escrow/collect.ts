@@ -24,25 +24,47 @@ export async function collectNextKey(
   root: Session,
   store: EscrowStore,
   host: string,
-  options: { readonly signal?: AbortSignal; readonly fingerprint?: string | undefined; readonly destination?: string | undefined } = {},
+  options: {
+    readonly signal?: AbortSignal;
+    readonly fingerprint?: string | undefined;
+    readonly destination?: string | undefined;
+  } = {},
 ): Promise<Collected> {
   const { signal } = options;
   const reply = readReply(
-    await root.run({ argv: [agentCommand, 'identity', 'export-next', '-', '--json'], timeoutMs: agentTimeoutMs, signal }),
+    await root.run({
+      argv: [agentCommand, 'identity', 'export-next', '-', '--json'],
+      timeoutMs: agentTimeoutMs,
+      signal,
+    }),
     documentSchema,
   );
   if (reply.kind === 'refused')
-    throw new Fault('RN-PROV-060', `${host} did not return its next key: ${reply.message}`, reply.next === null ? {} : { next: reply.next });
+    throw new Fault(
+      'RN-PROV-060',
+      `${host} did not return its next key: ${reply.message}`,
+      reply.next === null ? {} : { next: reply.next },
+    );
   const { document, digest } = store.judge(reply.value);
   if (options.fingerprint !== undefined && document.fingerprint !== options.fingerprint)
-    throw new Fault('RN-PROV-060', `${host} returned the next key of ${document.fingerprint}, but its fingerprint is ${options.fingerprint}`);
+    throw new Fault(
+      'RN-PROV-060',
+      `${host} returned the next key of ${document.fingerprint}, but its fingerprint is ${options.fingerprint}`,
+    );
   const path = store.keep(document, host, Date.now(), options.destination);
   const argv = [agentCommand, 'identity', 'forget-next', digest, '--escrowed', '--place', escrowPlace(), '--json'];
-  const told = readReply(await root.run({ argv, timeoutMs: agentTimeoutMs, signal }), z.looseObject({ type: z.literal('next-key') }));
+  const told = readReply(
+    await root.run({ argv, timeoutMs: agentTimeoutMs, signal }),
+    z.looseObject({ type: z.literal('next-key') }),
+  );
   if (told.kind === 'refused')
-    throw new Fault('RN-PROV-060', `the next key of ${host} is in ${path}, but the device has not deleted its copy: ${told.message}`, {
-      effect: 'The key is in escrow, and still on the device as well.',
-      next: 'Run `provision escrow pull` for this host again.',
-    });
+    throw new Fault(
+      'RN-PROV-060',
+      `the next key of ${host} is in ${path}, but the device has not deleted its copy: ${told.message}`,
+      {
+        effect: 'The key is in escrow, and still on the device as well.',
+        next: 'Run `provision escrow pull` for this host again.',
+      },
+    );
   return { path, name: document.name, fingerprint: document.fingerprint, rotation: document.rotation + 1 };
 }

@@ -25,7 +25,13 @@ function documentOf(identity: Identity, name = 'attic') {
 }
 
 function rotated(identity: Identity): Identity {
-  const next = rotateIdentity(crypto, identity.established, identity.nextSeed!, identity.signKey, bytesFor('rotation', ROTATION_RANDOM_BYTES));
+  const next = rotateIdentity(
+    crypto,
+    identity.established,
+    identity.nextSeed!,
+    identity.signKey,
+    bytesFor('rotation', ROTATION_RANDOM_BYTES),
+  );
   if (next.kind !== 'rotated') throw new Error(next.why);
   return next.identity;
 }
@@ -61,13 +67,20 @@ describe('keys in escrow', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
     expect(statSync(store.folder).mode & 0o777).toBe(0o700);
     for (const typed of ['attic', 'PI@attic.local', document.fingerprint, document.aid])
-      expect(store.find(typed)).toMatchObject({ nextKey: document.nextKey, host: 'pi@attic.local', escrowedAt: 5_000, path });
+      expect(store.find(typed)).toMatchObject({
+        nextKey: document.nextKey,
+        host: 'pi@attic.local',
+        escrowedAt: 5_000,
+        path,
+      });
     expect(codeOf(() => store.find('atic'))).toBe('RN-PROV-061');
     expect(codeOf(() => new EscrowStore(join(base, 'nothing here')).find('attic'))).toBe('RN-PROV-061');
   });
 
   it('give way to the key of a later rotation, never to that of an earlier one', () => {
-    const [first, second] = [identityOf('attic'), rotated(identityOf('attic'))].map((identity) => store.judge(documentOf(identity)).document);
+    const [first, second] = [identityOf('attic'), rotated(identityOf('attic'))].map(
+      (identity) => store.judge(documentOf(identity)).document,
+    );
     store.keep(first!, 'attic', 1);
     store.keep(second!, 'attic', 2);
     expect(store.find('attic').nextKey).toBe(second!.nextKey);

@@ -12,7 +12,11 @@ import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import { IDENTITY_DOCUMENT_CHARACTERS_MAX, type IdentityDocument, readIdentityDocument } from '#mesh/hcth/identity-document.ts';
+import {
+  IDENTITY_DOCUMENT_CHARACTERS_MAX,
+  type IdentityDocument,
+  readIdentityDocument,
+} from '#mesh/hcth/identity-document.ts';
 import { homeFolder } from '#provisioner/os/account.ts';
 
 /** The contents of a file: the identity document, its source host and the time. */
@@ -69,14 +73,19 @@ export class EscrowStore {
     const found = this.#matching(typed);
     const [entry, second] = found;
     if (entry !== undefined && second === undefined) return { ...this.#renamed(entry.file), path: entry.path };
-    if (second !== undefined) throw new Fault('RN-PROV-061', `${String(found.length)} identities have the name '${typed}'; use a fingerprint`);
+    if (second !== undefined)
+      throw new Fault('RN-PROV-061', `${String(found.length)} identities have the name '${typed}'; use a fingerprint`);
     const known = this.list().flatMap((each) => (each.kind === 'escrow' ? [each.file.name] : []));
     const suggestion = nearest(typed, known);
-    throw new Fault('RN-PROV-061', `no next key of '${typed}' is in escrow here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`, {
-      ...(this.#present.size === 0 && {
-        next: 'No mesh answered, so renamed nodes have their old names here. Give a name or fingerprint from `provision escrow list`, or run `provision escrow pull HOST`.',
-      }),
-    });
+    throw new Fault(
+      'RN-PROV-061',
+      `no next key of '${typed}' is in escrow here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
+      {
+        ...(this.#present.size === 0 && {
+          next: 'No mesh answered, so renamed nodes have their old names here. Give a name or fingerprint from `provision escrow list`, or run `provision escrow pull HOST`.',
+        }),
+      },
+    );
   }
 
   /** Where the one identity with this name was last reached over SSH. */
@@ -84,16 +93,25 @@ export class EscrowStore {
     const [file, second] = this.#matching(typed).map((entry) => entry.file);
     if (file === undefined || second !== undefined) return undefined;
     // A scan recorded only the machine's mDNS name as the host.
-    const destination = typeof file.destination === 'string' ? file.destination : file.host === file.name ? `${file.name}.local` : file.host;
+    const destination =
+      typeof file.destination === 'string'
+        ? file.destination
+        : file.host === file.name
+          ? `${file.name}.local`
+          : file.host;
     return { destination, fingerprint: file.fingerprint };
   }
 
   /** Validates a device's document without storing it, and returns it with the digest by which the device knows the key. */
-  judge(document: unknown): { readonly document: IdentityDocument & { readonly nextKey: string }; readonly digest: string } {
+  judge(document: unknown): {
+    readonly document: IdentityDocument & { readonly nextKey: string };
+    readonly digest: string;
+  } {
     const read = readIdentityDocument(this.#crypto, document);
     if (typeof read === 'string') throw new Fault('RN-PROV-062', `the device sent invalid data: ${read}`);
     const given = document as IdentityDocument;
-    if (read.nextKey === null || given.nextKey === undefined) throw new Fault('RN-PROV-062', 'the device sent its identity without the next key');
+    if (read.nextKey === null || given.nextKey === undefined)
+      throw new Fault('RN-PROV-062', 'the device sent its identity without the next key');
     const publicKey = this.#crypto.signKey(read.nextKey.seed).publicKey;
     const digest = Buffer.from(this.#crypto.sha256(publicKey)).toString('hex');
     if (digest !== Buffer.from(read.established.nextDigest).toString('hex'))
@@ -102,20 +120,32 @@ export class EscrowStore {
   }
 
   /** Stores the document durably and reads it back. It replaces the identity's file of an earlier rotation, never that of a later one. */
-  keep(document: IdentityDocument & { readonly nextKey: string }, host: string, now: number, destination?: string): string {
+  keep(
+    document: IdentityDocument & { readonly nextKey: string },
+    host: string,
+    now: number,
+    destination?: string,
+  ): string {
     const path = join(this.folder, `${document.aid}.json`);
     const before = this.#names().includes(`${document.aid}.json`) ? this.#read(path) : null;
     if (before?.kind === 'escrow' && before.file.rotation > document.rotation)
-      throw new Fault('RN-PROV-063', `the key in escrow is for rotation ${before.file.rotation + 1}, the device's for rotation ${document.rotation + 1}`);
+      throw new Fault(
+        'RN-PROV-063',
+        `the key in escrow is for rotation ${before.file.rotation + 1}, the device's for rotation ${document.rotation + 1}`,
+      );
     const file: EscrowFile = { ...document, host, destination, escrowedAt: now };
     ensureDirectory(this.folder);
     replaceFile(path, utf8(`${JSON.stringify(file, undefined, 1)}\n`));
     // The device deletes its only copy once this succeeds.
     const kept = this.#read(path);
     if (kept.kind !== 'escrow' || kept.file.nextKey !== document.nextKey)
-      throw new Fault('RN-PROV-062', `${path} does not read back as it was written: ${kept.kind === 'damaged' ? kept.why : 'it contains another key'}`, {
-        effect: 'Nothing was deleted on the device.',
-      });
+      throw new Fault(
+        'RN-PROV-062',
+        `${path} does not read back as it was written: ${kept.kind === 'damaged' ? kept.why : 'it contains another key'}`,
+        {
+          effect: 'Nothing was deleted on the device.',
+        },
+      );
     return path;
   }
 
@@ -123,7 +153,8 @@ export class EscrowStore {
   #matching(typed: string): readonly { readonly path: string; readonly file: EscrowFile }[] {
     const wanted = typed.toLowerCase();
     const members = [...this.#present].flatMap(([aid, name]) => (name.toLowerCase() === wanted ? [aid] : []));
-    const matches = (file: EscrowFile): boolean => (members.length > 0 ? members.includes(file.aid) : handles(file).includes(wanted));
+    const matches = (file: EscrowFile): boolean =>
+      members.length > 0 ? members.includes(file.aid) : handles(file).includes(wanted);
     return this.#entries().flatMap((entry) => (entry.kind === 'escrow' && matches(entry.file) ? [entry] : []));
   }
 
@@ -140,7 +171,11 @@ export class EscrowStore {
       return readdirSync(this.folder).filter((name) => /^rn1[a-z2-7]{52}\.json$/.test(name));
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
-      throw new Fault('RN-PROV-062', `${this.folder} cannot be read: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+      throw new Fault(
+        'RN-PROV-062',
+        `${this.folder} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
+        { cause: error },
+      );
     }
   }
 
@@ -160,7 +195,12 @@ export class EscrowStore {
     return {
       kind: 'escrow',
       path,
-      file: { ...(file as IdentityDocument), nextKey: file.nextKey, host: String(file.host ?? '-'), escrowedAt: Number(file.escrowedAt ?? 0) },
+      file: {
+        ...(file as IdentityDocument),
+        nextKey: file.nextKey,
+        host: String(file.host ?? '-'),
+        escrowedAt: Number(file.escrowedAt ?? 0),
+      },
     };
   }
 }

@@ -14,7 +14,9 @@ export async function escrowNextKey(run: HostRun): Promise<void> {
     });
   } catch (error) {
     if (!isFault(error)) throw error;
-    run.warnings.push(`its next key is still on the device: ${error.message}; run \`provision escrow pull ${run.label}\``);
+    run.warnings.push(
+      `its next key is still on the device: ${error.message}; run \`provision escrow pull ${run.label}\``,
+    );
     run.report({ kind: 'warning', text: run.warnings.at(-1) ?? '' });
   }
 }

@@ -77,7 +77,10 @@ async function renewLease(run: HostRun, ended: AbortSignal): Promise<void> {
     try {
       await wait(leaseIntervalMs, undefined, { signal: ended });
       if (run.staging !== null)
-        await run.target.run({ argv: ['sh', '-c', leaseScript, 'robonet-provision', run.staging, String(count)], timeoutMs: leaseIntervalMs * 4 });
+        await run.target.run({
+          argv: ['sh', '-c', leaseScript, 'robonet-provision', run.staging, String(count)],
+          timeoutMs: leaseIntervalMs * 4,
+        });
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') return;
       if (isFault(error, 'RN-PROV-008')) return;
@@ -94,14 +97,20 @@ async function takeBack(fault: Fault, run: HostRun): Promise<Fault> {
   const membersDisagree = run.joined !== null || fault.code === 'RN-PROV-025';
   const script = membersDisagree ? revertScript : rollbackScript;
   if (fault.code !== 'RN-PROV-008') {
-    const done = await quietly(() => run.target.run({ argv: ['sh', '-c', script, 'robonet-provision', run.staging ?? ''], timeoutMs: rollbackTimeoutMs }));
+    const done = await quietly(() =>
+      run.target.run({
+        argv: ['sh', '-c', script, 'robonet-provision', run.staging ?? ''],
+        timeoutMs: rollbackTimeoutMs,
+      }),
+    );
     if (done?.exitCode === 0) {
       run.staging = null;
       return fault;
     }
   }
   return new Fault(fault, fault.message, {
-    effect: 'The host could not be reached for rollback. It rolls back by itself within a minute, unless it had already joined.',
+    effect:
+      'The host could not be reached for rollback. It rolls back by itself within a minute, unless it had already joined.',
     next: fault.next,
     cause: fault,
   });
@@ -119,6 +128,7 @@ async function quietly<Value>(act: () => Promise<Value> | undefined): Promise<Va
 
 function asFault(error: unknown, run: HostRun): Fault {
   if (isFault(error)) return error;
-  if (error instanceof Error && error.name === 'AbortError') return new Fault('RN-PROV-031', `${run.label} was interrupted`, { cause: error });
+  if (error instanceof Error && error.name === 'AbortError')
+    return new Fault('RN-PROV-031', `${run.label} was interrupted`, { cause: error });
   throw error;
 }

@@ -15,8 +15,14 @@ export async function checkSponsorPort(run: HostRun): Promise<void> {
   const reason = /connect: (.+)/.exec(stderr)?.[1] ?? 'no answer';
   const { where } = run.sponsor;
   if (reason === 'Network is unreachable')
-    throw new Fault('RN-PROV-024', `${run.label} has no route to ${where} at ${peer}`, { next: "Name a member on the host's own network with --via HOST." });
-  throw new Fault('RN-PROV-024', `${run.label} cannot connect to the agent on ${where} at ${peer} (${reason}): a firewall or NAT blocks the port`, {
-    next: `Allow port ${port} in the firewall on ${where} (\`sudo ufw allow ${port}\`, or \`sudo firewall-cmd --permanent --add-port=${port}/tcp --add-port=${port}/udp && sudo firewall-cmd --reload\`) and run again, or name another member with --via HOST.`,
-  });
+    throw new Fault('RN-PROV-024', `${run.label} has no route to ${where} at ${peer}`, {
+      next: "Name a member on the host's own network with --via HOST.",
+    });
+  throw new Fault(
+    'RN-PROV-024',
+    `${run.label} cannot connect to the agent on ${where} at ${peer} (${reason}): a firewall or NAT blocks the port`,
+    {
+      next: `Allow port ${port} in the firewall on ${where} (\`sudo ufw allow ${port}\`, or \`sudo firewall-cmd --permanent --add-port=${port}/tcp --add-port=${port}/udp && sudo firewall-cmd --reload\`) and run again, or name another member with --via HOST.`,
+    },
+  );
 }

@@ -10,15 +10,22 @@ import type { StepOf } from '#provisioner/plan/step.ts';
 
 /** Verifies the upload's checksum before anything is executed. */
 export async function verifyAgent(step: StepOf<'verify-agent'>, run: HostRun): Promise<void> {
-  const result = await mustRun(run, 'verifying the agent', verifyScript, [stagingOf(run)], { timeoutMs: verifyTimeoutMs });
+  const result = await mustRun(run, 'verifying the agent', verifyScript, [stagingOf(run)], {
+    timeoutMs: verifyTimeoutMs,
+  });
   const digest = result.stdout.trim().split(/\s+/)[0] ?? '';
   if (digest !== step.image.sha256)
-    throw new Fault('RN-PROV-020', `the agent on ${run.label} has SHA-256 ${digest.slice(0, 64)}; expected ${step.image.sha256}`);
+    throw new Fault(
+      'RN-PROV-020',
+      `the agent on ${run.label} has SHA-256 ${digest.slice(0, 64)}; expected ${step.image.sha256}`,
+    );
 }
 
 /** Writes the manifest for undo, before any file that it lists is created. */
 export async function writeManifest(step: StepOf<'write-manifest'>, run: HostRun): Promise<void> {
-  await mustRun(run, 'writing the manifest', manifestScript, [stagingOf(run), stateDir, manifestPath], { stdin: `${JSON.stringify(step.manifest)}\n` });
+  await mustRun(run, 'writing the manifest', manifestScript, [stagingOf(run), stateDir, manifestPath], {
+    stdin: `${JSON.stringify(step.manifest)}\n`,
+  });
 }
 
 /** An atomic rename. */
@@ -28,9 +35,15 @@ export async function installExecutable(run: HostRun): Promise<void> {
 
 /** The agent installs and starts its own service. */
 export async function installService(step: StepOf<'install-service'>, run: HostRun): Promise<void> {
-  await mustRun(run, 'installing the service', serviceScript, [stagingOf(run), executablePath, step.purge ? 'purge' : 'keep', ...step.created], {
-    timeoutMs: serviceTimeoutMs,
-  });
+  await mustRun(
+    run,
+    'installing the service',
+    serviceScript,
+    [stagingOf(run), executablePath, step.purge ? 'purge' : 'keep', ...step.created],
+    {
+      timeoutMs: serviceTimeoutMs,
+    },
+  );
 }
 
 export async function installPodman(run: HostRun): Promise<void> {

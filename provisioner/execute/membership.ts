@@ -21,7 +21,15 @@ export async function makeInvitation(step: StepOf<'make-invitation'>, run: HostR
 export async function joinMesh(step: StepOf<'join-mesh'>, run: HostRun): Promise<void> {
   const { invitation } = run;
   if (invitation === null) throw new Fault('RN-PROV-022', `there is no invitation for ${run.label}`);
-  const argv = ['join', '--token-file', '-', '--json', '--wait', String(joinWaitSeconds), ...run.peers.flatMap((peer) => ['--peer', peer])];
+  const argv = [
+    'join',
+    '--token-file',
+    '-',
+    '--json',
+    '--wait',
+    String(joinWaitSeconds),
+    ...run.peers.flatMap((peer) => ['--peer', peer]),
+  ];
   await enter(run, argv, step.manifest, `${invitation.token}\n`);
   run.invitation = null;
 }
@@ -29,19 +37,35 @@ export async function joinMesh(step: StepOf<'join-mesh'>, run: HostRun): Promise
 /** Founds the mesh on its first host. The user becomes its admin; their private key stays on this machine. */
 export async function foundMesh(step: StepOf<'found-mesh'>, run: HostRun): Promise<void> {
   const { name, key } = ensureOperatorKey(process.env);
-  await enter(run, ['init', step.name, '--json', '--operator', `${name}:${formatPublicKey(key.publicKey)}`], step.manifest, '');
+  await enter(
+    run,
+    ['init', step.name, '--json', '--operator', `${name}:${formatPublicKey(key.publicKey)}`],
+    step.manifest,
+    '',
+  );
 }
 
 async function enter(run: HostRun, argv: readonly string[], manifest: Manifest | null, stdin: string): Promise<void> {
   const staging = stagingOf(run);
-  if (manifest !== null) await mustRun(run, 'saving the manifest', depositScript, [staging, 'manifest.complete'], { stdin: `${JSON.stringify(manifest)}\n` });
-  const result = await runScript(run, joinScript, [staging, agentCommand, manifestPath, ...argv], { stdin, timeoutMs: joinTimeoutMs });
+  if (manifest !== null)
+    await mustRun(run, 'saving the manifest', depositScript, [staging, 'manifest.complete'], {
+      stdin: `${JSON.stringify(manifest)}\n`,
+    });
+  const result = await runScript(run, joinScript, [staging, agentCommand, manifestPath, ...argv], {
+    stdin,
+    timeoutMs: joinTimeoutMs,
+  });
   const reply = readReply(result, statusSchema);
   run.reported = reply.kind === 'reply' ? reply : null;
   if (result.exitCode !== 0) {
     await checkSponsorPort(run);
-    const said = reply.kind === 'refused' ? `${reply.code === null ? '' : `${reply.code}: `}${reply.message}` : lastWords(result);
-    throw new Fault('RN-PROV-024', `${run.label} was not admitted: ${said}`, reply.kind === 'refused' && reply.next !== null ? { next: reply.next } : {});
+    const said =
+      reply.kind === 'refused' ? `${reply.code === null ? '' : `${reply.code}: `}${reply.message}` : lastWords(result);
+    throw new Fault(
+      'RN-PROV-024',
+      `${run.label} was not admitted: ${said}`,
+      reply.kind === 'refused' && reply.next !== null ? { next: reply.next } : {},
+    );
   }
 }
 
@@ -51,7 +75,11 @@ export async function confirmMembership(run: HostRun): Promise<void> {
   let last = 'no response from the host or the inviting member';
   while (performance.now() < deadline) {
     const reply =
-      run.reported ?? readReply(await run.target.run({ argv: [agentCommand, 'status', '--json'], timeoutMs: 30_000, signal: run.signal }), statusSchema);
+      run.reported ??
+      readReply(
+        await run.target.run({ argv: [agentCommand, 'status', '--json'], timeoutMs: 30_000, signal: run.signal }),
+        statusSchema,
+      );
     run.reported = null;
     if (reply.kind === 'refused') last = `the host reports: ${reply.message}`;
     else if (reply.value.state !== 'member' || reply.value.mesh === null) last = `the host is ${reply.value.state}`;
@@ -72,13 +100,21 @@ export async function confirmMembership(run: HostRun): Promise<void> {
         run.confirmedName = seen.name;
         // The fingerprint came over SSH, so it is this host's even if the token was intercepted.
         const refusal = await run.sponsor.verify(self.fingerprint, run.signal);
-        if (refusal !== null) run.warnings.push(`it is not verified (${refusal}); to let it start work on others, run \`robonet node verify ${seen.name}\``);
+        if (refusal !== null)
+          run.warnings.push(
+            `it is not verified (${refusal}); to let it start work on others, run \`robonet node verify ${seen.name}\``,
+          );
         return;
       }
       last =
-        seen === null ? `the inviting member lists no node with the fingerprint ${self.fingerprint}` : `the inviting member reports it as ${seen.liveness}`;
+        seen === null
+          ? `the inviting member lists no node with the fingerprint ${self.fingerprint}`
+          : `the inviting member reports it as ${seen.liveness}`;
     }
     await wait(confirmIntervalMs, undefined, { signal: run.signal });
   }
-  throw new Fault('RN-PROV-025', `${run.label} and ${run.sponsor?.where ?? 'itself'} did not confirm each other within ${confirmTimeoutMs / 1000} s: ${last}`);
+  throw new Fault(
+    'RN-PROV-025',
+    `${run.label} and ${run.sponsor?.where ?? 'itself'} did not confirm each other within ${confirmTimeoutMs / 1000} s: ${last}`,
+  );
 }

@@ -19,7 +19,12 @@ export async function pushAgent(step: StepOf<'push-agent'>, run: HostRun): Promi
       const now = performance.now();
       if (now - reportedAt >= reportIntervalMs || bytes === archive.bytes) {
         reportedAt = now;
-        run.report({ kind: 'sent', bytes, bytesAll: archive.bytes, bytesPerSecond: Math.round((bytes * 1000) / Math.max(1, now - began)) });
+        run.report({
+          kind: 'sent',
+          bytes,
+          bytesAll: archive.bytes,
+          bytesPerSecond: Math.round((bytes * 1000) / Math.max(1, now - began)),
+        });
       }
       done(null, chunk);
     },
@@ -27,5 +32,8 @@ export async function pushAgent(step: StepOf<'push-agent'>, run: HostRun): Promi
   const source = run.openImage(step.image);
   source.on('error', (error) => meter.destroy(error));
   meter.on('close', () => source.destroy());
-  await mustRun(run, 'receiving the agent', pushScript, [stagingOf(run), archive.tool], { stdin: source.pipe(meter), timeoutMs: pushTimeoutMs });
+  await mustRun(run, 'receiving the agent', pushScript, [stagingOf(run), archive.tool], {
+    stdin: source.pipe(meter),
+    timeoutMs: pushTimeoutMs,
+  });
 }

@@ -67,7 +67,11 @@ export function runScript(
   parameters: readonly string[],
   more: Omit<Command, 'argv'> = {},
 ): Promise<CommandResult> {
-  return run.target.run({ signal: run.signal, ...more, argv: ['sh', '-c', script, 'robonet-provision', ...parameters] });
+  return run.target.run({
+    signal: run.signal,
+    ...more,
+    argv: ['sh', '-c', script, 'robonet-provision', ...parameters],
+  });
 }
 
 /** Like {@link runScript}, but throws unless it succeeds. */
@@ -80,7 +84,10 @@ export async function mustRun(
 ): Promise<CommandResult> {
   const result = await runScript(run, script, parameters, more);
   if (result.exitCode !== 0)
-    throw new Fault('RN-PROV-021', `${what} on ${run.label} failed (exit code ${result.exitCode ?? result.signal ?? 'unknown'}): ${lastWords(result)}`);
+    throw new Fault(
+      'RN-PROV-021',
+      `${what} on ${run.label} failed (exit code ${result.exitCode ?? result.signal ?? 'unknown'}): ${lastWords(result)}`,
+    );
   return result;
 }
 

@@ -3,21 +3,38 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { Fault } from '#core/errors/fault.ts';
 import { guardPatienceSeconds, leftoverWaitMs } from '#provisioner/execute/limits.ts';
 import { lastWords, mustRun, runScript, stagingOf, type HostRun } from '#provisioner/execute/run.ts';
-import { clearLeftoverScript, guardScript, OCCUPIED_EXIT, openStagingScript, rollbackScript } from '#provisioner/execute/target-scripts.ts';
+import {
+  clearLeftoverScript,
+  guardScript,
+  OCCUPIED_EXIT,
+  openStagingScript,
+  rollbackScript,
+} from '#provisioner/execute/target-scripts.ts';
 import { stagingPrefix } from '#provisioner/target/paths.ts';
 import type { StepOf } from '#provisioner/plan/step.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
 
 /** Creates the folder and starts its guard. The run has exclusive use of the host only from then on, so it checks the inspection again. */
 export async function openStaging(run: HostRun): Promise<void> {
-  const result = await runScript(run, openStagingScript, [stagingPrefix, String(guardPatienceSeconds), guardScript, rollbackScript]);
-  if (result.exitCode === OCCUPIED_EXIT) throw new Fault('RN-PROV-037', `another run is provisioning ${run.label}`, { retry: 'now' });
-  if (result.exitCode !== 0) throw new Fault('RN-PROV-021', `creating the staging folder on ${run.label} failed: ${lastWords(result)}`);
+  const result = await runScript(run, openStagingScript, [
+    stagingPrefix,
+    String(guardPatienceSeconds),
+    guardScript,
+    rollbackScript,
+  ]);
+  if (result.exitCode === OCCUPIED_EXIT)
+    throw new Fault('RN-PROV-037', `another run is provisioning ${run.label}`, { retry: 'now' });
+  if (result.exitCode !== 0)
+    throw new Fault('RN-PROV-021', `creating the staging folder on ${run.label} failed: ${lastWords(result)}`);
   const dir = result.stdout.trim().split('\n').at(-1) ?? '';
   if (!dir.startsWith(stagingPrefix) || !/^[A-Za-z0-9./_-]+$/.test(dir))
-    throw new Fault('RN-PROV-019', `${run.label} answered "${dir.slice(0, 80)}" where the staging folder's name was expected`);
+    throw new Fault(
+      'RN-PROV-019',
+      `${run.label} answered "${dir.slice(0, 80)}" where the staging folder's name was expected`,
+    );
   run.staging = dir;
-  if (!(await run.isAsPlanned())) throw new Fault('RN-PROV-037', `${run.label} has changed since it was inspected`, { retry: 'now' });
+  if (!(await run.isAsPlanned()))
+    throw new Fault('RN-PROV-037', `${run.label} has changed since it was inspected`, { retry: 'now' });
 }
 
 /** Waits until no other run is working on the host, whose state is reliable only afterwards. */
@@ -30,14 +47,20 @@ export async function awaitOthers(
 }
 
 /** Waits for the guards of earlier runs, which exit once their run is silent, and rolls back folders whose guard died in a reboot. */
-export async function clearLeftovers(step: StepOf<'clear-leftovers'>, run: Pick<HostRun, 'label' | 'signal' | 'report' | 'target'>): Promise<void> {
+export async function clearLeftovers(
+  step: StepOf<'clear-leftovers'>,
+  run: Pick<HostRun, 'label' | 'signal' | 'report' | 'target'>,
+): Promise<void> {
   const deadline = performance.now() + leftoverWaitMs;
   for (const path of step.paths) {
     for (;;) {
       const state = await runScript(run, clearLeftoverScript, [path]);
       if (state.exitCode === 0) break;
       if (performance.now() > deadline)
-        throw new Fault('RN-PROV-037', `${path} on ${run.label} is still in use by another run after ${leftoverWaitMs / 1000} s`);
+        throw new Fault(
+          'RN-PROV-037',
+          `${path} on ${run.label} is still in use by another run after ${leftoverWaitMs / 1000} s`,
+        );
       run.report({ kind: 'waiting', text: 'waiting for an interrupted run to be cleaned up' });
       await wait(1_000, undefined, { signal: run.signal });
     }

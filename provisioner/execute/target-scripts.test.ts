@@ -25,9 +25,14 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-const script = (text: string, ...parameters: string[]) => spawnSync('sh', ['-c', text, 'test', ...parameters], { encoding: 'utf8', input: '' });
+const script = (text: string, ...parameters: string[]) =>
+  spawnSync('sh', ['-c', text, 'test', ...parameters], { encoding: 'utf8', input: '' });
 const open = (patience: number): string =>
-  execFileSync('sh', ['-c', openStagingScript, 'test', join(root, '.staging.'), String(patience), guardScript, rollbackScript], { encoding: 'utf8' }).trim();
+  execFileSync(
+    'sh',
+    ['-c', openStagingScript, 'test', join(root, '.staging.'), String(patience), guardScript, rollbackScript],
+    { encoding: 'utf8' },
+  ).trim();
 const gone = async (path: string): Promise<void> => {
   const deadline = performance.now() + 15_000;
   while (existsSync(path)) {
@@ -43,7 +48,9 @@ describe('the staging folder on a target', () => {
     const program = join(root, 'robonet');
     const state = join(root, 'state');
     writeFileSync(join(dir, 'agent'), 'new');
-    expect(spawnSync('sh', ['-c', manifestScript, 'test', dir, state, join(state, 'manifest')], { input: '{}' }).status).toBe(0);
+    expect(
+      spawnSync('sh', ['-c', manifestScript, 'test', dir, state, join(state, 'manifest')], { input: '{}' }).status,
+    ).toBe(0);
     expect(script(installScript, dir, program).status).toBe(0);
     expect(readFileSync(program, 'utf8')).toBe('new');
     expect(existsSync(join(state, 'manifest'))).toBe(true);
@@ -97,7 +104,10 @@ describe('the staging folder on a target', () => {
     writeFileSync(join(dir, 'agent'), '#!/bin/sh\ncat\n');
     script(installScript, dir, program);
     writeFileSync(join(dir, 'manifest.complete'), 'complete');
-    const joined = spawnSync('sh', ['-c', joinScript, 'test', dir, program, join(root, 'manifest'), 'join'], { input: 'token', encoding: 'utf8' });
+    const joined = spawnSync('sh', ['-c', joinScript, 'test', dir, program, join(root, 'manifest'), 'join'], {
+      input: 'token',
+      encoding: 'utf8',
+    });
     expect([joined.status, joined.stdout]).toEqual([0, 'token']);
     await gone(dir);
     expect(readFileSync(join(root, 'manifest'), 'utf8')).toBe('complete');
@@ -108,7 +118,9 @@ describe('the staging folder on a target', () => {
     const dir = open(60);
     const program = join(root, 'robonet');
     writeFileSync(program, '#!/bin/sh\nmkdir "$DIR/verdict"; : > "$DIR/verdict/rollback"\n', { mode: 0o755 });
-    const joined = spawnSync('sh', ['-c', joinScript, 'test', dir, program, join(root, 'manifest'), 'join'], { env: { ...process.env, DIR: dir } });
+    const joined = spawnSync('sh', ['-c', joinScript, 'test', dir, program, join(root, 'manifest'), 'join'], {
+      env: { ...process.env, DIR: dir },
+    });
     expect(joined.status).toBe(75);
     expect(existsSync(join(dir, 'done'))).toBe(false);
     script(rollbackScript, dir);

@@ -11,5 +11,9 @@ export async function upgradeAgent(run: HostRun): Promise<void> {
   const result = await runScript(run, upgradeScript, [stagingOf(run)], { timeoutMs: 15 * MINUTE });
   const reply = readReply(result, z.object({ changed: z.boolean() }));
   if (reply.kind === 'refused')
-    throw new Fault('RN-PROV-081', `${run.label} was not upgraded: ${reply.message}`, reply.next === null ? {} : { next: reply.next });
+    throw new Fault(
+      'RN-PROV-081',
+      `${run.label} was not upgraded: ${reply.message}`,
+      reply.next === null ? {} : { next: reply.next },
+    );
 }

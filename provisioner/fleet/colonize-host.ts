@@ -79,14 +79,22 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     let facts = await inspect(root, options.signal);
     const occupied = facts.leftovers.filter(({ guarded }) => guarded).map(({ path }) => path);
     if (occupied.length > 0 && !options.dryRun) {
-      await awaitOthers(root, occupied, { label: host.label, signal: options.signal, report: (progress) => options.report(host, progress) });
+      await awaitOthers(root, occupied, {
+        label: host.label,
+        signal: options.signal,
+        report: (progress) => options.report(host, progress),
+      });
       facts = await inspect(root, options.signal);
     }
     const founded = options.found !== null && facts.agent?.state === 'member' && facts.agent.meshName === options.found;
     const meshId = founded ? (facts.agent?.meshId ?? null) : (options.sponsor?.meshId ?? null);
     const arch = archOf(facts.machine);
     const image =
-      arch === null ? null : await options.images.describe(arch, facts.hasZstd).catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
+      arch === null
+        ? null
+        : await options.images
+            .describe(arch, facts.hasZstd)
+            .catch((error: unknown) => (isFault(error) ? error : Promise.reject(error)));
     const verdict = judge(facts, { meshId, agentBytes: image === null || image instanceof Fault ? null : image.bytes });
     if (verdict.kind === 'refused') throw new Fault(verdict.code, `${host.label}: ${verdict.message}`);
     const run: HostRun = {
@@ -114,19 +122,36 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
         run.warnings.push(text);
         run.report({ kind: 'warning', text });
       };
-      return await options.replacer?.replace(run.sponsor, { label: host.label, hostname: facts.hostname, fingerprint, note, signal: options.signal });
+      return await options.replacer?.replace(run.sponsor, {
+        label: host.label,
+        hostname: facts.hostname,
+        fingerprint,
+        note,
+        signal: options.signal,
+      });
     };
     if (verdict.kind === 'member') {
-      const replaced = options.replacer?.isRequested === true && verdict.fingerprint !== null ? await replace(verdict.fingerprint) : undefined;
+      const replaced =
+        options.replacer?.isRequested === true && verdict.fingerprint !== null
+          ? await replace(verdict.fingerprint)
+          : undefined;
       const extra = options.podman === true ? ([{ kind: 'install-podman' }] as const) : [];
       if (extra.length > 0 && options.dryRun) return { ...base(), kind: 'planned', steps: extra, warnings: [] };
       if (extra.length > 0) await execute(extra, run);
-      const upgrade = image === null || image instanceof Fault ? null : await offerUpgrade(facts, image, run, options.upgrader);
+      const upgrade =
+        image === null || image instanceof Fault ? null : await offerUpgrade(facts, image, run, options.upgrader);
       if (options.found !== null && options.onFounder !== undefined) {
         keep = true;
         options.onFounder(root, session.address);
       }
-      return { ...base(), kind: 'already-member', fingerprint: verdict.fingerprint, meshName: verdict.meshName, upgrade, replaced };
+      return {
+        ...base(),
+        kind: 'already-member',
+        fingerprint: verdict.fingerprint,
+        meshName: verdict.meshName,
+        upgrade,
+        replaced,
+      };
     }
     if (image instanceof Fault) throw image;
     if (image === null) throw new Fault('RN-PROV-012', `${host.label}: the processor is ${facts.machine}`);
@@ -145,8 +170,12 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
     await execute(steps, run);
     if (run.joined === null) throw new Fault('RN-PROV-025', `${host.label} was not confirmed`);
     if (
-      (await offerUpgrade({ ...facts, leftovers: [] }, image, { ...run, joined: null, isAsPlanned: () => Promise.resolve(true) }, options.upgrader)) ===
-      'available'
+      (await offerUpgrade(
+        { ...facts, leftovers: [] },
+        image,
+        { ...run, joined: null, isAsPlanned: () => Promise.resolve(true) },
+        options.upgrader,
+      )) === 'available'
     )
       run.report({ kind: 'warning', text: 'it joined with the agent that it already had; --upgrade replaces that' });
     if (options.found !== null && options.onFounder !== undefined) {
@@ -172,7 +201,12 @@ async function attempt(host: FleetHost, options: ColonizeOptions): Promise<HostO
   }
 }
 
-async function offerUpgrade(facts: Facts, image: AgentImage, run: HostRun, upgrader: Upgrader | undefined): Promise<UpgradeState | null> {
+async function offerUpgrade(
+  facts: Facts,
+  image: AgentImage,
+  run: HostRun,
+  upgrader: Upgrader | undefined,
+): Promise<UpgradeState | null> {
   if (upgrader === undefined || facts.agent === null || !isOutdated(facts.agent, image)) return null;
   return await upgrader(run.label, facts.agent, () => execute(planUpgrade(facts, image), run));
 }

@@ -2,7 +2,11 @@
 import { isFault } from '#core/errors/fault.ts';
 
 /** Map with at most `parallel` running; an exception that is not a fault is our bug and ends the run. */
-export async function inParallel<Item, Result>(items: readonly Item[], parallel: number, act: (item: Item) => Promise<Result>): Promise<readonly Result[]> {
+export async function inParallel<Item, Result>(
+  items: readonly Item[],
+  parallel: number,
+  act: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
   const results = new Map<number, Result>();
   const queue = [...items.entries()];
   let bug: unknown = null;

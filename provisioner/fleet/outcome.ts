@@ -24,7 +24,12 @@ export type HostOutcome = { readonly label: string; readonly address: string | n
     }
   | { readonly kind: 'planned'; readonly steps: readonly Step[]; readonly warnings: readonly string[] }
   | { readonly kind: 'undo-planned'; readonly leaves: string | null; readonly paths: readonly string[] }
-  | { readonly kind: 'undone'; readonly departed: boolean; readonly removed: readonly string[]; readonly left: readonly string[] }
+  | {
+      readonly kind: 'undone';
+      readonly departed: boolean;
+      readonly removed: readonly string[];
+      readonly left: readonly string[];
+    }
   | { readonly kind: 'failed'; readonly fault: Fault }
 );
 
@@ -44,7 +49,14 @@ export function outcomeDocument(outcome: HostOutcome): object {
   const common = { host: label, address, result: outcome.kind, seconds: Math.round(seconds * 10) / 10 };
   switch (outcome.kind) {
     case 'joined':
-      return { ...common, name: outcome.name, fingerprint: outcome.fingerprint, mesh: outcome.meshName, escrow: outcome.escrow, warnings: outcome.warnings };
+      return {
+        ...common,
+        name: outcome.name,
+        fingerprint: outcome.fingerprint,
+        mesh: outcome.meshName,
+        escrow: outcome.escrow,
+        warnings: outcome.warnings,
+      };
     case 'already-member':
       return {
         ...common,

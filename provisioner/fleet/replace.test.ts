@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest';
 import { createReplacer } from './replace.ts';
 
-async function run({ flag = false, agrees = false, dryRun = false, liveness = 'down', hostname = 'Attic.lan', name = 'Attic-bbbb', refusal = null }) {
+async function run({
+  flag = false,
+  agrees = false,
+  dryRun = false,
+  liveness = 'down',
+  hostname = 'Attic.lan',
+  name = 'Attic-bbbb',
+  refusal = null,
+}) {
   const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up' };
   const nodes = [{ name: 'attic', fingerprint: 'AAAA', aid: 'old', liveness }, ...(dryRun ? [] : [own])];
   const [closed, notes] = [[], []];
@@ -15,9 +23,12 @@ async function run({ flag = false, agrees = false, dryRun = false, liveness = 'd
   return { result, closed, note: notes.join() };
 }
 
-test.each([{ flag: true }, { agrees: true }])('with %o, a host takes the name of an offline member', async (options) => {
-  expect(await run(options)).toMatchObject({ result: 'attic', closed: [['old', 'new']] });
-});
+test.each([{ flag: true }, { agrees: true }])(
+  'with %o, a host takes the name of an offline member',
+  async (options) => {
+    expect(await run(options)).toMatchObject({ result: 'attic', closed: [['old', 'new']] });
+  },
+);
 
 test.each([
   [{}, 'robonet node close attic --replaced-by Attic-bbbb'],
@@ -26,7 +37,11 @@ test.each([
   [{ flag: true, hostname: 'attic-2', name: 'attic-2' }, 'replaces no member'],
   [{ flag: true, name: 'shed' }, 'replaces no member'],
 ])('with %o, no identity is closed', async (options, note) => {
-  expect(await run(options)).toEqual({ result: undefined, closed: [], note: expect.stringMatching(note instanceof RegExp ? note : RegExp.escape(note)) });
+  expect(await run(options)).toEqual({
+    result: undefined,
+    closed: [],
+    note: expect.stringMatching(note instanceof RegExp ? note : RegExp.escape(note)),
+  });
 });
 
 test('a replacement that was asked for and did not happen is an error', async () => {

@@ -21,7 +21,11 @@ export interface Replacer {
   replace(sponsor: Pick<Sponsor, 'nodes' | 'sees' | 'close'>, host: Newcomer): Promise<string | undefined>;
 }
 
-export function createReplacer(isRequested: boolean, confirm: (question: string) => Promise<boolean>, dryRun: boolean): Replacer {
+export function createReplacer(
+  isRequested: boolean,
+  confirm: (question: string) => Promise<boolean>,
+  dryRun: boolean,
+): Replacer {
   // Closing a voter changes the voters, which happens one at a time.
   const inTurn = serialQueue();
   const replace: Replacer['replace'] = async (sponsor, { label, hostname, fingerprint, note, signal }) => {
@@ -32,29 +36,54 @@ export function createReplacer(isRequested: boolean, confirm: (question: string)
     // A host that joins under a member's name gets a suffix.
     const names = [hostname, hostname.split('.')[0] ?? ''].map((name) => name.toLowerCase());
     const old = nodes.find(
-      ({ name }) => names.includes(name.toLowerCase()) && (fingerprint === null || own?.name.toLowerCase().startsWith(`${name.toLowerCase()}-`) === true),
+      ({ name }) =>
+        names.includes(name.toLowerCase()) &&
+        (fingerprint === null || own?.name.toLowerCase().startsWith(`${name.toLowerCase()}-`) === true),
     );
     if (old === undefined) {
       if (isRequested) note(`it replaces no member, because no other has its host name ${hostname}`);
       return undefined;
     }
     if (old.liveness === 'up' || old.liveness === 'suspect') {
-      if (isRequested) throw refusal(`cannot replace ${old.name}, which is online`, 'Switch the old machine off and try again, or rename this host.');
+      if (isRequested)
+        throw refusal(
+          `cannot replace ${old.name}, which is online`,
+          'Switch the old machine off and try again, or rename this host.',
+        );
       return undefined;
     }
     const whom = `${old.name} (${old.fingerprint})`;
     if (dryRun || own === undefined) {
-      note(isRequested ? `it would replace ${whom}, whose identity would be closed for good` : `the offline member ${whom} has its name; see --replace`);
+      note(
+        isRequested
+          ? `it would replace ${whom}, whose identity would be closed for good`
+          : `the offline member ${whom} has its name; see --replace`,
+      );
       return undefined;
     }
     const command = `robonet node close ${old.name} --replaced-by ${own.name}`;
-    if (!isRequested && !(await confirm(`${whom} is offline. Does ${label} replace it? The old machine can then never return under that identity.`))) {
-      note(`it is named ${own.name}, because the offline member ${old.name} has its name; if it replaces that, run \`${command}\``);
+    if (
+      !isRequested &&
+      !(await confirm(
+        `${whom} is offline. Does ${label} replace it? The old machine can then never return under that identity.`,
+      ))
+    ) {
+      note(
+        `it is named ${own.name}, because the offline member ${old.name} has its name; if it replaces that, run \`${command}\``,
+      );
       return undefined;
     }
     const why = await inTurn(() => sponsor.close(old.aid, own.aid, signal));
-    if (why !== null) throw refusal(`is a member, but replacing ${old.name} was not confirmed: ${why}`, `Check \`robonet requests\`, or run \`${command}\`.`);
-    for (const deadline = performance.now() + confirmTimeoutMs; performance.now() < deadline; await wait(confirmIntervalMs)) {
+    if (why !== null)
+      throw refusal(
+        `is a member, but replacing ${old.name} was not confirmed: ${why}`,
+        `Check \`robonet requests\`, or run \`${command}\`.`,
+      );
+    for (
+      const deadline = performance.now() + confirmTimeoutMs;
+      performance.now() < deadline;
+      await wait(confirmIntervalMs)
+    ) {
       const { name = own.name } = (await sponsor.sees(own.fingerprint)) ?? {};
       if (name === own.name) continue;
       note(`it replaced ${whom}; run \`robonet apply\` with your file to restore packages and files`);
@@ -66,10 +95,16 @@ export function createReplacer(isRequested: boolean, confirm: (question: string)
     isRequested,
     replace: (sponsor, host) =>
       replace(sponsor, host).catch((error: unknown) => {
-        if (!isFault(error) || error.code === 'RN-PROV-090' || (dryRun && (isRequested || host.signal.aborted))) throw error;
+        if (!isFault(error) || error.code === 'RN-PROV-090' || (dryRun && (isRequested || host.signal.aborted)))
+          throw error;
         // The host has joined, whatever this error says about its effect.
-        if (error.code === 'RN-PROV-031') throw new Fault(error.code, error.message, { effect: `${host.label} joined and stays a member.` });
-        if (isRequested) throw new Fault('RN-PROV-090', `${host.label} is a member, but its replacement was not confirmed: ${error.message}`);
+        if (error.code === 'RN-PROV-031')
+          throw new Fault(error.code, error.message, { effect: `${host.label} joined and stays a member.` });
+        if (isRequested)
+          throw new Fault(
+            'RN-PROV-090',
+            `${host.label} is a member, but its replacement was not confirmed: ${error.message}`,
+          );
         host.note(`could not check whether it replaces a member: ${error.message}`);
         return undefined;
       }),

@@ -2,7 +2,16 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { isOutdated, rollingUpgrader } from './upgrade.ts';
 
-const agent = { running: true, sha256: 'old', version: '0.9.0', state: 'member', fingerprint: null, meshId: null, meshName: null, ledger: true };
+const agent = {
+  running: true,
+  sha256: 'old',
+  version: '0.9.0',
+  state: 'member',
+  fingerprint: null,
+  meshId: null,
+  meshName: null,
+  ledger: true,
+};
 const image = { arch: 'x64', bytes: 1, gzipBytes: 1, sha256: 'new' } as const;
 
 test('older versions and other builds are outdated; newer ones are not', () => {

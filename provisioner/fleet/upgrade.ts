@@ -12,7 +12,12 @@ export type Upgrader = (label: string, agent: AgentFacts, upgrade: () => Promise
 
 /** True for an older version, and for another build of the same version. */
 export function isOutdated(agent: AgentFacts, image: AgentImage, version: string = buildIdentity.version): boolean {
-  return agent.running && agent.sha256 !== null && agent.sha256 !== image.sha256 && (agent.version ?? '').localeCompare(version, 'en', { numeric: true }) <= 0;
+  return (
+    agent.running &&
+    agent.sha256 !== null &&
+    agent.sha256 !== image.sha256 &&
+    (agent.version ?? '').localeCompare(version, 'en', { numeric: true }) <= 0
+  );
 }
 
 /** One host at a time, so that the mesh keeps its quorum. The first failure stops the rest. */
@@ -20,11 +25,15 @@ export function rollingUpgrader(confirm: (question: string) => Promise<boolean>,
   const inTurn = serialQueue();
   let failed: string | null = null;
   return async (label, agent, upgrade) => {
-    const current = agent.version === buildIdentity.version ? 'another build of the agent' : `agent ${agent.version ?? 'of an unknown version'}`;
+    const current =
+      agent.version === buildIdentity.version
+        ? 'another build of the agent'
+        : `agent ${agent.version ?? 'of an unknown version'}`;
     if (!(await confirm(`${label} runs ${current}. Upgrade it to ${buildIdentity.version}?`))) return 'available';
     if (dryRun) return 'planned';
     await inTurn(async () => {
-      if (failed !== null) throw new Fault('RN-PROV-081', `${label} was not upgraded, because the upgrade of ${failed} failed`);
+      if (failed !== null)
+        throw new Fault('RN-PROV-081', `${label} was not upgraded, because the upgrade of ${failed} failed`);
       await upgrade().catch((error: unknown) => {
         failed = label;
         throw error;

@@ -35,7 +35,8 @@ export async function expectAgentFor({ id, architecture }: Recipe, agent: string
   try {
     const processor = processorOf((await file.read(Buffer.alloc(ELF_HEAD_BYTES))).buffer) ?? 'another system';
     const found = processor === 'x64' ? 'amd64' : processor;
-    if (found !== architecture) throw new Fault('RN-PROV-026', `the agent is for ${found}, and the image ${id} is for ${architecture}`);
+    if (found !== architecture)
+      throw new Fault('RN-PROV-026', `the agent is for ${found}, and the image ${id} is for ${architecture}`);
   } finally {
     await file.close();
   }
@@ -48,7 +49,10 @@ export async function assemble({ recipe, base, agent, seed, output }: AssembleOp
   const work = await mkdtemp(join(tmpdir(), 'robonet-image-'));
   try {
     const { fatAt, rootAt } = await partitionsOf(output);
-    await putIntoRoot(rootOf(output, rootAt), filesOf(recipe), new Map([[executablePath, agent]]), { work, date: recipe.date });
+    await putIntoRoot(rootOf(output, rootAt), filesOf(recipe), new Map([[executablePath, agent]]), {
+      work,
+      date: recipe.date,
+    });
     const fat = join(work, 'fat');
     await useTool(['mkdir', fat]);
     await writeFile(join(fat, 'robonet.yaml'), seed);
@@ -76,7 +80,9 @@ function startLinks(files: ReadonlyMap<string, RecipeFile>): readonly (readonly 
   return [...files].flatMap(([path, file]) => {
     const unit = /^\/etc\/systemd\/system\/([^/]+)$/.exec(path)?.[1];
     const wanted = unit === undefined || !('text' in file) ? undefined : /^WantedBy=(.+)$/m.exec(file.text)?.[1];
-    return wanted === undefined ? [] : wanted.split(' ').map((target) => [`/etc/systemd/system/${target}.wants/${unit ?? ''}`, path] as const);
+    return wanted === undefined
+      ? []
+      : wanted.split(' ').map((target) => [`/etc/systemd/system/${target}.wants/${unit ?? ''}`, path] as const);
   });
 }
 

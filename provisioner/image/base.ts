@@ -44,7 +44,18 @@ export function imageCache(): string {
 /** The cache key of a base. */
 export function baseKey(recipe: Recipe, mirror: string | null): string {
   const { architecture, debian, backports, date, packages, boot, boards } = recipe;
-  const inputs = { REVISION, architecture, debian, backports, date, packages, boot, boards, base: [...recipe.base], mirror };
+  const inputs = {
+    REVISION,
+    architecture,
+    debian,
+    backports,
+    date,
+    packages,
+    boot,
+    boards,
+    base: [...recipe.base],
+    mirror,
+  };
   return createHash('sha256').update(JSON.stringify(inputs)).digest('hex').slice(0, 16);
 }
 
@@ -100,15 +111,30 @@ async function bootstrap(recipe: Recipe, work: string, place: string, { mirror, 
   // Errors of a long build are buried in its output, so keep the whole log until the next build.
   const log = join(imageCache(), `${recipe.id}.log`);
   try {
-    const logged = ['sh', '-c', 'log=$1; shift; "$@" > "$log" 2>&1', 'sh', log, 'setpriv', '--pdeathsig', 'TERM', ...argv];
+    const logged = [
+      'sh',
+      '-c',
+      'log=$1; shift; "$@" > "$log" 2>&1',
+      'sh',
+      log,
+      'setpriv',
+      '--pdeathsig',
+      'TERM',
+      ...argv,
+    ];
     // Build in tmpfs to avoid a disk sync after every file.
     const env = { SOURCE_DATE_EPOCH: String(secondsOf(recipe.date)), ...(place === MEMORY ? { TMPDIR: MEMORY } : {}) };
     await useTool(logged, { timeoutMs: BUILD_MS_MAX, signal, env });
   } catch (error) {
     if (!isFault(error, 'RN-PROV-072')) throw error;
     const lines = (await readFile(log, 'utf8')).split('\n');
-    const complaint = lines.find((line) => /^(dpkg: error|E: )/.test(line)) ?? lines.findLast((line) => line !== '') ?? '';
-    throw new Fault('RN-PROV-072', `building the Debian system failed: ${complaint.slice(0, 300)}; the full log is ${log}`, { cause: error });
+    const complaint =
+      lines.find((line) => /^(dpkg: error|E: )/.test(line)) ?? lines.findLast((line) => line !== '') ?? '';
+    throw new Fault(
+      'RN-PROV-072',
+      `building the Debian system failed: ${complaint.slice(0, 300)}; the full log is ${log}`,
+      { cause: error },
+    );
   }
   for (const folder of [before, join(work, STAND_INS)]) await rm(folder, { recursive: true, force: true });
 }
@@ -134,7 +160,17 @@ const finishScript = `rm -f "$1"/etc/ssh/ssh_host_* "$1"/etc/systemd/system/*.wa
 async function unpack(tar: string, place: string): Promise<{ readonly root: string; readonly fat: string }> {
   const root = join(place, 'root');
   await mkdir(root);
-  await useTool(['tar', '--extract', '--preserve-permissions', '--numeric-owner', '--exclude=./dev/*', '--file', tar, '--directory', root]);
+  await useTool([
+    'tar',
+    '--extract',
+    '--preserve-permissions',
+    '--numeric-owner',
+    '--exclude=./dev/*',
+    '--file',
+    tar,
+    '--directory',
+    root,
+  ]);
   const fat = join(place, 'fat');
   await rename(join(root, 'boot/firmware'), fat);
   await mkdir(join(root, 'boot/firmware'));
@@ -144,7 +180,9 @@ async function unpack(tar: string, place: string): Promise<{ readonly root: stri
 async function placeToUnpack(cache: string, { progress }: BaseOptions): Promise<string> {
   const free = existsSync(MEMORY) ? await statfs(MEMORY) : null;
   if (free !== null && free.bavail * free.bsize > UNPACKED_BYTES_MAX) return MEMORY;
-  progress(`${MEMORY} is too small to unpack in: the image will work, but its bytes may differ from those of another machine`);
+  progress(
+    `${MEMORY} is too small to unpack in: the image will work, but its bytes may differ from those of another machine`,
+  );
   return cache;
 }
 
@@ -164,7 +202,9 @@ export async function writeTree(tree: RecipeTree, folder: string): Promise<void>
 function installed(status: string): string {
   const packages = status.split('\n\n').flatMap((entry) => {
     const name = /^Package: (.+)$/m.exec(entry)?.[1];
-    return name === undefined || !/^Status: .* installed$/m.test(entry) ? [] : [`${name} ${/^Version: (.+)$/m.exec(entry)?.[1] ?? ''}`];
+    return name === undefined || !/^Status: .* installed$/m.test(entry)
+      ? []
+      : [`${name} ${/^Version: (.+)$/m.exec(entry)?.[1] ?? ''}`];
   });
   return `${packages.sort().join('\n')}\n`;
 }

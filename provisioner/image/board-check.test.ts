@@ -10,7 +10,12 @@ it('names each missing file, and follows links only inside the image', async () 
   const root = mkdtempSync(join(tmpdir(), 'boards-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const file = { text: 'x', executable: false };
-  const tree = { 'a.dtb': file, 'opt/real': file, 'usr/lib/firmware/a.bin': { link: '/opt/real' }, 'usr/lib/firmware/b.bin': { link: process.execPath } };
+  const tree = {
+    'a.dtb': file,
+    'opt/real': file,
+    'usr/lib/firmware/a.bin': { link: '/opt/real' },
+    'usr/lib/firmware/b.bin': { link: process.execPath },
+  };
   await writeTree(new Map(Object.entries(tree)), root);
   const boards = ['a', 'b'].map((name) => ({ name, deviceTree: `${name}.dtb`, wifiFirmware: [`${name}.bin`] }));
   expect(() => checkBoards({ id: 'pi', boards }, { root, fat: root })).toThrow(/boards: b lacks b.dtb, b.bin$/);

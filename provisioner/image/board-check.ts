@@ -7,9 +7,14 @@ import type { Recipe } from './recipes.ts';
 const LINKS_MAX = 8;
 
 /** `root` and `fat` are the unpacked root and boot file systems. */
-export function checkBoards({ id, boards }: Pick<Recipe, 'id' | 'boards'>, { root, fat }: { readonly root: string; readonly fat: string }): void {
+export function checkBoards(
+  { id, boards }: Pick<Recipe, 'id' | 'boards'>,
+  { root, fat }: { readonly root: string; readonly fat: string },
+): void {
   const problems = boards.flatMap(({ name, deviceTree, wifiFirmware }) => {
-    const missing = wifiFirmware.filter((file) => !['', '.xz', '.zst'].some((ending) => hasFile(root, `/usr/lib/firmware/${file}${ending}`)));
+    const missing = wifiFirmware.filter(
+      (file) => !['', '.xz', '.zst'].some((ending) => hasFile(root, `/usr/lib/firmware/${file}${ending}`)),
+    );
     if (!hasFile(fat, `/${deviceTree}`)) missing.unshift(deviceTree);
     return missing.length === 0 ? [] : [`${name} lacks ${missing.join(', ')}`];
   });

@@ -12,7 +12,9 @@ export function cpioOf(files: ReadonlyMap<string, Packed>): Buffer {
   for (const file of files.keys()) for (let path = file; path !== '.'; path = dirname(path)) paths.add(path);
   const entries = [...paths].sort().map((path, index) => {
     const file = files.get(path);
-    return file === undefined ? entry(path, index + 1, 0o40_755) : entry(path, index + 1, file.executable ? 0o100_755 : 0o100_644, file.bytes);
+    return file === undefined
+      ? entry(path, index + 1, 0o40_755)
+      : entry(path, index + 1, file.executable ? 0o100_755 : 0o100_644, file.bytes);
   });
   return Buffer.concat([...entries, entry('TRAILER!!!', 0, 0)]);
 }

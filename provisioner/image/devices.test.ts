@@ -28,9 +28,17 @@ describe('a disk', () => {
   it.each([
     ['a card', card, null],
     ['a partition of it', part('/dev/sdb1', null), 'is not a whole disk; name the disk itself, for example /dev/sdb'],
-    ['a mounted card', { ...card, children: [part('/dev/sdb1', '/media/me/BOOT')] }, 'unmount it first: umount /dev/sdb1'],
+    [
+      'a mounted card',
+      { ...card, children: [part('/dev/sdb1', '/media/me/BOOT')] },
+      'unmount it first: umount /dev/sdb1',
+    ],
     ['the running system', { ...card, children: [part('/dev/sdb2', '/')] }, 'holds the running system'],
-    ['the running system behind encryption', { ...card, children: [part('/dev/sdb2', null, [part('/dev/mapper/x', '/home')])] }, 'holds the running system'],
+    [
+      'the running system behind encryption',
+      { ...card, children: [part('/dev/sdb2', null, [part('/dev/mapper/x', '/home')])] },
+      'holds the running system',
+    ],
     ['a disk with swap in use', { ...card, mountpoints: ['[SWAP]'] }, 'holds the running system'],
     ['a write-protected card', { ...card, ro: true }, 'the lock switch'],
     ['a reader without a card', { ...card, size: 0 }, 'a reader without a card'],

@@ -37,7 +37,13 @@ const deviceSchema: z.ZodType<BlockDevice> = z.lazy(() =>
 const answerSchema = z.object({ blockdevices: z.array(deviceSchema) });
 
 /** What to ask `lsblk` for. */
-export const lsblkWords = ['lsblk', '--json', '--bytes', '--output', 'NAME,PATH,TYPE,SIZE,MODEL,SERIAL,TRAN,RM,HOTPLUG,RO,MOUNTPOINTS'];
+export const lsblkWords = [
+  'lsblk',
+  '--json',
+  '--bytes',
+  '--output',
+  'NAME,PATH,TYPE,SIZE,MODEL,SERIAL,TRAN,RM,HOTPLUG,RO,MOUNTPOINTS',
+];
 
 /** The devices in an answer of `lsblk`. */
 export function readDevices(json: string): readonly BlockDevice[] {
@@ -47,16 +53,19 @@ export function readDevices(json: string): readonly BlockDevice[] {
 /** Why the device must not be written; null if it may be. `isAllowedFixed`: the user confirmed a device that looks built in. */
 export function whyNotDevice(device: BlockDevice, bytesNeeded: number, isAllowedFixed: boolean): string | null {
   const { path, type, size, ro, rm, hotplug, tran } = device;
-  if (type !== 'disk' && type !== 'loop') return `${path} is not a whole disk; name the disk itself, for example ${path.replace(/p?\d+$/, '')}`;
+  if (type !== 'disk' && type !== 'loop')
+    return `${path} is not a whole disk; name the disk itself, for example ${path.replace(/p?\d+$/, '')}`;
   const mounted = mountsOf(device);
   const system = mounted.find(({ at }) => at === '/' || at === '[SWAP]' || /^\/(boot|usr|var|home|etc)(\/|$)/.test(at));
-  if (system !== undefined) return `${path} holds the running system (${system.path} is ${system.at}); it is never written to`;
+  if (system !== undefined)
+    return `${path} holds the running system (${system.path} is ${system.at}); it is never written to`;
   const [first] = mounted;
   if (first !== undefined) return `${first.path} is mounted at ${first.at}; unmount it first: umount ${first.path}`;
   if (ro) return `${path} is write-protected; check the lock switch on the side of the card`;
   if (size === 0) return `${path} is a reader without a card`;
   if (size < bytesNeeded) return `${path} has ${formatBytes(size)}, the image needs ${formatBytes(bytesNeeded)}`;
-  if (!isAllowedFixed && !rm && !hotplug && tran !== 'usb' && tran !== 'mmc') return `${path} is not removable; if it is the right disk, add --fixed-disk`;
+  if (!isAllowedFixed && !rm && !hotplug && tran !== 'usb' && tran !== 'mmc')
+    return `${path} is not removable; if it is the right disk, add --fixed-disk`;
   return null;
 }
 

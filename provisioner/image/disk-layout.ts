@@ -40,8 +40,17 @@ export interface DiskParts {
 }
 
 /** Make the disk from two folders. */
-export async function layOutDisk({ disk, root, fat, date, fatMebibytes = FAT_MEBIBYTES, roomMebibytes = ROOM_MEBIBYTES }: DiskParts): Promise<void> {
-  const used = Number((await useTool(['du', '--summarize', '--block-size=1M', '--apparent-size', root])).split('\t')[0]);
+export async function layOutDisk({
+  disk,
+  root,
+  fat,
+  date,
+  fatMebibytes = FAT_MEBIBYTES,
+  roomMebibytes = ROOM_MEBIBYTES,
+}: DiskParts): Promise<void> {
+  const used = Number(
+    (await useTool(['du', '--summarize', '--block-size=1M', '--apparent-size', root])).split('\t')[0],
+  );
   const rootMebibytes = Math.ceil(used * 1.12) + roomMebibytes;
   const rootAtMebibytes = FAT_AT_MEBIBYTES + fatMebibytes;
   await writeFile(disk, '');
@@ -77,7 +86,23 @@ export async function layOutDisk({ disk, root, fat, date, fatMebibytes = FAT_MEB
   await copyToFat(fatOf(disk, fatAt), fat, date);
   const features = '^metadata_csum_seed,^orphan_file';
   const details = `hash_seed=${HASH_SEED},offset=${String(rootAtMebibytes * MEBIBYTE)},root_owner=0:0,lazy_itable_init=1`;
-  const words = ['-q', '-t', 'ext4', '-L', 'robonet-root', '-U', ROOT_ID, '-O', features, '-E', details, '-d', root, disk, `${rootMebibytes}M`];
+  const words = [
+    '-q',
+    '-t',
+    'ext4',
+    '-L',
+    'robonet-root',
+    '-U',
+    ROOT_ID,
+    '-O',
+    features,
+    '-E',
+    details,
+    '-d',
+    root,
+    disk,
+    `${rootMebibytes}M`,
+  ];
   await setTimes(root, date);
   await useTool(['mke2fs', ...words], { env });
   await settleTimes(rootOf(disk, rootAt), root, date);
@@ -87,18 +112,32 @@ export async function layOutDisk({ disk, root, fat, date, fatMebibytes = FAT_MEB
 /** Put the files of a folder on a FAT partition, in the order of their names. */
 export async function copyToFat(partition: string, folder: string, date: string): Promise<void> {
   await setTimes(folder, date);
-  for (const name of (await readdir(folder)).sort()) await useTool(['mcopy', '-s', '-m', '-o', '-i', partition, join(folder, name), '::/']);
+  for (const name of (await readdir(folder)).sort())
+    await useTool(['mcopy', '-s', '-m', '-o', '-i', partition, join(folder, name), '::/']);
 }
 
 /** Clamps all modification times to the image's date. */
 async function setTimes(folder: string, date: string): Promise<void> {
   const seconds = `@${String(secondsOf(date))}`;
-  await useTool(['find', folder, '-newermt', seconds, '-exec', 'touch', '--no-dereference', `--date=${seconds}`, '{}', '+']);
+  await useTool([
+    'find',
+    folder,
+    '-newermt',
+    seconds,
+    '-exec',
+    'touch',
+    '--no-dereference',
+    `--date=${seconds}`,
+    '{}',
+    '+',
+  ]);
 }
 
 /** mke2fs copies change and access times, which cannot be set beforehand, so reset them afterwards. */
 async function settleTimes(partition: string, root: string, date: string): Promise<void> {
-  const paths = await useTool(['find', root, '-mindepth', '1', '-printf', '/%P\\n'], { outputBytesMax: PATHS_BYTES_MAX });
+  const paths = await useTool(['find', root, '-mindepth', '1', '-printf', '/%P\\n'], {
+    outputBytesMax: PATHS_BYTES_MAX,
+  });
   const orders = paths
     .trimEnd()
     .split('\n')
@@ -110,7 +149,10 @@ async function settleTimes(partition: string, root: string, date: string): Promi
 async function startFromBios(disk: string, folder: string): Promise<void> {
   if (!existsSync(folder)) return;
   const [boot, core] = [await readFile(join(folder, 'boot.img')), await readFile(join(folder, 'core.img'))];
-  assert(core.length < FAT_AT_MEBIBYTES * MEBIBYTE - SECTOR, 'the start program for a BIOS ends before the first partition');
+  assert(
+    core.length < FAT_AT_MEBIBYTES * MEBIBYTE - SECTOR,
+    'the start program for a BIOS ends before the first partition',
+  );
   const target = await open(disk, 'r+');
   try {
     await target.write(boot, 0, BOOT_CODE_BYTES, 0);

@@ -10,7 +10,9 @@ it('asks nothing for the processor that is here', async () => {
 });
 
 it('says what to do where the kernel knows no emulator, and what is missing where nobody can tell', async () => {
-  await expect(expectToRun(foreign, failing('RN-PROV-072'))).rejects.toThrow(`this machine cannot run ${foreign} programs`);
+  await expect(expectToRun(foreign, failing('RN-PROV-072'))).rejects.toThrow(
+    `this machine cannot run ${foreign} programs`,
+  );
   await expect(expectToRun(foreign, failing('RN-PROV-071'))).rejects.toThrow('no');
   await expectToRun(foreign, () => Promise.resolve(`${foreign}: ok`));
 });

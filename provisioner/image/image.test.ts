@@ -26,13 +26,16 @@ let folder = '';
 let readAt = Date.now() / 1_000;
 const at = (name: string): string => join(folder, name);
 /** A file of the root file system inside a disk file. */
-const ofRoot = async (disk: string, question: string): Promise<string> => useTool(['debugfs', '-R', question, rootOf(disk, (await partitionsOf(disk)).rootAt)]);
-const inFat = async (disk: string, path: string): Promise<string> => useTool(['mtype', '-i', fatOf(disk, (await partitionsOf(disk)).fatAt), `::/${path}`]);
+const ofRoot = async (disk: string, question: string): Promise<string> =>
+  useTool(['debugfs', '-R', question, rootOf(disk, (await partitionsOf(disk)).rootAt)]);
+const inFat = async (disk: string, path: string): Promise<string> =>
+  useTool(['mtype', '-i', fatOf(disk, (await partitionsOf(disk)).fatAt), `::/${path}`]);
 
 /** A system of three files stands in for Debian: everything behind it is the real thing. */
 async function smallDisk(name: string, fat: Readonly<Record<string, string>>): Promise<string> {
   const [root, boot] = [at(`${name}-root`), at(`${name}-fat`)];
-  for (const path of [join(root, 'etc/systemd/system'), join(root, 'boot/firmware'), boot]) mkdirSync(path, { recursive: true });
+  for (const path of [join(root, 'etc/systemd/system'), join(root, 'boot/firmware'), boot])
+    mkdirSync(path, { recursive: true });
   writeFileSync(join(root, 'etc/os-release'), 'ID=debian\n');
   // As files of packages are: older than the image, and read at another time in each build.
   utimesSync(join(root, 'etc/os-release'), (readAt += 60), 1_700_000_000);
@@ -63,29 +66,54 @@ describe.skipIf(missing.length > 0)(`an image${skipped}`, () => {
   it('has the agent, its unit and what starts at boot, owned by root, and a seed to be edited', async () => {
     const disk = at('ours.img');
     expect(await ofRoot(disk, 'cat /usr/local/bin/robonet')).toBe('#!/bin/sh\necho agent\n');
-    expect(await ofRoot(disk, 'cat /etc/systemd/system/robonet.service')).toContain('ExecStart=/usr/local/bin/robonet agent');
+    expect(await ofRoot(disk, 'cat /etc/systemd/system/robonet.service')).toContain(
+      'ExecStart=/usr/local/bin/robonet agent',
+    );
     expect(await ofRoot(disk, 'stat /usr/lib/robonet/grow')).toMatch(/Mode: {2}0755[\s\S]*User: +0 +Group: +0/);
     const started = await ofRoot(disk, 'ls -p /etc/systemd/system/multi-user.target.wants');
-    for (const unit of ['robonet.service', 'robonet-seed.service', 'robonet-screen.path']) expect(started).toContain(`/${unit}/`);
+    for (const unit of ['robonet.service', 'robonet-seed.service', 'robonet-screen.path'])
+      expect(started).toContain(`/${unit}/`);
     expect(started).not.toContain('ssh.service');
     expect(readSeed(await inFat(disk, 'robonet.yaml'))).toEqual({ kind: 'seed', seed: {} });
     expect(await inFat(disk, 'config.txt')).toBe('arm_64bit=1\n');
     // Where the seed is: not by its label, which people change.
-    const { partitiontable } = JSON.parse(await useTool(['sfdisk', '--json', disk])) as { readonly partitiontable: { readonly id: string } };
-    expect(await ofRoot(disk, 'cat /etc/fstab')).toMatch(new RegExp(`^PARTUUID=${partitiontable.id.slice(2)}-01 +/boot/firmware `, 'm'));
-    await useTool(['sh', '-c', 'dd if="$1" of="$2" bs=1M skip=40 status=none && e2fsck -fn "$2"', 'sh', disk, at('root.ext4')]);
+    const { partitiontable } = JSON.parse(await useTool(['sfdisk', '--json', disk])) as {
+      readonly partitiontable: { readonly id: string };
+    };
+    expect(await ofRoot(disk, 'cat /etc/fstab')).toMatch(
+      new RegExp(`^PARTUUID=${partitiontable.id.slice(2)}-01 +/boot/firmware `, 'm'),
+    );
+    await useTool([
+      'sh',
+      '-c',
+      'dd if="$1" of="$2" bs=1M skip=40 status=none && e2fsck -fn "$2"',
+      'sh',
+      disk,
+      at('root.ext4'),
+    ]);
   });
 
   it('of a Raspberry Pi says in a PC whose card it is, and its partitions stay where they were, the first as plain FAT32', async () => {
-    const [made, base] = ['ours.img', 'base.img'].map((name) => readFileSync(at(name)).subarray(0, 512)) as [Buffer, Buffer];
-    expect(made.subarray(0, 440).toString('latin1')).toContain('This card is for a Raspberry Pi, and this is a PC.\r\n');
+    const [made, base] = ['ours.img', 'base.img'].map((name) => readFileSync(at(name)).subarray(0, 512)) as [
+      Buffer,
+      Buffer,
+    ];
+    expect(made.subarray(0, 440).toString('latin1')).toContain(
+      'This card is for a Raspberry Pi, and this is a PC.\r\n',
+    );
     base[450] = 0x0c;
     expect(made.subarray(440)).toEqual(base.subarray(440));
     expect(await inFat(at('ours.img'), 'EFI/BOOT/BOOTX64.EFI')).toMatch(/^MZ/);
   });
 
   it('is the same to the last byte when it is made again', async () => {
-    await assemble({ recipe: pi, base: at('base.img'), agent: at('agent'), seed: seedText({}), output: at('again.img') });
+    await assemble({
+      recipe: pi,
+      base: at('base.img'),
+      agent: at('agent'),
+      seed: seedText({}),
+      output: at('again.img'),
+    });
     expect(await sha256Of(at('again.img'))).toBe(await sha256Of(at('ours.img')));
     const base = await smallDisk('other', { 'config.txt': 'arm_64bit=1\n' });
     expect(await sha256Of(base)).toBe(await sha256Of(at('base.img')));
@@ -148,13 +176,24 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
   });
 
   it('of Raspberry Pi OS is told by cloud-init to take the agent and the mesh from the card, and nothing twice', async () => {
-    const disk = await smallDisk('raspios', { 'user-data': '#cloud-config\n', 'meta-data': 'instance_id: rpios-image\n', 'network-config': '' });
+    const disk = await smallDisk('raspios', {
+      'user-data': '#cloud-config\n',
+      'meta-data': 'instance_id: rpios-image\n',
+      'network-config': '',
+    });
     await prepare(disk, async () => Readable.from(['packed']));
-    expect(readSeed(await inFat(disk, 'robonet.yaml'))).toEqual({ kind: 'seed', seed: { name: 'attic', mesh: 'home' } });
+    expect(readSeed(await inFat(disk, 'robonet.yaml'))).toEqual({
+      kind: 'seed',
+      seed: { name: 'attic', mesh: 'home' },
+    });
     expect(await inFat(disk, 'robonet.gz')).toBe('packed');
     const user = await inFat(disk, 'user-data');
     expect(user).toMatch(/^#cloud-config\n/);
-    expect(parse(user)).toMatchObject({ hostname: 'attic', timezone: 'Europe/Berlin', users: [{ name: 'pi', lock_passwd: true }] });
+    expect(parse(user)).toMatchObject({
+      hostname: 'attic',
+      timezone: 'Europe/Berlin',
+      users: [{ name: 'pi', lock_passwd: true }],
+    });
     expect(parse(await inFat(disk, 'network-config'))).toMatchObject({
       network: { wifis: { wlan0: { 'access-points': { 'My "Wi-Fi"': { password: '0123456789' } } } } },
     });
@@ -165,11 +204,16 @@ describe.skipIf(missing.length > 0)(`a card${skipped}`, () => {
     const files = { 'user-data': '', 'meta-data': '', 'config.txt': '', 'kernel8.img': '' };
     await expect(prepare(await smallDisk('armhf', { ...files, 'kernel7.img': '' }))).rejects.toThrow('a 32-bit system');
     const disk = await smallDisk('arm64', files);
-    expect(await planCard(await imagePartition(disk), seed)).toMatchObject({ needsAgent: true, machine: 'Raspberry Pi' });
+    expect(await planCard(await imagePartition(disk), seed)).toMatchObject({
+      needsAgent: true,
+      machine: 'Raspberry Pi',
+    });
   });
 
   it('of an image that can be told nothing is refused with what to do', async () => {
-    await expect(prepare(await smallDisk('bare', { 'cmdline.txt': '' }))).rejects.toMatchObject({ code: 'RN-PROV-073' });
+    await expect(prepare(await smallDisk('bare', { 'cmdline.txt': '' }))).rejects.toMatchObject({
+      code: 'RN-PROV-073',
+    });
     writeFileSync(at('text.img'), 'x'.repeat(600));
     await expect(partitionsOf(at('text.img'))).rejects.toThrow('is not a card image');
   });
@@ -179,14 +223,24 @@ describe('recipes', () => {
   it('take no agent for another processor', async () => {
     const [own, other] = process.arch === 'x64' ? recipes : recipes.toReversed();
     await expectAgentFor(own!, process.execPath);
-    await expect(expectAgentFor(other!, process.execPath)).rejects.toThrow(`the agent is for ${own!.architecture}, and the image ${other!.id} is for`);
+    await expect(expectAgentFor(other!, process.execPath)).rejects.toThrow(
+      `the agent is for ${own!.architecture}, and the image ${other!.id} is for`,
+    );
   });
 
   it('name packages, files and boards; whatever goes into the system changes its key', () => {
     expect(recipes.map(({ id }) => id)).toEqual(['mini-pc', 'raspberry-pi']);
-    for (const { packages, files } of recipes) expect([packages.includes('openssh-server'), files.has('usr/lib/robonet/grow')]).toEqual([true, true]);
+    for (const { packages, files } of recipes)
+      expect([packages.includes('openssh-server'), files.has('usr/lib/robonet/grow')]).toEqual([true, true]);
     const changed: Recipe = { ...pi, base: new Map([...pi.base, ['etc/x', { text: 'y', executable: false }]]) };
-    expect(new Set([baseKey(pi, null), baseKey(changed, null), baseKey({ ...pi, packages: [] }, null), baseKey(pi, 'http://mirror')]).size).toBe(4);
+    expect(
+      new Set([
+        baseKey(pi, null),
+        baseKey(changed, null),
+        baseKey({ ...pi, packages: [] }, null),
+        baseKey(pi, 'http://mirror'),
+      ]).size,
+    ).toBe(4);
   });
 
   it('files can be written out as they lie in the folder', async () => {

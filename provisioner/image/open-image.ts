@@ -23,18 +23,30 @@ export async function expectImage(image: string): Promise<void> {
 /** Copy or unpack the image to `disk`, after comparing it with the checksum beside it. */
 export async function openImage(image: string, disk: string, signal: AbortSignal): Promise<void> {
   await expectImage(image);
-  const told = existsSync(`${image}.sha256`) ? (await readFile(`${image}.sha256`, 'utf8')).trim().split(/\s+/)[0] : undefined;
+  const told = existsSync(`${image}.sha256`)
+    ? (await readFile(`${image}.sha256`, 'utf8')).trim().split(/\s+/)[0]
+    : undefined;
   if (told !== undefined && told !== (await sha256Of(image)))
-    throw new Fault('RN-PROV-073', `${basename(image)} does not match ${basename(image)}.sha256: it is truncated, corrupted or modified`);
+    throw new Fault(
+      'RN-PROV-073',
+      `${basename(image)} does not match ${basename(image)}.sha256: it is truncated, corrupted or modified`,
+    );
   const unpacker = UNPACKERS.find(([ending]) => image.endsWith(ending));
   if (unpacker === undefined) {
     await useTool(['cp', '--sparse=auto', '--reflink=auto', image, disk], { signal });
     return;
   }
   try {
-    await useTool(['sh', '-c', '"$1" --decompress --stdout "$2" > "$3"', 'sh', unpacker[1], image, disk], { signal, timeoutMs: 3_600_000 });
+    await useTool(['sh', '-c', '"$1" --decompress --stdout "$2" > "$3"', 'sh', unpacker[1], image, disk], {
+      signal,
+      timeoutMs: 3_600_000,
+    });
   } catch (error) {
     if (!isFault(error, 'RN-PROV-072')) throw error;
-    throw new Fault('RN-PROV-073', `${basename(image)} cannot be unpacked: it is truncated or corrupted (${error.message})`, { cause: error });
+    throw new Fault(
+      'RN-PROV-073',
+      `${basename(image)} cannot be unpacked: it is truncated or corrupted (${error.message})`,
+      { cause: error },
+    );
   }
 }

@@ -25,11 +25,22 @@ export async function partitionsOf(disk: string): Promise<Partitions> {
     const sector = Buffer.alloc(SECTOR);
     await file.read(sector, 0, SECTOR, 0);
     const { size } = await file.stat();
-    const entries = sector.readUInt16LE(510) === 0xaa55 ? [0, 1, 2, 3].map((index) => sector.subarray(446 + index * 16, 462 + index * 16)) : [];
+    const entries =
+      sector.readUInt16LE(510) === 0xaa55
+        ? [0, 1, 2, 3].map((index) => sector.subarray(446 + index * 16, 462 + index * 16))
+        : [];
     const end = Math.max(0, ...entries.map((entry) => (entry.readUInt32LE(8) + entry.readUInt32LE(12)) * SECTOR));
-    const [fat, root] = [entries.find((entry) => FAT_TYPES.has(entry[4] ?? 0)), entries.find((entry) => entry[4] === LINUX_TYPE)];
-    if (fat === undefined || root === undefined) throw new Fault('RN-PROV-073', `${basename(disk)} is not a card image: it has no boot partition`);
-    if (end > size) throw new Fault('RN-PROV-073', `the image is truncated: it has ${String(size)} bytes, but its partitions end at ${String(end)}`);
+    const [fat, root] = [
+      entries.find((entry) => FAT_TYPES.has(entry[4] ?? 0)),
+      entries.find((entry) => entry[4] === LINUX_TYPE),
+    ];
+    if (fat === undefined || root === undefined)
+      throw new Fault('RN-PROV-073', `${basename(disk)} is not a card image: it has no boot partition`);
+    if (end > size)
+      throw new Fault(
+        'RN-PROV-073',
+        `the image is truncated: it has ${String(size)} bytes, but its partitions end at ${String(end)}`,
+      );
     return { fatAt: fat.readUInt32LE(8) * SECTOR, rootAt: root.readUInt32LE(8) * SECTOR };
   } finally {
     await file.close();
@@ -56,7 +67,9 @@ export async function changeFiles(partition: string, orders: readonly string[], 
     const script = join(work, 'orders');
     await writeFile(script, `${orders.join('\n')}\n`);
     const env = { E2FSPROGS_FAKE_TIME: String(secondsOf(date)) };
-    const said = await useTool(['sh', '-c', 'debugfs -w -f "$1" "$2" 2>&1 >/dev/null', 'sh', script, partition], { env });
+    const said = await useTool(['sh', '-c', 'debugfs -w -f "$1" "$2" 2>&1 >/dev/null', 'sh', script, partition], {
+      env,
+    });
     const complaint = said.split('\n').find((line) => !EXPECTED.test(line));
     if (complaint !== undefined) throw new Fault('RN-PROV-072', `a file could not be put into the image: ${complaint}`);
   } finally {

@@ -27,7 +27,12 @@ const PACK_MS_MAX = 2 * 3_600_000;
 /** Pack the image and write what belongs beside it. */
 export async function publish(recipe: Recipe, disk: string, packages: string): Promise<Published> {
   const image = `${disk}.xz`;
-  const beside = { map: `${disk}.bmap`, sum: `${image}.sha256`, packages: `${disk}.packages`, manifest: `${disk.replace(/\.img$/, '')}.rpi-imager-manifest` };
+  const beside = {
+    map: `${disk}.bmap`,
+    sum: `${image}.sha256`,
+    packages: `${disk}.packages`,
+    manifest: `${disk.replace(/\.img$/, '')}.rpi-imager-manifest`,
+  };
   await useTool(['bmaptool', 'create', '--output', beside.map, disk]);
   await useTool([...XZ, disk], { timeoutMs: PACK_MS_MAX });
   const [diskSha256, sha256] = [await sha256Of(disk), await sha256Of(image)];
@@ -46,7 +51,19 @@ export async function publish(recipe: Recipe, disk: string, packages: string): P
 export function imagerManifest({ summary, date, devices }: Recipe, image: Omit<Published, 'beside'>): object {
   return {
     // Imager 2 does not leave its first page until a device is chosen.
-    imager: { devices: [{ name: summary, description: summary, tags: devices, matching_type: 'inclusive', capabilities: [], icon: '', default: true }] },
+    imager: {
+      devices: [
+        {
+          name: summary,
+          description: summary,
+          tags: devices,
+          matching_type: 'inclusive',
+          capabilities: [],
+          icon: '',
+          default: true,
+        },
+      ],
+    },
     os_list: [
       {
         name: 'roboNet',

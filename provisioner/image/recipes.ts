@@ -10,7 +10,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
 
 /** One file of the recipes. Texts only: nothing in an image comes from us as binary but the agent. */
-const entrySchema = z.union([z.strictObject({ text: z.string(), executable: z.boolean() }), z.strictObject({ link: z.string() })]);
+const entrySchema = z.union([
+  z.strictObject({ text: z.string(), executable: z.boolean() }),
+  z.strictObject({ link: z.string() }),
+]);
 export type RecipeFile = z.infer<typeof entrySchema>;
 
 /** All files below `images/` by their path there, sorted. */
@@ -32,7 +35,9 @@ const recipeSchema = z.strictObject({
   drivers: z.record(z.string(), z.array(z.string().regex(/^[\w-]+$/))).default({}),
   boot: z.enum(['raspberry-pi', 'grub']),
   /** The boards that the image claims. The build fails if one of their files is missing. */
-  boards: z.array(z.strictObject({ name: z.string(), deviceTree: z.string(), wifiFirmware: z.array(z.string()) })).default([]),
+  boards: z
+    .array(z.strictObject({ name: z.string(), deviceTree: z.string(), wifiFirmware: z.array(z.string()) }))
+    .default([]),
   /** Boards as Raspberry Pi Imager calls them. */
   devices: z.array(z.string()),
 });
@@ -59,14 +64,20 @@ export const RECIPES_ASSET = 'images.json';
 /** All recipes by folder name. `folder` replaces the built-in ones. */
 export function findRecipes(folder: string | null): readonly Recipe[] {
   const embedded = folder === null ? embeddedAsset(RECIPES_ASSET) : undefined;
-  const tree = embedded === undefined ? readRecipeTree(folder ?? resolve(process.argv[1] ?? '.', '../../images')) : parseRecipeTree(embedded);
+  const tree =
+    embedded === undefined
+      ? readRecipeTree(folder ?? resolve(process.argv[1] ?? '.', '../../images'))
+      : parseRecipeTree(embedded);
   const shared = checkedIn(tree, 'common/packages.json', packagesSchema);
   const ids = [...tree.keys()].flatMap((path) => /^([^/]+)\/recipe\.json$/.exec(path)?.[1] ?? []);
-  if (ids.length === 0) throw new Fault('RN-PROV-070', `no recipes found${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`);
+  if (ids.length === 0)
+    throw new Fault('RN-PROV-070', `no recipes found${folder === null ? '' : ` (${folder}/NAME/recipe.json)`}`);
   return ids.map((id) => {
     const { packages, drivers, ...recipe } = checkedIn(tree, `${id}/recipe.json`, recipeSchema);
     const below = (part: string): RecipeTree =>
-      new Map([...subtree(tree, `common/${part}/`), ...subtree(tree, `${id}/${part}/`)].sort(([a], [b]) => (a < b ? -1 : 1)));
+      new Map(
+        [...subtree(tree, `common/${part}/`), ...subtree(tree, `${id}/${part}/`)].sort(([a], [b]) => (a < b ? -1 : 1)),
+      );
     return {
       ...recipe,
       id,
@@ -99,17 +110,23 @@ export function readRecipeTree(folder: string): RecipeTree {
       const full = join(folder, path);
       const facts = lstatSync(full);
       if (facts.isSymbolicLink()) return [[path, { link: readlinkSync(full) }]];
-      return facts.isFile() ? [[path, { text: readFileSync(full, 'utf8'), executable: (facts.mode & 0o100) !== 0 }]] : [];
+      return facts.isFile()
+        ? [[path, { text: readFileSync(full, 'utf8'), executable: (facts.mode & 0o100) !== 0 }]]
+        : [];
     }),
   );
 }
 
 function parseRecipeTree(bytes: Uint8Array): RecipeTree {
-  return new Map(Object.entries(z.record(z.string(), entrySchema).parse(JSON.parse(Buffer.from(bytes).toString('utf8')))));
+  return new Map(
+    Object.entries(z.record(z.string(), entrySchema).parse(JSON.parse(Buffer.from(bytes).toString('utf8')))),
+  );
 }
 
 function subtree(tree: RecipeTree, prefix: string): RecipeTree {
-  return new Map([...tree].flatMap(([path, entry]) => (path.startsWith(prefix) ? [[path.slice(prefix.length), entry]] : [])));
+  return new Map(
+    [...tree].flatMap(([path, entry]) => (path.startsWith(prefix) ? [[path.slice(prefix.length), entry]] : [])),
+  );
 }
 
 function jsonIn(tree: RecipeTree, path: string): unknown {

@@ -7,17 +7,32 @@ import { useTool } from './tools.ts';
 import type { Recipe } from './recipes.ts';
 
 /** The packages whose programs maintainer scripts and initramfs generation call most. */
-const PACKAGES = 'bash coreutils cpio dash debianutils dpkg dracut-install findutils grep gzip kmod mawk perl-base sed tar udev zstd'.split(' ');
+const PACKAGES =
+  'bash coreutils cpio dash debianutils dpkg dracut-install findutils grep gzip kmod mawk perl-base sed tar udev zstd'.split(
+    ' ',
+  );
 /** These report the architecture or are copied into the initramfs, as are systemd's, so they are not replaced. */
 const OWN = 'arch dpkg dpkg-query kmod mount uname'.split(' ');
 /** The folder name for both the downloaded stand-ins and the diverted originals. */
 export const STAND_INS = 'stand-ins';
 
 /** Hooks for `mmdebstrap` that bring the stand-ins and take them away again; none where nothing is emulated. */
-export async function standIns(recipe: Recipe, work: string, mirror: string | null, signal: AbortSignal): Promise<readonly string[]> {
+export async function standIns(
+  recipe: Recipe,
+  work: string,
+  mirror: string | null,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   if (process.arch !== 'x64' || recipe.architecture !== 'arm64') return [];
   const from = join(work, STAND_INS);
-  const words = ['--variant=extract', '--architectures=amd64', '--components=main', `--include=${PACKAGES.join(',')}`, recipe.debian, from];
+  const words = [
+    '--variant=extract',
+    '--architectures=amd64',
+    '--components=main',
+    `--include=${PACKAGES.join(',')}`,
+    recipe.debian,
+    from,
+  ];
   await useTool(['mmdebstrap', ...words, ...(mirror === null ? [] : [mirror])], { signal });
   return [`--extract-hook=from='${from}'; ${bringScript}`, `--customize-hook=${takeAwayScript}`];
 }

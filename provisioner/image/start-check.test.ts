@@ -41,8 +41,17 @@ async function folderWith(files: Readonly<Record<string, string>>): Promise<stri
 
 async function tiny(id: string, drivers = ['vfat', 'nls_ascii']): Promise<Built> {
   const recipe = { ...findRecipes(IMAGES).find((each) => each.id === id)!, drivers };
-  const fat = await folderWith(id === 'mini-pc' ? { 'EFI/debian/grub.cfg': 'old' } : { 'config.txt': 'initramfs initrd\n', initrd: 'Debian' });
-  await layOutDisk({ disk: `${fat}.img`, root: await folderWith(SYSTEM), fat, date: recipe.date, fatMebibytes: 36, roomMebibytes: 8 });
+  const fat = await folderWith(
+    id === 'mini-pc' ? { 'EFI/debian/grub.cfg': 'old' } : { 'config.txt': 'initramfs initrd\n', initrd: 'Debian' },
+  );
+  await layOutDisk({
+    disk: `${fat}.img`,
+    root: await folderWith(SYSTEM),
+    fat,
+    date: recipe.date,
+    fatMebibytes: 36,
+    roomMebibytes: 8,
+  });
   return { recipe, disk: `${fat}.img` };
 }
 
@@ -50,37 +59,48 @@ function onCard({ disk }: Built, name: string): Buffer {
   return spawnSync('mtype', ['-i', `${disk}@@4M`, `::/${name}`]).stdout;
 }
 
-describe.skipIf(missing.length > 0)(`the start of an image${missing.length === 0 ? '' : ` (skipped: no ${missing.join(', ')})`}`, () => {
-  it("has the check behind Debian's files, with sums, libraries and drivers in their order", async () => {
-    const pi = await tiny('raspberry-pi');
-    await addCheck(pi);
-    expect(onCard(pi, 'initrd').toString('latin1', 0, 8)).toBe('Debian\0\0');
-    const archive = gunzipSync(onCard(pi, 'initrd').subarray(8)).toString();
-    for (const part of [await sumsOf(await folderWith(SYSTEM)), 'gnu/libc.so.6\0', '000-fat.ko\0', '001-vfat.ko\0', 'BOOT=robonet'])
-      expect(archive).toContain(part);
-    expect(archive).not.toContain('wrong-machine\0');
-    await expect(addCheck(await tiny('raspberry-pi', ['genet']))).rejects.toThrow('has no driver genet');
-  });
+describe.skipIf(missing.length > 0)(
+  `the start of an image${missing.length === 0 ? '' : ` (skipped: no ${missing.join(', ')})`}`,
+  () => {
+    it("has the check behind Debian's files, with sums, libraries and drivers in their order", async () => {
+      const pi = await tiny('raspberry-pi');
+      await addCheck(pi);
+      expect(onCard(pi, 'initrd').toString('latin1', 0, 8)).toBe('Debian\0\0');
+      const archive = gunzipSync(onCard(pi, 'initrd').subarray(8)).toString();
+      for (const part of [
+        await sumsOf(await folderWith(SYSTEM)),
+        'gnu/libc.so.6\0',
+        '000-fat.ko\0',
+        '001-vfat.ko\0',
+        'BOOT=robonet',
+      ])
+        expect(archive).toContain(part);
+      expect(archive).not.toContain('wrong-machine\0');
+      await expect(addCheck(await tiny('raspberry-pi', ['genet']))).rejects.toThrow('has no driver genet');
+    });
 
-  it('of a PC has words for a Raspberry Pi, is still known as that of a PC, and is the same when it is made again', async () => {
-    const [pc, again, pi] = [await tiny('mini-pc'), await tiny('mini-pc'), await tiny('raspberry-pi')];
-    for (const image of [pc, again]) {
-      await addCheck(image);
-      await addWarning(image, pi);
-    }
-    expect(onCard(pc, 'EFI/debian/grub.cfg').toString()).toContain(CHECK_NAME);
-    expect(gunzipSync(onCard(pc, 'initrd').subarray(8)).toString()).toContain('its card is for a PC (amd64)');
-    expect(gunzipSync(onCard(pc, CHECK_NAME)).toString()).not.toContain('its card is for a PC');
-    expect(machineOf(await imagePartition(pc.disk))).toBe('PC');
-    expect(await sha256Of(again.disk)).toBe(await sha256Of(pc.disk));
-  });
-});
+    it('of a PC has words for a Raspberry Pi, is still known as that of a PC, and is the same when it is made again', async () => {
+      const [pc, again, pi] = [await tiny('mini-pc'), await tiny('mini-pc'), await tiny('raspberry-pi')];
+      for (const image of [pc, again]) {
+        await addCheck(image);
+        await addWarning(image, pi);
+      }
+      expect(onCard(pc, 'EFI/debian/grub.cfg').toString()).toContain(CHECK_NAME);
+      expect(gunzipSync(onCard(pc, 'initrd').subarray(8)).toString()).toContain('its card is for a PC (amd64)');
+      expect(gunzipSync(onCard(pc, CHECK_NAME)).toString()).not.toContain('its card is for a PC');
+      expect(machineOf(await imagePartition(pc.disk))).toBe('PC');
+      expect(await sha256Of(again.disk)).toBe(await sha256Of(pc.disk));
+    });
+  },
+);
 
 it('the check passes a sound system, and names a file that is altered or gone', async () => {
   const system = await folderWith(SYSTEM);
   writeFileSync(`${system}.sums`, await sumsOf(system));
   const check = (): readonly unknown[] => {
-    const { status, stdout } = spawnSync(join(IMAGES, 'common/start/robonet/check'), [system, `${system}.sums`], { env: { PATH: '/usr/bin:/bin' } });
+    const { status, stdout } = spawnSync(join(IMAGES, 'common/start/robonet/check'), [system, `${system}.sums`], {
+      env: { PATH: '/usr/bin:/bin' },
+    });
     return [status, stdout.toString()];
   };
   expect(check()).toEqual([0, '']);

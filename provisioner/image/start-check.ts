@@ -17,7 +17,8 @@ import { useTool } from './tools.ts';
 /** The archive on the card of a PC, where `grub.cfg` names it. */
 export const CHECK_NAME = 'robonet-check.img';
 const SECTOR = 512;
-const WRONG_MACHINE = 'its card is for a PC (amd64), and this is a Raspberry Pi (arm64). A card for it is made with: provision image raspberry-pi';
+const WRONG_MACHINE =
+  'its card is for a PC (amd64), and this is a Raspberry Pi (arm64). A card for it is made with: provision image raspberry-pi';
 
 /** A disk file and its recipe. */
 export interface Built {
@@ -36,17 +37,28 @@ export async function addWarning(image: Built, raspberryPi: Built): Promise<void
 }
 
 /** Copies the boot files of `source` to `image`, with the file that selects their task. */
-async function addStart(image: Built, { recipe, disk }: Built, task: (system: string) => Promise<readonly [path: string, text: string]>): Promise<void> {
+async function addStart(
+  image: Built,
+  { recipe, disk }: Built,
+  task: (system: string) => Promise<readonly [path: string, text: string]>,
+): Promise<void> {
   const work = await mkdtemp(join(dirname(image.disk), '.start-'));
   try {
     const [system, fat] = [join(work, 'system'), join(work, 'fat')];
     for (const folder of [system, fat]) await mkdir(folder);
     const { fatAt, rootAt } = await partitionsOf(disk);
     await copyOut(rootOf(disk, rootAt), system);
-    const texts = [await task(system), ['robonet/sectors', `${String((await stat(image.disk)).size / SECTOR)}\n`] as const];
-    const files = new Map<string, Packed>([...(await programsOf(system, recipe)), ...(await driversOf(system, recipe))]);
+    const texts = [
+      await task(system),
+      ['robonet/sectors', `${String((await stat(image.disk)).size / SECTOR)}\n`] as const,
+    ];
+    const files = new Map<string, Packed>([
+      ...(await programsOf(system, recipe)),
+      ...(await driversOf(system, recipe)),
+    ]);
     for (const [path, text] of texts) files.set(path, { bytes: Buffer.from(text), executable: false });
-    for (const [path, file] of recipe.start) if ('text' in file) files.set(path, { bytes: Buffer.from(file.text), executable: file.executable });
+    for (const [path, file] of recipe.start)
+      if ('text' in file) files.set(path, { bytes: Buffer.from(file.text), executable: file.executable });
     const archive = gzipSync(cpioOf(files));
     await writeTree(recipe.card, fat);
     if (recipe.boot === 'grub') await writeFile(join(fat, CHECK_NAME), archive);
@@ -74,7 +86,8 @@ async function copyOneByOne(partition: string, folder: string, date: string): Pr
 
 /** debugfs always exits 0, and the checksum of a partial file would fail every card, so any message except about owners is an error. */
 async function copyOut(partition: string, folder: string): Promise<void> {
-  const script = '{ debugfs -R "rdump / \\"$2\\"" "$1" 2>&1 || echo "debugfs failed"; } | sed -E "/^debugfs [0-9]|while changing ownership/d" | sed -n 1p';
+  const script =
+    '{ debugfs -R "rdump / \\"$2\\"" "$1" 2>&1 || echo "debugfs failed"; } | sed -E "/^debugfs [0-9]|while changing ownership/d" | sed -n 1p';
   const complaint = (await useTool(['sh', '-c', script, 'sh', partition, folder])).trim();
   if (complaint !== '') throw new Fault('RN-PROV-072', `the files of the image could not be read: ${complaint}`);
 }

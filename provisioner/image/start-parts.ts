@@ -29,18 +29,24 @@ export async function programsOf(system: string, { architecture }: Recipe): Prom
 export async function driversOf(system: string, { id, drivers }: Recipe): Promise<ReadonlyMap<string, Packed>> {
   const [version = ''] = await readdir(join(system, 'usr/lib/modules'));
   const folder = join(system, 'usr/lib/modules', version);
-  const lines = (await readFile(join(folder, 'modules.dep'), 'utf8')).split('\n').map((line) => line.split(/:? |:$/).filter((path) => path !== ''));
+  const lines = (await readFile(join(folder, 'modules.dep'), 'utf8'))
+    .split('\n')
+    .map((line) => line.split(/:? |:$/).filter((path) => path !== ''));
   const builtIn = await readFile(join(folder, 'modules.builtin'), 'utf8');
   const paths = drivers.flatMap((driver) => {
     const line = lines.find(([path]) => path?.includes(`/${driver}.ko`) === true);
-    if (line === undefined && !builtIn.includes(`/${driver}.ko`)) throw new Fault('RN-PROV-070', `the kernel of ${id} has no driver ${driver}`);
+    if (line === undefined && !builtIn.includes(`/${driver}.ko`))
+      throw new Fault('RN-PROV-070', `the kernel of ${id} has no driver ${driver}`);
     return line?.toReversed() ?? [];
   });
   const files = new Map<string, Packed>();
   for (const path of new Set(paths)) {
     const plain = join(folder, path.replace(/\.xz$/, ''));
     if (path.endsWith('.xz')) await useTool(['xz', '--decompress', join(folder, path)]);
-    files.set(`robonet/drivers/${String(files.size).padStart(3, '0')}-${basename(plain)}`, { bytes: await readFile(plain), executable: false });
+    files.set(`robonet/drivers/${String(files.size).padStart(3, '0')}-${basename(plain)}`, {
+      bytes: await readFile(plain),
+      executable: false,
+    });
   }
   return files;
 }

@@ -35,7 +35,11 @@ export async function useTool(
   options: Omit<Command, 'argv'> & { readonly env?: Readonly<Record<string, string>> } = {},
 ): Promise<string> {
   const { env = {}, ...command } = options;
-  const result = await sessionHere({ ...process.env, PATH, LC_ALL: 'C', TZ: 'UTC', ...env }).run({ timeoutMs: 600_000, ...command, argv });
+  const result = await sessionHere({ ...process.env, PATH, LC_ALL: 'C', TZ: 'UTC', ...env }).run({
+    timeoutMs: 600_000,
+    ...command,
+    argv,
+  });
   if (result.exitCode === 0) return result.stdout;
   const [tool = ''] = argv;
   if (result.exitCode === 127 && result.stderr.endsWith('not found'))

@@ -24,7 +24,10 @@ export async function writeDevice({ disk, device, progress, signal }: WriteOptio
     // Open exclusively, so that the kernel refuses a device that was mounted since the check.
     const target = await opened(device);
     try {
-      const [first = 0, ...rest] = Array.from({ length: Math.ceil(size / PIECE_BYTES) }, (_, index) => index * PIECE_BYTES);
+      const [first = 0, ...rest] = Array.from(
+        { length: Math.ceil(size / PIECE_BYTES) },
+        (_, index) => index * PIECE_BYTES,
+      );
       await target.write(Buffer.alloc(Math.min(PIECE_BYTES, size)), 0, undefined, first);
       await target.sync();
       for (const at of [...rest, first]) {
@@ -44,9 +47,15 @@ export async function writeDevice({ disk, device, progress, signal }: WriteOptio
     await useTool(['blockdev', '--flushbufs', device]);
     await compare(source, device, size, progress);
   } catch (error) {
-    if (!(error instanceof Error) || !('code' in error) || !['EIO', 'ENXIO', 'ENODEV', 'ENOSPC', 'ENOMEDIUM', 'EREMOTEIO'].includes(String(error.code)))
+    if (
+      !(error instanceof Error) ||
+      !('code' in error) ||
+      !['EIO', 'ENXIO', 'ENODEV', 'ENOSPC', 'ENOMEDIUM', 'EREMOTEIO'].includes(String(error.code))
+    )
       throw error;
-    throw new Fault('RN-PROV-075', `${device} disappeared after ${formatBytes(written)}: ${error.message}`, { cause: error });
+    throw new Fault('RN-PROV-075', `${device} disappeared after ${formatBytes(written)}: ${error.message}`, {
+      cause: error,
+    });
   } finally {
     await source.close();
   }
@@ -59,20 +68,34 @@ async function opened(device: string): Promise<FileHandle> {
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     if (code === 'EACCES' || code === 'EPERM')
-      throw new Fault('RN-PROV-074', `this user may not write to ${device}`, { cause: error, next: 'Run the same command with sudo.' });
+      throw new Fault('RN-PROV-074', `this user may not write to ${device}`, {
+        cause: error,
+        next: 'Run the same command with sudo.',
+      });
     if (code === 'EBUSY')
-      throw new Fault('RN-PROV-074', `${device} is in use`, { cause: error, next: 'Close the programs that use it, and unmount its partitions with umount.' });
+      throw new Fault('RN-PROV-074', `${device} is in use`, {
+        cause: error,
+        next: 'Close the programs that use it, and unmount its partitions with umount.',
+      });
     throw error;
   }
 }
 
-async function compare(source: FileHandle, device: string, size: number, progress: WriteOptions['progress']): Promise<void> {
+async function compare(
+  source: FileHandle,
+  device: string,
+  size: number,
+  progress: WriteOptions['progress'],
+): Promise<void> {
   const target = await open(device);
   try {
     for (let at = 0; at < size; at += PIECE_BYTES) {
       const [wanted, found] = [await pieceOf(source, at, size), await pieceOf(target, at, size)];
       if (!wanted.equals(found))
-        throw new Fault('RN-PROV-076', `${device} returned different data than was written, between ${formatBytes(at)} and ${formatBytes(at + wanted.length)}`);
+        throw new Fault(
+          'RN-PROV-076',
+          `${device} returned different data than was written, between ${formatBytes(at)} and ${formatBytes(at + wanted.length)}`,
+        );
       progress('checking', at + wanted.length, size);
     }
   } finally {

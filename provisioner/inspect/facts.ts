@@ -110,7 +110,12 @@ function disk(freeKib: number | null, writable: string | null): { freeKib: numbe
   return freeKib === null || writable === null ? null : { freeKib, writable: writable === 'yes' };
 }
 
-function agentFacts(exit: string | null, sha256: string | null, status: string | null, ledger: boolean): AgentFacts | null {
+function agentFacts(
+  exit: string | null,
+  sha256: string | null,
+  status: string | null,
+  ledger: boolean,
+): AgentFacts | null {
   if (exit === null && !ledger) return null;
   const parsed = statusSchema.safeParse(parseJson(status));
   const known = parsed.success ? parsed.data : null;

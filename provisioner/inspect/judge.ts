@@ -36,15 +36,20 @@ export function judge(facts: Facts, wish: Requirements): Verdict {
   const refuse = (code: FaultCode, message: string): Verdict => ({ kind: 'refused', code, message });
   const arch = archOf(facts.machine);
   if (arch === null) return refuse('RN-PROV-012', `the processor is ${facts.machine}, and there is no agent for it`);
-  if (facts.bits === 32) return refuse('RN-PROV-013', `the processor is ${facts.machine} but the system installed is 32-bit`);
+  if (facts.bits === 32)
+    return refuse('RN-PROV-013', `the processor is ${facts.machine} but the system installed is 32-bit`);
   const agent = judgeAgent(facts, wish);
   if (agent !== null) return agent;
-  if (facts.glibc === null) return refuse('RN-PROV-016', facts.musl ? 'the system uses the musl C library' : 'no GNU C library was found');
+  if (facts.glibc === null)
+    return refuse('RN-PROV-016', facts.musl ? 'the system uses the musl C library' : 'no GNU C library was found');
   const [major, minor] = facts.glibc;
   if (major < glibcMinimum[0] || (major === glibcMinimum[0] && minor < glibcMinimum[1]))
     return refuse('RN-PROV-016', `the GNU C library is ${major}.${minor}, and ${glibcMinimum.join('.')} is needed`);
   if (facts.missingLibraries.length > 0)
-    return refuse('RN-PROV-016', `${facts.missingLibraries.join(' and ')} ${facts.missingLibraries.length === 1 ? 'is' : 'are'} missing`);
+    return refuse(
+      'RN-PROV-016',
+      `${facts.missingLibraries.join(' and ')} ${facts.missingLibraries.length === 1 ? 'is' : 'are'} missing`,
+    );
   if (facts.missingTools.length > 0)
     return refuse(
       'RN-PROV-016',
@@ -54,12 +59,18 @@ export function judge(facts: Facts, wish: Requirements): Verdict {
     ['programs', '/usr/local/bin'],
     ['state', '/var/lib'],
   ] as const)
-    if (!facts.disks[place].writable) return refuse('RN-PROV-015', `${folder} cannot be written: its file system is read-only`);
+    if (!facts.disks[place].writable)
+      return refuse('RN-PROV-015', `${folder} cannot be written: its file system is read-only`);
   const needed = (wish.agentBytes ?? 0) + stateBytesFree;
   const free = facts.disks.programs.freeKib * 1024;
-  if (free < needed) return refuse('RN-PROV-014', `/usr/local/bin has ${mib(free)} free, and ${mib(needed)} are needed (${mib(needed - free)} short)`);
+  if (free < needed)
+    return refuse(
+      'RN-PROV-014',
+      `/usr/local/bin has ${mib(free)} free, and ${mib(needed)} are needed (${mib(needed - free)} short)`,
+    );
   const stateFree = facts.disks.state.freeKib * 1024;
-  if (stateFree < stateBytesFree) return refuse('RN-PROV-014', `/var/lib has ${mib(stateFree)} free, and ${mib(stateBytesFree)} are needed`);
+  if (stateFree < stateBytesFree)
+    return refuse('RN-PROV-014', `/var/lib has ${mib(stateFree)} free, and ${mib(stateBytesFree)} are needed`);
   return { kind: 'fit', arch, warnings: warningsOf(facts) };
 }
 
@@ -81,20 +92,35 @@ function judgeAgent(facts: Facts, wish: Requirements): Verdict | null {
     case 'joining':
       return agent.meshId !== null && agent.meshId !== wish.meshId
         ? { kind: 'refused', code: 'RN-PROV-017', message: `its agent waits for admission to the mesh "${name}"` }
-        : { kind: 'refused', code: 'RN-PROV-036', message: `its agent (${agent.fingerprint ?? 'unknown'}) is already waiting for approval` };
+        : {
+            kind: 'refused',
+            code: 'RN-PROV-036',
+            message: `its agent (${agent.fingerprint ?? 'unknown'}) is already waiting for approval`,
+          };
     default:
       return agent.meshId !== null && agent.meshId === wish.meshId
         ? { kind: 'member', fingerprint: agent.fingerprint, meshName: agent.meshName }
-        : { kind: 'refused', code: 'RN-PROV-017', message: `its agent belongs to the mesh "${name}" (${agent.state ?? 'state unknown'})` };
+        : {
+            kind: 'refused',
+            code: 'RN-PROV-017',
+            message: `its agent belongs to the mesh "${name}" (${agent.state ?? 'state unknown'})`,
+          };
   }
 }
 
 function warningsOf(facts: Facts): readonly string[] {
   const warnings: string[] = [];
   const skew = Math.abs(facts.clockSkewSeconds);
-  if (skew > clockSkewSecondsNotable) warnings.push(`its clock is ${skew} s ${facts.clockSkewSeconds > 0 ? 'ahead' : 'behind'}; set up time synchronisation`);
-  if (facts.init !== 'systemd') warnings.push(`its init is ${facts.init}: the agent runs as a supervised process and does not start by itself after a reboot`);
-  if (facts.memoryKib !== null && facts.memoryKib < 400_000) warnings.push(`it has ${mib(facts.memoryKib * 1024)} of memory; the agent needs about 90 MiB`);
+  if (skew > clockSkewSecondsNotable)
+    warnings.push(
+      `its clock is ${skew} s ${facts.clockSkewSeconds > 0 ? 'ahead' : 'behind'}; set up time synchronisation`,
+    );
+  if (facts.init !== 'systemd')
+    warnings.push(
+      `its init is ${facts.init}: the agent runs as a supervised process and does not start by itself after a reboot`,
+    );
+  if (facts.memoryKib !== null && facts.memoryKib < 400_000)
+    warnings.push(`it has ${mib(facts.memoryKib * 1024)} of memory; the agent needs about 90 MiB`);
   return warnings;
 }
 

@@ -59,16 +59,25 @@ export function connectionOf(
   checkVariables(inventory, variables);
   const setting = (key: string): Setting | undefined => settingOf(key, { inventory, declared, variables });
   const { text: address, at } = setting('host') ?? { text: declared.name, at: declared.at };
-  const [user, port, identity, password, sudo] = ['user', 'port', 'identity', 'password_file', 'sudo_password_file'].map(setting);
+  const [user, port, identity, password, sudo] = [
+    'user',
+    'port',
+    'identity',
+    'password_file',
+    'sudo_password_file',
+  ].map(setting);
   const parsed = parseHostTarget(address);
   if (parsed.kind === 'problem') inventory.report(at, parsed.why);
   if (declared.name.includes(UNDECODABLE)) inventory.report(declared.at, ENCODING_ADVICE);
-  if (user !== undefined && userProblem(user.text) !== null) inventory.report(user.at, `"${user.text}" is not a user name`);
+  if (user !== undefined && userProblem(user.text) !== null)
+    inventory.report(user.at, `"${user.text}" is not a user name`);
   const portNumber = Number(port?.text);
   if (port !== undefined && !(Number.isInteger(portNumber) && portNumber >= 1 && portNumber <= 65_535))
     inventory.report(port.at, `"${port.text}" is not a port between 1 and 65535`);
   if (parsed.kind === 'problem' || inventory.problems.length > reported) return null;
-  const [jump] = [...variables].flatMap(([key, { text }]) => (SSH_ARGUMENTS.test(key) ? (JUMP_ARGUMENT.exec(text ?? '')?.[1] ?? []) : []));
+  const [jump] = [...variables].flatMap(([key, { text }]) =>
+    SSH_ARGUMENTS.test(key) ? (JUMP_ARGUMENT.exec(text ?? '')?.[1] ?? []) : [],
+  );
   const host = {
     ...(jump === undefined ? {} : { sshOptions: [`ProxyJump=${jump}`] }),
     label: declared.name,
@@ -84,16 +93,30 @@ export function connectionOf(
 
 function settingOf(
   key: string,
-  { inventory, declared, variables }: { readonly inventory: Inventory; readonly declared: DeclaredHost; readonly variables: Variables },
+  {
+    inventory,
+    declared,
+    variables,
+  }: { readonly inventory: Inventory; readonly declared: DeclaredHost; readonly variables: Variables },
 ): Setting | undefined {
   const name = ANSIBLE_NAMES[key]?.find((each) => variables.has(each)) ?? key;
   const variable = (isShortKey(name) ? declared.variables : variables).get(name);
   if (variable === undefined || variable.text === '') return undefined;
   const { at } = variable;
   const text = substitute(variable.text, declared.name, variables);
-  if (isShortKey(name) && [...declared.variables.keys()].some((each) => !each.startsWith('ansible_') && !OWN_KEYS.includes(each)))
-    inventory.report(variable.keyAt, `"${name}" could be meant for SSH or for a playbook; set ${ANSIBLE_NAMES[key]?.at(-1) ?? ''} for this host`);
-  else if (text === null) inventory.report(at, `"${name}" needs plain text or {{ another_variable }}; filters, lookups and vaults are not evaluated`);
+  if (
+    isShortKey(name) &&
+    [...declared.variables.keys()].some((each) => !each.startsWith('ansible_') && !OWN_KEYS.includes(each))
+  )
+    inventory.report(
+      variable.keyAt,
+      `"${name}" could be meant for SSH or for a playbook; set ${ANSIBLE_NAMES[key]?.at(-1) ?? ''} for this host`,
+    );
+  else if (text === null)
+    inventory.report(
+      at,
+      `"${name}" needs plain text or {{ another_variable }}; filters, lookups and vaults are not evaluated`,
+    );
   else if (text.includes(UNDECODABLE)) inventory.report(at, ENCODING_ADVICE);
   else return { text, at };
   return undefined;
@@ -103,7 +126,9 @@ function substitute(template: string | null, host: string, variables: Variables)
   let text = template;
   for (let depth = 0; text !== null && text.length <= VALUE_LENGTH_MAX && depth <= REFERENCE_DEPTH_MAX; depth += 1) {
     if (!/\{[{%]/.test(text)) return text;
-    text = text.replace(/\{\{\s*(\w+)\s*\}\}/g, (match: string, name: string) => (name === 'inventory_hostname' ? host : (variables.get(name)?.text ?? match)));
+    text = text.replace(/\{\{\s*(\w+)\s*\}\}/g, (match: string, name: string) =>
+      name === 'inventory_hostname' ? host : (variables.get(name)?.text ?? match),
+    );
   }
   return null;
 }

@@ -33,7 +33,9 @@ export function readIni(inventory: Inventory, lines: readonly string[]): void {
       inventory.addChild(group, child, at);
     }
   }
-  for (const [name, at] of used) if (!declared.has(name)) inventory.report(at, `there is no group "${name}"; correct the name, or add a [${name}] section`);
+  for (const [name, at] of used)
+    if (!declared.has(name))
+      inventory.report(at, `there is no group "${name}"; correct the name, or add a [${name}] section`);
 }
 
 function readHost(inventory: Inventory, line: string, group: string, at: Position): void {
@@ -43,7 +45,12 @@ function readHost(inventory: Inventory, line: string, group: string, at: Positio
     const wordAt = { line: at.line, column: at.column + index };
     const [, key, text = ''] = /^([^=]+)=(.*)$/.exec(unquote(word)) ?? [];
     if (key === undefined)
-      return inventory.report(wordAt, /^["']$/.test(word) ? 'this quote is not closed' : 'expected one host per line, then key=value with no spaces around =');
+      return inventory.report(
+        wordAt,
+        /^["']$/.test(word)
+          ? 'this quote is not closed'
+          : 'expected one host per line, then key=value with no spaces around =',
+      );
     if (!isShortKey(key)) variables.set(key, { text: literal(text), at: wordAt, keyAt: wordAt });
   }
   const name = unquote(pattern?.[0] ?? '');
@@ -54,13 +61,21 @@ function readHost(inventory: Inventory, line: string, group: string, at: Positio
 function readVariable(inventory: Inventory, line: string, group: string, at: Position): void {
   const [, key, text = ''] = /^([^=\s]+)\s*=\s*(.*)$/.exec(line) ?? [];
   if (key === undefined) inventory.report(at, 'expected key=value in a :vars section');
-  else inventory.group(group).variables.set(key, { text: /^["']/.test(text) ? literal(text) : text.replace(/\s[#;].*/, '').trim(), at, keyAt: at });
+  else
+    inventory
+      .group(group)
+      .variables.set(key, {
+        text: /^["']/.test(text) ? literal(text) : text.replace(/\s[#;].*/, '').trim(),
+        at,
+        keyAt: at,
+      });
 }
 
 function unquote(word: string): string {
   return word.replace(
     /\\([\s"'#\\])|"((?:[^"\\]|\\.)*)"|'([^']*)'/g,
-    (_match: string, escaped?: string, double?: string, single?: string) => escaped ?? double?.replace(/\\(["\\])/g, '$1') ?? single ?? '',
+    (_match: string, escaped?: string, double?: string, single?: string) =>
+      escaped ?? double?.replace(/\\(["\\])/g, '$1') ?? single ?? '',
   );
 }
 

@@ -3,7 +3,9 @@ import { parseInventory } from './inventory.ts';
 
 const problemsOf = (text: string): readonly string[] => {
   const result = parseInventory(text);
-  return result.kind === 'problems' ? result.problems.map(({ line, column, text: why }) => `${line}:${column} ${why}`) : [];
+  return result.kind === 'problems'
+    ? result.problems.map(({ line, column, text: why }) => `${line}:${column} ${why}`)
+    : [];
 };
 
 describe('an inventory', () => {
@@ -43,8 +45,14 @@ describe('an inventory', () => {
   it.each([
     ['hosts:\n  a:\n    prot: 22\n', '3:5 "prot" is not known here (did you mean "port"?)'],
     ['hosts:\n  a:\n    port: 99999\n', '3:11 "99999" is not a port between 1 and 65535'],
-    ['hosts:\n  a: "$(reboot)"\n', '2:6 the host in "$(reboot)" contains a character that is not allowed in a host name'],
-    ['hosts:\n  a:\n    ansible_password: x\n', '3:5 "ansible_password" puts a secret into the file; use password_file, or --ask-password'],
+    [
+      'hosts:\n  a: "$(reboot)"\n',
+      '2:6 the host in "$(reboot)" contains a character that is not allowed in a host name',
+    ],
+    [
+      'hosts:\n  a:\n    ansible_password: x\n',
+      '3:5 "ansible_password" puts a secret into the file; use password_file, or --ask-password',
+    ],
     ['hsots:\n  a: b\n', '1:1 "hsots" is not known here (did you mean "hosts"?)'],
     ['hosts:\n  a: b\n  a: c\n', '3:3 this key appears twice'],
     ['hosts: {}\n', '1:1 no machine is named'],
@@ -58,7 +66,13 @@ describe('an inventory', () => {
 
   it.each([
     ['an alias', 'hosts:\n  - &x pi@1.2.3.4\n  - *x\n', 3, 5, /aliases \(\*x\)/],
-    ['a bomb of aliases', `all: {vars: {a: &a [x, x], b: &b [${'*a, '.repeat(50)}*a]}}\nhosts: [${'*b, '.repeat(50)}*b]\n`, 2, 9, /aliases/],
+    [
+      'a bomb of aliases',
+      `all: {vars: {a: &a [x, x], b: &b [${'*a, '.repeat(50)}*a]}}\nhosts: [${'*b, '.repeat(50)}*b]\n`,
+      2,
+      9,
+      /aliases/,
+    ],
     ['the same name twice', 'hosts:\n  - pi@1.2.3.4\n  - pi@1.2.3.4\n', 3, 5, /named twice/],
     ['one machine under two names', 'hosts:\n  a: 1.2.3.4\n  b: pi@1.2.3.4\n', 3, 6, /"b" is the same machine as "a"/],
     ['a second document', 'hosts: [a]\n---\nhosts: [b]\n', 2, 1, /second document/],

@@ -66,11 +66,15 @@ it.skipIf(!isThere('ansible-inventory')).each([
 ])(
   'reads %s as ansible-inventory does',
   (_name, text) => {
-    const file = site(text, { 'group_vars/printers/main.yml': 'ansible_port: 25\n', 'host_vars/pi08.yaml': 'ansible_host: 10.0.0.8\n' });
+    const file = site(text, {
+      'group_vars/printers/main.yml': 'ansible_port: 25\n',
+      'host_vars/pi08.yaml': 'ansible_host: 10.0.0.8\n',
+    });
     const env = { ...process.env, HOME: root, LC_ALL: 'C.UTF-8' };
     const listed = JSON.parse(execFileSync('ansible-inventory', ['-i', file, '--list'], { encoding: 'utf8', env }));
     const expected = Object.entries<Record<string, string>>(listed._meta.hostvars).map(
-      ([name, vars]) => `${name} ${vars['ansible_user']}@${vars['ansible_host'] ?? name}:${vars['ansible_port'] ?? null}`,
+      ([name, vars]) =>
+        `${name} ${vars['ansible_user']}@${vars['ansible_host'] ?? name}:${vars['ansible_port'] ?? null}`,
     );
     expect(
       loadInventory(file)
@@ -82,7 +86,11 @@ it.skipIf(!isThere('ansible-inventory')).each([
 );
 
 it('every example of the guide names the same hosts', () => {
-  const examples = [...readFileSync(join(import.meta.dirname, '../../docs/guides/inventories.md'), 'utf8').matchAll(/```(?:text|ini|yaml)\n([^`]+)```/g)];
+  const examples = [
+    ...readFileSync(join(import.meta.dirname, '../../docs/guides/inventories.md'), 'utf8').matchAll(
+      /```(?:text|ini|yaml)\n([^`]+)```/g,
+    ),
+  ];
   expect(examples).toHaveLength(4);
   for (const [, text] of examples)
     expect(loadInventory(site(text!)).map(({ user, host }) => `${user}@${host}`)).toEqual([
@@ -115,12 +123,19 @@ it('selects hosts and groups, and refuses a misspelt exclusion', () => {
   expect(labels('garden,&printers,!shed')).toEqual(['pi10']);
   expect(labels('ungrouped,pi0*')).toEqual(['lone.local', 'pi08']);
   expect(() => labels('!shde')).toThrow(/^--limit: "shde" matches no host/);
-  expect(loadInventory(site('pi@pi[1:3].local'), '!pi2.local').map(({ host }) => host)).toEqual(['pi1.local', 'pi3.local']);
+  expect(loadInventory(site('pi@pi[1:3].local'), '!pi2.local').map(({ host }) => host)).toEqual([
+    'pi1.local',
+    'pi3.local',
+  ]);
 });
 
 it('resolves paths and references to variables', () => {
-  const file = site('a ansible_host="{{ inventory_hostname }}.{{ lan }}" lan=home ansible_private_key_file=keys/a password_file=~/pw');
-  expect(loadInventory(file)).toMatchObject([{ host: 'a.home', identityFiles: [join(dirname(file), 'keys/a')], passwordFile: join(homedir(), 'pw') }]);
+  const file = site(
+    'a ansible_host="{{ inventory_hostname }}.{{ lan }}" lan=home ansible_private_key_file=keys/a password_file=~/pw',
+  );
+  expect(loadInventory(file)).toMatchObject([
+    { host: 'a.home', identityFiles: [join(dirname(file), 'keys/a')], passwordFile: join(homedir(), 'pw') },
+  ]);
 });
 
 it.each([
@@ -140,7 +155,9 @@ it.each([
 it.each(['-J pi@gate:2222', '-o ProxyJump=pi@gate:2222 -o StrictHostKeyChecking=no', '-o "ProxyJump pi@gate:2222"'])(
   'passes on the jump host of %s',
   (words) => {
-    expect(loadInventory(site(`a ansible_ssh_common_args='${words}'`))).toMatchObject([{ sshOptions: ['ProxyJump=pi@gate:2222'] }]);
+    expect(loadInventory(site(`a ansible_ssh_common_args='${words}'`))).toMatchObject([
+      { sshOptions: ['ProxyJump=pi@gate:2222'] },
+    ]);
   },
 );
 

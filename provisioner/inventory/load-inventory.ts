@@ -11,13 +11,19 @@ import { inventoryBytesMax, parseInventory, type VariableFile } from './inventor
 const EXTENSIONS = ['', '.yml', '.yaml', '.json'];
 
 export function loadInventory(file: string, limit?: string): readonly InventoryHost[] {
-  const result = parseInventory(read(file), { limit, variableFiles: (name) => (file === '-' ? [] : variableFiles(join(dirname(file), name))) });
+  const result = parseInventory(read(file), {
+    limit,
+    variableFiles: (name) => (file === '-' ? [] : variableFiles(join(dirname(file), name))),
+  });
   if (result.kind === 'problems') {
     if (result.problems.every(({ text }) => text.startsWith('--limit')))
-      throw new Fault('RN-PROV-027', result.problems.map(({ text }) => text).join('\n'), { next: `Give --limit the names of hosts or groups in ${file}.` });
+      throw new Fault('RN-PROV-027', result.problems.map(({ text }) => text).join('\n'), {
+        next: `Give --limit the names of hosts or groups in ${file}.`,
+      });
     throw new Fault('RN-PROV-027', formatProblems(file, result.problems));
   }
-  const secret = (path: string | null): string | null => (path === null || path === '-' ? path : resolveFrom(file, path));
+  const secret = (path: string | null): string | null =>
+    path === null || path === '-' ? path : resolveFrom(file, path);
   return result.hosts.map((host) => ({
     ...host,
     // Ansible looks for keys in the working directory.
@@ -29,7 +35,9 @@ export function loadInventory(file: string, limit?: string): readonly InventoryH
 
 function variableFiles(stem: string): readonly VariableFile[] {
   const found = EXTENSIONS.map((extension) => stem + extension).find((path) => existsSync(path));
-  return (found === undefined ? [] : filesIn(found)).map((path) => ({ path, text: read(path) })).filter(({ text }) => !text.startsWith('$ANSIBLE_VAULT;'));
+  return (found === undefined ? [] : filesIn(found))
+    .map((path) => ({ path, text: read(path) }))
+    .filter(({ text }) => !text.startsWith('$ANSIBLE_VAULT;'));
 }
 
 function filesIn(path: string): readonly string[] {
@@ -41,6 +49,8 @@ function filesIn(path: string): readonly string[] {
 function read(path: string): string {
   const file = readTextFile(path, inventoryBytesMax);
   if (file.kind === 'problem')
-    throw new Fault('RN-PROV-027', `the inventory ${path} cannot be used: ${file.why}`, { next: 'Check the path, and that you may read the file.' });
+    throw new Fault('RN-PROV-027', `the inventory ${path} cannot be used: ${file.why}`, {
+      next: 'Check the path, and that you may read the file.',
+    });
   return file.text;
 }

@@ -50,7 +50,8 @@ export class Inventory {
   }
 
   addChild(parent: string, child: string, at: Position): void {
-    if (child === 'all' || this.#withAncestors([parent]).has(child)) this.report(at, `the group "${child}" contains itself; remove this line`);
+    if (child === 'all' || this.#withAncestors([parent]).has(child))
+      this.report(at, `the group "${child}" contains itself; remove this line`);
     else this.group(child).parents.add(parent);
   }
 
@@ -62,7 +63,8 @@ export class Inventory {
       depths.set(name, known);
       return known;
     };
-    const priority = (name: string): number => Number(this.group(name).variables.get('ansible_group_priority')?.text ?? 1);
+    const priority = (name: string): number =>
+      Number(this.group(name).variables.get('ansible_group_priority')?.text ?? 1);
     return [...this.#withAncestors(['all', ...(groups.size === 0 ? ['ungrouped'] : groups)])].sort(
       (a, b) => depth(a) - depth(b) || priority(a) - priority(b) || (a < b ? -1 : 1),
     );

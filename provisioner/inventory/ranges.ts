@@ -20,11 +20,14 @@ export function expandRanges(inventory: Inventory, pattern: string, at: Position
     const isNumeric = /\d/.test(to);
     const [first, last] = isNumeric ? [Number(from), Number(to)] : [LETTERS.indexOf(from), LETTERS.indexOf(to)];
     const step = Number(stride);
-    if (!(first >= 0 && first <= last && step > 0)) return refuse(`${range} is not a range; write [1:9] or [a:f], lowest first`);
+    if (!(first >= 0 && first <= last && step > 0))
+      return refuse(`${range} is not a range; write [1:9] or [a:f], lowest first`);
     const length = Math.floor((last - first) / step) + 1;
     if (length * names.length > DECLARED_MAX) return refuse(tooMany);
     const width = from.startsWith('0') ? from.length : 0;
-    const parts = Array.from({ length }, (_, index) => (isNumeric ? String(first + index * step).padStart(width, '0') : LETTERS.charAt(first + index * step)));
+    const parts = Array.from({ length }, (_, index) =>
+      isNumeric ? String(first + index * step).padStart(width, '0') : LETTERS.charAt(first + index * step),
+    );
     names = names.flatMap((name) => parts.map((part) => name.replace(RANGE, part)));
   }
   return names;
@@ -41,6 +44,11 @@ export function addPattern(
     const earlierPort = inventory.hosts.get(name)?.variables.get('ansible_port')?.text ?? '22';
     // Forwarded ports of one address are different machines.
     const label = inventory.hosts.has(name) && port !== earlierPort ? typed : name;
-    inventory.addHost(label, group, port === undefined ? variables : new Map([['ansible_port', { text: port, at, keyAt: at }], ...variables]), at);
+    inventory.addHost(
+      label,
+      group,
+      port === undefined ? variables : new Map([['ansible_port', { text: port, at, keyAt: at }], ...variables]),
+      at,
+    );
   }
 }

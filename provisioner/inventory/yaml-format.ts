@@ -33,7 +33,10 @@ export class YamlInventoryReader {
       const key = keyOf(pair);
       if (foldKey(key) === 'hosts') this.#hosts(pair.value, null);
       else if (key === 'plugin' && isScalar(pair.value))
-        return this.#report(pair.key, 'inventory plugins are not run; use the output of `ansible-inventory --list --yaml`');
+        return this.#report(
+          pair.key,
+          'inventory plugins are not run; use the output of `ansible-inventory --list --yaml`',
+        );
       else if (isGroup(pair.value)) this.#group(key, pair.value);
       else this.#report(pair.key, unknownKey(key, ['hosts', 'all']));
     }
@@ -61,7 +64,8 @@ export class YamlInventoryReader {
     for (const pair of this.#pairs(node, 'a group with hosts:, children: or vars:')) {
       const key = foldKey(keyOf(pair));
       if (key === 'hosts') this.#hosts(pair.value, name);
-      else if (key === 'vars') for (const [variable, value] of this.#variables(pair.value)) group.variables.set(variable, value);
+      else if (key === 'vars')
+        for (const [variable, value] of this.#variables(pair.value)) group.variables.set(variable, value);
       else if (key !== 'children') this.#report(pair.key, unknownKey(keyOf(pair), GROUP_KEYS));
       else
         for (const child of this.#named(pair.value, 'group names, each followed by a colon')) {
@@ -76,7 +80,10 @@ export class YamlInventoryReader {
     if (isSeq(node)) return node.items.forEach((item) => this.#listed(item, group ?? 'all'));
     for (const pair of this.#named(node, 'a list or a map of machines')) {
       const at = this.#at(pair.key);
-      const variables = isScalar(pair.value) && !isEmpty(pair.value) ? new Map([['ansible_host', this.#variable(pair)]]) : this.#variables(pair.value);
+      const variables =
+        isScalar(pair.value) && !isEmpty(pair.value)
+          ? new Map([['ansible_host', this.#variable(pair)]])
+          : this.#variables(pair.value);
       if (keyOf(pair) === '') this.#report(pair.key, 'the name of a machine must be plain text');
       else if (group === null) this.#addOwn(keyOf(pair), 'all', this.#checked(variables, OWN_KEYS), at);
       else addPattern(this.#inventory, keyOf(pair), { group, variables, at });
@@ -85,7 +92,8 @@ export class YamlInventoryReader {
 
   #listed(item: unknown, group: string): void {
     if (isEmpty(item)) return;
-    if (isAlias(item)) return this.#report(item, `aliases (*${item.source}) cannot stand for hosts; write the value out`);
+    if (isAlias(item))
+      return this.#report(item, `aliases (*${item.source}) cannot stand for hosts; write the value out`);
     if (isScalar(item)) return this.#addOwn(scalarText(item), group, new Map(), this.#at(item));
     const variables = this.#checked(this.#variables(item), ['name', ...OWN_KEYS]);
     const name = (variables.get('name') ?? variables.get('host') ?? variables.get('ansible_host'))?.text;
@@ -96,16 +104,22 @@ export class YamlInventoryReader {
 
   #addOwn(pattern: string, group: string, variables: Variables, at: Position): void {
     for (const name of expandRanges(this.#inventory, pattern, at))
-      if (group === 'all' && this.#inventory.hosts.has(name)) return this.#inventory.report(at, `"${name}" is named twice; remove one`);
+      if (group === 'all' && this.#inventory.hosts.has(name))
+        return this.#inventory.report(at, `"${name}" is named twice; remove one`);
       else this.#inventory.addHost(name, group, variables, at);
   }
 
   #checked(variables: Variables, known: readonly string[]): Variables {
     const checked: Variables = new Map();
     for (const [typed, variable] of variables) {
-      const key = /^ansible_/i.test(typed) ? typed.toLowerCase() : known.find((name) => foldKey(name) === foldKey(typed));
+      const key = /^ansible_/i.test(typed)
+        ? typed.toLowerCase()
+        : known.find((name) => foldKey(name) === foldKey(typed));
       if (/^(sudo_)?password$/i.test(typed))
-        this.#inventory.report(variable.keyAt, `"${typed}" puts a secret into the file; use ${typed}_file, or --ask-password`);
+        this.#inventory.report(
+          variable.keyAt,
+          `"${typed}" puts a secret into the file; use ${typed}_file, or --ask-password`,
+        );
       else if (key === undefined) this.#inventory.report(variable.keyAt, unknownKey(typed, known));
       else if (checked.has(key)) this.#inventory.report(variable.keyAt, 'this key appears twice; remove one');
       else checked.set(key, variable);
@@ -118,9 +132,12 @@ export class YamlInventoryReader {
     if (merged.has(map)) return new Map();
     merged.add(map);
     const pairs = this.#pairs(map, '`key: value` lines');
-    const bases = pairs.filter((pair) => keyOf(pair) === '<<').flatMap(({ value }) => (isSeq(value) ? value.items : [value]));
+    const bases = pairs
+      .filter((pair) => keyOf(pair) === '<<')
+      .flatMap(({ value }) => (isSeq(value) ? value.items : [value]));
     const variables: Variables = new Map(bases.flatMap((base) => [...this.#variables(base, merged)]).reverse());
-    for (const pair of pairs) if (keyOf(pair) !== '<<' && !isEmpty(pair.value)) variables.set(keyOf(pair), this.#variable(pair));
+    for (const pair of pairs)
+      if (keyOf(pair) !== '<<' && !isEmpty(pair.value)) variables.set(keyOf(pair), this.#variable(pair));
     return variables;
   }
 
@@ -132,7 +149,9 @@ export class YamlInventoryReader {
 
   /** A single name may stand in place of a map of names. */
   #named(node: unknown, expected: string): readonly Entry[] {
-    return isScalar(node) && !isEmpty(node) && !/\s/.test(scalarText(node)) ? [{ key: node, value: null }] : this.#pairs(node, expected);
+    return isScalar(node) && !isEmpty(node) && !/\s/.test(scalarText(node))
+      ? [{ key: node, value: null }]
+      : this.#pairs(node, expected);
   }
 
   #pairs(node: unknown, expected: string): readonly Entry[] {
@@ -153,7 +172,11 @@ export class YamlInventoryReader {
 type Entry = Pick<Pair, 'key' | 'value'>;
 
 function isGroup(node: unknown): boolean {
-  return isEmpty(node) || (isMap(node) && (node.items.length === 0 || node.items.some((pair) => nearest(keyOf(pair), GROUP_KEYS) !== undefined)));
+  return (
+    isEmpty(node) ||
+    (isMap(node) &&
+      (node.items.length === 0 || node.items.some((pair) => nearest(keyOf(pair), GROUP_KEYS) !== undefined)))
+  );
 }
 
 function keyOf({ key }: Entry): string {

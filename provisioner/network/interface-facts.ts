@@ -22,7 +22,9 @@ const ARPHRD_PPP = 512;
 export function readInterfaceFacts(sysClassNet = '/sys/class/net', procNet = '/proc/net'): readonly InterfaceFacts[] {
   const addresses = fixedInterfaces();
   const names = new Set([...interfaceNames(procNet), ...Object.keys(addresses)]);
-  return [...names].sort().map((name) => withNamedVlan(factsOf(name, join(sysClassNet, name), procNet, addresses[name] ?? []), names));
+  return [...names]
+    .sort()
+    .map((name) => withNamedVlan(factsOf(name, join(sysClassNet, name), procNet, addresses[name] ?? []), names));
 }
 
 // By convention `eth0.20` is VLAN 20 of eth0, whatever its device type.
@@ -31,7 +33,12 @@ function withNamedVlan(facts: InterfaceFacts, names: ReadonlySet<string>): Inter
   return facts.vlanOf === null && parent !== undefined && names.has(parent) ? { ...facts, vlanOf: parent } : facts;
 }
 
-function factsOf(name: string, folder: string, procNet: string, addresses: NonNullable<ReturnType<typeof networkInterfaces>[string]>): InterfaceFacts {
+function factsOf(
+  name: string,
+  folder: string,
+  procNet: string,
+  addresses: NonNullable<ReturnType<typeof networkInterfaces>[string]>,
+): InterfaceFacts {
   const flagsText = read(join(folder, 'flags'));
   const flags = flagsText === undefined ? undefined : Number(flagsText);
   const has = (flag: number): boolean | null => (flags === undefined ? null : (flags & flag) !== 0);
@@ -46,20 +53,35 @@ function factsOf(name: string, folder: string, procNet: string, addresses: NonNu
     ipv4: addressesOf(addresses, 'IPv4'),
     ipv6: addressesOf(addresses, 'IPv6'),
     up: has(FLAG_UP),
-    carrier: carrierText === undefined ? (operstate === 'down' || operstate === 'lowerlayerdown' ? false : null) : carrierText === '1',
+    carrier:
+      carrierText === undefined
+        ? operstate === 'down' || operstate === 'lowerlayerdown'
+          ? false
+          : null
+        : carrierText === '1',
     loopback: has(FLAG_LOOPBACK) ?? (type === ARPHRD_LOOPBACK || addresses.some((address) => address.internal)),
     pointToPoint: has(FLAG_POINT_TO_POINT) === true || type === ARPHRD_PPP,
     multicast: has(FLAG_MULTICAST),
     physical: existsSync(join(folder, 'device')),
     bridgePorts: existsSync(join(folder, 'bridge')) ? portsOf(folder) : null,
-    vlanOf: kind === 'vlan' || existsSync(join(procNet, 'vlan', name)) ? (vlanParent(name, folder, procNet) ?? 'another interface') : null,
+    vlanOf:
+      kind === 'vlan' || existsSync(join(procNet, 'vlan', name))
+        ? (vlanParent(name, folder, procNet) ?? 'another interface')
+        : null,
     master: linkName(join(folder, 'master')),
-    tunnel: existsSync(join(folder, 'tun_flags')) || kind === 'wireguard' || type === ARPHRD_NONE || (type >= 768 && type <= 778 && type !== ARPHRD_LOOPBACK),
+    tunnel:
+      existsSync(join(folder, 'tun_flags')) ||
+      kind === 'wireguard' ||
+      type === ARPHRD_NONE ||
+      (type >= 768 && type <= 778 && type !== ARPHRD_LOOPBACK),
   };
 }
 
 /** The addresses of one family, with their prefix lengths. */
-export function addressesOf(addresses: NonNullable<ReturnType<typeof networkInterfaces>[string]>, family: 'IPv4' | 'IPv6'): readonly InterfaceAddress[] {
+export function addressesOf(
+  addresses: NonNullable<ReturnType<typeof networkInterfaces>[string]>,
+  family: 'IPv4' | 'IPv6',
+): readonly InterfaceAddress[] {
   return addresses
     .filter((address) => address.family === family)
     .map(({ address, cidr }) => ({ address, prefix: Number(cidr?.split('/')[1] ?? (family === 'IPv4' ? 32 : 128)) }));
@@ -108,6 +130,11 @@ function read(path: string): string | undefined {
 }
 
 function ignoreAbsence<Value>(error: unknown, value: Value): Value {
-  if (error instanceof Error && 'code' in error && ['ENOENT', 'EINVAL', 'ENODEV', 'ENOTDIR', 'EACCES'].includes(String(error.code))) return value;
+  if (
+    error instanceof Error &&
+    'code' in error &&
+    ['ENOENT', 'EINVAL', 'ENODEV', 'ENOTDIR', 'EACCES'].includes(String(error.code))
+  )
+    return value;
   throw error;
 }

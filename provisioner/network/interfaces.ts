@@ -58,7 +58,10 @@ export interface InterfaceVerdict {
 }
 
 /** One verdict per interface, in the order given. `chosen` names interfaces from the configuration: then only those, and even unusual kinds. */
-export function judgeInterfaces(facts: readonly InterfaceFacts[], chosen: readonly string[] = []): readonly InterfaceVerdict[] {
+export function judgeInterfaces(
+  facts: readonly InterfaceFacts[],
+  chosen: readonly string[] = [],
+): readonly InterfaceVerdict[] {
   return facts.map((fact) => {
     const reason = whyNot(fact, chosen);
     return {

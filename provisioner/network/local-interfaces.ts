@@ -5,7 +5,8 @@ import { localSystem } from '#provisioner/os/local-system.ts';
 import { addressesOf, readInterfaceFacts } from './interface-facts.ts';
 import { judgeInterfaces, type InterfaceFacts, type InterfaceVerdict } from './interfaces.ts';
 
-const vpn = /^(utun|tun|tap|ipsec|ppp|gif|stf|feth|wg)\d|vpn|wireguard|wintun|tailscale|zerotier|tap-windows|anyconnect|pangp|fortinet|nordlynx|hamachi/i;
+const vpn =
+  /^(utun|tun|tap|ipsec|ppp|gif|stf|feth|wg)\d|vpn|wireguard|wintun|tailscale|zerotier|tap-windows|anyconnect|pangp|fortinet|nordlynx|hamachi/i;
 /** A Hyper-V external switch and a guest's adapter do face the LAN, so "virtual" alone does not decide. */
 const hostOnly = /^(bridge1\d\d|vboxnet|vnic\d)|vmnet|host-only|^vEthernet \((WSL|Default Switch|nat\))/i;
 /** PowerShell can be slow or blocked; names and addresses then decide alone. */
@@ -15,7 +16,9 @@ const descriptionWaitMs = 5_000;
 export async function localInterfaces(): Promise<readonly InterfaceVerdict[]> {
   if (localSystem.sysfs) return judgeInterfaces(readInterfaceFacts());
   const { networkInterfaces: describe } = await import('systeminformation');
-  return judgeInterfaces(portableFacts(networkInterfaces(), await Promise.race([describe(), wait(descriptionWaitMs, [], { ref: false })])));
+  return judgeInterfaces(
+    portableFacts(networkInterfaces(), await Promise.race([describe(), wait(descriptionWaitMs, [], { ref: false })])),
+  );
 }
 
 /** Facts without sysfs. On Windows a VPN adapter may be called "Ethernet 2", and only its description reveals it. */

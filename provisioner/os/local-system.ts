@@ -58,4 +58,5 @@ const windows: LocalSystem = {
 };
 
 /** The system this process runs on. */
-export const localSystem: LocalSystem = process.platform === 'win32' ? windows : process.platform === 'darwin' ? macos : linux;
+export const localSystem: LocalSystem =
+  process.platform === 'win32' ? windows : process.platform === 'darwin' ? macos : linux;

@@ -80,7 +80,9 @@ export function shellLines(step: Step, host: string): readonly string[] {
     case 'open-staging':
       return [`staging=$(ssh ${host} sudo mktemp -d ${stagingPrefix}XXXXXXXX)`];
     case 'push-agent':
-      return [`ssh ${host} "${archiveOf(step.image).tool} -dc | sudo tee $staging/agent >/dev/null" < ${archiveOf(step.image).name}`];
+      return [
+        `ssh ${host} "${archiveOf(step.image).tool} -dc | sudo tee $staging/agent >/dev/null" < ${archiveOf(step.image).name}`,
+      ];
     case 'verify-agent':
       return [`ssh ${host} "echo '${step.image.sha256}  $staging/agent' | sudo sha256sum -c"`];
     case 'write-manifest':

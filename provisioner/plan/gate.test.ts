@@ -49,7 +49,9 @@ test('without a trial nothing happens, and where the count cannot be written not
 });
 
 test('what the mesh has ordered is put in place by the program itself, before it starts; not while another release is on trial', () => {
-  writeFileSync(executable, `#!/bin/sh\necho "$@" >>'${join(folder, 'calls').replaceAll("'", String.raw`'\''`)}'\n`, { mode: 0o755 });
+  writeFileSync(executable, `#!/bin/sh\necho "$@" >>'${join(folder, 'calls').replaceAll("'", String.raw`'\''`)}'\n`, {
+    mode: 0o755,
+  });
   chmodSync(executable, 0o755);
   writeFileSync(join(folder, 'push'), '{}');
   start();

@@ -22,7 +22,9 @@ export function previousPath(executable: string): string {
 
 /** The shell commands, on one line. */
 export function gateScript(executable: string, stateDirectory = stateDir): string {
-  const [trial, returned, push] = [TRIAL_NAME, RETURNED_NAME, PUSH_NAME].map((name) => word(join(stateDirectory, name)));
+  const [trial, returned, push] = [TRIAL_NAME, RETURNED_NAME, PUSH_NAME].map((name) =>
+    word(join(stateDirectory, name)),
+  );
   const [current, previous] = [executable, previousPath(executable)].map(word);
   return [
     `[ ! -f ${push} ] || [ -f ${trial} ] || ${current} agent place`,

@@ -32,7 +32,16 @@ const goal: Goal = {
   escrow: '/var/escrow',
   way: { kind: 'join', meshId: 'm1' },
 };
-const agent = { running: true, sha256, version: '0.1.0', state: 'unjoined', fingerprint: 'AAAA-BBBB-CCCC-DDDD', meshId: null, meshName: null, ledger: false };
+const agent = {
+  running: true,
+  sha256,
+  version: '0.1.0',
+  state: 'unjoined',
+  fingerprint: 'AAAA-BBBB-CCCC-DDDD',
+  meshId: null,
+  meshName: null,
+  ledger: false,
+};
 const kinds = (facts: Facts, wanted: Goal = goal) => plan(facts, wanted).map((step) => step.kind);
 
 describe('the plan', () => {
@@ -59,7 +68,9 @@ describe('the plan', () => {
   });
 
   it('lists in the manifest only what was not there before', () => {
-    const manifest = plan({ ...blank, existing: ['/usr/local/bin', '/etc/robonet'] }, goal).find((step) => step.kind === 'write-manifest')?.manifest;
+    const manifest = plan({ ...blank, existing: ['/usr/local/bin', '/etc/robonet'] }, goal).find(
+      (step) => step.kind === 'write-manifest',
+    )?.manifest;
     expect(manifest?.created).toContain('/usr/local/bin/robonet');
     expect(manifest?.created).not.toContain('/etc/robonet');
   });
@@ -74,7 +85,13 @@ describe('the plan', () => {
       created: ['/usr/local/bin/robonet'],
       installedService: true,
     } as const;
-    expect(kinds({ ...blank, agent: { ...agent, running: false, state: null }, manifest: { ...manifest, created: [...manifest.created] } })).toEqual([
+    expect(
+      kinds({
+        ...blank,
+        agent: { ...agent, running: false, state: null },
+        manifest: { ...manifest, created: [...manifest.created] },
+      }),
+    ).toEqual([
       'open-staging',
       'install-service',
       'make-invitation',
@@ -87,7 +104,14 @@ describe('the plan', () => {
 
   it('only joins an agent somebody installed by hand, and claims none of its files', () => {
     const steps = plan({ ...blank, agent }, goal);
-    expect(steps.map((step) => step.kind)).toEqual(['open-staging', 'make-invitation', 'join-mesh', 'confirm-membership', 'escrow-next-key', 'close-staging']);
+    expect(steps.map((step) => step.kind)).toEqual([
+      'open-staging',
+      'make-invitation',
+      'join-mesh',
+      'confirm-membership',
+      'escrow-next-key',
+      'close-staging',
+    ]);
     expect(steps.find((step) => step.kind === 'join-mesh')).toMatchObject({ manifest: null });
   });
 
@@ -97,7 +121,9 @@ describe('the plan', () => {
   });
 
   it('clears leftovers first, and founds instead of joining when asked to', () => {
-    expect(kinds({ ...blank, leftovers: [{ path: '/usr/local/bin/.robonet-staging.x', guarded: false }] })[0]).toBe('clear-leftovers');
+    expect(kinds({ ...blank, leftovers: [{ path: '/usr/local/bin/.robonet-staging.x', guarded: false }] })[0]).toBe(
+      'clear-leftovers',
+    );
     const founding = kinds(blank, { ...goal, way: { kind: 'found', name: 'home' } });
     expect(founding).toContain('found-mesh');
     expect(founding).not.toContain('make-invitation');
@@ -107,7 +133,16 @@ describe('the plan', () => {
     for (const step of plan(blank, goal)) {
       expect(describeStep(step).length).toBeGreaterThan(10);
       expect(shellLines(step, 'pi@kitchen').length).toBeGreaterThan(0);
-      if (['open-staging', 'write-manifest', 'install-executable', 'install-service', 'make-invitation', 'join-mesh'].includes(step.kind))
+      if (
+        [
+          'open-staging',
+          'write-manifest',
+          'install-executable',
+          'install-service',
+          'make-invitation',
+          'join-mesh',
+        ].includes(step.kind)
+      )
         expect(describeUndo(step)).not.toBeNull();
     }
   });
@@ -121,22 +156,51 @@ describe('the verdict', () => {
     ['musl', { glibc: null, musl: true }, 'RN-PROV-016', 'musl'],
     ['an old C library', { glibc: [2, 24] }, 'RN-PROV-016', '2.24'],
     ['a missing library', { missingLibraries: ['libstdc++.so.6'] }, 'RN-PROV-016', 'libstdc++'],
-    ['a read-only root', { disks: { ...blank.disks, programs: { freeKib: 1_000_000, writable: false } } }, 'RN-PROV-015', '/usr/local/bin'],
-    ['too little disk', { disks: { ...blank.disks, programs: { freeKib: 50_000, writable: true } } }, 'RN-PROV-014', '49 MiB free, and 121 MiB are needed'],
-    ['another mesh', { agent: { ...agent, state: 'member', meshId: 'm2', meshName: 'next door' } }, 'RN-PROV-017', 'next door'],
-    ['a stopped agent', { agent: { ...agent, running: false, state: null, ledger: true } }, 'RN-PROV-018', 'does not answer'],
+    [
+      'a read-only root',
+      { disks: { ...blank.disks, programs: { freeKib: 1_000_000, writable: false } } },
+      'RN-PROV-015',
+      '/usr/local/bin',
+    ],
+    [
+      'too little disk',
+      { disks: { ...blank.disks, programs: { freeKib: 50_000, writable: true } } },
+      'RN-PROV-014',
+      '49 MiB free, and 121 MiB are needed',
+    ],
+    [
+      'another mesh',
+      { agent: { ...agent, state: 'member', meshId: 'm2', meshName: 'next door' } },
+      'RN-PROV-017',
+      'next door',
+    ],
+    [
+      'a stopped agent',
+      { agent: { ...agent, running: false, state: null, ledger: true } },
+      'RN-PROV-018',
+      'does not answer',
+    ],
     ['an agent in the lobby', { agent: { ...agent, state: 'lobby' } }, 'RN-PROV-036', 'approval'],
   ] as const)('refuses %s with a code of its own', (_name, change, code, words) => {
-    expect(judge({ ...blank, ...change } as Facts, wish)).toMatchObject({ kind: 'refused', code, message: expect.stringContaining(words) });
+    expect(judge({ ...blank, ...change } as Facts, wish)).toMatchObject({
+      kind: 'refused',
+      code,
+      message: expect.stringContaining(words),
+    });
   });
 
   it('knows a member of our mesh, and a host that fits', () => {
-    expect(judge({ ...blank, agent: { ...agent, state: 'member', meshId: 'm1', meshName: 'home' } }, wish).kind).toBe('member');
+    expect(judge({ ...blank, agent: { ...agent, state: 'member', meshId: 'm1', meshName: 'home' } }, wish).kind).toBe(
+      'member',
+    );
     expect(judge(blank, wish)).toEqual({ kind: 'fit', arch: 'arm64', warnings: [] });
   });
 
   it('warns about a clock that is off and a host without systemd', () => {
     const verdict = judge({ ...blank, clockSkewSeconds: -4000, init: 'sysvinit' }, wish);
-    expect(verdict.kind === 'fit' ? verdict.warnings : []).toEqual([expect.stringContaining('4000 s behind'), expect.stringContaining('sysvinit')]);
+    expect(verdict.kind === 'fit' ? verdict.warnings : []).toEqual([
+      expect.stringContaining('4000 s behind'),
+      expect.stringContaining('sysvinit'),
+    ]);
   });
 });

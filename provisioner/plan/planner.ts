@@ -38,7 +38,8 @@ export function plan(facts: Facts, goal: Goal): readonly Step[] {
 
 /** The steps that replace the agent of a member. */
 export function planUpgrade({ leftovers }: Facts, image: AgentImage): readonly Step[] {
-  const cleanup: Step[] = leftovers.length === 0 ? [] : [{ kind: 'clear-leftovers', paths: leftovers.map(({ path }) => path) }];
+  const cleanup: Step[] =
+    leftovers.length === 0 ? [] : [{ kind: 'clear-leftovers', paths: leftovers.map(({ path }) => path) }];
   return [
     ...cleanup,
     { kind: 'open-staging', createsFolder: false },
@@ -51,7 +52,8 @@ export function planUpgrade({ leftovers }: Facts, image: AgentImage): readonly S
 
 /** Whether a plan made from the facts `before` still applies `now`: nothing was installed, joined or rolled back meanwhile. */
 export function stillHolds(before: Facts, now: Facts): boolean {
-  const premises = ({ agent, manifest }: Facts): string => JSON.stringify([agent?.running, agent?.sha256, agent?.meshId, agent?.ledger, manifest]);
+  const premises = ({ agent, manifest }: Facts): string =>
+    JSON.stringify([agent?.running, agent?.sha256, agent?.meshId, agent?.ledger, manifest]);
   return premises(before) === premises(now);
 }
 
@@ -59,7 +61,8 @@ function held(facts: Facts, goal: Goal): readonly Condition[] {
   const conditions: Condition[] = goal.escrow === null ? ['escrowed'] : [];
   if (facts.leftovers.length === 0) conditions.push('clean');
   if (facts.agent?.running === true) conditions.push('executable', 'service', 'verified', 'pushed');
-  else if (facts.agent?.sha256 === goal.image.sha256 && facts.manifest !== null) conditions.push('executable', 'verified', 'pushed');
+  else if (facts.agent?.sha256 === goal.image.sha256 && facts.manifest !== null)
+    conditions.push('executable', 'verified', 'pushed');
   // A manually installed agent gets no manifest, so undo leaves it alone.
   if (facts.manifest !== null || facts.agent?.running === true) conditions.push('manifest');
   return conditions;
@@ -90,7 +93,11 @@ function stepOf(kind: StepKind, facts: Facts, goal: Goal): Step {
     case 'write-manifest':
       return { kind, manifest: manifestOf('begun', facts, goal) };
     case 'install-service':
-      return { kind, created: ours, purge: ours.includes('/etc/robonet') && ours.includes(stateDir) && ours.includes(executablePath) };
+      return {
+        kind,
+        created: ours,
+        purge: ours.includes('/etc/robonet') && ours.includes(stateDir) && ours.includes(executablePath),
+      };
     case 'make-invitation':
       return { kind, label: goal.label };
     case 'found-mesh':

@@ -16,7 +16,11 @@ export interface AgentImage {
 }
 
 /** The compressed file that is sent, and the program that unpacks it. */
-export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): { readonly name: string; readonly bytes: number; readonly tool: 'gzip' | 'zstd' } {
+export function archiveOf({ arch, gzipBytes, zstdBytes }: AgentImage): {
+  readonly name: string;
+  readonly bytes: number;
+  readonly tool: 'gzip' | 'zstd';
+} {
   return zstdBytes === undefined
     ? { name: `robonet-linux-${arch}.gz`, bytes: gzipBytes, tool: 'gzip' }
     : { name: `robonet-linux-${arch}.zst`, bytes: zstdBytes, tool: 'zstd' };
@@ -61,7 +65,9 @@ export type Condition =
   | 'closed';
 
 /** `join-mesh` and `found-mesh` have the same postcondition. */
-export const contracts: Readonly<Record<StepKind, { readonly needs: readonly Condition[]; readonly gives: Condition }>> = {
+export const contracts: Readonly<
+  Record<StepKind, { readonly needs: readonly Condition[]; readonly gives: Condition }>
+> = {
   'clear-leftovers': { needs: [], gives: 'clean' },
   'install-podman': { needs: [], gives: 'podman' },
   'open-staging': { needs: ['clean'], gives: 'staging' },

@@ -18,7 +18,11 @@ export const LIGHTS = ['ACT', 'led0', 'green:status', 'status', 'sys_led', 'powe
  * glibc returns only the end of a heap to the system, so the holes that buffers leave would stay resident. With these settings a buffer
  * that fits no hole gets its own mapping instead of growing the heap, and all threads reuse the same holes.
  */
-export const MALLOC_ENVIRONMENT = { MALLOC_TRIM_THRESHOLD_: '131072', MALLOC_MMAP_THRESHOLD_: '16384', MALLOC_ARENA_MAX: '1' } as const;
+export const MALLOC_ENVIRONMENT = {
+  MALLOC_TRIM_THRESHOLD_: '131072',
+  MALLOC_MMAP_THRESHOLD_: '16384',
+  MALLOC_ARENA_MAX: '1',
+} as const;
 
 /** Variables that could change what the executable runs. */
 const UNSET = [
@@ -117,7 +121,9 @@ export function unitExecutable(unit: string): string | undefined {
 
 /** The `ExecStartPre` line, which runs with full privileges so that it can restore the previous executable. Packaged and from-source agents have none. */
 function gateOf([executable = '', ...words]: readonly string[]): string {
-  return words.length > 0 || executable === packagedExecutablePath ? '' : `ExecStartPre=-+/bin/sh -c ${quote(gateScript(executable))}\n`;
+  return words.length > 0 || executable === packagedExecutablePath
+    ? ''
+    : `ExecStartPre=-+/bin/sh -c ${quote(gateScript(executable))}\n`;
 }
 
 // systemd's own quoting: blanks and specifiers.

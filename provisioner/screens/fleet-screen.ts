@@ -10,7 +10,11 @@ import type { HostOutcome } from '#provisioner/fleet/outcome.ts';
 import { describeStep } from '#provisioner/plan/describe.ts';
 import type { LiveLines } from './live-lines.ts';
 
-const UPGRADE_TEXTS = { available: 'runs another build of the agent: use --upgrade', planned: 'its agent would be upgraded', done: 'agent upgraded' };
+const UPGRADE_TEXTS = {
+  available: 'runs another build of the agent: use --upgrade',
+  planned: 'its agent would be upgraded',
+  done: 'agent upgraded',
+};
 
 export class FleetScreen {
   readonly #output: Output;
@@ -30,7 +34,8 @@ export class FleetScreen {
     const text = newsText(news, this.#live.enabled || this.#output.verbose);
     if (news.kind === 'warning') this.#say(`${host.label}: note: ${text}`);
     else if (news.kind === 'undoing') this.#say(`${host.label}: ${text}`);
-    else if (!this.#live.enabled && (this.#output.verbose ? news.kind !== 'sent' : isMilestone(news))) this.#say(`${host.label}: ${text}`);
+    else if (!this.#live.enabled && (this.#output.verbose ? news.kind !== 'sent' : isMilestone(news)))
+      this.#say(`${host.label}: ${text}`);
     this.#lines.set(host.label, news.kind === 'sent' ? `sending  ${bar(news.bytes, news.bytesAll)}  ${text}` : text);
     this.#draw();
   }
@@ -38,8 +43,10 @@ export class FleetScreen {
   /** The end of one host. */
   ended(outcome: HostOutcome): void {
     const paint = this.#output.notePalette;
-    const text = outcome.kind === 'failed' ? paint.bad(`failed: ${outcome.fault.message}`) : paint.good(resultWord(outcome));
-    if (!this.#live.enabled && (this.#output.verbose || outcome.kind === 'failed')) this.#say(`${outcome.label}: ${text} (${outcome.seconds.toFixed(1)} s)`);
+    const text =
+      outcome.kind === 'failed' ? paint.bad(`failed: ${outcome.fault.message}`) : paint.good(resultWord(outcome));
+    if (!this.#live.enabled && (this.#output.verbose || outcome.kind === 'failed'))
+      this.#say(`${outcome.label}: ${text} (${outcome.seconds.toFixed(1)} s)`);
     this.#lines.set(outcome.label, text);
     this.#draw();
   }
@@ -63,12 +70,22 @@ export function recapLines(outcomes: readonly HostOutcome[], output: Output): re
   const rows = outcomes.map((outcome) => [
     printable(outcome.label),
     outcome.address ?? '-',
-    outcome.kind === 'failed' ? paint.bad('failed') : outcome.kind === 'already-member' ? paint.dim(resultWord(outcome)) : paint.good(resultWord(outcome)),
+    outcome.kind === 'failed'
+      ? paint.bad('failed')
+      : outcome.kind === 'already-member'
+        ? paint.dim(resultWord(outcome))
+        : paint.good(resultWord(outcome)),
     `${outcome.seconds.toFixed(1)} s`,
     printable(detailOf(outcome)),
   ]);
   const table = renderTable(
-    [{ heading: 'HOST' }, { heading: 'ADDRESS' }, { heading: 'RESULT' }, { heading: 'TIME', align: 'right' }, { heading: 'DETAILS' }],
+    [
+      { heading: 'HOST' },
+      { heading: 'ADDRESS' },
+      { heading: 'RESULT' },
+      { heading: 'TIME', align: 'right' },
+      { heading: 'DETAILS' },
+    ],
     rows,
     (text) => paint.bold(text),
   );
@@ -124,13 +141,19 @@ function detailOf(outcome: HostOutcome): string {
 }
 
 function memberDetail({ upgrade, replaced }: Extract<HostOutcome, { kind: 'already-member' }>): string {
-  const details = [...(replaced === undefined ? [] : [`replaced ${replaced}`]), ...(upgrade === null ? [] : [UPGRADE_TEXTS[upgrade]])];
+  const details = [
+    ...(replaced === undefined ? [] : [`replaced ${replaced}`]),
+    ...(upgrade === null ? [] : [UPGRADE_TEXTS[upgrade]]),
+  ];
   return details.join('; ') || 'nothing to do';
 }
 
 /** Without a terminal or `--verbose`, only the slow steps are reported. */
 function isMilestone(news: HostEvent): boolean {
-  return news.kind === 'waiting' || (news.kind === 'step' && (news.step.kind === 'push-agent' || news.step.kind === 'upgrade-agent'));
+  return (
+    news.kind === 'waiting' ||
+    (news.kind === 'step' && (news.step.kind === 'push-agent' || news.step.kind === 'upgrade-agent'))
+  );
 }
 
 function newsText(news: HostEvent, numbered: boolean): string {

@@ -24,7 +24,9 @@ describe('lines redrawn in place', () => {
   ])('never draw more than a terminal of %i columns and %i rows can take back', (columns, rows) => {
     const { sink, take } = terminal(columns, rows);
     const live = new LiveLines(sink, true);
-    live.show(Array.from({ length: 40 }, (_each, index) => `host-${index}  sending ████████████░░░░░░░░ 12 MiB of 39 MiB`));
+    live.show(
+      Array.from({ length: 40 }, (_each, index) => `host-${index}  sending ████████████░░░░░░░░ 12 MiB of 39 MiB`),
+    );
     const drawn = take().split('\n').slice(0, -1);
     // A terminal narrower than any text is given up on, but not drawn over more rows than it has.
     expect(drawn.length).toBeLessThanOrEqual(Math.max(2, rows - 1));

@@ -33,7 +33,8 @@ export class LiveLines {
     if (!this.#enabled || this.#paused > 0) return;
     const width = Math.max(8, (this.#sink.columns ?? 80) - 1);
     const room = Math.max(2, (this.#sink.rows ?? 24) - 1);
-    const fitting = lines.length <= room ? lines : [...lines.slice(0, room - 1), `… and ${lines.length - room + 1} more`];
+    const fitting =
+      lines.length <= room ? lines : [...lines.slice(0, room - 1), `… and ${lines.length - room + 1} more`];
     this.#sink.write(`${this.#eraser()}${fitting.map((line) => `${clip(line, width)}\n`).join('')}`);
     this.#drawn = fitting.length;
   }

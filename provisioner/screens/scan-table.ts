@@ -21,7 +21,15 @@ export function scanLines(rows: readonly HostRow[], palette: Palette): readonly 
     unreachable: palette.dim,
   };
   return renderTable(
-    [{ heading: 'STATE' }, { heading: 'NAME' }, { heading: 'ADDRESS' }, { heading: 'SYSTEM' }, { heading: 'ARCH' }, { heading: 'MAKER' }, { heading: 'WHY' }],
+    [
+      { heading: 'STATE' },
+      { heading: 'NAME' },
+      { heading: 'ADDRESS' },
+      { heading: 'SYSTEM' },
+      { heading: 'ARCH' },
+      { heading: 'MAKER' },
+      { heading: 'WHY' },
+    ],
     rows.map((row) => [paint[row.standing](words[row.standing]), ...cells(row)]),
     (text) => palette.bold(text),
   );

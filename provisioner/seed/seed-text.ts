@@ -4,10 +4,22 @@ import type { Seed } from './seed.ts';
 
 /** Settings in the order people think of them, each with what it is for and an example. */
 const TOPICS: readonly (readonly [key: keyof Seed, meaning: string, example: string])[] = [
-  ['mesh', 'The mesh to join. With an invitation the board joins automatically; without one it waits for approval.', 'mesh: home'],
-  ['invitation', 'From `robonet invite` on a member. Valid for one board, and erased from the card once the board has read it.', 'invitation: rnj1.…'],
+  [
+    'mesh',
+    'The mesh to join. With an invitation the board joins automatically; without one it waits for approval.',
+    'mesh: home',
+  ],
+  [
+    'invitation',
+    'From `robonet invite` on a member. Valid for one board, and erased from the card once the board has read it.',
+    'invitation: rnj1.…',
+  ],
   ['name', 'The name of the board.', 'name: attic-pi'],
-  ['wifi', 'Wireless network; not needed with a cable. Keep the quotes.', "wifi:\n  country: DE\n  network: 'My Wi-Fi'\n  password: 'my password'"],
+  [
+    'wifi',
+    'Wireless network; not needed with a cable. Keep the quotes.',
+    "wifi:\n  country: DE\n  network: 'My Wi-Fi'\n  password: 'my password'",
+  ],
   ['ssh_key', 'Who may log in as root over SSH. Without a key SSH stays off.', 'ssh_key: ssh-ed25519 AAAA… me@laptop'],
   ['time_zone', 'The time zone of the board.', 'time_zone: Europe/Berlin'],
   ['labels', 'Labels for selecting the board.', 'labels:\n  room: attic'],
@@ -21,7 +33,10 @@ export function seedText(seed: Seed): string {
     const text =
       value === undefined
         ? example.replace(/^/gm, '#')
-        : stringify({ [key]: value }, { lineWidth: 0, defaultKeyType: 'PLAIN', defaultStringType: key === 'wifi' ? 'QUOTE_SINGLE' : 'PLAIN' }).trimEnd();
+        : stringify(
+            { [key]: value },
+            { lineWidth: 0, defaultKeyType: 'PLAIN', defaultStringType: key === 'wifi' ? 'QUOTE_SINGLE' : 'PLAIN' },
+          ).trimEnd();
     return `# ${meaning}\n${text}\n`;
   });
   return `# Settings for this board. Edit them on any computer; the board reads them at boot.\n# It reports mistakes, with the line number, on its screen and on your network.\n\n${topics.join('\n')}`;

@@ -27,14 +27,22 @@ describe('robonet.yaml', () => {
   });
 
   it('takes other letter cases and common names of keys', () => {
-    expect(readSeed('Hostname: Attic\nTimezone: america/new_york\nWi-Fi: {Country: uk, SSID: Home, psk: quince2031}\n')).toEqual({
+    expect(
+      readSeed('Hostname: Attic\nTimezone: america/new_york\nWi-Fi: {Country: uk, SSID: Home, psk: quince2031}\n'),
+    ).toEqual({
       kind: 'seed',
-      seed: { name: 'Attic', time_zone: 'America/New_York', wifi: { country: 'GB', network: 'Home', password: 'quince2031' } },
+      seed: {
+        name: 'Attic',
+        time_zone: 'America/New_York',
+        wifi: { country: 'GB', network: 'Home', password: 'quince2031' },
+      },
     });
   });
 
   it('takes the example of the guide', () => {
-    const [, text] = /```yaml\n([^`]+)/.exec(readFileSync(new URL('../../docs/guides/raspberry-pi.md', import.meta.url), 'utf8'))!;
+    const [, text] = /```yaml\n([^`]+)/.exec(
+      readFileSync(new URL('../../docs/guides/raspberry-pi.md', import.meta.url), 'utf8'),
+    )!;
     expect(readSeed(text!)).toMatchObject({ seed: { wifi: { network: 'Flat #12', password: '!Quince2031' } } });
   });
 
@@ -51,12 +59,28 @@ describe('robonet.yaml', () => {
   });
 
   it.each([
-    ['a slip in a key', 'mesh: home\n\n# key\ninvitaton: x\n', "seed error, line 4: unknown setting 'invitaton'; did you mean invitation?"],
+    [
+      'a slip in a key',
+      'mesh: home\n\n# key\ninvitaton: x\n',
+      "seed error, line 4: unknown setting 'invitaton'; did you mean invitation?",
+    ],
     ['a tab', 'wifi:\n\tcountry: DE\n', 'seed error, line 2: a tab'],
     ['an open quotation mark', 'name: "attic\n', 'seed error, line'],
-    ['half an invitation', 'invitation: rnj1.gqFt\n', 'seed error, line 1: invitation: this is not allowed; expected an invitation, whole'],
-    ['a time zone that does not exist', 'name: a\ntime_zone: Europe/Berln\n', 'seed error, line 2: time_zone: this is not allowed; expected a time zone'],
-    ['a password that is too short', 'wifi:\n  country: DE\n  network: x\n  password: short\n', 'seed error, line 4: wifi.password: this is not allowed'],
+    [
+      'half an invitation',
+      'invitation: rnj1.gqFt\n',
+      'seed error, line 1: invitation: this is not allowed; expected an invitation, whole',
+    ],
+    [
+      'a time zone that does not exist',
+      'name: a\ntime_zone: Europe/Berln\n',
+      'seed error, line 2: time_zone: this is not allowed; expected a time zone',
+    ],
+    [
+      'a password that is too short',
+      'wifi:\n  country: DE\n  network: x\n  password: short\n',
+      'seed error, line 4: wifi.password: this is not allowed',
+    ],
     ['a list instead of settings', '- a\n', 'seed error, line 1: expected settings'],
   ])('%s is named with its line', (_name, text, message) => {
     expect(complaint(text)).toContain(message);

@@ -22,7 +22,9 @@ const label = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._/-]{0,62}$/);
 const sshKey = z
   .string()
   .trim()
-  .regex(/^(ssh-(ed25519|rsa)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\p{Cc}]*)?$/u);
+  .regex(
+    /^(ssh-(ed25519|rsa)|ecdsa-sha2-nistp(256|384|521)|sk-(ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com) [A-Za-z0-9+/]{40,}={0,3}( [^\p{Cc}]*)?$/u,
+  );
 
 /** What a seed may say. Every field may be left out. */
 export const seedSchema = z.strictObject({
@@ -48,7 +50,12 @@ export const seedSchema = z.strictObject({
     .optional()
     .describe('a public key as in ~/.ssh/id_ed25519.pub, or a list of such')
     .meta({ aliases: ['ssh_keys'] }),
-  time_zone: z.string().refine(isTimeZone).overwrite(withZoneCase).optional().describe('a time zone such as Europe/Berlin'),
+  time_zone: z
+    .string()
+    .refine(isTimeZone)
+    .overwrite(withZoneCase)
+    .optional()
+    .describe('a time zone such as Europe/Berlin'),
   labels: z.record(label, label).optional().describe('labels: KEY: VALUE pairs of letters, digits and . _ / -'),
   peers: z
     .array(z.string().refine((text) => parseHostPort(text).kind === 'value'))
@@ -74,7 +81,9 @@ export function readSeed(text: string): SeedReading {
     const { settings: seed } = reading;
     const warnings = reading.warnings.map((warning) => `line ${warning.line}: ${warning.text}`);
     if (seed.wifi !== undefined && seed.wifi.password === undefined)
-      warnings.push(`line ${reading.locate(['wifi', 'password']).line}: wifi has no password, so the board looks for an open network`);
+      warnings.push(
+        `line ${reading.locate(['wifi', 'password']).line}: wifi has no password, so the board looks for an open network`,
+      );
     return { kind: 'seed', seed, ...(warnings.length > 0 ? { warnings } : {}) };
   }
   const [first = { line: 1, text: 'not readable' }] = [...reading.problems].sort((a, b) => a.line - b.line);
@@ -90,17 +99,24 @@ export function seedComplaint({ line, text }: { readonly line: number; readonly 
 function reachableOf(plain: unknown): Reachability {
   if (typeof plain !== 'object' || plain === null) return {};
   const { name, wifi, ssh_key } = seedSchema.shape;
-  const sound = <Value>(schema: z.ZodType<Value>, key: string): Value | undefined => schema.safeParse(Reflect.get(plain, key)).data;
+  const sound = <Value>(schema: z.ZodType<Value>, key: string): Value | undefined =>
+    schema.safeParse(Reflect.get(plain, key)).data;
   // A password at the wrong indentation must not leave an open network behind.
   const hasStrayPassword = Object.keys(plain).some((key) => /^(pas|psk)/i.test(key));
-  return { name: sound(name, 'name'), wifi: hasStrayPassword ? undefined : sound(wifi, 'wifi'), ssh_key: sound(ssh_key, 'ssh_key') };
+  return {
+    name: sound(name, 'name'),
+    wifi: hasStrayPassword ? undefined : sound(wifi, 'wifi'),
+    ssh_key: sound(ssh_key, 'ssh_key'),
+  };
 }
 
 /** Zone files are case-sensitive. Intl also replaces some names by older ones, which a board may lack, so only its letter case is taken. */
 function withZoneCase(name: string): string {
   if (!isTimeZone(name)) return name;
   const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
-  return timeZone.toLowerCase() === name.toLowerCase() ? timeZone : name.replace(/(^|[/_])[a-z]/g, (start) => start.toUpperCase());
+  return timeZone.toLowerCase() === name.toLowerCase()
+    ? timeZone
+    : name.replace(/(^|[/_])[a-z]/g, (start) => start.toUpperCase());
 }
 
 /** In a seed, `""` and a block whose keys are all empty count as left out. */

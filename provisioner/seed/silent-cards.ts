@@ -25,7 +25,9 @@ export function namesHeard({
   nodes,
   requests,
   pending,
-}: Pick<StatusView, 'nodes' | 'requests'> & { readonly pending: readonly { readonly name: string }[] }): readonly string[] {
+}: Pick<StatusView, 'nodes' | 'requests'> & {
+  readonly pending: readonly { readonly name: string }[];
+}): readonly string[] {
   return [...nodes.filter(({ liveness }) => liveness === 'up'), ...requests, ...pending].map(({ name }) => name);
 }
 
@@ -36,7 +38,11 @@ export function silentCards(invitations: readonly InvitationShown[], heard: read
     const starts = Object.entries(STARTS).find(([each]) => each === machine)?.[1];
     if (standing !== 'open' || starts === undefined || (name !== null && heard.includes(name))) return [];
     return [
-      { tokenId, name, text: `boots only ${starts}. If the board is on, it is another kind of machine, the card is badly written, or it has no network` },
+      {
+        tokenId,
+        name,
+        text: `boots only ${starts}. If the board is on, it is another kind of machine, the card is badly written, or it has no network`,
+      },
     ];
   });
 }

@@ -11,7 +11,8 @@ import { wpaSupplicantConfig } from './wifi.ts';
 const folder = mkdtempSync(join(tmpdir(), 'wifi-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const typed = (network: string, password: string) => `wifi:\n  country: de\n  network: ${network}\n  password: ${password}\n`;
+const typed = (network: string, password: string) =>
+  `wifi:\n  country: de\n  network: ${network}\n  password: ${password}\n`;
 const spaced = (hex: string) => hex.replace(/..(?!$)/g, '$& ');
 
 /** What wpa_supplicant parsed. It exits after reading the file, because the driver does not exist. */
@@ -20,7 +21,11 @@ function parsedBySupplicant(text: string): string {
   if (reading.kind === 'bad') throw new Error(reading.text);
   expect(readSeed(seedText(reading.seed))).toMatchObject({ seed: reading.seed });
   writeFileSync(join(folder, 'wpa.conf'), wpaSupplicantConfig(reading.seed.wifi!));
-  const { stdout } = spawnSync('/sbin/wpa_supplicant', ['-ddd', '-K', '-i', 'absent0', '-D', 'absent', '-c', join(folder, 'wpa.conf')], { encoding: 'utf8' });
+  const { stdout } = spawnSync(
+    '/sbin/wpa_supplicant',
+    ['-ddd', '-K', '-i', 'absent0', '-D', 'absent', '-c', join(folder, 'wpa.conf')],
+    { encoding: 'utf8' },
+  );
   expect(stdout).not.toMatch(/Line \d+:|Failed to read or parse/);
   expect(stdout).toContain("country='DE'");
   return stdout;
@@ -38,7 +43,8 @@ describe.skipIf(!isThere('wpa_supplicant'))('wpa_supplicant reads the typed name
   ])('%s with %s', (network, password) => {
     const parsed = parsedBySupplicant(typed(network, password));
     const key = /^\tpsk=(\w+)/m.exec(execFileSync('wpa_passphrase', [network, password], { encoding: 'utf8' }))![1]!;
-    for (const hex of [key, Buffer.from(network).toString('hex'), Buffer.from(password).toString('hex')]) expect(parsed).toContain(spaced(hex));
+    for (const hex of [key, Buffer.from(network).toString('hex'), Buffer.from(password).toString('hex')])
+      expect(parsed).toContain(spaced(hex));
     expect(parsed).toMatch(/Priority group 1\s+id=0.*\s+Priority group 0\s+id=1/);
   });
 
@@ -54,11 +60,19 @@ it.each([
   ['Home', '#Quince2031', 4],
   ['Home', 'quince jam #42', 4],
 ])('%s with %s is ambiguous and sets up no network', (network, password, line) => {
-  expect(readSeed(typed(network, password))).toMatchObject({ kind: 'bad', line, text: expect.stringContaining('quotes'), reachable: { wifi: undefined } });
+  expect(readSeed(typed(network, password))).toMatchObject({
+    kind: 'bad',
+    line,
+    text: expect.stringContaining('quotes'),
+    reachable: { wifi: undefined },
+  });
 });
 
 it('a password at the wrong indentation does not make an open network', () => {
-  expect(readSeed('wifi:\n  country: DE\n  network: Home\npassword: quince2031\n')).toMatchObject({ line: 4, reachable: { wifi: undefined } });
+  expect(readSeed('wifi:\n  country: DE\n  network: Home\npassword: quince2031\n')).toMatchObject({
+    line: 4,
+    reachable: { wifi: undefined },
+  });
 });
 
 it('a comment after a name is dropped with a warning', () => {

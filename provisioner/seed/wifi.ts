@@ -20,14 +20,22 @@ export const wifiSchema = z
       .string()
       .refine((password) => RAW_KEY.test(password) || isText(password, 1, 128))
       .optional()
-      .meta({ description: '8 to 63 characters or a key of 64 hexadecimal digits, no control characters', verbatim: true, aliases: ['psk', 'passphrase'] }),
+      .meta({
+        description: '8 to 63 characters or a key of 64 hexadecimal digits, no control characters',
+        verbatim: true,
+        aliases: ['psk', 'passphrase'],
+      }),
     security: z.enum(['auto', 'wpa3']).optional().describe('auto, or wpa3 for a network that offers nothing else'),
   })
   .refine(
-    ({ password, security }) => (password === undefined ? security !== 'wpa3' : security === 'wpa3' || RAW_KEY.test(password) || isText(password, 8, 63)),
+    ({ password, security }) =>
+      password === undefined
+        ? security !== 'wpa3'
+        : security === 'wpa3' || RAW_KEY.test(password) || isText(password, 8, 63),
     {
       path: ['password'],
-      message: 'this is not allowed; expected 8 to 63 bytes (an accented letter takes two) or 64 hexadecimal digits; other lengths need `security: wpa3`',
+      message:
+        'this is not allowed; expected 8 to 63 bytes (an accented letter takes two) or 64 hexadecimal digits; other lengths need `security: wpa3`',
     },
   );
 
@@ -41,10 +49,19 @@ export function wpaSupplicantConfig({ country, network, password, security }: Se
   const blocks: string[][] = [];
   if (password === undefined) blocks.push(['key_mgmt=NONE']);
   else {
-    if (security !== 'wpa3') blocks.push([`psk=${preSharedKey(network, password)}`, 'key_mgmt=WPA-PSK WPA-PSK-SHA256', 'ieee80211w=1', 'priority=1']);
-    if (security === 'wpa3' || !RAW_KEY.test(password)) blocks.push([`sae_password=${hexOf(password)}`, 'key_mgmt=SAE', 'ieee80211w=2']);
+    if (security !== 'wpa3')
+      blocks.push([
+        `psk=${preSharedKey(network, password)}`,
+        'key_mgmt=WPA-PSK WPA-PSK-SHA256',
+        'ieee80211w=1',
+        'priority=1',
+      ]);
+    if (security === 'wpa3' || !RAW_KEY.test(password))
+      blocks.push([`sae_password=${hexOf(password)}`, 'key_mgmt=SAE', 'ieee80211w=2']);
   }
-  const networks = blocks.map((lines) => `network={\n  ${[`ssid=${hexOf(network)}`, 'scan_ssid=1', ...lines].join('\n  ')}\n}\n`);
+  const networks = blocks.map(
+    (lines) => `network={\n  ${[`ssid=${hexOf(network)}`, 'scan_ssid=1', ...lines].join('\n  ')}\n}\n`,
+  );
   return `ctrl_interface=/run/wpa_supplicant\ncountry=${country}\n${networks.join('')}`;
 }
 

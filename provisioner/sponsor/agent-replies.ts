@@ -7,7 +7,12 @@ import type { CommandResult } from '#provisioner/ssh/session.ts';
 
 const errorSchema = z.object({
   type: z.literal('error'),
-  error: z.object({ code: z.string(), message: z.string(), next: z.string().nullish(), retry: z.enum(['never', 'later', 'now']).nullish() }),
+  error: z.object({
+    code: z.string(),
+    message: z.string(),
+    next: z.string().nullish(),
+    retry: z.enum(['never', 'later', 'now']).nullish(),
+  }),
 });
 
 export const statusSchema = z.object({
@@ -18,7 +23,12 @@ export const statusSchema = z.object({
 });
 export type AgentStatus = z.infer<typeof statusSchema>;
 
-export const invitationSchema = z.object({ token: z.string().startsWith('rnj1.'), tokenId: z.string(), meshId: z.string(), meshName: z.string() });
+export const invitationSchema = z.object({
+  token: z.string().startsWith('rnj1.'),
+  tokenId: z.string(),
+  meshId: z.string(),
+  meshName: z.string(),
+});
 export type AgentInvitation = z.infer<typeof invitationSchema>;
 
 export const nodesSchema = z.object({

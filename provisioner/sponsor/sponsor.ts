@@ -8,7 +8,15 @@ import { HOUR, SECOND, type Millis } from '#core/time/time.ts';
 import type { KnownMember } from '#mesh/driver/operator/protocol.ts';
 import { addressText, parseAddress } from '#mesh/membership/address-policy.ts';
 import type { Session } from '#provisioner/ssh/session.ts';
-import { invitationSchema, nodesSchema, readReply, statusSchema, type AgentInvitation, type AgentStatus, type Reply } from './agent-replies.ts';
+import {
+  invitationSchema,
+  nodesSchema,
+  readReply,
+  statusSchema,
+  type AgentInvitation,
+  type AgentStatus,
+  type Reply,
+} from './agent-replies.ts';
 
 /** How long an invitation lives; the run itself takes about a minute. */
 const invitationMsDefault = HOUR;
@@ -39,11 +47,16 @@ export class Sponsor {
   /** Opens the member behind `session`, which must have access to the agent's socket. Throws if that machine is not a member. */
   static async at(
     session: Session,
-    options: { readonly program?: string; readonly address?: string | null; readonly known?: readonly KnownMember[] } = {},
+    options: {
+      readonly program?: string;
+      readonly address?: string | null;
+      readonly known?: readonly KnownMember[];
+    } = {},
   ): Promise<Sponsor> {
     const program = options.program ?? 'robonet';
     const result = await session.run({ argv: [program, 'status', '--json'], timeoutMs: 30_000 });
-    if (result.exitCode === 127) throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: roboNet is not installed on it`);
+    if (result.exitCode === 127)
+      throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: roboNet is not installed on it`);
     const reply = readReply(result, statusSchema);
     if (reply.kind === 'refused') {
       // Only without a running agent is creating a mesh the way forward.
@@ -55,7 +68,10 @@ export class Sponsor {
       throw new Fault('RN-PROV-022', `${session.where} cannot invite hosts: it is not a member of a mesh`);
     const port = /:(\d{1,5})$/.exec(self.address ?? '')?.[1] ?? '7411';
     // With a saved context, the local command line answers for a remote member.
-    const remote = options.known?.some(({ aid }) => aid === self.aid) === true ? parseAddress(self.address ?? '', Number(port))?.host : undefined;
+    const remote =
+      options.known?.some(({ aid }) => aid === self.aid) === true
+        ? parseAddress(self.address ?? '', Number(port))?.host
+        : undefined;
     return new Sponsor(session, program, reply.value, options.address ?? remote ?? null, Number(port));
   }
 
@@ -75,7 +91,17 @@ export class Sponsor {
   }
 
   async invite(label: string, signal?: AbortSignal, lifeMs: Millis = invitationMsDefault): Promise<AgentInvitation> {
-    const argv = ['invite', '--role', 'member', '--uses', '1', '--expires', `${String(Math.ceil(lifeMs / SECOND))}s`, '--label', label];
+    const argv = [
+      'invite',
+      '--role',
+      'member',
+      '--uses',
+      '1',
+      '--expires',
+      `${String(Math.ceil(lifeMs / SECOND))}s`,
+      '--label',
+      label,
+    ];
     if (this.#isUnattended && (this.status.mesh?.version ?? 1) >= 2) argv.push('--unattended');
     const reply = await this.#ask(argv, invitationSchema, signal);
     if (reply.kind === 'refused')
@@ -89,19 +115,26 @@ export class Sponsor {
 
   /** Best effort, because an unused invitation expires within the hour. */
   async revoke(tokenId: string): Promise<boolean> {
-    const result = await this.#session.run({ argv: [this.#program, 'invite', 'revoke', tokenId, '--json'], timeoutMs: 20_000 });
+    const result = await this.#session.run({
+      argv: [this.#program, 'invite', 'revoke', tokenId, '--json'],
+      timeoutMs: 20_000,
+    });
     return result.exitCode === 0;
   }
 
   /** Reports a card that could not be made. Returns false if that failed. */
   async cardFailed(reason: string): Promise<boolean> {
-    const result = await this.#session.run({ argv: [this.#program, 'invite', 'failed', reason, '--json'], timeoutMs: 20_000 });
+    const result = await this.#session.run({
+      argv: [this.#program, 'invite', 'failed', reason, '--json'],
+      timeoutMs: 20_000,
+    });
     return result.exitCode === 0;
   }
 
   async nodes(): Promise<z.infer<typeof nodesSchema>['nodes']> {
     const reply = await this.#listNodes();
-    if (reply.kind === 'refused') throw new Fault('RN-PROV-022', `${this.where} could not list its members: ${reply.message}`);
+    if (reply.kind === 'refused')
+      throw new Fault('RN-PROV-022', `${this.where} could not list its members: ${reply.message}`);
     return reply.value.nodes;
   }
 
@@ -115,28 +148,40 @@ export class Sponsor {
     const { self } = this.status;
     const reply = await this.#ask(['nodes'], nodesSchema).catch(() => undefined);
     const others = reply?.kind === 'reply' ? reply.value.nodes.filter((node) => !node.self) : [];
-    const own = { ...self, address: this.address === null ? self.address : addressText({ host: this.address, port: this.port }) };
+    const own = {
+      ...self,
+      address: this.address === null ? self.address : addressText({ host: this.address, port: this.port }),
+    };
     return [own, ...others].map(({ aid, name, address = null }) => ({ aid, name, address, establishment: null }));
   }
 
   /** Vouch for the member with this fingerprint. Returns why that was refused, or null. */
   async verify(fingerprint: string, signal?: AbortSignal): Promise<string | null> {
     if (this.#isUnattended) return 'it was adopted by policy';
-    const reply = await this.#ask(['node', 'verify', fingerprint], z.object({ type: z.literal('node-verified') }), signal);
+    const reply = await this.#ask(
+      ['node', 'verify', fingerprint],
+      z.object({ type: z.literal('node-verified') }),
+      signal,
+    );
     return reply.kind === 'refused' ? reply.message : null;
   }
 
   /** Closes an identity for good, with the approval that `robonet node close` needs. Returns why that was not confirmed, or null. */
   async close(aid: string, successor: string, signal: AbortSignal): Promise<string | null> {
-    const reply = await this.#ask(['node', 'close', aid, '--replaced-by', successor], z.object({ type: z.literal('closed-node') }), signal).catch(
-      (error: unknown) => (isFault(error, 'RN-PROV-009') ? null : Promise.reject(error)),
-    );
+    const reply = await this.#ask(
+      ['node', 'close', aid, '--replaced-by', successor],
+      z.object({ type: z.literal('closed-node') }),
+      signal,
+    ).catch((error: unknown) => (isFault(error, 'RN-PROV-009') ? null : Promise.reject(error)));
     return reply === null ? 'it may still wait for approval' : reply.kind === 'refused' ? reply.message : null;
   }
 
   /** Remove a member whose host is gone or was refused at the last moment. */
   async forget(name: string): Promise<boolean> {
-    const result = await this.#session.run({ argv: [this.#program, 'node', 'forget', name, '--json'], timeoutMs: 20_000 });
+    const result = await this.#session.run({
+      argv: [this.#program, 'node', 'forget', name, '--json'],
+      timeoutMs: 20_000,
+    });
     return result.exitCode === 0;
   }
 
@@ -151,6 +196,9 @@ export class Sponsor {
   }
 
   async #ask<Value>(argv: readonly string[], schema: z.ZodType<Value>, signal?: AbortSignal): Promise<Reply<Value>> {
-    return readReply(await this.#session.run({ argv: [this.#program, ...argv, '--json'], timeoutMs: 45_000, signal }), schema);
+    return readReply(
+      await this.#session.run({ argv: [this.#program, ...argv, '--json'], timeoutMs: 45_000, signal }),
+      schema,
+    );
   }
 }

@@ -8,7 +8,10 @@ import { sudoPasswordSecondsMax } from './limits.ts';
 import type { Command, CommandResult, Session } from './session.ts';
 
 /** How this user becomes root on a host; found out by the inspection. */
-export type RootAccess = { readonly kind: 'is-root' } | { readonly kind: 'sudo-free' } | { readonly kind: 'sudo-password'; readonly password: string };
+export type RootAccess =
+  | { readonly kind: 'is-root' }
+  | { readonly kind: 'sudo-free' }
+  | { readonly kind: 'sudo-password'; readonly password: string };
 
 const opening = 'robonet-gate-open';
 /** POSIX `read` consumes a pipe byte by byte, so everything after the marker reaches the program. */
@@ -19,7 +22,11 @@ const porch = `timeout ${sudoPasswordSecondsMax} sh -c 'read -r line' && exec "$
 /** The same session, running commands as root. */
 export function asRoot(session: Session, access: RootAccess): Session {
   if (access.kind === 'is-root')
-    return { where: session.where, close: () => session.close(), run: (command) => session.run({ ...command, argv: onPath(command.argv) }) };
+    return {
+      where: session.where,
+      close: () => session.close(),
+      run: (command) => session.run({ ...command, argv: onPath(command.argv) }),
+    };
   return {
     where: session.where,
     close: () => session.close(),
@@ -35,7 +42,10 @@ export function asRoot(session: Session, access: RootAccess): Session {
 export async function checkRoot(session: Session, access: RootAccess): Promise<void> {
   const result = await asRoot(session, access).run({ argv: ['id', '-u'], timeoutMs: 20_000 });
   if (result.stdout.trim() !== '0')
-    throw new Fault('RN-PROV-010', `sudo on ${session.where} did not give root: ${(result.stderr.trim() || 'no reason given').slice(0, 300)}`);
+    throw new Fault(
+      'RN-PROV-010',
+      `sudo on ${session.where} did not give root: ${(result.stderr.trim() || 'no reason given').slice(0, 300)}`,
+    );
 }
 
 function throughSudo(command: Command, access: Exclude<RootAccess, { kind: 'is-root' }>): Command {
@@ -44,7 +54,25 @@ function throughSudo(command: Command, access: Exclude<RootAccess, { kind: 'is-r
   const head = `\n${access.password}\n${opening}\n`;
   return {
     ...command,
-    argv: ['sh', '-c', porch, 'sh', 'env', 'LC_ALL=C', 'sudo', '-S', '-p', '', '--', 'sh', '-c', gate, 'sh', opening, ...program],
+    argv: [
+      'sh',
+      '-c',
+      porch,
+      'sh',
+      'env',
+      'LC_ALL=C',
+      'sudo',
+      '-S',
+      '-p',
+      '',
+      '--',
+      'sh',
+      '-c',
+      gate,
+      'sh',
+      opening,
+      ...program,
+    ],
     stdin: withHead(head, command.stdin),
   };
 }
@@ -71,7 +99,10 @@ function withHead(head: string, stdin: Command['stdin']): Uint8Array | Readable 
 function refuseSudo(result: CommandResult, where: string): void {
   const text = result.stderr;
   checkSudoPolicy(text, where);
-  if (/^sudo: (a password is required|no password was provided|\d+ incorrect password attempt)/m.test(text) || /^Sorry, try again\./m.test(text))
+  if (
+    /^sudo: (a password is required|no password was provided|\d+ incorrect password attempt)/m.test(text) ||
+    /^Sorry, try again\./m.test(text)
+  )
     throw new Fault('RN-PROV-011', `sudo on ${where} did not accept the password`);
   if (result.exitCode === 127 && /sudo: (command )?not found|sudo: not found/.test(text))
     throw new Fault('RN-PROV-010', `${where} has no sudo, and the login is not root`);
@@ -90,7 +121,12 @@ export function checkSudoPolicy(text: string, where: string): void {
     throw new Fault('RN-PROV-010', `sudo on ${where} refuses because the password has expired`, {
       next: 'Set a new password with `passwd` on the host, then run again.',
     });
-  const broken = /^sudo: .*(must be owned by uid 0|effective uid is not 0|no new privileges|no valid sudoers|is world writable).*/m.exec(text)?.[0];
+  const broken =
+    /^sudo: .*(must be owned by uid 0|effective uid is not 0|no new privileges|no valid sudoers|is world writable).*/m.exec(
+      text,
+    )?.[0];
   if (broken !== undefined)
-    throw new Fault('RN-PROV-010', `sudo on ${where} does not work: ${broken}`, { next: 'Log in as root (--user root), or repair sudo on the host.' });
+    throw new Fault('RN-PROV-010', `sudo on ${where} does not work: ${broken}`, {
+      next: 'Log in as root (--user root), or repair sudo on the host.',
+    });
 }

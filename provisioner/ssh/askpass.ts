@@ -30,7 +30,8 @@ export async function serveAskpass(folder: string, answer: (prompt: string) => P
       .on('error', () => socket.destroy())
       .once('line', (line) => {
         const [given, prompt = ''] = line.split(' ');
-        if (given === token) void answer(Buffer.from(prompt, 'base64').toString()).then((text) => socket.end(`${text}\n`));
+        if (given === token)
+          void answer(Buffer.from(prompt, 'base64').toString()).then((text) => socket.end(`${text}\n`));
         else socket.destroy();
       });
     socket.on('error', () => socket.destroy());
@@ -40,7 +41,13 @@ export async function serveAskpass(folder: string, answer: (prompt: string) => P
   await once(server.listen(path), 'listening');
   return {
     // Before 8.4, OpenSSH uses the helper only with DISPLAY set and no terminal.
-    env: { SSH_ASKPASS: helper, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? 'none', [socketVariable]: path, [tokenVariable]: token },
+    env: {
+      SSH_ASKPASS: helper,
+      SSH_ASKPASS_REQUIRE: 'force',
+      DISPLAY: process.env['DISPLAY'] ?? 'none',
+      [socketVariable]: path,
+      [tokenVariable]: token,
+    },
     close: () => void server.close(),
   };
 }
@@ -48,7 +55,11 @@ export async function serveAskpass(folder: string, answer: (prompt: string) => P
 async function sourceHelper(folder: string): Promise<string> {
   const path = join(folder, 'askpass');
   const code = `(await import(${JSON.stringify(import.meta.url)})).runAsAskpass()`;
-  await writeFile(path, `#!/bin/sh\nexec ${quoteArgv([process.execPath, '--no-warnings', '--input-type=module', '-e', code])} askpass "$@"\n`, { mode: 0o700 });
+  await writeFile(
+    path,
+    `#!/bin/sh\nexec ${quoteArgv([process.execPath, '--no-warnings', '--input-type=module', '-e', code])} askpass "$@"\n`,
+    { mode: 0o700 },
+  );
   return path;
 }
 
@@ -59,7 +70,9 @@ export function runAsAskpass(): boolean {
   // A notice, such as "touch your security key", takes no answer.
   if (process.env['SSH_ASKPASS_PROMPT'] === 'none') return true;
   const socket = connect(path).on('error', () => (process.exitCode = 1));
-  socket.write(`${process.env[tokenVariable] ?? ''} ${Buffer.from(process.argv.slice(2).join(' ')).toString('base64')}\n`);
+  socket.write(
+    `${process.env[tokenVariable] ?? ''} ${Buffer.from(process.argv.slice(2).join(' ')).toString('base64')}\n`,
+  );
   socket.pipe(process.stdout);
   return true;
 }

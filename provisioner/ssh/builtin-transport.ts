@@ -8,8 +8,21 @@ import type { Client, ClientChannel } from 'ssh2';
 import type { Duplex } from 'node:stream';
 import { Fault } from '#core/errors/fault.ts';
 import { dial } from './dial.ts';
-import { checkHostKey, hostKeyNames, recordedName, preferredKeyTypes, readKnownHosts, type HostKeyPolicy } from './host-keys.ts';
-import { commandTimeoutMsDefault, handshakeTimeoutMs, keepaliveCountMax, keepaliveIntervalMs, outputBytesMaxDefault } from './limits.ts';
+import {
+  checkHostKey,
+  hostKeyNames,
+  recordedName,
+  preferredKeyTypes,
+  readKnownHosts,
+  type HostKeyPolicy,
+} from './host-keys.ts';
+import {
+  commandTimeoutMsDefault,
+  handshakeTimeoutMs,
+  keepaliveCountMax,
+  keepaliveIntervalMs,
+  outputBytesMaxDefault,
+} from './limits.ts';
 import { loginHandler, type LoginRecord } from './login.ts';
 import { commandNotStarted, loginLost, loginRefused, TooManyAttempts } from './login-faults.ts';
 import { AfterMark, remoteLine } from './remote-line.ts';
@@ -81,13 +94,23 @@ class SshConnection {
     return new Promise((resolve, reject) => {
       this.#client.forwardOut('127.0.0.1', 0, host, port, (error, channel) => {
         if (error === undefined) resolve(channel);
-        else reject(new Fault('RN-PROV-001', `${host}:${port} cannot be reached through ${this.#route.name}: ${error.message}`, { cause: error }));
+        else
+          reject(
+            new Fault(
+              'RN-PROV-001',
+              `${host}:${port} cannot be reached through ${this.#route.name}: ${error.message}`,
+              { cause: error },
+            ),
+          );
       });
     });
   }
 
   #lostFault(what: string): Fault {
-    return new Fault('RN-PROV-008', `the connection to ${this.#route.name} was lost during ${what}: ${this.#lost ?? 'unknown reason'}`);
+    return new Fault(
+      'RN-PROV-008',
+      `the connection to ${this.#route.name} was lost during ${what}: ${this.#lost ?? 'unknown reason'}`,
+    );
   }
 
   run(command: Command): Promise<CommandResult> {
@@ -116,7 +139,10 @@ class SshConnection {
           reject(fault);
         });
       };
-      const timer = setTimeout(() => stop(new Fault('RN-PROV-009', `${what} on ${this.#route.name} timed out after ${timeoutMs / 1000} s`)), timeoutMs);
+      const timer = setTimeout(
+        () => stop(new Fault('RN-PROV-009', `${what} on ${this.#route.name} timed out after ${timeoutMs / 1000} s`)),
+        timeoutMs,
+      );
       const onAbort = (): void => stop(new Fault('RN-PROV-031', `${what} on ${this.#route.name} was interrupted`));
       const onLost = (): void => stop(this.#lostFault(what));
       this.#onLost.add(onLost);
@@ -126,7 +152,9 @@ class SshConnection {
         if (error !== undefined)
           return stop(
             this.#lost === null
-              ? new Fault('RN-PROV-021', `${what} could not be started on ${this.#route.name}: ${error.message}`, { cause: error })
+              ? new Fault('RN-PROV-021', `${what} could not be started on ${this.#route.name}: ${error.message}`, {
+                  cause: error,
+                })
               : this.#lostFault(what),
           );
         channel = stream;
@@ -140,9 +168,19 @@ class SshConnection {
         stream.on('close', () => {
           const end = ended;
           if (end === null)
-            stop(this.#lost === null ? new Fault('RN-PROV-008', `${what} on ${this.#route.name} ended without an exit status`) : this.#lostFault(what));
-          else if (!answer.begun) stop(commandNotStarted(this.#route, what, `${answer.noise} ${stderr.text()}`.trim(), end.code ?? end.signal));
-          else settle(() => resolve({ exitCode: end.code, signal: end.signal, stdout: stdout.text(), stderr: stderr.text() }));
+            stop(
+              this.#lost === null
+                ? new Fault('RN-PROV-008', `${what} on ${this.#route.name} ended without an exit status`)
+                : this.#lostFault(what),
+            );
+          else if (!answer.begun)
+            stop(
+              commandNotStarted(this.#route, what, `${answer.noise} ${stderr.text()}`.trim(), end.code ?? end.signal),
+            );
+          else
+            settle(() =>
+              resolve({ exitCode: end.code, signal: end.signal, stdout: stdout.text(), stderr: stderr.text() }),
+            );
         });
         pipeInput(command.stdin, stream, stop);
       };
@@ -151,10 +189,18 @@ class SshConnection {
   }
 }
 
-async function openHop(route: Route, through: Duplex | null, options: SshOptions, keys: OfferedKeys): Promise<SshConnection> {
+async function openHop(
+  route: Route,
+  through: Duplex | null,
+  options: SshOptions,
+  keys: OfferedKeys,
+): Promise<SshConnection> {
   const entries = await readKnownHosts(route.knownHostsFiles);
   const socket = through ?? (await dial(route, options));
-  const address = 'remoteAddress' in socket && typeof socket.remoteAddress === 'string' ? socket.remoteAddress.replace(/^::ffff:/, '') : route.address;
+  const address =
+    'remoteAddress' in socket && typeof socket.remoteAddress === 'string'
+      ? socket.remoteAddress.replace(/^::ffff:/, '')
+      : route.address;
   const ssh = new NodeSSH();
   const record: LoginRecord = { tried: [], remarks: [], methods: [] };
   const target = { host: route.name, hostName: route.address, address, port: route.port, alias: route.hostKeyAlias };
@@ -182,7 +228,11 @@ async function openHop(route: Route, through: Duplex | null, options: SshOptions
     passphrase: (file) => watch.paused(() => options.secrets.passphrase(file)),
     challenge: (prompt) => watch.paused(() => options.secrets.challenge(prompt)),
   };
-  const policy: HostKeyPolicy = { ...options.hostKeys, files: route.knownHostsFiles, confirm: (key) => watch.paused(() => options.hostKeys.confirm(key)) };
+  const policy: HostKeyPolicy = {
+    ...options.hostKeys,
+    files: route.knownHostsFiles,
+    confirm: (key) => watch.paused(() => options.hostKeys.confirm(key)),
+  };
   try {
     await ssh.connect({
       sock: socket as Socket,
@@ -190,7 +240,9 @@ async function openHop(route: Route, through: Duplex | null, options: SshOptions
       readyTimeout: 0,
       keepaliveInterval: keepaliveIntervalMs,
       keepaliveCountMax,
-      algorithms: { serverHostKey: [...preferredKeyTypes(entries, [recordedName(entries, hostKeyNames(target))])] as never },
+      algorithms: {
+        serverHostKey: [...preferredKeyTypes(entries, [recordedName(entries, hostKeyNames(target))])] as never,
+      },
       hostVerifier: (key: Buffer, verify: (valid: boolean) => void): void => {
         keySeen = true;
         checkHostKey(policy, target, key).then(
@@ -199,7 +251,9 @@ async function openHop(route: Route, through: Duplex | null, options: SshOptions
             fail(
               error instanceof Fault
                 ? error
-                : new Fault('RN-PROV-003', `the host key of ${route.name} could not be checked: ${String(error)}`, { cause: error }),
+                : new Fault('RN-PROV-003', `the host key of ${route.name} could not be checked: ${String(error)}`, {
+                    cause: error,
+                  }),
             );
             verify(false);
           },
@@ -220,7 +274,9 @@ async function openHop(route: Route, through: Duplex | null, options: SshOptions
   return new SshConnection(
     route,
     address,
-    'localAddress' in socket && typeof socket.localAddress === 'string' ? socket.localAddress.replace(/^::ffff:/, '') : null,
+    'localAddress' in socket && typeof socket.localAddress === 'string'
+      ? socket.localAddress.replace(/^::ffff:/, '')
+      : null,
     ssh,
     client,
   );
@@ -231,9 +287,15 @@ function loginFault(route: Route, error: unknown, keySeen: boolean, record: Logi
   const level = error instanceof Error && 'level' in error ? error.level : null;
   if (keySeen && /too many authentication failures/i.test(text)) return new TooManyAttempts(route);
   if (level === 'client-authentication') {
-    const tried = record.tried.length === 0 ? 'no key, SSH agent or password was available' : `tried ${record.tried.join(', ')}`;
+    const tried =
+      record.tried.length === 0 ? 'no key, SSH agent or password was available' : `tried ${record.tried.join(', ')}`;
     return loginRefused(route, [tried, ...record.remarks], record.methods);
   }
-  if (!keySeen) return new Fault('RN-PROV-033', `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${text}`, { cause: error });
+  if (!keySeen)
+    return new Fault(
+      'RN-PROV-033',
+      `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${text}`,
+      { cause: error },
+    );
   return loginLost(route, text, error);
 }

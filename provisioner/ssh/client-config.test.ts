@@ -15,7 +15,12 @@ function route(host: string, config: string, override = {}) {
   writeFileSync(join(home, '.ssh', 'config'), config);
   return resolveWithoutOpenSsh(
     { host, user: null, port: null },
-    { home, user: 'me', agentSocket: '/run/agent', override: { user: null, port: null, identityFiles: [], ...override } },
+    {
+      home,
+      user: 'me',
+      agentSocket: '/run/agent',
+      override: { user: null, port: null, identityFiles: [], ...override },
+    },
   );
 }
 
@@ -53,7 +58,9 @@ describe('the ssh client configuration', () => {
 
   it('never evaluates Match exec, and refuses a jump that leads back to itself', () => {
     expect(route('x', 'Match exec "touch /tmp/must-not-happen"\n  User evil\n').user).toBe('me');
-    expect(() => route('a', 'Host a\n  ProxyJump b\nHost b\n  ProxyJump a\n')).toThrow(expect.objectContaining({ code: 'RN-PROV-034' }));
+    expect(() => route('a', 'Host a\n  ProxyJump b\nHost b\n  ProxyJump a\n')).toThrow(
+      expect.objectContaining({ code: 'RN-PROV-034' }),
+    );
   });
 
   it('refuses a HostName that is no host name', () => {
@@ -65,13 +72,16 @@ describe('the ssh client configuration', () => {
     expect(route('lab', 'Include more/*\n').address).toBe('10.0.0.9');
   });
 
-  it.each(['ProxyCommand nc %h %p', 'CanonicalizeHostname yes', 'BindInterface eth1', 'BindAddress 10.0.0.2', 'AddressFamily inet6'])(
-    'refuses %s by name, only where it applies',
-    (line) => {
-      expect(() => route('a', `Host a\n ${line}\n`)).toThrow(line.split(' ')[0]);
-      expect(route('b', `Host a\n ${line}\n`).address).toBe('b');
-    },
-  );
+  it.each([
+    'ProxyCommand nc %h %p',
+    'CanonicalizeHostname yes',
+    'BindInterface eth1',
+    'BindAddress 10.0.0.2',
+    'AddressFamily inet6',
+  ])('refuses %s by name, only where it applies', (line) => {
+    expect(() => route('a', `Host a\n ${line}\n`)).toThrow(line.split(' ')[0]);
+    expect(route('b', `Host a\n ${line}\n`).address).toBe('b');
+  });
 
   it('refuses a destination that depends on Match exec, and a UTF-16 file', () => {
     expect(() => route('a', 'Match exec true\n HostName b\n')).toThrow(/Match condition above line 2/);
@@ -80,16 +90,41 @@ describe('the ssh client configuration', () => {
 
   it('agrees with ssh -G on generated configurations', () => {
     const included = join(home, '.ssh', 'with space');
-    const headers = ['Host a', 'host b', 'Host * !a', 'HOST=? c', 'Match host one', 'Match originalhost a,b', 'Match all'];
-    const lines = [...headers, 'HostName one', '\thostname = two', 'HostName %h.lan', 'Port 23 # note', 'port="24"', 'User pi', '# Port 9', ''];
+    const headers = [
+      'Host a',
+      'host b',
+      'Host * !a',
+      'HOST=? c',
+      'Match host one',
+      'Match originalhost a,b',
+      'Match all',
+    ];
+    const lines = [
+      ...headers,
+      'HostName one',
+      '\thostname = two',
+      'HostName %h.lan',
+      'Port 23 # note',
+      'port="24"',
+      'User pi',
+      '# Port 9',
+      '',
+    ];
     const file = (more: string[]) => fc.array(fc.constantFrom(...lines, ...more), { minLength: 4, maxLength: 10 });
     fc.assert(
-      fc.property(file(Array<string>(4).fill(`Include "${included}"`)), file([]), fc.constantFrom('\n', '\r\n'), (outer, inner, end) => {
-        writeFileSync(included, inner.join(end));
-        const { address, port, user } = route('a', [...outer, 'Host *', 'User me'].join(end));
-        const expected = execFileSync('ssh', ['-GT', '-F', join(home, '.ssh', 'config'), 'a'], { encoding: 'utf8' }).match(/^(user|hostname|port) .*/gm);
-        expect([`user ${user}`, `hostname ${address}`, `port ${port}`]).toEqual(expected);
-      }),
+      fc.property(
+        file(Array<string>(4).fill(`Include "${included}"`)),
+        file([]),
+        fc.constantFrom('\n', '\r\n'),
+        (outer, inner, end) => {
+          writeFileSync(included, inner.join(end));
+          const { address, port, user } = route('a', [...outer, 'Host *', 'User me'].join(end));
+          const expected = execFileSync('ssh', ['-GT', '-F', join(home, '.ssh', 'config'), 'a'], {
+            encoding: 'utf8',
+          }).match(/^(user|hostname|port) .*/gm);
+          expect([`user ${user}`, `hostname ${address}`, `port ${port}`]).toEqual(expected);
+        },
+      ),
       { seed: 1, numRuns: 80 },
     );
   }, 60_000);
@@ -105,9 +140,12 @@ describe('host names', () => {
     expect(parseHostTarget(text)).toEqual({ kind: 'target', target });
   });
 
-  it.each(['', '-oProxyCommand=reboot', 'a b', '$(reboot)', 'pi;id@host', 'host:99999', 'host:', 'a/b', 'pi@'])('%j is refused', (text) => {
-    expect(parseHostTarget(text).kind).toBe('problem');
-  });
+  it.each(['', '-oProxyCommand=reboot', 'a b', '$(reboot)', 'pi;id@host', 'host:99999', 'host:', 'a/b', 'pi@'])(
+    '%j is refused',
+    (text) => {
+      expect(parseHostTarget(text).kind).toBe('problem');
+    },
+  );
 
   it('whatever passes contains nothing a shell would notice', () => {
     fc.assert(

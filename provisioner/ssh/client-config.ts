@@ -20,7 +20,9 @@ const unsupported = {
   KnownHostsCommand: 'none',
 };
 const destinationKeywords = new Set(
-  ['HostName', 'Port', 'ProxyJump', 'HostKeyAlias', 'Include', ...Object.keys(unsupported)].map((name) => name.toLowerCase()),
+  ['HostName', 'Port', 'ProxyJump', 'HostKeyAlias', 'Include', ...Object.keys(unsupported)].map((name) =>
+    name.toLowerCase(),
+  ),
 );
 const supportedMatch = /^(all|((host|originalhost|user|localuser)\s+\S+(\s+|$))+)$/i;
 
@@ -79,12 +81,20 @@ function jumpsOf(value: string | null, environment: ClientEnvironment, depth: nu
     const match = /^(?:ssh:\/\/)?(?:([^@\s]+)@)?(\[[^\]]+\]|[^:\s]+)(?::(\d+))?$/.exec(hop);
     const host = match?.[2]?.replace(/^\[|\]$/g, '');
     if (host === undefined) throw new Fault('RN-PROV-034', `ProxyJump "${hop}" is not [user@]host[:port]`);
-    const route = resolveWithoutOpenSsh({ host, user: match?.[1] ?? null, port: match?.[3] === undefined ? null : Number(match[3]) }, plain, depth + 1);
+    const route = resolveWithoutOpenSsh(
+      { host, user: match?.[1] ?? null, port: match?.[3] === undefined ? null : Number(match[3]) },
+      plain,
+      depth + 1,
+    );
     return [...route.jumps, { ...route, jumps: [] }];
   });
 }
 
-function agentSocketOf(identityAgent: string | null, fallback: string | null, path: (value: string) => string): string | null {
+function agentSocketOf(
+  identityAgent: string | null,
+  fallback: string | null,
+  path: (value: string) => string,
+): string | null {
   if (identityAgent === null || identityAgent === 'SSH_AUTH_SOCK') return fallback;
   return identityAgent.toLowerCase() === 'none' ? null : path(identityAgent);
 }
@@ -92,7 +102,8 @@ function agentSocketOf(identityAgent: string | null, fallback: string | null, pa
 function parsePortOf(value: string | null, host: string): number {
   if (value === null) return 22;
   const port = Number(value);
-  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new Fault('RN-PROV-034', `Port ${value} of ${host} is not a port number`);
+  if (!Number.isInteger(port) || port < 1 || port > 65_535)
+    throw new Fault('RN-PROV-034', `Port ${value} of ${host} is not a port number`);
   return port;
 }
 
@@ -101,7 +112,14 @@ function splitPaths(values: readonly string[]): readonly string[] {
 }
 
 function expand(value: string, known: { home: string; host: string; user: string; port: number }): string {
-  const tokens: Record<string, string> = { '%h': known.host, '%r': known.user, '%p': String(known.port), '%d': known.home, '%n': known.host, '%%': '%' };
+  const tokens: Record<string, string> = {
+    '%h': known.host,
+    '%r': known.user,
+    '%p': String(known.port),
+    '%d': known.home,
+    '%n': known.host,
+    '%%': '%',
+  };
   return expandHome(value, known.home).replace(/%[hrpdn%]/g, (token) => tokens[token] ?? token);
 }
 
@@ -111,10 +129,16 @@ function readConfig(file: string): string {
     text = readFileSync(file, 'utf8');
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return '';
-    throw new Fault('RN-PROV-034', `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+    throw new Fault(
+      'RN-PROV-034',
+      `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
+      { cause: error },
+    );
   }
-  if (text.length > secretFileBytesMax * 16) throw new Fault('RN-PROV-034', `${file} is larger than the limit of ${secretFileBytesMax * 16} bytes`);
-  if (text.includes('\0')) throw new Fault('RN-PROV-034', `${file} is not UTF-8 text`, { next: 'Save it as UTF-8, then run again.' });
+  if (text.length > secretFileBytesMax * 16)
+    throw new Fault('RN-PROV-034', `${file} is larger than the limit of ${secretFileBytesMax * 16} bytes`);
+  if (text.includes('\0'))
+    throw new Fault('RN-PROV-034', `${file} is not UTF-8 text`, { next: 'Save it as UTF-8, then run again.' });
   return text;
 }
 
@@ -127,7 +151,8 @@ interface Lookup {
 
 /** Append the lines of `file` that apply to the host. A Host or Match block ends with its file. */
 function collectLines(file: string, into: Lookup, depth: number): void {
-  if (depth > includeDepthMax) throw new Fault('RN-PROV-034', `${file} is nested in more than ${includeDepthMax} Include directives`);
+  if (depth > includeDepthMax)
+    throw new Fault('RN-PROV-034', `${file} is nested in more than ${includeDepthMax} Include directives`);
   const { host, home, lines } = into;
   let applies: boolean | 'unknown' = true;
   for (const [index, line] of readConfig(file)
@@ -137,8 +162,10 @@ function collectLines(file: string, into: Lookup, depth: number): void {
     if (keyword === 'match' && !supportedMatch.test(value)) applies = 'unknown';
     else if (keyword === 'match') applies = matches(value, into);
     else if (keyword === 'host') applies = 'applies' in compute([`Host ${value}`, 'Applies yes'], host);
-    else if (applies === 'unknown' && destinationKeywords.has(keyword)) throw needsOpenSsh(host, `the Match condition above line ${index + 1} of ${file}`);
-    else if (applies === true && keyword === 'include') for (const included of includedFiles(value, home)) collectLines(included, into, depth + 1);
+    else if (applies === 'unknown' && destinationKeywords.has(keyword))
+      throw needsOpenSsh(host, `the Match condition above line ${index + 1} of ${file}`);
+    else if (applies === true && keyword === 'include')
+      for (const included of includedFiles(value, home)) collectLines(included, into, depth + 1);
     else if (applies === true && keyword !== '') lines.push(`${keyword} ${value}`);
   }
 }
@@ -146,7 +173,12 @@ function collectLines(file: string, into: Lookup, depth: number): void {
 /** The library's own Match does not see the HostName that earlier lines set. */
 function matches(criteria: string, { host, localUser, lines }: Lookup): boolean {
   const { hostname = host, user = localUser } = compute(lines, host);
-  const subjects: Record<string, string> = { host: String(hostname).replaceAll('%h', host), originalhost: host, user: String(user), localuser: localUser };
+  const subjects: Record<string, string> = {
+    host: String(hostname).replaceAll('%h', host),
+    originalhost: host,
+    user: String(user),
+    localuser: localUser,
+  };
   return [
     ...criteria
       .toLowerCase()
@@ -156,7 +188,9 @@ function matches(criteria: string, { host, localUser, lines }: Lookup): boolean 
 }
 
 function includedFiles(patterns: string, home: string): readonly string[] {
-  return (patterns.match(/"[^"]*"|\S+/g) ?? []).flatMap((pattern) => globSync(resolve(home, '.ssh', expandHome(pattern.replaceAll('"', ''), home))).sort());
+  return (patterns.match(/"[^"]*"|\S+/g) ?? []).flatMap((pattern) =>
+    globSync(resolve(home, '.ssh', expandHome(pattern.replaceAll('"', ''), home))).sort(),
+  );
 }
 
 function splitLine(line: string): { readonly keyword: string; readonly value: string } {
@@ -170,10 +204,16 @@ function compute(lines: readonly string[], host: string): Readonly<Record<string
   try {
     return SSHConfig.parse(text).compute(host, { ignoreCase: true, matchExec: false });
   } catch (error) {
-    throw new Fault('RN-PROV-034', `the SSH configuration of ${host} is invalid: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+    throw new Fault(
+      'RN-PROV-034',
+      `the SSH configuration of ${host} is invalid: ${error instanceof Error ? error.message : String(error)}`,
+      { cause: error },
+    );
   }
 }
 
 function needsOpenSsh(host: string, option: string): Fault {
-  return new Fault('RN-PROV-034', `the SSH configuration of ${host} depends on ${option}, which needs OpenSSH`, { next: localSystem.installOpenSsh });
+  return new Fault('RN-PROV-034', `the SSH configuration of ${host} depends on ${option}, which needs OpenSSH`, {
+    next: localSystem.installOpenSsh,
+  });
 }

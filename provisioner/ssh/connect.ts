@@ -19,7 +19,9 @@ export async function openSsh(route: Route, options: SshOptions): Promise<SshSes
   };
   for (const keys of ['all', 'files', 'none'] as const) {
     try {
-      return withCommandQueue(await openRetrying(route, { ...options, secrets: { ...options.secrets, password } }, keys));
+      return withCommandQueue(
+        await openRetrying(route, { ...options, secrets: { ...options.secrets, password } }, keys),
+      );
     } catch (error) {
       if (error instanceof TooManyAttempts) continue;
       if (keys !== 'all' && !passwordTried && isFault(error, 'RN-PROV-006')) break;
@@ -51,7 +53,8 @@ async function openTransport(route: Route, options: SshOptions, keys: OfferedKey
     return await openBuiltin(route, options, keys);
   } catch (error) {
     // Only the server reveals that it needs an algorithm or Kerberos, which node-ssh lacks.
-    if (call !== undefined && isFault(error) && /no matching|GSSAPI/.test(error.message)) return openOpenSsh(route, call, options, keys);
+    if (call !== undefined && isFault(error) && /no matching|GSSAPI/.test(error.message))
+      return openOpenSsh(route, call, options, keys);
     throw error;
   }
 }

@@ -9,12 +9,20 @@ import type { SshOptions } from './transport.ts';
 /** Connect, or say why the host is unreachable. */
 export async function dial(route: Route, options: SshOptions): Promise<Socket> {
   const timeoutMs = options.connectTimeoutMs ?? connectTimeoutMs;
-  const where = route.address === route.name ? `${route.name} port ${route.port}` : `${route.name} (${route.address} port ${route.port})`;
+  const where =
+    route.address === route.name
+      ? `${route.name} port ${route.port}`
+      : `${route.name} (${route.address} port ${route.port})`;
   const ended = new AbortController();
   // Removed once connected, because the rollback after an interrupt needs the connection.
   const onAbort = (): void => ended.abort(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
   const onTimeout = (): void =>
-    ended.abort(new Fault('RN-PROV-001', `${where} did not answer within ${timeoutMs / 1000} s: it is off, or a firewall drops the port`));
+    ended.abort(
+      new Fault(
+        'RN-PROV-001',
+        `${where} did not answer within ${timeoutMs / 1000} s: it is off, or a firewall drops the port`,
+      ),
+    );
   const timer = setTimeout(onTimeout, timeoutMs);
   options.signal?.addEventListener('abort', onAbort, { once: true });
   try {

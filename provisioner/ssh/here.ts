@@ -18,7 +18,8 @@ export function sessionHere(environment: NodeJS.ProcessEnv = process.env): Sessi
 
 function runHere(command: Command, environment: NodeJS.ProcessEnv): Promise<CommandResult> {
   const [program, ...rest] = command.argv;
-  if (program === undefined) return Promise.resolve({ exitCode: 127, signal: null, stdout: '', stderr: 'no program given' });
+  if (program === undefined)
+    return Promise.resolve({ exitCode: 127, signal: null, stdout: '', stderr: 'no program given' });
   return new Promise((resolve, reject) => {
     const child = spawn(program, rest, { env: environment, stdio: ['pipe', 'pipe', 'pipe'] });
     const bytesMax = command.outputBytesMax ?? outputBytesMaxDefault;
@@ -30,7 +31,10 @@ function runHere(command: Command, environment: NodeJS.ProcessEnv): Promise<Comm
       stopped ??= fault;
       child.kill('SIGKILL');
     };
-    const timer = setTimeout(() => stop(new Fault('RN-PROV-009', `"${program}" on this machine timed out after ${timeoutMs / 1000} s`)), timeoutMs);
+    const timer = setTimeout(
+      () => stop(new Fault('RN-PROV-009', `"${program}" on this machine timed out after ${timeoutMs / 1000} s`)),
+      timeoutMs,
+    );
     const onAbort = (): void => stop(new Fault('RN-PROV-031', `"${program}" on this machine was interrupted`));
     command.signal?.addEventListener('abort', onAbort, { once: true });
     if (command.signal?.aborted === true) onAbort();

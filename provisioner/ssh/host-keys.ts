@@ -6,7 +6,16 @@
 import { appendFile, mkdir, open, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
-import { judgeHostKey, keyFingerprint, keyTypeOf, knownHostsLine, knownHostsName, matchesHosts, parseKnownHosts, type KnownHost } from './known-hosts.ts';
+import {
+  judgeHostKey,
+  keyFingerprint,
+  keyTypeOf,
+  knownHostsLine,
+  knownHostsName,
+  matchesHosts,
+  parseKnownHosts,
+  type KnownHost,
+} from './known-hosts.ts';
 import { knownHostsBytesMax } from './limits.ts';
 
 /** `ask` needs a person; `accept-new` records unknown keys and says so; `strict` takes known keys only. */
@@ -39,12 +48,17 @@ export async function readKnownHosts(files: readonly string[]): Promise<readonly
   for (const file of files) {
     try {
       const { size } = await stat(file);
-      if (size > knownHostsBytesMax) throw new Fault('RN-PROV-004', `${file} has ${size} bytes; the limit is ${knownHostsBytesMax}`);
+      if (size > knownHostsBytesMax)
+        throw new Fault('RN-PROV-004', `${file} has ${size} bytes; the limit is ${knownHostsBytesMax}`);
       all.push(...parseKnownHosts(await readFile(file, 'utf8'), file));
     } catch (error) {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') continue;
       if (error instanceof Fault) throw error;
-      throw new Fault('RN-PROV-004', `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+      throw new Fault(
+        'RN-PROV-004',
+        `${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
+        { cause: error },
+      );
     }
   }
   return all;
@@ -66,7 +80,9 @@ type Names = readonly [string, ...string[]];
 
 /** OpenSSH's name first, then the name as typed (release 0.1.0 recorded that one), then the IP address. */
 export function hostKeyNames({ host, hostName = host, address, port, alias }: KeyOwner): Names {
-  return alias === undefined ? [knownHostsName(hostName, port), knownHostsName(host, port), knownHostsName(address, port)] : [alias.toLowerCase()];
+  return alias === undefined
+    ? [knownHostsName(hostName, port), knownHostsName(host, port), knownHostsName(address, port)]
+    : [alias.toLowerCase()];
 }
 
 /** The first name with a recorded key. It alone decides, or a name that now leads to another known machine would pass. */
@@ -81,7 +97,13 @@ function keysOf(entries: readonly KnownHost[], name: string): readonly KnownHost
 /** Resolves when the key may be trusted; throws the fault that ends the connection otherwise. */
 export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob: Uint8Array): Promise<void> {
   const { host, address, port } = target;
-  const shown: NewHostKey = { host, address, port, keyType: keyTypeOf(blob) ?? 'unknown', fingerprint: keyFingerprint(blob) };
+  const shown: NewHostKey = {
+    host,
+    address,
+    port,
+    keyType: keyTypeOf(blob) ?? 'unknown',
+    fingerprint: keyFingerprint(blob),
+  };
   const entries = await readKnownHosts(policy.files);
   const names = hostKeyNames(target);
   // Like OpenSSH, accept a key that was recorded without the port.
@@ -93,7 +115,8 @@ export async function checkHostKey(policy: HostKeyPolicy, target: KeyOwner, blob
     );
   const verdict = judgeHostKey(entries, [recordedName(entries, names)], blob);
   const other = verdict.kind === 'unknown' ? verdict.others[0] : verdict.entry;
-  if (verdict.kind === 'known' || (other === undefined && anywhere.kind === 'known')) return policy.onKey?.(shown, 'known');
+  if (verdict.kind === 'known' || (other === undefined && anywhere.kind === 'known'))
+    return policy.onKey?.(shown, 'known');
   if (other !== undefined) {
     const stale = names.filter((name) => judgeHostKey(entries, [name], blob).kind !== 'known');
     throw new Fault(
@@ -117,8 +140,10 @@ export function removeKeysAdvice(stale: readonly { readonly file: string; readon
 /** Throws unless the policy or the user accepts an unknown key. */
 export async function approveNewKey(policy: Omit<HostKeyPolicy, 'files'>, shown: NewHostKey): Promise<void> {
   const about = `the host key of ${shown.host} (${shown.keyType} ${shown.fingerprint})`;
-  if (policy.mode === 'strict') throw new Fault('RN-PROV-003', `${about} is in none of the known_hosts files, and host keys are strict`);
-  if (policy.mode === 'ask' && !(await policy.confirm(shown))) throw new Fault('RN-PROV-003', `${about} was not confirmed`);
+  if (policy.mode === 'strict')
+    throw new Fault('RN-PROV-003', `${about} is in none of the known_hosts files, and host keys are strict`);
+  if (policy.mode === 'ask' && !(await policy.confirm(shown)))
+    throw new Fault('RN-PROV-003', `${about} was not confirmed`);
 }
 
 async function record(file: string, line: string): Promise<void> {
@@ -126,7 +151,11 @@ async function record(file: string, line: string): Promise<void> {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
     await appendFile(file, (await endsOpen(file)) ? `\n${line}` : line, { mode: 0o600 });
   } catch (error) {
-    throw new Fault('RN-PROV-004', `${file} cannot be written: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+    throw new Fault(
+      'RN-PROV-004',
+      `${file} cannot be written: ${error instanceof Error ? error.message : String(error)}`,
+      { cause: error },
+    );
   }
 }
 
@@ -156,9 +185,21 @@ function recorded(entry: KnownHost): string {
 /** Host-key algorithms to ask for, those already recorded first, so that a known host is recognised whatever it prefers. */
 export function preferredKeyTypes(entries: readonly KnownHost[], names: readonly string[]): readonly string[] {
   const recordedTypes = new Set(
-    entries.filter((entry) => entry.marker === 'none' && names.some((name) => matchesHosts(entry.hosts, name))).map((entry) => entry.keyType),
+    entries
+      .filter((entry) => entry.marker === 'none' && names.some((name) => matchesHosts(entry.hosts, name)))
+      .map((entry) => entry.keyType),
   );
-  const algorithms = ['ssh-ed25519', 'ecdsa-sha2-nistp256', 'ecdsa-sha2-nistp384', 'ecdsa-sha2-nistp521', 'rsa-sha2-512', 'rsa-sha2-256'];
+  const algorithms = [
+    'ssh-ed25519',
+    'ecdsa-sha2-nistp256',
+    'ecdsa-sha2-nistp384',
+    'ecdsa-sha2-nistp521',
+    'rsa-sha2-512',
+    'rsa-sha2-256',
+  ];
   const keyType = (algorithm: string): string => (algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
-  return [...algorithms.filter((a) => recordedTypes.has(keyType(a))), ...algorithms.filter((a) => !recordedTypes.has(keyType(a)))];
+  return [
+    ...algorithms.filter((a) => recordedTypes.has(keyType(a))),
+    ...algorithms.filter((a) => !recordedTypes.has(keyType(a))),
+  ];
 }

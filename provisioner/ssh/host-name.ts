@@ -30,7 +30,9 @@ export function userProblem(text: string): string | null {
 }
 
 /** Parse what the person typed; a sentence fragment when it cannot be used. */
-export function parseHostTarget(text: string): { readonly kind: 'target'; readonly target: HostTarget } | { readonly kind: 'problem'; readonly why: string } {
+export function parseHostTarget(
+  text: string,
+): { readonly kind: 'target'; readonly target: HostTarget } | { readonly kind: 'problem'; readonly why: string } {
   const at = text.lastIndexOf('@');
   const user = at < 0 ? null : text.slice(0, at);
   const rest = at < 0 ? text : text.slice(at + 1);
@@ -41,9 +43,11 @@ export function parseHostTarget(text: string): { readonly kind: 'target'; readon
   if (host === null) return { kind: 'problem', why: `"${text}" is not host, user@host or user@host:port` };
   const why = nameProblem(host);
   if (why !== null) return { kind: 'problem', why: `the host in "${text}" ${why}` };
-  if (user !== null && userProblem(user) !== null) return { kind: 'problem', why: `the user in "${text}" ${userProblem(user) ?? ''}` };
+  if (user !== null && userProblem(user) !== null)
+    return { kind: 'problem', why: `the user in "${text}" ${userProblem(user) ?? ''}` };
   const port = portText === undefined ? null : Number(portText);
-  if (port !== null && (port < 1 || port > 65_535)) return { kind: 'problem', why: `the port in "${text}" is not between 1 and 65535` };
+  if (port !== null && (port < 1 || port > 65_535))
+    return { kind: 'problem', why: `the port in "${text}" is not between 1 and 65535` };
   return { kind: 'target', target: { host, user, port } };
 }
 

@@ -13,11 +13,15 @@ export type Identity =
 export async function readIdentity(file: string): Promise<Identity> {
   let text: Buffer;
   try {
-    if ((await stat(file)).size > secretFileBytesMax) return { kind: 'invalid', why: `${file} is larger than any private key` };
+    if ((await stat(file)).size > secretFileBytesMax)
+      return { kind: 'invalid', why: `${file} is larger than any private key` };
     text = await readFile(file);
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return { kind: 'missing' };
-    return { kind: 'invalid', why: `the key ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}` };
+    return {
+      kind: 'invalid',
+      why: `the key ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
+    };
   }
   const key = ssh2.utils.parseKey(text);
   if (!(key instanceof Error)) return { kind: key.isPrivateKey() ? 'private' : 'public', key };

@@ -3,7 +3,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hashName, judgeHostKey, keyFingerprint, knownHostsName, matchesHosts, parseKnownHosts } from './known-hosts.ts';
+import {
+  hashName,
+  judgeHostKey,
+  keyFingerprint,
+  knownHostsName,
+  matchesHosts,
+  parseKnownHosts,
+} from './known-hosts.ts';
 import { checkHostKey, preferredKeyTypes, type HostKeyPolicy } from './host-keys.ts';
 
 let dir = '';
@@ -80,7 +87,11 @@ describe('known_hosts', () => {
 
 describe('the host key decision', () => {
   const target = { host: 'pi', address: '192.168.1.5', port: 22 };
-  const policy = (file: string, mode: HostKeyPolicy['mode'], answer = true): HostKeyPolicy => ({ mode, files: [file], confirm: () => Promise.resolve(answer) });
+  const policy = (file: string, mode: HostKeyPolicy['mode'], answer = true): HostKeyPolicy => ({
+    mode,
+    files: [file],
+    confirm: () => Promise.resolve(answer),
+  });
 
   it('accept-new records an unknown key once and refuses another one later', async () => {
     const file = join(dir, 'tofu', 'known_hosts');
@@ -96,13 +107,19 @@ describe('the host key decision', () => {
 
   it('strict refuses, ask refuses without a yes, and neither records anything', async () => {
     const file = join(dir, 'none');
-    await expect(checkHostKey(policy(file, 'strict'), target, blob(keyA))).rejects.toMatchObject({ code: 'RN-PROV-003' });
-    await expect(checkHostKey(policy(file, 'ask', false), target, blob(keyA))).rejects.toMatchObject({ code: 'RN-PROV-003' });
+    await expect(checkHostKey(policy(file, 'strict'), target, blob(keyA))).rejects.toMatchObject({
+      code: 'RN-PROV-003',
+    });
+    await expect(checkHostKey(policy(file, 'ask', false), target, blob(keyA))).rejects.toMatchObject({
+      code: 'RN-PROV-003',
+    });
     expect(() => readFileSync(file)).toThrow();
   });
 
   it('a file that cannot be read refuses instead of forgetting', async () => {
-    await expect(checkHostKey(policy(dir, 'accept-new'), target, blob(keyA))).rejects.toMatchObject({ code: 'RN-PROV-004' });
+    await expect(checkHostKey(policy(dir, 'accept-new'), target, blob(keyA))).rejects.toMatchObject({
+      code: 'RN-PROV-004',
+    });
   });
 
   it('appends on a line of its own after a file without a final newline', async () => {

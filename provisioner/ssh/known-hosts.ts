@@ -74,7 +74,11 @@ export function keyFingerprint(blob: Uint8Array): string {
 }
 
 /** Judge the key a host shows. Any of `names` (alias, address) may be the one recorded. */
-export function judgeHostKey(entries: readonly KnownHost[], names: readonly string[], blob: Uint8Array): HostKeyVerdict {
+export function judgeHostKey(
+  entries: readonly KnownHost[],
+  names: readonly string[],
+  blob: Uint8Array,
+): HostKeyVerdict {
   const key = Buffer.from(blob).toString('base64');
   const type = keyTypeOf(blob);
   const about = entries.filter((entry) => names.some((name) => matchesHosts(entry.hosts, name)));

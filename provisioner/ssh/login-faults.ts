@@ -5,15 +5,21 @@ import type { Route } from './route.ts';
 /** The server disconnected at its MaxAuthTries, possibly before the right credential was offered. */
 export class TooManyAttempts extends Fault {
   constructor(route: Route) {
-    super('RN-PROV-006', `${route.name} refused the login of "${route.user}" after too many keys were offered (MaxAuthTries)`, {
-      next: 'Name the right key with --identity FILE, or give the password with --ask-password.',
-    });
+    super(
+      'RN-PROV-006',
+      `${route.name} refused the login of "${route.user}" after too many keys were offered (MaxAuthTries)`,
+      {
+        next: 'Name the right key with --identity FILE, or give the password with --ask-password.',
+      },
+    );
   }
 }
 
 /** Whether a prompt or message of sshd, PAM or sudo demands a new password. */
 export function demandsNewPassword(text: string): boolean {
-  return /password (has |is )?expired|required to change your password|password change required|\b(new|old|current)\)? (unix )?password/i.test(text);
+  return /password (has |is )?expired|required to change your password|password change required|\b(new|old|current)\)? (unix )?password/i.test(
+    text,
+  );
 }
 
 /** The account works again once its password has been changed at a terminal. */
@@ -24,20 +30,33 @@ export function expiredPassword(route: Route): Fault {
 }
 
 /** @param methods the authentication methods that the server accepts */
-export function loginRefused(route: Pick<Route, 'name' | 'user'>, details: readonly string[], methods: readonly string[]): Fault {
-  const keysOnly = methods.includes('publickey') && !methods.includes('password') && !methods.includes('keyboard-interactive');
+export function loginRefused(
+  route: Pick<Route, 'name' | 'user'>,
+  details: readonly string[],
+  methods: readonly string[],
+): Fault {
+  const keysOnly =
+    methods.includes('publickey') && !methods.includes('password') && !methods.includes('keyboard-interactive');
   return new Fault(
     'RN-PROV-006',
     `${route.name} refused the login of "${route.user}": ${[...details, ...(keysOnly ? ['the server accepts no passwords'] : [])].join('; ')}`,
-    keysOnly ? { next: "Check the user (--user), and name a key from that user's ~/.ssh/authorized_keys with --identity FILE." } : {},
+    keysOnly
+      ? {
+          next: "Check the user (--user), and name a key from that user's ~/.ssh/authorized_keys with --identity FILE.",
+        }
+      : {},
   );
 }
 
 /** The login shell ended without starting the command. */
 export function commandNotStarted(route: Route, what: string, output: string, end: number | string | null): Fault {
   if (demandsNewPassword(output)) return expiredPassword(route);
-  const said = output.trim() === '' ? 'no output' : `it printed "${output.trim().replaceAll(/\s+/g, ' ').slice(0, 200)}"`;
-  return new Fault('RN-PROV-038', `the login at ${route.name} does not run commands: ${what} was not started; ${said} (exit ${end ?? 'unknown'})`);
+  const said =
+    output.trim() === '' ? 'no output' : `it printed "${output.trim().replaceAll(/\s+/g, ' ').slice(0, 200)}"`;
+  return new Fault(
+    'RN-PROV-038',
+    `the login at ${route.name} does not run commands: ${what} was not started; ${said} (exit ${end ?? 'unknown'})`,
+  );
 }
 
 export function loginLost({ name }: Pick<Route, 'name'>, why: string, cause?: unknown): Fault {

@@ -4,7 +4,13 @@
  * for this run only.
  */
 import { existsSync } from 'node:fs';
-import ssh2, { type AnyAuthMethod, type AuthenticationType, type AuthHandlerMiddleware, type KeyboardInteractiveAuthMethod, type NextAuthHandler } from 'ssh2';
+import ssh2, {
+  type AnyAuthMethod,
+  type AuthenticationType,
+  type AuthHandlerMiddleware,
+  type KeyboardInteractiveAuthMethod,
+  type NextAuthHandler,
+} from 'ssh2';
 import { Fault } from '#core/errors/fault.ts';
 import { keyAgent, readIdentity } from './identities.ts';
 import { passwordAttemptCountMax } from './limits.ts';
@@ -50,7 +56,11 @@ export function loginHandler(login: Login): AuthHandlerMiddleware {
 }
 
 function abort({ route, fail }: Login, error: unknown): void {
-  fail(error instanceof Fault ? error : new Fault('RN-PROV-006', `the login at ${route.name} could not be tried: ${String(error)}`, { cause: error }));
+  fail(
+    error instanceof Fault
+      ? error
+      : new Fault('RN-PROV-006', `the login at ${route.name} could not be tried: ${String(error)}`, { cause: error }),
+  );
 }
 
 /** ssh2 takes `false` for "no more methods"; its type declarations do not know that. */
@@ -72,21 +82,25 @@ async function* loginAttempts(login: Login): Attempts {
       const password = await secrets.password(route, attempt);
       if (password === null) break;
       yield [{ type: 'password', username, password }, 'the password'];
-    } else if (record.methods.includes('keyboard-interactive')) yield [keyboard(login, attempt), 'the password (keyboard-interactive)'];
+    } else if (record.methods.includes('keyboard-interactive'))
+      yield [keyboard(login, attempt), 'the password (keyboard-interactive)'];
   }
-  if (record.methods.includes('gssapi-with-mic') && !record.tried.includes('the password')) record.remarks.push('GSSAPI needs OpenSSH');
+  if (record.methods.includes('gssapi-with-mic') && !record.tried.includes('the password'))
+    record.remarks.push('GSSAPI needs OpenSSH');
 }
 
 /** Locked keys come last, because the agent usually holds them already. */
 async function* keyAttempts({ route, secrets, keys, record }: Login): Attempts {
   const { user: username, identityFiles, agentSocket } = route;
-  const agent = agentSocket === null ? null : await keyAgent(agentSocket, identityFiles, route.identitiesOnly || keys === 'files');
+  const agent =
+    agentSocket === null ? null : await keyAgent(agentSocket, identityFiles, route.identitiesOnly || keys === 'files');
   const fromAgent = agent === null ? [] : [[{ type: 'agent', username, agent }, 'the keys of the SSH agent'] as const];
   const locked = new Map<string, Buffer>();
   if (!route.identitiesNamed) yield* fromAgent;
   for (const file of identityFiles) {
     const identity = await readIdentity(file);
-    if (existsSync(`${file}-cert.pub`)) record.remarks.push(`the certificate ${file}-cert.pub needs OpenSSH, which is not installed`);
+    if (existsSync(`${file}-cert.pub`))
+      record.remarks.push(`the certificate ${file}-cert.pub needs OpenSSH, which is not installed`);
     if (identity.kind === 'private') yield [{ type: 'publickey', username, key: identity.key }, `the key ${file}`];
     else if (identity.kind === 'locked') locked.set(file, identity.text);
     else if ('why' in identity) record.remarks.push(identity.why);
@@ -107,15 +121,25 @@ function keyboard(login: Login, attempt: number): KeyboardInteractiveAuthMethod 
   const { route, secrets, record } = login;
   const answer = async (prompt: string, visible: boolean): Promise<string> => {
     if (demandsNewPassword(prompt)) throw expiredPassword(route);
-    const text = await (visible || /code|token|one-time|\bOTP\b/i.test(prompt) ? secrets.challenge(prompt) : secrets.password(route, attempt));
-    if (text === null) throw loginRefused(route, [attempt === 1 ? `no answer was given to "${prompt}"` : 'tried the password', ...record.remarks], []);
+    const text = await (visible || /code|token|one-time|\bOTP\b/i.test(prompt)
+      ? secrets.challenge(prompt)
+      : secrets.password(route, attempt));
+    if (text === null)
+      throw loginRefused(
+        route,
+        [attempt === 1 ? `no answer was given to "${prompt}"` : 'tried the password', ...record.remarks],
+        [],
+      );
     return text;
   };
   return {
     type: 'keyboard-interactive',
     username: route.user,
     prompt: (_name, _instructions, _language, prompts, finish) => {
-      Promise.all(prompts.map(({ prompt, echo }) => answer(prompt.trim(), echo === true))).then(finish, (error: unknown) => abort(login, error));
+      Promise.all(prompts.map(({ prompt, echo }) => answer(prompt.trim(), echo === true))).then(
+        finish,
+        (error: unknown) => abort(login, error),
+      );
     },
   };
 }

@@ -16,7 +16,9 @@ type Settings = OpenSshCall['settings'];
 const builtinKeywords = new Set(
   `host hostname user port identityfile userknownhostsfile hostkeyalias hashknownhosts stricthostkeychecking updatehostkeys visualhostkey
   sendenv setenv forwardagent forwardx11 forwardx11trusted localforward remoteforward dynamicforward requesttty remotecommand loglevel
-  serveraliveinterval serveralivecountmax tcpkeepalive compression controlmaster controlpath controlpersist batchmode gssapiauthentication`.split(/\s+/),
+  serveraliveinterval serveralivecountmax tcpkeepalive compression controlmaster controlpath controlpersist batchmode gssapiauthentication`.split(
+    /\s+/,
+  ),
 );
 
 export class OpenSshConfig {
@@ -41,10 +43,17 @@ export class OpenSshConfig {
     const one = (keyword: string): string | undefined => settings.get(keyword)?.[0];
     const [address, user] = [one('hostname'), one('user')];
     if (result.exitCode !== 0 || address === undefined || user === undefined)
-      throw new Fault('RN-PROV-034', `\`ssh -G ${target.host}\` failed: ${result.stderr.trim().replaceAll(/\s+/g, ' ').slice(0, 400)}`);
-    this.#defaults ??= here.run({ argv: ['ssh', '-G', '-T', '-F', 'none', 'localhost'] }).then(({ stdout }) => parseSettings(stdout));
+      throw new Fault(
+        'RN-PROV-034',
+        `\`ssh -G ${target.host}\` failed: ${result.stderr.trim().replaceAll(/\s+/g, ' ').slice(0, 400)}`,
+      );
+    this.#defaults ??= here
+      .run({ argv: ['ssh', '-G', '-T', '-F', 'none', 'localhost'] })
+      .then(({ stdout }) => parseSettings(stdout));
     const defaults = await this.#defaults;
-    const changed = [...settings.keys()].filter((keyword) => settings.get(keyword)?.join() !== defaults.get(keyword)?.join());
+    const changed = [...settings.keys()].filter(
+      (keyword) => settings.get(keyword)?.join() !== defaults.get(keyword)?.join(),
+    );
     const identityFiles = (settings.get('identityfile') ?? []).map((file) => expandHome(file, home));
     let userFiles = splitPaths(one('userknownhostsfile')).map((file) => expandHome(file, home));
     // OpenSSH ignores $HOME; provision honours it.
@@ -68,9 +77,13 @@ export class OpenSshConfig {
       hostKeyAlias: one('hostkeyalias'),
       jumps: [],
     };
-    const unsupported = userFiles.length === 0 ? 'userknownhostsfile' : changed.find((keyword) => !builtinKeywords.has(keyword));
+    const unsupported =
+      userFiles.length === 0 ? 'userknownhostsfile' : changed.find((keyword) => !builtinKeywords.has(keyword));
     const requiredBy = unsupported ?? (await this.#unsupportedCredential(route));
-    return { ...route, openSsh: { arguments: words, env: this.#env, multiplex: localSystem.sshMultiplexing, settings, requiredBy } };
+    return {
+      ...route,
+      openSsh: { arguments: words, env: this.#env, multiplex: localSystem.sshMultiplexing, settings, requiredBy },
+    };
   }
 
   #arguments(target: HostTarget): string[] {
@@ -94,7 +107,8 @@ export class OpenSshConfig {
       // A locked key may be of any type, and macOS keeps its passphrase in the keychain.
       if (kind !== 'private' && kind !== 'missing') return `the key ${file}`;
     }
-    if ((await readKnownHosts(route.knownHostsFiles)).some(({ marker }) => marker === 'cert-authority')) return 'a host certificate authority';
+    if ((await readKnownHosts(route.knownHostsFiles)).some(({ marker }) => marker === 'cert-authority'))
+      return 'a host certificate authority';
     if (route.agentSocket === null) return null;
     this.#agentKeys ??= sessionHere(this.#env)
       .run({ argv: ['ssh-add', '-L'] })

@@ -7,7 +7,9 @@ import type { Route } from './route.ts';
 /** The key that the target presented. */
 export function hostKeyIn(log: string, route: Route): NewHostKey | null {
   const [, keyType, fingerprint] = /Server host (?:key|certificate): (\S+) ([^\s,]+)/.exec(log) ?? [];
-  return keyType === undefined || fingerprint === undefined ? null : { host: route.name, address: route.address, port: route.port, keyType, fingerprint };
+  return keyType === undefined || fingerprint === undefined
+    ? null
+    : { host: route.name, address: route.address, port: route.port, keyType, fingerprint };
 }
 
 /** The target's IP address; null behind a proxy. */
@@ -28,21 +30,35 @@ export function messagesIn(log: string): string {
 }
 
 /** Why `ssh` ended before the first command started. */
-export function loginFaultIn(log: string, route: Route, end: { readonly code: number | null; readonly stdout: string }, remarks: readonly string[]): Fault {
+export function loginFaultIn(
+  log: string,
+  route: Route,
+  end: { readonly code: number | null; readonly stdout: string },
+  remarks: readonly string[],
+): Fault {
   const said = messagesIn(log);
-  if (/^Authenticated to /m.test(log) && end.code !== 255) return commandNotStarted(route, '"sh"', `${end.stdout} ${said}`, end.code);
+  if (/^Authenticated to /m.test(log) && end.code !== 255)
+    return commandNotStarted(route, '"sh"', `${end.stdout} ${said}`, end.code);
   const keyFault = hostKeyFault(log, route);
   if (keyFault !== null) return keyFault;
   if (/Too many authentication failures/i.test(log)) return new TooManyAttempts(route);
-  const [, user = route.user, name = route.name, methods] = /(?:(\S+)@(\S+): )?Permission denied \(([^)]*)\)/.exec(log) ?? [];
+  const [, user = route.user, name = route.name, methods] =
+    /(?:(\S+)@(\S+): )?Permission denied \(([^)]*)\)/.exec(log) ?? [];
   if (methods !== undefined) {
     const keys = [...log.matchAll(/Offering public key: (.+?) \S+ SHA256:/g)].map(([, key = '']) => `the key ${key}`);
     const tried = [...keys, ...(/Next authentication method: (password|keyboard)/.test(log) ? ['the password'] : [])];
-    return loginRefused({ user, name }, [tried.length === 0 ? 'no key was accepted' : `tried ${tried.join(', ')}`, ...remarks], methods.split(','));
+    return loginRefused(
+      { user, name },
+      [tried.length === 0 ? 'no key was accepted' : `tried ${tried.join(', ')}`, ...remarks],
+      methods.split(','),
+    );
   }
   if (hostKeyIn(log, route) !== null) return loginLost(route, said);
   if (/Connection established|Unable to negotiate/.test(log))
-    return new Fault('RN-PROV-033', `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${said}`);
+    return new Fault(
+      'RN-PROV-033',
+      `${route.name} (port ${route.port}) did not complete the SSH key exchange: ${said}`,
+    );
   if (/Executing proxy/.test(log))
     return new Fault('RN-PROV-001', `${route.name} cannot be reached through its proxy: ${said}`, {
       next: `Check its ProxyJump or ProxyCommand with \`ssh -v ${route.name}\`, then run again.`,
@@ -65,13 +81,18 @@ export function withKeyPermissions(fault: Fault, log: string): Fault {
 function hostKeyFault(log: string, route: Route): Fault | null {
   const key = hostKeyIn(log, route);
   const shown = key === null ? 'another key' : `${key.keyType} ${key.fingerprint}`;
-  if (/REVOKED HOST KEY|revoked by file/.test(log)) return new Fault('RN-PROV-005', `the host key of ${route.name} (${shown}) is revoked`);
+  if (/REVOKED HOST KEY|revoked by file/.test(log))
+    return new Fault('RN-PROV-005', `the host key of ${route.name} (${shown}) is revoked`);
   const name = /host key for (\S+) has changed/i.exec(log)?.[1];
   const [, file, line = ''] = /Offending \S+ key in (.+):(\d+)/.exec(log) ?? [];
   if (name !== undefined && file !== undefined)
-    return new Fault('RN-PROV-002', `the host key of ${name} has changed: it shows ${shown}, which differs from ${file} line ${line}`, {
-      next: removeKeysAdvice([{ file, name }]),
-    });
+    return new Fault(
+      'RN-PROV-002',
+      `the host key of ${name} has changed: it shows ${shown}, which differs from ${file} line ${line}`,
+      {
+        next: removeKeysAdvice([{ file, name }]),
+      },
+    );
   if (!log.includes('Host key verification failed')) return null;
   return new Fault(
     'RN-PROV-003',

@@ -49,7 +49,11 @@ export class OpenSshPrompts {
   async #passphrase(file: string, attempt: number): Promise<string> {
     const passphrase = attempt === 1 ? await this.#options.secrets.passphrase(file) : null;
     if (passphrase === null)
-      this.remarks.add(attempt === 1 ? `${file} is locked by a passphrase; load it with ssh-add` : `the passphrase for ${file} is wrong`);
+      this.remarks.add(
+        attempt === 1
+          ? `${file} is locked by a passphrase; load it with ssh-add`
+          : `the passphrase for ${file} is wrong`,
+      );
     return passphrase ?? '';
   }
 
@@ -61,7 +65,11 @@ export class OpenSshPrompts {
     const account = { user, name: name === route.address || name === route.hostKeyAlias ? route.name : name };
     const password = await this.#options.secrets.password(account, attempt);
     if (password === null)
-      throw loginRefused(account, [attempt === 1 ? 'no key was accepted and no password was given' : 'tried the password', ...this.remarks], []);
+      throw loginRefused(
+        account,
+        [attempt === 1 ? 'no key was accepted and no password was given' : 'tried the password', ...this.remarks],
+        [],
+      );
     this.#passwords.set(prompt, password);
     return password;
   }

@@ -11,7 +11,14 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { localSystem } from '#provisioner/os/local-system.ts';
 import { serveAskpass, type Askpass } from './askpass.ts';
 import { hostKeyNames, readKnownHosts, recordedName } from './host-keys.ts';
-import { commandTimeoutMsDefault, connectTimeoutMs, keepaliveCountMax, keepaliveIntervalMs, openSshLoginTimeoutMs, outputBytesMaxDefault } from './limits.ts';
+import {
+  commandTimeoutMsDefault,
+  connectTimeoutMs,
+  keepaliveCountMax,
+  keepaliveIntervalMs,
+  openSshLoginTimeoutMs,
+  outputBytesMaxDefault,
+} from './limits.ts';
 import { commandNotStarted } from './login-faults.ts';
 import { directAddressIn, hostKeyIn, loginFaultIn, messagesIn, withKeyPermissions } from './openssh-log.ts';
 import { OpenSshPrompts } from './openssh-prompts.ts';
@@ -28,12 +35,30 @@ const sshFailed = 255;
 const exitGraceMs = 1_000;
 
 /** Connect and log in. */
-export async function openOpenSsh(route: Route, call: OpenSshCall, options: SshOptions, keys: OfferedKeys): Promise<SshSession> {
-  const words = [...(await forcedOptions(route, call, options, keys)).flatMap((option) => ['-o', option]), ...call.arguments];
-  const connection = new Connection(route, call, words, await mkdtemp(join(localSystem.socketFolder(), 'robonet-ssh-')));
+export async function openOpenSsh(
+  route: Route,
+  call: OpenSshCall,
+  options: SshOptions,
+  keys: OfferedKeys,
+): Promise<SshSession> {
+  const words = [
+    ...(await forcedOptions(route, call, options, keys)).flatMap((option) => ['-o', option]),
+    ...call.arguments,
+  ];
+  const connection = new Connection(
+    route,
+    call,
+    words,
+    await mkdtemp(join(localSystem.socketFolder(), 'robonet-ssh-')),
+  );
   try {
     const addresses = await connection.login(options);
-    return { where: `${route.user}@${route.name}`, ...addresses, run: (command) => connection.run(command), close: () => connection.close() };
+    return {
+      where: `${route.user}@${route.name}`,
+      ...addresses,
+      run: (command) => connection.run(command),
+      close: () => connection.close(),
+    };
   } catch (error) {
     await connection.close();
     throw error;
@@ -41,8 +66,19 @@ export async function openOpenSsh(route: Route, call: OpenSshCall, options: SshO
 }
 
 /** Overrides of the user's configuration: our host-key policy, no forwarding, and a plain command channel. */
-async function forcedOptions(route: Route, { settings }: OpenSshCall, options: SshOptions, keys: OfferedKeys): Promise<readonly string[]> {
-  const names = hostKeyNames({ host: route.name, hostName: route.address, address: route.address, port: route.port, alias: route.hostKeyAlias });
+async function forcedOptions(
+  route: Route,
+  { settings }: OpenSshCall,
+  options: SshOptions,
+  keys: OfferedKeys,
+): Promise<readonly string[]> {
+  const names = hostKeyNames({
+    host: route.name,
+    hostName: route.address,
+    address: route.address,
+    port: route.port,
+    alias: route.hostKeyAlias,
+  });
   const recorded = recordedName(await readKnownHosts(route.knownHostsFiles), names);
   const newer = ['SessionType=default', 'StdinNull=no', 'ForkAfterAuthentication=no'];
   return [
@@ -89,7 +125,10 @@ class Connection {
     const { promise, resolve, reject } = Promise.withResolvers<string>();
     const watch = new Stopwatch(openSshLoginTimeoutMs, () => {
       reject(
-        new Fault('RN-PROV-033', `${route.name} did not finish the login within ${openSshLoginTimeoutMs / 1000} s. ${messagesIn(this.#log.text())}`.trim()),
+        new Fault(
+          'RN-PROV-033',
+          `${route.name} did not finish the login within ${openSshLoginTimeoutMs / 1000} s. ${messagesIn(this.#log.text())}`.trim(),
+        ),
       );
     });
     const onAbort = (): void => reject(new Fault('RN-PROV-031', `the connection to ${route.name} was interrupted`));
@@ -118,13 +157,19 @@ class Connection {
       options.signal?.removeEventListener('abort', onAbort);
       const log = this.#log.text();
       const key = hostKeyIn(log, route);
-      if (key !== null && log.includes('SSH2_MSG_NEWKEYS sent')) options.hostKeys.onKey?.(key, log.includes('is known and matches') ? 'known' : 'accepted');
+      if (key !== null && log.includes('SSH2_MSG_NEWKEYS sent'))
+        options.hostKeys.onKey?.(key, log.includes('is known and matches') ? 'known' : 'accepted');
     }
   }
 
   #startLogin(prompts: OpenSshPrompts, ready: (sshConnection: string) => void, failed: (fault: Fault) => void): void {
-    const control = this.#call.multiplex ? ['-o', 'ControlMaster=yes', '-S', join(this.#folder, 'control')] : ['-S', 'none'];
-    const child = this.#spawn([...control, '-o', 'LogLevel=DEBUG1', ...this.#words], ['sh', '-c', 'echo "$SSH_CONNECTION"; read -r line']);
+    const control = this.#call.multiplex
+      ? ['-o', 'ControlMaster=yes', '-S', join(this.#folder, 'control')]
+      : ['-S', 'none'];
+    const child = this.#spawn(
+      [...control, '-o', 'LogLevel=DEBUG1', ...this.#words],
+      ['sh', '-c', 'echo "$SSH_CONNECTION"; read -r line'],
+    );
     const output = new OutputCollector(256);
     const answer = new AfterMark((chunk) => {
       output.add(chunk);
@@ -133,42 +178,61 @@ class Connection {
     });
     child.stdout.on('data', (chunk: Buffer) => answer.add(chunk));
     child.stderr.on('data', (chunk: Buffer) => this.#log.add(chunk));
-    child.on('error', (error) => failed(new Fault('RN-PROV-021', `ssh could not be started: ${error.message}`, { cause: error })));
+    child.on('error', (error) =>
+      failed(new Fault('RN-PROV-021', `ssh could not be started: ${error.message}`, { cause: error })),
+    );
     child.on('exit', () => {
       this.#lost = true;
       this.#ended.resolve();
       // A proxy that stays in the background may hold the pipe open.
       setTimeout(() => child.stderr.destroy(), exitGraceMs).unref();
     });
-    child.on('close', (code) => failed(loginFaultIn(this.#log.text(), this.#route, { code, stdout: answer.noise }, [...prompts.remarks])));
+    child.on('close', (code) =>
+      failed(loginFaultIn(this.#log.text(), this.#route, { code, stdout: answer.noise }, [...prompts.remarks])),
+    );
   }
 
   async run(command: Command): Promise<CommandResult> {
     const { name } = this.#route;
     const what = `"${command.argv[0] ?? ''}"`;
-    const lost = (): Fault => new Fault('RN-PROV-008', `the connection to ${name} was lost during ${what}: ${messagesIn(this.#log.text()) || 'ssh ended'}`);
+    const lost = (): Fault =>
+      new Fault(
+        'RN-PROV-008',
+        `the connection to ${name} was lost during ${what}: ${messagesIn(this.#log.text()) || 'ssh ended'}`,
+      );
     const interrupted = (): Fault => new Fault('RN-PROV-031', `${what} on ${name} was interrupted`);
     if (this.#lost) throw lost();
     if (command.signal?.aborted === true) throw interrupted();
     // Without the failing ProxyCommand, a client whose master is gone would connect to whatever the bare name resolves to.
-    const words = this.#call.multiplex ? ['-F', devNull, '-S', join(this.#folder, 'control'), '-o', 'ProxyCommand=false'] : ['-S', 'none', ...this.#words];
+    const words = this.#call.multiplex
+      ? ['-F', devNull, '-S', join(this.#folder, 'control'), '-o', 'ProxyCommand=false']
+      : ['-S', 'none', ...this.#words];
     const child = this.#spawn(['-o', 'LogLevel=ERROR', ...words], command.argv);
     const stdout = new OutputCollector(command.outputBytesMax ?? outputBytesMaxDefault);
     const stderr = new OutputCollector(command.outputBytesMax ?? outputBytesMaxDefault);
     const answer = new AfterMark((chunk) => stdout.add(chunk));
     const { promise, resolve, reject } = Promise.withResolvers<number | null>();
     const timeoutMs = command.timeoutMs ?? commandTimeoutMsDefault;
-    const timer = setTimeout(() => reject(new Fault('RN-PROV-009', `${what} on ${name} timed out after ${timeoutMs / 1000} s`)), timeoutMs);
+    const timer = setTimeout(
+      () => reject(new Fault('RN-PROV-009', `${what} on ${name} timed out after ${timeoutMs / 1000} s`)),
+      timeoutMs,
+    );
     const onAbort = (): void => reject(interrupted());
     command.signal?.addEventListener('abort', onAbort, { once: true });
     child.stdout.on('data', (chunk: Buffer) => answer.add(chunk));
     child.stderr.on('data', (chunk: Buffer) => stderr.add(chunk));
-    child.on('error', (error) => reject(new Fault('RN-PROV-021', `ssh could not be started: ${error.message}`, { cause: error })));
+    child.on('error', (error) =>
+      reject(new Fault('RN-PROV-021', `ssh could not be started: ${error.message}`, { cause: error })),
+    );
     child.on('close', resolve);
     pipeInput(command.stdin, child.stdin, reject);
     try {
       const exitCode = await promise;
-      if (exitCode === null || (exitCode === sshFailed && (!answer.begun || !this.#call.multiplex || (await this.#endsSoon())))) throw lost();
+      if (
+        exitCode === null ||
+        (exitCode === sshFailed && (!answer.begun || !this.#call.multiplex || (await this.#endsSoon())))
+      )
+        throw lost();
       if (!answer.begun) throw commandNotStarted(this.#route, what, `${answer.noise} ${stderr.text()}`, exitCode);
       return { exitCode, signal: null, stdout: stdout.text(), stderr: stderr.text() };
     } finally {
@@ -192,7 +256,11 @@ class Connection {
   /** Detached, so that Ctrl-C leaves the connection open for the rollback. */
   #spawn(words: readonly string[], argv: readonly string[]): ChildProcessWithoutNullStreams {
     const env = { ...this.#call.env, ...this.#askpass?.env };
-    const child = spawn('ssh', ['-T', ...words, '--', this.#route.name, remoteLine(argv)], { env, detached: localSystem.processGroups, windowsHide: true });
+    const child = spawn('ssh', ['-T', ...words, '--', this.#route.name, remoteLine(argv)], {
+      env,
+      detached: localSystem.processGroups,
+      windowsHide: true,
+    });
     this.#children.add(child);
     return child.on('close', () => this.#children.delete(child));
   }
@@ -201,7 +269,8 @@ class Connection {
 /** End `ssh` together with its proxy. */
 function terminate(child: ChildProcessWithoutNullStreams): void {
   try {
-    if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) process.kill(localSystem.processGroups ? -child.pid : child.pid);
+    if (child.pid !== undefined && child.exitCode === null && child.signalCode === null)
+      process.kill(localSystem.processGroups ? -child.pid : child.pid);
   } catch (error) {
     // It has just exited; macOS reports that as EPERM.
     if (!(error instanceof Error && 'code' in error && (error.code === 'ESRCH' || error.code === 'EPERM'))) throw error;

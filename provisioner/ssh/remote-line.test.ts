@@ -4,25 +4,47 @@ import { describe, expect, it } from 'vitest';
 import { AfterMark, beginMark, remoteLine } from './remote-line.ts';
 
 describe('the line that SSH carries', () => {
-  it('arrives as exactly the arguments given, whatever they contain, in every shell of this machine', { timeout: 180_000 }, () => {
-    const word = fc.oneof(
-      fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\0', '')),
-      fc.constantFrom('', '$(reboot)', '`id`', "it's", '"', '\\', '\\n', "\\'", '\n', '-n', '*', '~root', '; rm -rf /', '!!', '%s', '\t x', 'ä ö'),
-    );
-    const shells = ['/bin/sh', '/bin/bash', '/bin/dash'];
-    let seen = 0;
-    fc.assert(
-      fc.property(fc.array(word, { minLength: 1, maxLength: 5 }), fc.constantFrom(...shells), (words, shell) => {
-        // Lone surrogates cannot be passed to any process; they become U+FFFD on the way.
-        const clean = words.map((text) => Buffer.from(text, 'utf8').toString('utf8'));
-        const out = execFileSync(shell, ['-c', remoteLine(['printf', '%s\\0', ...clean])]).toString('utf8');
-        seen += 1;
-        expect(out).toBe(`${beginMark}\n${clean.map((text) => `${text}\0`).join('')}`);
-      }),
-      { numRuns: 60 },
-    );
-    expect(seen).toBeGreaterThan(0);
-  });
+  it(
+    'arrives as exactly the arguments given, whatever they contain, in every shell of this machine',
+    { timeout: 180_000 },
+    () => {
+      const word = fc.oneof(
+        fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\0', '')),
+        fc.constantFrom(
+          '',
+          '$(reboot)',
+          '`id`',
+          "it's",
+          '"',
+          '\\',
+          '\\n',
+          "\\'",
+          '\n',
+          '-n',
+          '*',
+          '~root',
+          '; rm -rf /',
+          '!!',
+          '%s',
+          '\t x',
+          'ä ö',
+        ),
+      );
+      const shells = ['/bin/sh', '/bin/bash', '/bin/dash'];
+      let seen = 0;
+      fc.assert(
+        fc.property(fc.array(word, { minLength: 1, maxLength: 5 }), fc.constantFrom(...shells), (words, shell) => {
+          // Lone surrogates cannot be passed to any process; they become U+FFFD on the way.
+          const clean = words.map((text) => Buffer.from(text, 'utf8').toString('utf8'));
+          const out = execFileSync(shell, ['-c', remoteLine(['printf', '%s\\0', ...clean])]).toString('utf8');
+          seen += 1;
+          expect(out).toBe(`${beginMark}\n${clean.map((text) => `${text}\0`).join('')}`);
+        }),
+        { numRuns: 60 },
+      );
+      expect(seen).toBeGreaterThan(0);
+    },
+  );
 
   it('holds nothing that fish, csh or zsh would read differently from sh, even for a script of many lines', () => {
     const line = remoteLine(['sh', '-c', `for x in "$@"; do\n  printf '%s\\n' "!$x" \\\n done`, 'x', 'a"b']);

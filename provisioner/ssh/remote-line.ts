@@ -18,7 +18,9 @@ const harmless = /^[A-Za-z0-9_@%+:,./= -]$/;
 /** An argv array as one line that every login shell hands to `sh` unchanged. */
 export function remoteLine(argv: readonly string[]): string {
   const escaped = Array.from(quoteArgv(argv), (character) =>
-    harmless.test(character) ? character : Array.from(Buffer.from(character, 'utf8'), (byte) => `\\0${byte.toString(8).padStart(3, '0')}`).join(''),
+    harmless.test(character)
+      ? character
+      : Array.from(Buffer.from(character, 'utf8'), (byte) => `\\0${byte.toString(8).padStart(3, '0')}`).join(''),
   ).join('');
   const line = `sh -c '${start}' sh '${escaped}'`;
   assert(!/[!\n\r]/.test(line) && line.split("'").length === 5, 'the line holds only what every shell keeps');

@@ -17,8 +17,17 @@ export class RouteResolver {
   readonly #openSsh: OpenSshConfig;
   readonly #transport: Transport;
 
-  constructor(env: NodeJS.ProcessEnv, transport: Transport = 'auto', override: ClientEnvironment['override'] = { user: null, port: null, identityFiles: [] }) {
-    this.#client = { home: homeFolder(env), user: userName(env), agentSocket: env['SSH_AUTH_SOCK'] ?? localSystem.defaultSshAgent, override };
+  constructor(
+    env: NodeJS.ProcessEnv,
+    transport: Transport = 'auto',
+    override: ClientEnvironment['override'] = { user: null, port: null, identityFiles: [] },
+  ) {
+    this.#client = {
+      home: homeFolder(env),
+      user: userName(env),
+      agentSocket: env['SSH_AUTH_SOCK'] ?? localSystem.defaultSshAgent,
+      override,
+    };
     this.#openSsh = new OpenSshConfig(this.#client, env);
     this.#transport = transport;
   }
@@ -28,14 +37,18 @@ export class RouteResolver {
     const resolved = await this.#openSsh.resolve(target);
     if (resolved === null) {
       if (this.#transport === 'openssh')
-        throw new Fault('RN-PROV-034', '--transport openssh needs `ssh`, which is not on the PATH', { next: localSystem.installOpenSsh });
+        throw new Fault('RN-PROV-034', '--transport openssh needs `ssh`, which is not on the PATH', {
+          next: localSystem.installOpenSsh,
+        });
       return resolveWithoutOpenSsh(target, this.#client);
     }
     const { openSsh, ...route } = resolved;
     if (this.#transport === 'auto') return resolved;
     if (this.#transport === 'openssh') return { ...route, openSsh: { ...openSsh, requiredBy: '--transport openssh' } };
     if (openSsh.requiredBy !== null)
-      throw new Fault('RN-PROV-034', `${target.host} needs OpenSSH because of ${openSsh.requiredBy}`, { next: 'Leave out --transport builtin.' });
+      throw new Fault('RN-PROV-034', `${target.host} needs OpenSSH because of ${openSsh.requiredBy}`, {
+        next: 'Leave out --transport builtin.',
+      });
     return route;
   }
 
@@ -44,7 +57,8 @@ export class RouteResolver {
     for (const file of [...(target.identityFiles ?? []), ...this.#client.override.identityFiles]) {
       if (file.includes('%')) continue;
       const identity = await readIdentity(expandHome(file, this.#client.home));
-      if (identity.kind === 'missing') throw new Fault('RN-PROV-007', `the key ${file} cannot be read: there is no such file`);
+      if (identity.kind === 'missing')
+        throw new Fault('RN-PROV-007', `the key ${file} cannot be read: there is no such file`);
       if (identity.kind === 'invalid') throw new Fault('RN-PROV-007', identity.why);
     }
   }

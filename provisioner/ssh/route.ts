@@ -40,7 +40,11 @@ export interface ClientEnvironment {
   readonly user: string;
   readonly agentSocket: string | null;
   /** These take precedence over the configuration. */
-  readonly override: { readonly user: string | null; readonly port: number | null; readonly identityFiles: readonly string[] };
+  readonly override: {
+    readonly user: string | null;
+    readonly port: number | null;
+    readonly identityFiles: readonly string[];
+  };
 }
 
 /** Replace a leading `~`. */

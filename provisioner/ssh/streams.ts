@@ -29,13 +29,19 @@ export class OutputCollector {
  * Write all of `input`, then end. A program that stops reading early (EPIPE) is judged by its exit code, not by us;
  * an input that cannot be read is reported through `onFault`.
  */
-export function pipeInput(input: Uint8Array | string | Readable | undefined, into: Writable, onFault: (fault: Fault) => void): void {
+export function pipeInput(
+  input: Uint8Array | string | Readable | undefined,
+  into: Writable,
+  onFault: (fault: Fault) => void,
+): void {
   into.on('error', () => {
     if (input instanceof Readable) input.destroy();
   });
   if (input === undefined) into.end();
   else if (input instanceof Readable) {
-    input.on('error', (error) => onFault(new Fault('RN-PROV-021', `the data to send could not be read: ${error.message}`, { cause: error })));
+    input.on('error', (error) =>
+      onFault(new Fault('RN-PROV-021', `the data to send could not be read: ${error.message}`, { cause: error })),
+    );
     input.pipe(into);
   } else into.end(input);
 }

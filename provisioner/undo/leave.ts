@@ -16,13 +16,20 @@ export interface LeaveOptions {
   readonly signal: AbortSignal;
 }
 
-const membersSchema = z.object({ mesh: z.object({ name: z.string() }).nullable(), nodes: z.array(z.object({ self: z.boolean(), voter: z.boolean() })) });
+const membersSchema = z.object({
+  mesh: z.object({ name: z.string() }).nullable(),
+  nodes: z.array(z.object({ self: z.boolean(), voter: z.boolean() })),
+});
 
 /**
  * Has the node leave its mesh, and returns whether it did. An ordinary member that cannot reach the mesh only causes a warning.
  * A voter that cannot leave stops the undo, because the other members may need its vote.
  */
-export async function leaveMesh(root: Session, { agent, hostname }: Facts, { dryRun, force, report, signal }: LeaveOptions): Promise<boolean> {
+export async function leaveMesh(
+  root: Session,
+  { agent, hostname }: Facts,
+  { dryRun, force, report, signal }: LeaveOptions,
+): Promise<boolean> {
   if (agent === null || (agent.running ? agent.meshId === null : !agent.ledger)) return false;
   const ask = async <Value>(words: readonly string[], schema: z.ZodType<Value>): Promise<Reply<Value>> =>
     readReply(await root.run({ argv: [agentCommand, ...words, '--json'], timeoutMs: 3 * MINUTE, signal }), schema);
@@ -30,10 +37,12 @@ export async function leaveMesh(root: Session, { agent, hostname }: Facts, { dry
     report({ kind: 'warning', text });
     return false;
   };
-  const cannotLeave = (why: string): false => warn(`it cannot leave its mesh (${why}); on a member run: robonet node forget ${quoteWord(hostname)}`);
+  const cannotLeave = (why: string): false =>
+    warn(`it cannot leave its mesh (${why}); on a member run: robonet node forget ${quoteWord(hostname)}`);
 
   if (!agent.running) {
-    if (dryRun) return warn('its agent is stopped and would be started first; the undo stops if it is a voter that cannot leave');
+    if (dryRun)
+      return warn('its agent is stopped and would be started first; the undo stops if it is a voter that cannot leave');
     await ask(['agent', 'start'], z.object({}));
   }
   const status = await ask(['status'], membersSchema);

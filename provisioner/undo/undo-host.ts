@@ -65,21 +65,44 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
     const { manifest } = facts;
     if (manifest === null)
       throw facts.agent === null
-        ? new Fault('RN-PROV-029', `roboNet is not installed on ${host.label}`, { next: 'If you meant another host, name that one.' })
+        ? new Fault('RN-PROV-029', `roboNet is not installed on ${host.label}`, {
+            next: 'If you meant another host, name that one.',
+          })
         : new Fault('RN-PROV-029', `the agent on ${host.label} was not installed by \`provision\``);
     const paths = undoPaths(manifest);
-    const departed = await options.inTurn(() => leaveMesh(root, facts, { ...options, report: (news) => options.report(host, news) }));
-    if (options.dryRun) return { ...base(), kind: 'undo-planned', leaves: facts.agent?.running === true ? facts.agent.meshName : null, paths };
+    const departed = await options.inTurn(() =>
+      leaveMesh(root, facts, { ...options, report: (news) => options.report(host, news) }),
+    );
+    if (options.dryRun)
+      return {
+        ...base(),
+        kind: 'undo-planned',
+        leaves: facts.agent?.running === true ? facts.agent.meshName : null,
+        paths,
+      };
     options.report(host, { kind: 'phase', text: 'removing the service' });
     await uninstall(host, root, manifest);
     options.report(host, { kind: 'phase', text: `removing ${paths.length} paths` });
-    const result = await root.run({ argv: ['sh', '-c', removeScript, 'robonet-provision', ...paths], timeoutMs: uninstallTimeoutMs });
+    const result = await root.run({
+      argv: ['sh', '-c', removeScript, 'robonet-provision', ...paths],
+      timeoutMs: uninstallTimeoutMs,
+    });
     const remaining = result.stdout.split('\n').filter((line) => line.startsWith('/'));
     const kept = remaining.filter((path) => path.startsWith('/etc/robonet/'));
     const left = remaining.filter((path) => !kept.includes(path) && !sharedFolders.includes(path));
-    if (left.length > 0) throw new Fault('RN-PROV-030', `${host.label}: ${left.join(', ')} could not be removed: ${result.stderr.trim().slice(0, 200)}`);
+    if (left.length > 0)
+      throw new Fault(
+        'RN-PROV-030',
+        `${host.label}: ${left.join(', ')} could not be removed: ${result.stderr.trim().slice(0, 200)}`,
+      );
     const removed = paths.filter((path) => !remaining.includes(path) && (kept.length === 0 || path !== '/etc/robonet'));
-    return { ...base(), kind: 'undone', departed, removed, left: ['the host key in your known_hosts', 'the logs of the host', ...kept] };
+    return {
+      ...base(),
+      kind: 'undone',
+      departed,
+      removed,
+      left: ['the host key in your known_hosts', 'the logs of the host', ...kept],
+    };
   } catch (error) {
     if (!isFault(error)) throw error;
     return { ...base(), kind: 'failed', fault: error };
@@ -91,10 +114,16 @@ export async function undoHost(host: FleetHost, options: UndoOptions): Promise<H
 async function uninstall(host: FleetHost, root: Session, manifest: Manifest): Promise<void> {
   if (!manifest.installedService) return;
   // Without --purge: its own state is on the manifest, and the configuration is the owner's.
-  const result = await root.run({ argv: [agentCommand, 'agent', 'uninstall', '--json'], timeoutMs: uninstallTimeoutMs });
+  const result = await root.run({
+    argv: [agentCommand, 'agent', 'uninstall', '--json'],
+    timeoutMs: uninstallTimeoutMs,
+  });
   // 127: the executable is already gone, which is what a second try after an interrupted undo finds.
   if (result.exitCode !== 0 && result.exitCode !== 127) {
     const reply = readReply(result, z.never());
-    throw new Fault('RN-PROV-030', `${host.label}: the agent could not remove its service: ${reply.kind === 'refused' ? reply.message : 'unknown reason'}`);
+    throw new Fault(
+      'RN-PROV-030',
+      `${host.label}: the agent could not remove its service: ${reply.kind === 'refused' ? reply.message : 'unknown reason'}`,
+    );
   }
 }

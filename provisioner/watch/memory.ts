@@ -30,7 +30,8 @@ export function seen(memory: Memory, rows: readonly HostRow[], now: number): Mem
   for (const row of rows) {
     const key = keyOf(row);
     const old = next.get(key);
-    const isNewSystem = old !== undefined && row.sshBanner !== null && old.banner !== null && old.banner !== row.sshBanner;
+    const isNewSystem =
+      old !== undefined && row.sshBanner !== null && old.banner !== null && old.banner !== row.sshBanner;
     next.set(key, {
       key,
       seenAt: now,
@@ -42,7 +43,9 @@ export function seen(memory: Memory, rows: readonly HostRow[], now: number): Mem
   }
   if (next.size <= MACHINES_MAX) return next;
   // Keep former members first, so that a flood of fake machines cannot erase a user's removal.
-  const kept = [...next.values()].sort((a, b) => Number(b.wasMember) - Number(a.wasMember) || b.seenAt - a.seenAt).slice(0, MACHINES_MAX);
+  const kept = [...next.values()]
+    .sort((a, b) => Number(b.wasMember) - Number(a.wasMember) || b.seenAt - a.seenAt)
+    .slice(0, MACHINES_MAX);
   return new Map(kept.map((each) => [each.key, each]));
 }
 
@@ -65,7 +68,11 @@ export function refused(
   const known = memory.get(key);
   if (known === undefined) return memory;
   const pause = Math.min(PAUSE_MS_MAX, PAUSE_MS[retry] * 2 ** Math.min(known.refusals, 20));
-  return new Map(memory).set(key, { ...known, refusals: known.refusals + 1, nextAt: Math.round(now + pause * (1 + spread / 2)) });
+  return new Map(memory).set(key, {
+    ...known,
+    refusals: known.refusals + 1,
+    nextAt: Math.round(now + pause * (1 + spread / 2)),
+  });
 }
 
 /** A machine is a member now. */

@@ -24,7 +24,10 @@ export function decide<Invited>(
   { policy, makers, invited }: Welcome<Invited>,
 ): Decision<Invited> {
   if (policy === 'never') return { kind: 'leave', why: 'the policy is never' };
-  const known = invited.find(({ host }) => row.addresses.includes(host) || host === row.address || (row.name !== null && bare(row.name) === bare(host)));
+  const known = invited.find(
+    ({ host }) =>
+      row.addresses.includes(host) || host === row.address || (row.name !== null && bare(row.name) === bare(host)),
+  );
   if (known !== undefined) return { kind: 'adopt', invited: known };
   switch (policy) {
     case 'all':
@@ -34,7 +37,8 @@ export function decide<Invited>(
     case 'invited':
       return { kind: 'leave', why: 'it is not in the inventory' };
     case 'known-vendor':
-      return row.maker !== null && makers.some((maker) => row.maker?.toLowerCase().startsWith(maker.toLowerCase()) === true)
+      return row.maker !== null &&
+        makers.some((maker) => row.maker?.toLowerCase().startsWith(maker.toLowerCase()) === true)
         ? { kind: 'adopt', invited: null }
         : { kind: 'leave', why: row.maker === null ? 'its vendor is unknown' : `it is made by ${row.maker}` };
   }

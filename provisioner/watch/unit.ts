@@ -3,7 +3,10 @@
 export const APPLIANCE_UNIT_NAME = 'robonet-colonize.service';
 export const APPLIANCE_OPTIONS_PATH = '/etc/default/robonet-colonize';
 /** Where the package has its unit, and its program. */
-export const PACKAGED_APPLIANCE = { unit: `/usr/lib/systemd/system/${APPLIANCE_UNIT_NAME}`, executable: '/usr/bin/provision' } as const;
+export const PACKAGED_APPLIANCE = {
+  unit: `/usr/lib/systemd/system/${APPLIANCE_UNIT_NAME}`,
+  executable: '/usr/bin/provision',
+} as const;
 
 /** The unit that lets this `provision` watch. */
 export function applianceUnit(executable: string): string {

@@ -20,7 +20,11 @@ const row: HostRow = {
   agent: null,
 };
 const key = keyOf(row);
-const welcome = (policy: WatchPolicy, invited: readonly string[] = []) => ({ policy, makers: ['raspberry pi'], invited: invited.map((host) => ({ host })) });
+const welcome = (policy: WatchPolicy, invited: readonly string[] = []) => ({
+  policy,
+  makers: ['raspberry pi'],
+  invited: invited.map((host) => ({ host })),
+});
 
 test.each([
   ['never', [], 'leave'],
@@ -38,7 +42,10 @@ test.each([
 });
 
 test('a machine of another or no known maker is not adopted for its maker', () => {
-  expect(decide({ ...row, maker: 'Dell' }, welcome('known-vendor'))).toEqual({ kind: 'leave', why: 'it is made by Dell' });
+  expect(decide({ ...row, maker: 'Dell' }, welcome('known-vendor'))).toEqual({
+    kind: 'leave',
+    why: 'it is made by Dell',
+  });
   expect(decide({ ...row, maker: null }, welcome('known-vendor')).kind).toBe('leave');
 });
 
@@ -49,17 +56,29 @@ test('a host that refuses is asked ever more rarely, at most for a day; another 
   for (let count = 0, now = 0; count < 8; count += 1) {
     memory = refused(memory, key, { retry: 'never', now, spread: 0 });
     const { nextAt } = memory.get(key)!;
-    expect(reasonToWait(memory, key, nextAt - 1)).toContain(count === 0 ? 'it refused,' : `refused ${String(count + 1)} times`);
+    expect(reasonToWait(memory, key, nextAt - 1)).toContain(
+      count === 0 ? 'it refused,' : `refused ${String(count + 1)} times`,
+    );
     expect(reasonToWait(memory, key, nextAt)).toBeUndefined();
     pauses.push(nextAt - now);
     now = nextAt;
   }
   expect(pauses).toEqual([HOUR, 2 * HOUR, 4 * HOUR, 8 * HOUR, 16 * HOUR, DAY, DAY, DAY]);
-  expect(refused(seen(new Map(), [row], 0), key, { retry: 'later', now: 0, spread: 1 }).get(key)?.nextAt).toBe(3 * MINUTE);
+  expect(refused(seen(new Map(), [row], 0), key, { retry: 'later', now: 0, spread: 1 }).get(key)?.nextAt).toBe(
+    3 * MINUTE,
+  );
   const now = 100 * HOUR;
   expect(reasonToWait(refused(memory, key, { retry: 'never', now, spread: 0 }), key, now)).toBeDefined();
   expect(
-    reasonToWait(seen(refused(memory, key, { retry: 'never', now, spread: 0 }), [{ ...row, sshBanner: 'SSH-2.0-OpenSSH_10.0' }], now), key, now),
+    reasonToWait(
+      seen(
+        refused(memory, key, { retry: 'never', now, spread: 0 }),
+        [{ ...row, sshBanner: 'SSH-2.0-OpenSSH_10.0' }],
+        now,
+      ),
+      key,
+      now,
+    ),
   ).toBeUndefined();
 });
 
@@ -84,5 +103,9 @@ test('the memory is bounded, and forgets who was away for longest, but not whom 
       at,
     );
   expect(memory.size).toBe(MACHINES_MAX);
-  expect([memory.has('m0'), memory.has(`m${String(MACHINES_MAX + 500)}`), memory.has(key)]).toEqual([false, true, true]);
+  expect([memory.has('m0'), memory.has(`m${String(MACHINES_MAX + 500)}`), memory.has(key)]).toEqual([
+    false,
+    true,
+    true,
+  ]);
 });

@@ -25,7 +25,11 @@ export async function apiPage(): Promise<string> {
     if (api === undefined && rpc === undefined) continue;
     const methods = Object.entries(api ?? {}).map(([name, { summary, streams, upload, input, role, risk }]) => [
       `\`${name}\``,
-      [summary, ...(upload ? ['Takes an upload.'] : []), ...(streams === undefined ? [] : [`Streams ${streams}.`])].join(' '),
+      [
+        summary,
+        ...(upload ? ['Takes an upload.'] : []),
+        ...(streams === undefined ? [] : [`Streams ${streams}.`]),
+      ].join(' '),
       fieldsOf(input),
       role,
       risk,
@@ -43,10 +47,17 @@ export async function apiPage(): Promise<string> {
       ['Stream', channels],
       ['Topic', topics],
     ] as const) {
-      const rows = Object.entries<{ summary: string; access: string }>(specs ?? {}).map(([name, { summary, access }]) => [`\`${name}\``, summary, access]);
+      const rows = Object.entries<{ summary: string; access: string }>(specs ?? {}).map(
+        ([name, { summary, access }]) => [`\`${name}\``, summary, access],
+      );
       lines.push(...markdownTable([heading, 'Purpose', 'Access'], rows));
     }
-    const approved = Object.entries(operations ?? {}).map(([name, { summary, input, risk }]) => [`\`${name}\``, summary, fieldsOf(input), risk]);
+    const approved = Object.entries(operations ?? {}).map(([name, { summary, input, risk }]) => [
+      `\`${name}\``,
+      summary,
+      fieldsOf(input),
+      risk,
+    ]);
     lines.push(...markdownTable(['Approved operation', 'Purpose', 'Input', 'Risk class'], approved));
   }
   return `${lines.join('\n')}\n`;

@@ -13,7 +13,12 @@ const declared = await Promise.all(
   features.map(async (feature) => {
     const { outputs = {} } = (await feature.documents?.()) ?? {};
     const { api = {} } = await contractOf(feature);
-    return Object.entries(api).map(([name, spec]) => ({ ...spec, name, feature: feature.name, output: outputs[name] ?? spec.output }));
+    return Object.entries(api).map(([name, spec]) => ({
+      ...spec,
+      name,
+      feature: feature.name,
+      output: outputs[name] ?? spec.output,
+    }));
   }),
 );
 
@@ -22,7 +27,8 @@ export const apiMethods: readonly DescribedMethod[] = declared.flat();
 type Settings = Pick<z.core.ToJSONSchemaParams, 'io' | 'unrepresentable' | 'override'>;
 
 /** Outputs reuse input schemas, whose limits are no promise about what a newer or older node returns. */
-const LIMIT_KEYWORDS = 'minimum maximum exclusiveMinimum exclusiveMaximum minLength maxLength pattern format minItems maxItems propertyNames default readOnly';
+const LIMIT_KEYWORDS =
+  'minimum maximum exclusiveMinimum exclusiveMaximum minLength maxLength pattern format minItems maxItems propertyNames default readOnly';
 
 export const inputSettings: Settings = {
   io: 'input',

@@ -20,7 +20,9 @@ function section(
     '',
     `${summary.charAt(0).toUpperCase()}${summary.slice(1).replace(/\.$/, '')}. ${description ?? ''}`.trim(),
     ...markdownTable(['Argument or option', 'Meaning'], inputs),
-    ...(examples.length === 0 ? [] : ['', '```sh', ...examples.flatMap(([command, effect]) => [`# ${effect}`, command]), '```']),
+    ...(examples.length === 0
+      ? []
+      : ['', '```sh', ...examples.flatMap(([command, effect]) => [`# ${effect}`, command]), '```']),
     ...markdownTable(
       ['Exit code', 'Meaning'],
       exits.map(([code, meaning]) => [String(code), meaning]),

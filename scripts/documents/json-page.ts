@@ -49,7 +49,9 @@ function rows(shape: Shape, path: string, type: string): readonly string[] {
   return Object.entries(shape.properties ?? {}).flatMap(([key, field]) => {
     if (path === '' && (key === 'v' || key === 'type')) return [];
     const place = path === '' ? key : `${path}.${key}`;
-    const inner = (field.anyOf ?? [field]).find((form) => form.properties !== undefined || form.items?.properties !== undefined);
+    const inner = (field.anyOf ?? [field]).find(
+      (form) => form.properties !== undefined || form.items?.properties !== undefined,
+    );
     const aNode = key === 'nodes' || key === 'self' || (key === 'peer' && field.properties !== undefined);
     const elsewhere = inner !== undefined && type !== 'nodes' && (aNode || key === 'capabilities' || key === 'mesh');
     const meaning = [field.description, ...(elsewhere ? [`${aNode ? 'a node, ' : ''}as in [\`nodes\`](#nodes)`] : [])]
@@ -58,7 +60,14 @@ function rows(shape: Shape, path: string, type: string): readonly string[] {
     const optional = shape.required?.includes(key) === true ? '' : '?';
     const row = `| \`${place}\`${optional} | ${typeName(field)} | ${meaning} |`;
     if (inner === undefined || elsewhere) return [row];
-    return [row, ...rows(inner.properties === undefined ? (inner.items ?? {}) : inner, inner.properties === undefined ? `${place}[]` : place, type)];
+    return [
+      row,
+      ...rows(
+        inner.properties === undefined ? (inner.items ?? {}) : inner,
+        inner.properties === undefined ? `${place}[]` : place,
+        type,
+      ),
+    ];
   });
 }
 
@@ -66,9 +75,16 @@ function typeName(shape: Shape): string {
   if (shape.anyOf !== undefined) return [...new Set(shape.anyOf.map(typeName))].join(', ');
   if (shape.const !== undefined) return `\`${JSON.stringify(shape.const)}\``;
   if (shape.enum !== undefined) return shape.enum.map((value) => `\`${value}\``).join(' ');
-  if (shape.type === 'array') return `list${shape.items?.properties === undefined ? ` of ${typeName(shape.items ?? {})}` : ''}`;
+  if (shape.type === 'array')
+    return `list${shape.items?.properties === undefined ? ` of ${typeName(shape.items ?? {})}` : ''}`;
   if (shape.type === 'object') return shape.properties === undefined ? 'map' : 'object';
-  const names: Readonly<Record<string, string>> = { string: 'text', integer: 'number', number: 'number', boolean: 'true, false', null: 'null' };
+  const names: Readonly<Record<string, string>> = {
+    string: 'text',
+    integer: 'number',
+    number: 'number',
+    boolean: 'true, false',
+    null: 'null',
+  };
   const types = typeof shape.type === 'string' ? [shape.type] : (shape.type ?? []);
   return types.length === 0 ? 'any' : types.map((type) => names[type] ?? type).join(', ');
 }

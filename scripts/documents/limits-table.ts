@@ -27,8 +27,14 @@ export function limitsPage(limits: readonly Limit[]): string {
 function table(limits: readonly Limit[]): string {
   const folders = [...new Set(limits.map((limit) => limit.folder))];
   const rows = (folder: string): readonly string[] =>
-    limits.filter((limit) => limit.folder === folder).map(({ name, value, meaning }) => `| \`${name}\` | ${cell(value)} | ${cell(meaning)} |`);
-  return folders.map((folder) => ['', `## ${folder}`, '', '| Limit | Value | Meaning |', '|---|---|---|', ...rows(folder)].join('\n')).join('\n');
+    limits
+      .filter((limit) => limit.folder === folder)
+      .map(({ name, value, meaning }) => `| \`${name}\` | ${cell(value)} | ${cell(meaning)} |`);
+  return folders
+    .map((folder) =>
+      ['', `## ${folder}`, '', '| Limit | Value | Meaning |', '|---|---|---|', ...rows(folder)].join('\n'),
+    )
+    .join('\n');
 }
 
 function limitsIn(folder: string, text: string): readonly Limit[] {
@@ -64,7 +70,9 @@ function limitsIn(folder: string, text: string): readonly Limit[] {
 }
 
 function withJoinedComments(text: string): string {
-  return text.replace(/\/\*\*[\s\S]*?\*\//g, (comment) => comment.replace(/\s*\n\s*\*(?!\/)\s*/g, ' ').replace(/\s+/g, ' '));
+  return text.replace(/\/\*\*[\s\S]*?\*\//g, (comment) =>
+    comment.replace(/\s*\n\s*\*(?!\/)\s*/g, ' ').replace(/\s+/g, ' '),
+  );
 }
 
 function cell(text: string): string {

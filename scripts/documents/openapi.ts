@@ -19,12 +19,20 @@ const SHARED = {
   ApprovalRequest: command,
   Task: taskView,
   EventLine: statusDocuments.event,
-  ErrorReport: documents.error.shape.error.extend({ changedNothing: z.boolean().optional().describe('true if the call is known to have had no effect') }),
+  ErrorReport: documents.error.shape.error.extend({
+    changedNothing: z.boolean().optional().describe('true if the call is known to have had no effect'),
+  }),
 };
 
 const reference = (name: string) => ({ $ref: `${SCHEMAS}${name}` });
 const envelope = (field: string, name: string) => ({
-  [JSON_TYPE]: { schema: { type: 'object', required: ['v', field], properties: { v: { const: API_VERSION }, [field]: reference(name) } } },
+  [JSON_TYPE]: {
+    schema: {
+      type: 'object',
+      required: ['v', field],
+      properties: { v: { const: API_VERSION }, [field]: reference(name) },
+    },
+  },
 });
 
 /** `kv.put` has `KvPutInput` and `KvPutOutput`. */
@@ -35,29 +43,47 @@ export function schemaName(method: string, side: 'Input' | 'Output'): string {
 /** The named JSON Schemas, which refer to each other as `prefix` followed by a name. */
 export function namedSchemas(prefix: string): Readonly<Record<string, object>> {
   const inputs = apiMethods.map(({ name, input }) => [schemaName(name, 'Input'), input] as const);
-  const outputs = apiMethods.filter(({ streams }) => streams !== 'bytes').map(({ name, output }) => [schemaName(name, 'Output'), output] as const);
-  return { ...convert(inputs, inputSettings, prefix), ...convert([...Object.entries(SHARED), ...outputs], outputSettings, prefix) };
+  const outputs = apiMethods
+    .filter(({ streams }) => streams !== 'bytes')
+    .map(({ name, output }) => [schemaName(name, 'Output'), output] as const);
+  return {
+    ...convert(inputs, inputSettings, prefix),
+    ...convert([...Object.entries(SHARED), ...outputs], outputSettings, prefix),
+  };
 }
 
-function convert(named: readonly (readonly [string, z.ZodType])[], settings: typeof inputSettings, prefix: string): Readonly<Record<string, object>> {
+function convert(
+  named: readonly (readonly [string, z.ZodType])[],
+  settings: typeof inputSettings,
+  prefix: string,
+): Readonly<Record<string, object>> {
   const registry = z.registry<{ id: string }>();
   const aliases = new Map<string, object>();
   for (const [id, schema] of named) {
     const earlier = registry.get(schema)?.id;
     // Any other schema is copied, or each use of a common one, such as a string, would take this name.
-    const isShareable = settings.io === 'output' && schema instanceof z.ZodObject && Object.keys(schema.shape).length > 0;
+    const isShareable =
+      settings.io === 'output' && schema instanceof z.ZodObject && Object.keys(schema.shape).length > 0;
     if (earlier === undefined) registry.add(isShareable ? schema : schema.clone(schema.def), { id });
     else aliases.set(id, { $ref: `${prefix}${earlier}` });
   }
   const { __shared, ...schemas } = z.toJSONSchema(registry, { ...settings, uri: (id) => `${prefix}${id}` }).schemas;
   // zod keeps recursive schemas apart, and numbers them.
-  const recursive = Object.entries(__shared?.$defs ?? {}).map(([id, schema]) => [`${settings.io}_${id}`, schema] as const);
-  const all = [...Object.entries(schemas), ...recursive].map(([id, { $schema: _dialect, $id: _uri, ...schema }]) => [id, schema] as const);
-  return JSON.parse(JSON.stringify(Object.fromEntries([...all, ...aliases])).replaceAll('__shared#/$defs/', `${settings.io}_`)) as Record<string, object>;
+  const recursive = Object.entries(__shared?.$defs ?? {}).map(
+    ([id, schema]) => [`${settings.io}_${id}`, schema] as const,
+  );
+  const all = [...Object.entries(schemas), ...recursive].map(
+    ([id, { $schema: _dialect, $id: _uri, ...schema }]) => [id, schema] as const,
+  );
+  return JSON.parse(
+    JSON.stringify(Object.fromEntries([...all, ...aliases])).replaceAll('__shared#/$defs/', `${settings.io}_`),
+  ) as Record<string, object>;
 }
 
 function openApiDocument(): object {
-  const paths: Record<string, object> = Object.fromEntries(apiMethods.map((method) => [`/v1/${method.name}`, { post: operationOf(method) }]));
+  const paths: Record<string, object> = Object.fromEntries(
+    apiMethods.map((method) => [`/v1/${method.name}`, { post: operationOf(method) }]),
+  );
   return {
     openapi: '3.1.0',
     info: {
@@ -81,7 +107,10 @@ function openApiDocument(): object {
         },
       },
       responses: {
-        Error: { description: '400 for an invalid request, 403 for a missing right, and 500 otherwise.', content: envelope('error', 'ErrorReport') },
+        Error: {
+          description: '400 for an invalid request, 403 for a missing right, and 500 otherwise.',
+          content: envelope('error', 'ErrorReport'),
+        },
       },
       schemas: namedSchemas(SCHEMAS),
     },
@@ -106,8 +135,18 @@ const followEvents = {
   operationId: 'events-follow',
   tags: ['status'],
   summary: 'Stream events as they happen.',
-  parameters: [{ name: 'limit', in: 'query', description: 'past events to send first', schema: { type: 'integer', minimum: 0, default: 0 } }],
-  responses: { 200: { description: 'One event per line.', content: { [STREAM_TYPES.items]: { schema: reference('EventLine') } } }, ...failure },
+  parameters: [
+    {
+      name: 'limit',
+      in: 'query',
+      description: 'past events to send first',
+      schema: { type: 'integer', minimum: 0, default: 0 },
+    },
+  ],
+  responses: {
+    200: { description: 'One event per line.', content: { [STREAM_TYPES.items]: { schema: reference('EventLine') } } },
+    ...failure,
+  },
 };
 
 function operationOf({ name, feature, summary, role, risk, streams, upload }: DescribedMethod): object {
@@ -118,7 +157,10 @@ function operationOf({ name, feature, summary, role, risk, streams, upload }: De
     description: 'The input, if the body is an upload.',
     schema: { type: 'string', contentEncoding: 'base64url', contentMediaType: JSON_TYPE, contentSchema: input },
   };
-  const parameters = [...(upload ? [inputHeader] : []), ...(streams === undefined ? [] : [{ $ref: '#/components/parameters/StreamErrors' }])];
+  const parameters = [
+    ...(upload ? [inputHeader] : []),
+    ...(streams === undefined ? [] : [{ $ref: '#/components/parameters/StreamErrors' }]),
+  ];
   return {
     operationId: name,
     tags: [feature],
@@ -126,13 +168,17 @@ function operationOf({ name, feature, summary, role, risk, streams, upload }: De
     'x-role': risk === 'high' && role !== 'local' ? 'admin' : role,
     'x-risk': risk,
     ...(parameters.length > 0 && { parameters }),
-    requestBody: { required: true, content: { ...(upload && { [STREAM_TYPES.bytes]: {} }), [JSON_TYPE]: { schema: input } } },
+    requestBody: {
+      required: true,
+      content: { ...(upload && { [STREAM_TYPES.bytes]: {} }), [JSON_TYPE]: { schema: input } },
+    },
     responses: { 200: responseOf(schemaName(name, 'Output'), streams), ...failure },
   };
 }
 
 function responseOf(output: string, streams: DescribedMethod['streams']): object {
   if (streams === 'bytes') return { description: 'Raw bytes.', content: { [STREAM_TYPES.bytes]: {} } };
-  if (streams === 'items') return { description: 'One item per line.', content: { [STREAM_TYPES.items]: { schema: reference(output) } } };
+  if (streams === 'items')
+    return { description: 'One item per line.', content: { [STREAM_TYPES.items]: { schema: reference(output) } } };
   return { description: 'The result.', content: envelope('result', output) };
 }

@@ -16,8 +16,15 @@ test('a misspelt option name, or one of another kind, is a type error', () => {
     "export const otherKind = (given: Invocation) => given.flag('timeout');",
   ];
   writeFileSync(join(folder, 'command.mts'), lines.join('\n'));
-  const project = { extends: join(root, 'tsconfig.pure.json'), include: [], files: ['command.mts', join(root, 'agent/option-names.ts')] };
+  const project = {
+    extends: join(root, 'tsconfig.pure.json'),
+    include: [],
+    files: ['command.mts', join(root, 'agent/option-names.ts')],
+  };
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(project));
-  const { stdout } = spawnSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc')], { cwd: folder, encoding: 'utf8' });
+  const { stdout } = spawnSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc')], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
   expect(stdout.match(/^\S+\(\d+/gm)).toEqual(['command.mts(3', 'command.mts(4']);
 });

@@ -9,7 +9,9 @@ const KINDS = ['FlagOptions', 'TextOptions', 'ParsedOptions', 'ListOptions'] as 
 export function optionNamesModule(program: ProgramSpec): string {
   const options = [...globalOptions, ...optionsOf(program)];
   const interfaces = KINDS.flatMap((kind) => {
-    const names = new Set(options.filter((spec) => kindsOf(spec).includes(kind)).map(({ flags }) => new Option(flags).attributeName()));
+    const names = new Set(
+      options.filter((spec) => kindsOf(spec).includes(kind)).map(({ flags }) => new Option(flags).attributeName()),
+    );
     return [`  interface ${kind} {`, ...[...names].sort().map((name) => `    ${name}: true;`), '  }'];
   });
   return [

@@ -2,7 +2,20 @@
 import type { SourceTree } from '#scripts/tidy/source-tree.ts';
 import { GENERATED, markdownTable } from './markdown.ts';
 
-const DOMAINS = { PHYS: 10, MESH: 11, TASK: 10, PLUG: 9, SECU: 12, STOR: 9, CONF: 8, MONR: 10, FORGE: 9, VOIC: 14, WFL: 9, WAG: 9 };
+const DOMAINS = {
+  PHYS: 10,
+  MESH: 11,
+  TASK: 10,
+  PLUG: 9,
+  SECU: 12,
+  STOR: 9,
+  CONF: 8,
+  MONR: 10,
+  FORGE: 9,
+  VOIC: 14,
+  WFL: 9,
+  WAG: 9,
+};
 const TEST = /((?:^ *\/\/.*\n)*) *(?:test|it|describe)(?:\.\w+(?:\(.*\))?)?\(\s*(['"`])(.*?)\2/gm;
 const NOT_SHOWN = /Not shown(?: of (\S+))?: (.*?)(?= Not shown|$)/g;
 
@@ -22,18 +35,32 @@ interface Test {
 }
 
 export function useCasesPage(tree: SourceTree): string {
-  const tests = [...tree].filter(([path]) => path.endsWith('.test.ts') && !path.startsWith('scripts/')).flatMap(([path, text]) => testsIn(path, text));
-  const ids = Object.entries(DOMAINS).flatMap(([domain, count]) => Array.from({ length: count }, (_, at) => `${domain}-${String(at + 1).padStart(2, '0')}`));
+  const tests = [...tree]
+    .filter(([path]) => path.endsWith('.test.ts') && !path.startsWith('scripts/'))
+    .flatMap(([path, text]) => testsIn(path, text));
+  const ids = Object.entries(DOMAINS).flatMap(([domain, count]) =>
+    Array.from({ length: count }, (_, at) => `${domain}-${String(at + 1).padStart(2, '0')}`),
+  );
   const rows = ids.map((id) => {
     const all = tests.filter(({ title }) => title.includes(id));
     const onLan = all.filter(({ path }) => path.startsWith('test/lan/'));
     const paths = [onLan, all].flatMap((group) => group.map(({ path }) => path).sort());
     const links = [...new Set(paths)].map((path) => `[${path}](../../${path})`);
-    const named = (onLan.length > 0 ? onLan : all).flatMap((test) => test.gaps.filter((gap) => (gap.id ?? id) === id).map(({ text }) => text));
+    const named = (onLan.length > 0 ? onLan : all).flatMap((test) =>
+      test.gaps.filter((gap) => (gap.id ?? id) === id).map(({ text }) => text),
+    );
     const gaps = [...(onLan.length > 0 ? [] : ['No test on the virtual LAN.']), ...new Set(named)];
     return [id, links.join(', ') || 'none', gaps.join(' ')];
   });
-  return ['# Use cases and their tests', '', GENERATED, '', ...INTRODUCTION, ...markdownTable(['Use case', 'Tests', 'Not shown'], rows), ''].join('\n');
+  return [
+    '# Use cases and their tests',
+    '',
+    GENERATED,
+    '',
+    ...INTRODUCTION,
+    ...markdownTable(['Use case', 'Tests', 'Not shown'], rows),
+    '',
+  ].join('\n');
 }
 
 function testsIn(path: string, text: string): readonly Test[] {

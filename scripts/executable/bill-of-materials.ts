@@ -6,7 +6,12 @@ const lockfileSchema = z.object({
   version: z.string(),
   packages: z.record(
     z.string(),
-    z.object({ name: z.string().optional(), version: z.string(), integrity: z.string().optional(), license: z.unknown().optional() }),
+    z.object({
+      name: z.string().optional(),
+      version: z.string(),
+      integrity: z.string().optional(),
+      license: z.unknown().optional(),
+    }),
   ),
 });
 
@@ -31,5 +36,11 @@ export function billOfMaterials(lockfile: string, bundled: readonly string[]): o
       licenses: typeof entry.license === 'string' ? [{ expression: entry.license }] : [],
     };
   });
-  return { bomFormat: 'CycloneDX', specVersion: '1.5', version: 1, metadata: { component: { type: 'application', name, version } }, components };
+  return {
+    bomFormat: 'CycloneDX',
+    specVersion: '1.5',
+    version: 1,
+    metadata: { component: { type: 'application', name, version } },
+    components,
+  };
 }

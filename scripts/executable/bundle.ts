@@ -44,7 +44,13 @@ const settings = {
 /** Bundle the program whose main file is `entry` (relative to `root`, or absolute). */
 export async function bundle(root: string, entry: string): Promise<Bundle> {
   const version = await packageVersion(root);
-  const result = await build({ ...settings, absWorkingDir: root, entryPoints: [entry], format: 'cjs', define: identity(version, standIn) });
+  const result = await build({
+    ...settings,
+    absWorkingDir: root,
+    entryPoints: [entry],
+    format: 'cjs',
+    define: identity(version, standIn),
+  });
   const file = result.outputFiles[0];
   if (file === undefined) throw new Error(`esbuild gave no output for ${entry}`);
   const build12 = createHash('sha256').update(file.contents).digest('hex').slice(0, standIn.length);
@@ -52,7 +58,9 @@ export async function bundle(root: string, entry: string): Promise<Bundle> {
     text: file.text.replaceAll(standIn, build12),
     build: build12,
     version,
-    packages: packagesOf(Object.keys(result.metafile.inputs).flatMap((input) => (PAGE_MODULE.test(input) ? PAGE_PACKAGES : input))),
+    packages: packagesOf(
+      Object.keys(result.metafile.inputs).flatMap((input) => (PAGE_MODULE.test(input) ? PAGE_PACKAGES : input)),
+    ),
   };
 }
 
@@ -60,7 +68,11 @@ export async function bundle(root: string, entry: string): Promise<Bundle> {
  * The same program in pieces, file name → text: what only `await import(…)` reaches is compiled when it is needed (scripts/executable/start.ts), which
  * the engine would otherwise do with all of it at every start. `main.js` comes first.
  */
-export async function pieces(root: string, entry: string, { version, build: id }: Bundle): Promise<ReadonlyMap<string, string>> {
+export async function pieces(
+  root: string,
+  entry: string,
+  { version, build: id }: Bundle,
+): Promise<ReadonlyMap<string, string>> {
   const outdir = join(root, 'pieces');
   const result = await build({
     ...settings,
@@ -74,7 +86,13 @@ export async function pieces(root: string, entry: string, { version, build: id }
   });
   const texts = await Promise.all(
     result.outputFiles.map(async (file): Promise<[string, string]> => {
-      const { code } = await transform(file.text, { format: 'cjs', platform: 'node', target: 'node24', minify: true, supported: { 'dynamic-import': false } });
+      const { code } = await transform(file.text, {
+        format: 'cjs',
+        platform: 'node',
+        target: 'node24',
+        minify: true,
+        supported: { 'dynamic-import': false },
+      });
       return [basename(file.path), code];
     }),
   );
@@ -86,10 +104,14 @@ function renamed(texts: ReadonlyMap<string, string>): ReadonlyMap<string, string
   const names = new Map([['main.js', 'main.js']]);
   // A map that grows while it is walked: each piece adds the ones it mentions first.
   for (const name of names.keys()) {
-    for (const [, mentioned = ''] of (texts.get(name) ?? '').matchAll(mention)) if (!names.has(mentioned)) names.set(mentioned, `${names.size}.js`);
+    for (const [, mentioned = ''] of (texts.get(name) ?? '').matchAll(mention))
+      if (!names.has(mentioned)) names.set(mentioned, `${names.size}.js`);
   }
   return new Map(
-    [...names].map(([name, short]) => [short, (texts.get(name) ?? '').replace(mention, (_, mentioned: string) => `"./${names.get(mentioned) ?? ''}"`)]),
+    [...names].map(([name, short]) => [
+      short,
+      (texts.get(name) ?? '').replace(mention, (_, mentioned: string) => `"./${names.get(mentioned) ?? ''}"`),
+    ]),
   );
 }
 
@@ -99,13 +121,21 @@ function identity(version: string, id: string): Record<string, string> {
 
 /** The package folders that a list of bundled files came from, sorted. */
 export function packagesOf(inputs: readonly string[]): readonly string[] {
-  const folders = inputs.map((input) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(input)?.[1]).filter((folder) => folder !== undefined);
+  const folders = inputs
+    .map((input) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(input)?.[1])
+    .filter((folder) => folder !== undefined);
   return [...new Set(folders)].sort();
 }
 
 /** The version in package.json. */
 export async function packageVersion(root: string): Promise<string> {
   const manifest: unknown = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
-  if (typeof manifest === 'object' && manifest !== null && 'version' in manifest && typeof manifest.version === 'string') return manifest.version;
+  if (
+    typeof manifest === 'object' &&
+    manifest !== null &&
+    'version' in manifest &&
+    typeof manifest.version === 'string'
+  )
+    return manifest.version;
   throw new Error('package.json has no version');
 }

@@ -12,7 +12,9 @@ const parameters = ['exports', 'require', 'module', '__filename', '__dirname'];
 const [folder = '.'] = process.argv.slice(2);
 for (const name of readdirSync(folder).sort()) {
   const text = readFileSync(join(folder, name), 'utf8');
-  const { cachedData } = compileFunction(text, parameters, { filename: `./${name}`, produceCachedData: true }) as { cachedData?: Buffer };
+  const { cachedData } = compileFunction(text, parameters, { filename: `./${name}`, produceCachedData: true }) as {
+    cachedData?: Buffer;
+  };
   if (cachedData === undefined) throw new Error(`${name} could not be compiled ahead`);
   writeFileSync(join(folder, `${name}.compiled`), cachedData);
 }

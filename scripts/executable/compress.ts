@@ -11,7 +11,12 @@ const GZIP_HEADER = Buffer.from('1f8b0800000000000003', 'hex');
 const FINAL_EMPTY_BLOCK = Buffer.from('0300', 'hex');
 
 /** Compresses `data` in independent blocks. Most of an executable is the unchanged Node base, so the blocks of the previous build are reused from `cache`. */
-export async function compressBlocks(data: Buffer, blockBytes: number, cache: string, compress: (block: Buffer) => Promise<Buffer>): Promise<Buffer[]> {
+export async function compressBlocks(
+  data: Buffer,
+  blockBytes: number,
+  cache: string,
+  compress: (block: Buffer) => Promise<Buffer>,
+): Promise<Buffer[]> {
   await mkdir(cache, { recursive: true });
   const cached = new Set(await readdir(cache));
   const unused = new Set(cached);
@@ -34,7 +39,9 @@ export async function compressBlocks(data: Buffer, blockBytes: number, cache: st
 
 /** An ordinary single-member gzip file, as `pigz --independent` writes it. The default level is within 1 % of level 9 at a fifth of its time. */
 export async function gzipIncrementally(data: Buffer, cache: string): Promise<Buffer> {
-  const blocks = await compressBlocks(data, GZIP_BLOCK_BYTES, cache, (block) => promisify(deflateRaw)(block, { finishFlush: constants.Z_SYNC_FLUSH }));
+  const blocks = await compressBlocks(data, GZIP_BLOCK_BYTES, cache, (block) =>
+    promisify(deflateRaw)(block, { finishFlush: constants.Z_SYNC_FLUSH }),
+  );
   const trailer = Buffer.alloc(8);
   trailer.writeUInt32LE(crc32(data), 0);
   trailer.writeUInt32LE(data.length, 4);
@@ -44,5 +51,7 @@ export async function gzipIncrementally(data: Buffer, cache: string): Promise<Bu
 /** Concatenated zstd frames, which `zstd -d` unpacks as one file with at most 8 MiB of window. */
 export async function zstdIncrementally(data: Buffer, level: number, cache: string): Promise<Buffer> {
   const params = { [constants.ZSTD_c_compressionLevel]: level };
-  return Buffer.concat(await compressBlocks(data, ZSTD_BLOCK_BYTES, cache, (block) => promisify(zstdCompress)(block, { params })));
+  return Buffer.concat(
+    await compressBlocks(data, ZSTD_BLOCK_BYTES, cache, (block) => promisify(zstdCompress)(block, { params })),
+  );
 }

@@ -19,22 +19,30 @@ export function cutElf(elf: Buffer, from: number, to: number): Buffer {
   const old = entriesOf(elf, { at: number(elf, 32), bytes: ENTRY_BYTES, count: elf.readUInt16LE(56) });
   const tableAt = Math.ceil(from / 8) * 8;
   const tableBytes = (old.length + 1) * ENTRY_BYTES;
-  const [begin, end] = [Math.ceil((tableAt + tableBytes) / PAGE_BYTES) * PAGE_BYTES, Math.floor(to / PAGE_BYTES) * PAGE_BYTES];
+  const [begin, end] = [
+    Math.ceil((tableAt + tableBytes) / PAGE_BYTES) * PAGE_BYTES,
+    Math.floor(to / PAGE_BYTES) * PAGE_BYTES,
+  ];
   const gap = end - begin;
   if (gap <= 0) return elf;
 
-  const holder = old.find((entry) => entry.readUInt32LE(0) === TYPE_LOAD && number(entry, 8) <= from && number(entry, 8) + number(entry, 32) >= to);
+  const holder = old.find(
+    (entry) =>
+      entry.readUInt32LE(0) === TYPE_LOAD && number(entry, 8) <= from && number(entry, 8) + number(entry, 32) >= to,
+  );
   const first = old.find((entry) => entry.readUInt32LE(0) === TYPE_LOAD);
   if (holder === undefined || first === undefined) throw new Error('the range lies in no loaded segment');
   const base = number(first, 16) - number(first, 8);
   // Kernels before 5.18 expect the table at its place in the file, counted from where the file begins in memory.
-  if (number(holder, 16) - number(holder, 8) !== base) throw new Error('the table of segments would not be found there');
+  if (number(holder, 16) - number(holder, 8) !== base)
+    throw new Error('the table of segments would not be found there');
 
   const moved = (at: number): number => (at < end ? at : at - gap);
   const table = old.flatMap((entry) => {
     if (entry === holder) return split(entry, begin, end);
     if (entry.readUInt32LE(0) === TYPE_TABLE) return [tableEntry(entry, { at: tableAt, bytes: tableBytes, base })];
-    if (number(entry, 8) < to && number(entry, 8) + number(entry, 32) > from) throw new Error('the range is used by another segment');
+    if (number(entry, 8) < to && number(entry, 8) + number(entry, 32) > from)
+      throw new Error('the range is used by another segment');
     write(entry, 8, moved(number(entry, 8)));
     return [entry];
   });
@@ -60,7 +68,10 @@ function split(entry: Buffer, begin: number, end: number): readonly Buffer[] {
   return [before, behind];
 }
 
-function tableEntry(entry: Buffer, { at, bytes, base }: { readonly at: number; readonly bytes: number; readonly base: number }): Buffer {
+function tableEntry(
+  entry: Buffer,
+  { at, bytes, base }: { readonly at: number; readonly bytes: number; readonly base: number },
+): Buffer {
   write(entry, 8, at);
   for (const field of [16, 24]) write(entry, field, base + at);
   for (const field of [32, 40]) write(entry, field, bytes);
@@ -68,7 +79,10 @@ function tableEntry(entry: Buffer, { at, bytes, base }: { readonly at: number; r
 }
 
 /** Only tools read the section table: it follows, and the section that was cut ends where the cut begins. */
-function moveSections(elf: Buffer, cut: { readonly begin: number; readonly end: number; readonly moved: (at: number) => number }): void {
+function moveSections(
+  elf: Buffer,
+  cut: { readonly begin: number; readonly end: number; readonly moved: (at: number) => number },
+): void {
   const at = cut.moved(number(elf, 40));
   write(elf, 40, at);
   const bytes = elf.readUInt16LE(58);
@@ -82,8 +96,13 @@ function moveSections(elf: Buffer, cut: { readonly begin: number; readonly end: 
   elf.set(Buffer.concat(sections), at);
 }
 
-function entriesOf(elf: Buffer, { at, bytes, count }: { readonly at: number; readonly bytes: number; readonly count: number }): readonly Buffer[] {
-  return Array.from({ length: count }, (_, index) => Buffer.from(elf.subarray(at + index * bytes, at + (index + 1) * bytes)));
+function entriesOf(
+  elf: Buffer,
+  { at, bytes, count }: { readonly at: number; readonly bytes: number; readonly count: number },
+): readonly Buffer[] {
+  return Array.from({ length: count }, (_, index) =>
+    Buffer.from(elf.subarray(at + index * bytes, at + (index + 1) * bytes)),
+  );
 }
 
 function number(buffer: Buffer, at: number): number {

@@ -36,7 +36,9 @@ describe('this very Node without other languages', () => {
         (1234567.891).toLocaleString('en'), new URL('http://bücher.example').host, /\\p{Emoji}/u.test('😀'), thrown,
         new WebAssembly.Module(Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0)) instanceof WebAssembly.Module,
       ]));`;
-    const [before, after] = [process.execPath, slim].map((path) => execFileSync(path, ['-e', program], { encoding: 'utf8', env: { TZ: 'UTC' } }));
+    const [before, after] = [process.execPath, slim].map((path) =>
+      execFileSync(path, ['-e', program], { encoding: 'utf8', env: { TZ: 'UTC' } }),
+    );
     expect(after).toBe(before);
     expect(after).toContain('January 1, 1970');
   });
@@ -57,7 +59,13 @@ test('what belongs to no language is kept, and English', () => {
   ];
   expect(names.filter(isNeeded)).toEqual(names);
   expect(
-    ['icudt78l/de.res', 'icudt78l/zone/zu.res', 'icudt78l/lang/sr_Latn.res', 'icudt78l/brkitr/cjdict.dict', 'icudt78l/ibm-37.cnv'].filter(isNeeded),
+    [
+      'icudt78l/de.res',
+      'icudt78l/zone/zu.res',
+      'icudt78l/lang/sr_Latn.res',
+      'icudt78l/brkitr/cjdict.dict',
+      'icudt78l/ibm-37.cnv',
+    ].filter(isNeeded),
   ).toEqual([]);
 });
 

@@ -36,7 +36,8 @@ export function findDataPackage(file: Buffer): DataPackage {
     if (start >= 0 && file.readUInt16LE(start + 2) === MAGIC) found.push(start);
   }
   const [start] = found;
-  if (start === undefined || found.length > 1) throw new Error(`${found.length} ICU data packages were found where one was expected`);
+  if (start === undefined || found.length > 1)
+    throw new Error(`${found.length} ICU data packages were found where one was expected`);
   const last = itemsOf(file, start).at(-1);
   if (last === undefined) throw new Error('the ICU data package is empty');
   return { start, end: last.at };
@@ -68,7 +69,8 @@ export function slimDataPackage(file: Buffer, { start }: DataPackage, isKept: (n
 export function isNeeded(name: string): boolean {
   const [, folder, file = ''] = /^icudt\w+\/(?:(\w+)\/)?(.+)$/.exec(name) ?? [];
   // Converters of old encodings, transliteration, spelled-out numbers, names of characters, dictionaries for languages without spaces.
-  if (/\.(cnv|dict|spp|cfu)$/.test(file) || file === 'unames.icu' || folder === 'translit' || folder === 'rbnf') return false;
+  if (/\.(cnv|dict|spp|cfu)$/.test(file) || file === 'unames.icu' || folder === 'translit' || folder === 'rbnf')
+    return false;
   const [, language] = /^([a-z]{2,3})(_\w+)?\.res$/.exec(file) ?? [];
   return language === undefined || file === 'en.res' || file === 'en_US.res' || file === 'en_001.res';
 }
@@ -76,12 +78,18 @@ export function isNeeded(name: string): boolean {
 function itemsOf(file: Buffer, start: number): readonly Item[] {
   const table = start + file.readUInt16LE(start);
   const count = file.readUInt32LE(table);
-  const offsetAt = (index: number, field: 0 | 4): number => table + file.readUInt32LE(table + 4 + index * ENTRY_BYTES + field);
-  if (count < 1 || table + 4 + count * ENTRY_BYTES > file.length) throw new Error(`the ICU data package claims ${count} items`);
+  const offsetAt = (index: number, field: 0 | 4): number =>
+    table + file.readUInt32LE(table + 4 + index * ENTRY_BYTES + field);
+  if (count < 1 || table + 4 + count * ENTRY_BYTES > file.length)
+    throw new Error(`the ICU data package claims ${count} items`);
   return Array.from({ length: count }, (_, index) => {
     const nameAt = offsetAt(index, 0);
     const at = offsetAt(index, 4);
-    return { name: file.toString('latin1', nameAt, file.indexOf(0, nameAt)), at, end: index + 1 < count ? offsetAt(index + 1, 4) : at };
+    return {
+      name: file.toString('latin1', nameAt, file.indexOf(0, nameAt)),
+      at,
+      end: index + 1 < count ? offsetAt(index + 1, 4) : at,
+    };
   });
 }
 

@@ -14,7 +14,13 @@ describe('what goes into an executable', () => {
     const settings = seaSettings({ pieces: new Map(), assets: new Map([['a.gz', '/x/a.gz']]), heapMebibytesMax: 96 });
     expect(settings).toMatchObject({
       execArgvExtension: 'none',
-      execArgv: ['--disable-sigusr1', '--v8-pool-size=1', '--no-concurrent-array-buffer-sweeping', '--max-semi-space-size=4', '--max-old-space-size=96'],
+      execArgv: [
+        '--disable-sigusr1',
+        '--v8-pool-size=1',
+        '--no-concurrent-array-buffer-sweeping',
+        '--max-semi-space-size=4',
+        '--max-old-space-size=96',
+      ],
       assets: { 'a.gz': '/x/a.gz' },
     });
   });
@@ -35,7 +41,10 @@ describe('what goes into an executable', () => {
   });
 
   test('packages are named once, scoped ones whole', () => {
-    expect(packagesOf(['a/x.ts', 'node_modules/b/x.js', 'node_modules/b/y.js', 'node_modules/@s/c/x.js'])).toEqual(['node_modules/@s/c', 'node_modules/b']);
+    expect(packagesOf(['a/x.ts', 'node_modules/b/x.js', 'node_modules/b/y.js', 'node_modules/@s/c/x.js'])).toEqual([
+      'node_modules/@s/c',
+      'node_modules/b',
+    ]);
   });
 
   test('a changed input changes the key, the order of inputs does not', () => {

@@ -15,8 +15,16 @@ import { type Made, inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 
 const run = promisify(execFile);
 
-const nodePackage = z.strictObject({ name: z.string(), version: z.string(), integrity: z.string(), program: z.string() });
-const laptopBases = z.record(z.string(), z.strictObject({ output: z.string(), base: nodePackage, generator: z.union([z.literal('pinned'), nodePackage]) }));
+const nodePackage = z.strictObject({
+  name: z.string(),
+  version: z.string(),
+  integrity: z.string(),
+  program: z.string(),
+});
+const laptopBases = z.record(
+  z.string(),
+  z.strictObject({ output: z.string(), base: nodePackage, generator: z.union([z.literal('pinned'), nodePackage]) }),
+);
 const manifestWithTargets = z.looseObject({ pkg: z.strictObject({ targets: z.array(z.string()).min(1) }) });
 
 /** The file formats of the systems, by the first bytes. */
@@ -38,13 +46,21 @@ export async function buildLaptop(options: {
     throw new Error(
       `the laptop builds are made on x64 (their blobs by bases for linux-x64), and this machine is ${process.arch}; nothing was built for laptops`,
     );
-  const bases = laptopBases.parse(JSON.parse(await readFile(join(root, 'scripts', 'executable', 'laptop-bases.json'), 'utf8')));
+  const bases = laptopBases.parse(
+    JSON.parse(await readFile(join(root, 'scripts', 'executable', 'laptop-bases.json'), 'utf8')),
+  );
   const { pkg } = manifestWithTargets.parse(JSON.parse(await readFile(join(root, 'package.json'), 'utf8')));
-  const programs = Object.entries({ provision: await bundle(root, options.provisionEntry), robonet: await bundle(root, options.agentEntry) });
+  const programs = Object.entries({
+    provision: await bundle(root, options.provisionEntry),
+    robonet: await bundle(root, options.agentEntry),
+  });
   const made: Made[] = [];
   for (const target of pkg.targets) {
     const laptop = bases[target];
-    if (laptop === undefined) throw new Error(`package.json names the pkg target ${target}, which laptop-bases.json does not pin; nothing was built for it`);
+    if (laptop === undefined)
+      throw new Error(
+        `package.json names the pkg target ${target}, which laptop-bases.json does not pin; nothing was built for it`,
+      );
     const generator = laptop.generator === 'pinned' ? await pinnedNodePackage(root, 'x64') : laptop.generator;
     for (const [command, program] of programs) {
       const name = laptop.output.replace('provision', command);
@@ -68,7 +84,8 @@ export async function buildLaptop(options: {
 export function checkFormat(file: Buffer, target: string, name: string): void {
   const format = formats[target.split('-')[1] ?? ''];
   if (format === undefined) throw new Error(`no file format is known for the target ${target}`);
-  if (file.readUInt16BE(0) !== format.magic) throw new Error(`${name} is not a ${format.name} file: it starts with 0x${file.readUInt16BE(0).toString(16)}`);
+  if (file.readUInt16BE(0) !== format.magic)
+    throw new Error(`${name} is not a ${format.name} file: it starts with 0x${file.readUInt16BE(0).toString(16)}`);
 }
 
 // pkg's cache as pkg 6.23 lays it out: an empty archive, the extracted program, and ".ok" marks that say both were verified. They were: by npm's hash.

@@ -18,7 +18,9 @@ export async function writeMaterials(options: MaterialsOptions): Promise<void> {
 export async function writeNotices(options: MaterialsOptions): Promise<readonly string[]> {
   const { root, output } = options;
   const bundles = await Promise.all([bundle(root, options.agentEntry), bundle(root, options.provisionEntry)]);
-  const folders = [...new Set([`node_modules/node-linux-${process.arch}`, ...bundles.flatMap((item) => item.packages)])].sort();
+  const folders = [
+    ...new Set([`node_modules/node-linux-${process.arch}`, ...bundles.flatMap((item) => item.packages)]),
+  ].sort();
   const notices = await Promise.all(folders.map((folder) => notice(root, folder)));
   await writeFile(join(output, 'THIRD-PARTY-NOTICES.txt'), notices.join(`\n${'-'.repeat(80)}\n\n`));
   return folders;
@@ -26,7 +28,9 @@ export async function writeNotices(options: MaterialsOptions): Promise<readonly 
 
 async function notice(root: string, folder: string): Promise<string> {
   const manifest: unknown = JSON.parse(await readFile(join(root, folder, 'package.json'), 'utf8'));
-  const fields = new Map<string, unknown>(typeof manifest === 'object' && manifest !== null ? Object.entries(manifest) : []);
+  const fields = new Map<string, unknown>(
+    typeof manifest === 'object' && manifest !== null ? Object.entries(manifest) : [],
+  );
   const names = (await readdir(join(root, folder))).filter((name) => /^(licen[cs]e|copying|notice)/i.test(name)).sort();
   const texts = await Promise.all(names.map(async (name) => await readFile(join(root, folder, name), 'utf8')));
   const title = `${String(fields.get('name'))} ${String(fields.get('version'))} (${String(fields.get('license'))})`;

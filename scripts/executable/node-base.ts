@@ -41,7 +41,10 @@ export async function pinnedNodePackage(root: string, architecture: 'x64' | 'arm
 
 /** The path of a base whose tarball matched its pinned hash; downloads it on first use. */
 export async function nodeBase(wanted: NodePackage, progress: (line: string) => void): Promise<string> {
-  const pin = createHash('sha256').update(`${wanted.name}@${wanted.version} ${wanted.integrity}`).digest('hex').slice(0, 16);
+  const pin = createHash('sha256')
+    .update(`${wanted.name}@${wanted.version} ${wanted.integrity}`)
+    .digest('hex')
+    .slice(0, 16);
   const folder = join(cacheFolder(), 'node', `${wanted.name}-${wanted.version}-${pin}`);
   const program = join(folder, 'node');
   if (await isIntact(folder, program)) return program;
@@ -68,7 +71,9 @@ export async function nodeBase(wanted: NodePackage, progress: (line: string) => 
 export function checkIntegrity(bytes: Uint8Array, integrity: string, subject: string): void {
   const actual = `sha512-${createHash('sha512').update(bytes).digest('base64')}`;
   if (actual !== integrity) {
-    throw new Error(`${subject} has the hash ${actual}, but package-lock.json pins ${integrity}; it was discarded and nothing was built`);
+    throw new Error(
+      `${subject} has the hash ${actual}, but package-lock.json pins ${integrity}; it was discarded and nothing was built`,
+    );
   }
 }
 
@@ -89,7 +94,16 @@ async function isIntact(folder: string, program: string): Promise<boolean> {
 async function download(wanted: NodePackage, folder: string): Promise<string> {
   // npm is called as a program (never as a library): a path given by `npm run`, else the one in PATH.
   const npm = process.env['npm_execpath'];
-  const words = ['pack', '--silent', '--json=false', '--dry-run=false', '--ignore-scripts', '--pack-destination', folder, `${wanted.name}@${wanted.version}`];
+  const words = [
+    'pack',
+    '--silent',
+    '--json=false',
+    '--dry-run=false',
+    '--ignore-scripts',
+    '--pack-destination',
+    folder,
+    `${wanted.name}@${wanted.version}`,
+  ];
   const isScript = npm !== undefined && /npm-cli\.c?js$/.test(npm);
   const { stdout } = isScript ? await run(process.execPath, [npm, ...words]) : await run('npm', words);
   const tarball = join(folder, stdout.trim().split('\n').at(-1) ?? '');
@@ -98,5 +112,7 @@ async function download(wanted: NodePackage, folder: string): Promise<string> {
 }
 
 function field(value: unknown, name: string): unknown {
-  return typeof value === 'object' && value !== null ? new Map<string, unknown>(Object.entries(value)).get(name) : undefined;
+  return typeof value === 'object' && value !== null
+    ? new Map<string, unknown>(Object.entries(value)).get(name)
+    : undefined;
 }

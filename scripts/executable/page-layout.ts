@@ -32,7 +32,9 @@ function problemsAt(pageBytes: number, segments: readonly Segment[]): readonly s
   const problems: string[] = [];
   segments.forEach((segment, index) => {
     if ((segment.address - segment.fileOffset) % pageBytes !== 0) {
-      problems.push(`segment at 0x${segment.address.toString(16)} and its place in the file differ modulo ${pageBytes}`);
+      problems.push(
+        `segment at 0x${segment.address.toString(16)} and its place in the file differ modulo ${pageBytes}`,
+      );
     }
     const earlier = segments[index - 1];
     if (earlier === undefined || earlier.flags === segment.flags) return;
@@ -40,14 +42,17 @@ function problemsAt(pageBytes: number, segments: readonly Segment[]): readonly s
     const earlierPageEnd = Math.ceil(earlierEnd / pageBytes) * pageBytes;
     const pageStart = Math.floor(segment.address / pageBytes) * pageBytes;
     if (pageStart < earlierPageEnd) {
-      problems.push(`[0x${pageStart.toString(16)}, 0x${earlierEnd.toString(16)}) is mapped twice, with rights ${earlier.flags} and then ${segment.flags}`);
+      problems.push(
+        `[0x${pageStart.toString(16)}, 0x${earlierEnd.toString(16)}) is mapped twice, with rights ${earlier.flags} and then ${segment.flags}`,
+      );
     }
   });
   return problems;
 }
 
 function loadSegments(elf: Buffer): readonly Segment[] {
-  if (elf.length < 64 || elf.readUInt32BE(0) !== 0x7f454c46 || elf[4] !== 2) throw new Error('the input is not a 64-bit ELF file');
+  if (elf.length < 64 || elf.readUInt32BE(0) !== 0x7f454c46 || elf[4] !== 2)
+    throw new Error('the input is not a 64-bit ELF file');
   const at = Number(elf.readBigUInt64LE(32));
   const entryBytes = elf.readUInt16LE(54);
   const count = elf.readUInt16LE(56);

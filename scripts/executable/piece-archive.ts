@@ -6,7 +6,10 @@
 /** By `./name`: the distance of the piece from the end of the file, the length of its text, and that of the code cache that follows the text. */
 export type PieceIndex = Readonly<Record<string, readonly [number, number, number]>>;
 
-export function archivePieces(pieces: ReadonlyMap<string, string>, codeCacheOf: (name: string) => Buffer): { archive: Buffer; index: PieceIndex } {
+export function archivePieces(
+  pieces: ReadonlyMap<string, string>,
+  codeCacheOf: (name: string) => Buffer,
+): { archive: Buffer; index: PieceIndex } {
   const entries = [...pieces].map(([name, text]) => ({ name, text: Buffer.from(text), cache: codeCacheOf(name) }));
   const archive = Buffer.concat(entries.flatMap(({ text, cache }) => [text, cache]));
   const index: Record<string, PieceIndex[string]> = {};

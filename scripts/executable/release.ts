@@ -10,7 +10,12 @@ import { type Bundle, bundle, pieces } from '#scripts/executable/bundle.ts';
 import { gzipIncrementally, zstdIncrementally } from '#scripts/executable/compress.ts';
 import { type NodePackage, nodeBase, pinnedNodePackage } from '#scripts/executable/node-base.ts';
 import { pageLayouts } from '#scripts/executable/page-layout.ts';
-import { type Program, executableTemplate, programPayload, writeExecutable } from '#scripts/executable/single-executable.ts';
+import {
+  type Program,
+  executableTemplate,
+  programPayload,
+  writeExecutable,
+} from '#scripts/executable/single-executable.ts';
 import { type Made, inputKey, madeFrom } from '#scripts/executable/stamp.ts';
 
 /** The processors we build for. */
@@ -46,11 +51,19 @@ export async function buildRelease(options: ReleaseOptions): Promise<readonly Ma
   await mkdir(options.output, { recursive: true });
   const recipe = await recipeHash(options.root);
   const made: Made[] = [];
-  const provisionArchitectures = architectures.filter((architecture) => options.units.includes(`provision-${architecture}`));
-  const agentArchitectures = architectures.filter((architecture) => provisionArchitectures.length > 0 || options.units.includes(`agent-${architecture}`));
+  const provisionArchitectures = architectures.filter((architecture) =>
+    options.units.includes(`provision-${architecture}`),
+  );
+  const agentArchitectures = architectures.filter(
+    (architecture) => provisionArchitectures.length > 0 || options.units.includes(`agent-${architecture}`),
+  );
 
   const agentBundle = await bundle(options.root, options.agentEntry);
-  const agent: Program = { pieces: await pieces(options.root, options.agentEntry, agentBundle), assets: new Map(), heapMebibytesMax: agentHeapMebibytesMax };
+  const agent: Program = {
+    pieces: await pieces(options.root, options.agentEntry, agentBundle),
+    assets: new Map(),
+    heapMebibytesMax: agentHeapMebibytesMax,
+  };
   const agents = await Promise.all(
     agentArchitectures.map(async (architecture) => {
       const binary = await executable(options, recipe, agent, `robonet-linux-${architecture}`, architecture);
@@ -68,7 +81,9 @@ export async function buildRelease(options: ReleaseOptions): Promise<readonly Ma
     const assets = new Map([
       [RECIPES_ASSET, recipes.path],
       ['agents.json', join(options.output, 'agents.json')],
-      ...agents.flatMap(({ packed, zstd }) => [packed, zstd]).map(({ path }): [string, string] => [basename(path), path]),
+      ...agents
+        .flatMap(({ packed, zstd }) => [packed, zstd])
+        .map(({ path }): [string, string] => [basename(path), path]),
     ]);
     const provision: Program = { pieces: await pieces(options.root, options.provisionEntry, provisionBundle), assets };
     // One after the other: each holds several copies of 200 MB while it is injected.
@@ -79,9 +94,17 @@ export async function buildRelease(options: ReleaseOptions): Promise<readonly Ma
   return made;
 }
 
-async function executable(options: ReleaseOptions, recipe: string, program: Program, name: string, architecture: Architecture): Promise<Made> {
+async function executable(
+  options: ReleaseOptions,
+  recipe: string,
+  program: Program,
+  name: string,
+  architecture: Architecture,
+): Promise<Made> {
   const base = await pinnedNodePackage(options.root, architecture);
-  const assets = await Promise.all([...program.assets].map(async ([asset, path]) => `${asset}=${sha256Of(await readFile(path))}`));
+  const assets = await Promise.all(
+    [...program.assets].map(async ([asset, path]) => `${asset}=${sha256Of(await readFile(path))}`),
+  );
   const output = join(options.output, name);
   const key = inputKey({
     recipe,
@@ -102,17 +125,27 @@ async function executable(options: ReleaseOptions, recipe: string, program: Prog
 async function generatorFor(options: ReleaseOptions, target: NodePackage): Promise<string> {
   const host = await pinnedNodePackage(options.root, process.arch === 'arm64' ? 'arm64' : 'x64');
   if (host.version !== target.version) {
-    throw new Error(`${host.name} is pinned at ${host.version}, ${target.name} at ${target.version}; pin the same version of both in package.json`);
+    throw new Error(
+      `${host.name} is pinned at ${host.version}, ${target.name} at ${target.version}; pin the same version of both in package.json`,
+    );
   }
   return process.version === `v${host.version}` ? process.execPath : await nodeBase(host, options.progress);
 }
 
 /** A compressed file whose bytes depend on the content alone (no name, no time). */
-async function compressed(raw: Made, extension: string, variant: string, compress: (data: Buffer, cache: string) => Promise<Buffer>): Promise<Made> {
+async function compressed(
+  raw: Made,
+  extension: string,
+  variant: string,
+  compress: (data: Buffer, cache: string) => Promise<Buffer>,
+): Promise<Made> {
   const path = `${raw.path}.${extension}`;
   return await madeFrom(path, inputKey({ raw: raw.sha256, variant }), async () => {
     const part = `${path}.part-${process.pid}`;
-    await writeFile(part, await compress(await readFile(raw.path), join(dirname(path), '.stamps', `${basename(path)}${variant}.blocks`)));
+    await writeFile(
+      part,
+      await compress(await readFile(raw.path), join(dirname(path), '.stamps', `${basename(path)}${variant}.blocks`)),
+    );
     await rename(part, path);
   });
 }
@@ -120,7 +153,12 @@ async function compressed(raw: Made, extension: string, variant: string, compres
 async function agentIndex(
   options: ReleaseOptions,
   { version, build }: Bundle,
-  agents: readonly { readonly architecture: Architecture; readonly binary: Made; readonly packed: Made; readonly zstd: Made }[],
+  agents: readonly {
+    readonly architecture: Architecture;
+    readonly binary: Made;
+    readonly packed: Made;
+    readonly zstd: Made;
+  }[],
 ): Promise<Made> {
   const entries = agents.map(({ architecture, binary, packed, zstd }): [Architecture, object] => [
     architecture,
@@ -150,7 +188,9 @@ async function recipesAsset(options: ReleaseOptions): Promise<Made> {
 }
 
 async function checkPages(path: string): Promise<void> {
-  const problems = pageLayouts(await readFile(path)).flatMap((layout) => layout.problems.map((problem) => `${layout.pageBytes} B pages: ${problem}`));
+  const problems = pageLayouts(await readFile(path)).flatMap((layout) =>
+    layout.problems.map((problem) => `${layout.pageBytes} B pages: ${problem}`),
+  );
   if (problems.length === 0) return;
   await rm(path);
   throw new Error(`${path} would fail on some arm64 kernels and was removed: ${problems.join('; ')}`);
@@ -160,7 +200,8 @@ async function checkPages(path: string): Promise<void> {
 async function recipeHash(root: string): Promise<string> {
   const folder = join(root, 'scripts', 'executable');
   const names = (await readdir(folder)).filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts')).sort();
-  if (names.length === 0) throw new Error(`${folder} holds no sources; the build cannot tell whether its recipe changed`);
+  if (names.length === 0)
+    throw new Error(`${folder} holds no sources; the build cannot tell whether its recipe changed`);
   const hash = createHash('sha256');
   for (const name of names) hash.update(name).update(await readFile(join(folder, name)));
   return hash.digest('hex');

@@ -16,7 +16,8 @@ export const PLACEHOLDER_BLOB = Buffer.from('robonet:placeholder-for-sea-blob');
 export function replaceBlob(template: Buffer, blob: Buffer): readonly Buffer[] {
   const at = template.lastIndexOf(PLACEHOLDER_BLOB);
   const end = at + PLACEHOLDER_BLOB.length;
-  if (at < 0 || template.readUInt32LE(at - SIZE_FIELD_DISTANCE) !== PLACEHOLDER_BLOB.length) throw new Error('the base has no placeholder note');
+  if (at < 0 || template.readUInt32LE(at - SIZE_FIELD_DISTANCE) !== PLACEHOLDER_BLOB.length)
+    throw new Error('the base has no placeholder note');
   const read = (field: number): number => Number(template.readBigUInt64LE(field));
   const add = (field: number, bytes: number): number => template.writeBigUInt64LE(BigInt(read(field) + bytes), field);
   const noteGrowth = Math.ceil(blob.length / 4) * 4 - PLACEHOLDER_BLOB.length;
@@ -27,7 +28,8 @@ export function replaceBlob(template: Buffer, blob: Buffer): readonly Buffer[] {
     const [type, start, bytes] = [template.readUInt32LE(segment), read(segment + 8), read(segment + 32)];
     if (start + bytes <= at) continue;
     const endsWithNote = type === TYPE_NOTE && start + bytes === end;
-    if (start > at || !(endsWithNote || type === TYPE_LOAD)) throw new Error('the placeholder is not the last note of the last segment');
+    if (start > at || !(endsWithNote || type === TYPE_LOAD))
+      throw new Error('the placeholder is not the last note of the last segment');
     for (const field of [32, 40]) add(segment + field, endsWithNote ? noteGrowth : fileGrowth);
   }
   for (let index = 0; index < template.readUInt16LE(60); index++) {
@@ -37,5 +39,10 @@ export function replaceBlob(template: Buffer, blob: Buffer): readonly Buffer[] {
   }
   if (read(40) >= end) add(40, fileGrowth);
   template.writeUInt32LE(blob.length, at - SIZE_FIELD_DISTANCE);
-  return [template.subarray(0, at), blob, Buffer.alloc(fileGrowth + PLACEHOLDER_BLOB.length - blob.length), template.subarray(end)];
+  return [
+    template.subarray(0, at),
+    blob,
+    Buffer.alloc(fileGrowth + PLACEHOLDER_BLOB.length - blob.length),
+    template.subarray(end),
+  ];
 }

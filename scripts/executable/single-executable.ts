@@ -52,7 +52,9 @@ export function seaSettings(program: Program): Record<string, unknown> {
 async function starter(index: PieceIndex): Promise<string> {
   const source = await readFile(join(import.meta.dirname, 'start.ts'), 'utf8');
   const define = { PIECE_INDEX: JSON.stringify(index) };
-  return (await transform(source, { loader: 'ts', format: 'cjs', platform: 'node', target: 'node24', minify: true, define })).code;
+  return (
+    await transform(source, { loader: 'ts', format: 'cjs', platform: 'node', target: 'node24', minify: true, define })
+  ).code;
 }
 
 /** What turns a Node binary into our program. */
@@ -69,7 +71,9 @@ export async function programPayload(program: Program, generator: string, isNati
     await mkdir(pieces);
     for (const [name, text] of program.pieces) await writeFile(join(pieces, name), text);
     if (isNative) await run(generator, ['--random-seed=1', join(import.meta.dirname, 'compile.ts'), pieces]);
-    const { archive, index } = archivePieces(program.pieces, (name) => (isNative ? readFileSync(join(pieces, `${name}.compiled`)) : Buffer.alloc(0)));
+    const { archive, index } = archivePieces(program.pieces, (name) =>
+      isNative ? readFileSync(join(pieces, `${name}.compiled`)) : Buffer.alloc(0),
+    );
     await writeFile(join(folder, 'program.cjs'), await starter(index));
     await writeFile(join(folder, 'sea.json'), JSON.stringify(seaSettings(program)));
     await run(generator, ['--experimental-sea-config', 'sea.json'], { cwd: folder });
@@ -103,9 +107,19 @@ export async function writeExecutable(template: string, { blob, archive }: Paylo
 
 /** The path of a cached Node base that is stripped, has English only, and holds a placeholder blob injected by postject. */
 export async function executableTemplate(base: NodePackage, progress: (line: string) => void): Promise<string> {
-  const sources = ['./single-executable.ts', './replace-blob.ts', './strip-elf.ts', './cut-elf.ts', './icu-data.ts', 'postject/package.json'];
+  const sources = [
+    './single-executable.ts',
+    './replace-blob.ts',
+    './strip-elf.ts',
+    './cut-elf.ts',
+    './icu-data.ts',
+    'postject/package.json',
+  ];
   const { resolve } = createRequire(import.meta.url);
-  const key = inputKey({ base: base.integrity, recipe: sources.map((name) => readFileSync(resolve(name), 'utf8')).join('') });
+  const key = inputKey({
+    base: base.integrity,
+    recipe: sources.map((name) => readFileSync(resolve(name), 'utf8')).join(''),
+  });
   const path = join(cacheFolder(), 'node', `${base.name}-template-${key.slice(0, 16)}`);
   await madeFrom(path, key, async () => {
     const part = `${path}.part-${process.pid}`;
@@ -113,7 +127,14 @@ export async function executableTemplate(base: NodePackage, progress: (line: str
       await writeFile(part, stripElf(await readFile(await nodeBase(base, progress))));
       await writeFile(`${part}.blob`, PLACEHOLDER_BLOB);
       // Its warnings "Can't find string offset" are harmless; bin tests run what it made.
-      await run(process.execPath, [resolve('postject/dist/cli.js'), part, 'NODE_SEA_BLOB', `${part}.blob`, '--sentinel-fuse', fuse]);
+      await run(process.execPath, [
+        resolve('postject/dist/cli.js'),
+        part,
+        'NODE_SEA_BLOB',
+        `${part}.blob`,
+        '--sentinel-fuse',
+        fuse,
+      ]);
       await writeFile(part, withoutLanguages(await readFile(part)));
       await rename(part, path);
     } finally {

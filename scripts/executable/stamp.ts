@@ -28,7 +28,13 @@ export async function madeFrom(path: string, key: string, make: () => Promise<vo
   const stampPath = join(dirname(path), '.stamps', `${basename(path)}.json`);
   const known = await readStamp(stampPath);
   const before = await fileState(path);
-  if (known !== undefined && before !== undefined && known.key === key && known.bytes === before.bytes && known.modified === before.modified) {
+  if (
+    known !== undefined &&
+    before !== undefined &&
+    known.key === key &&
+    known.bytes === before.bytes &&
+    known.modified === before.modified
+  ) {
     return { path, bytes: known.bytes, sha256: known.sha256, fresh: false };
   }
   await make();
@@ -67,7 +73,13 @@ async function readStamp(path: string): Promise<(FileState & { key: string; sha2
     const sha256 = fields.get('sha256');
     const bytes = fields.get('bytes');
     const modified = fields.get('modified');
-    if (typeof key !== 'string' || typeof sha256 !== 'string' || typeof bytes !== 'number' || typeof modified !== 'number') return undefined;
+    if (
+      typeof key !== 'string' ||
+      typeof sha256 !== 'string' ||
+      typeof bytes !== 'number' ||
+      typeof modified !== 'number'
+    )
+      return undefined;
     return { key, sha256, bytes, modified };
   } catch {
     // A missing or damaged stamp means: make it again.

@@ -39,7 +39,9 @@ function load(name: string): unknown {
   const piece: Piece = { exports: {} };
   loaded.set(name, piece);
   const cachedData = cacheBytes === 0 ? undefined : bytes.subarray(textBytes);
-  const run = compileFunction(bytes.toString('utf8', 0, textBytes), parameters, { filename: name, cachedData }) as (...values: readonly unknown[]) => void;
+  const run = compileFunction(bytes.toString('utf8', 0, textBytes), parameters, { filename: name, cachedData }) as (
+    ...values: readonly unknown[]
+  ) => void;
   run(piece.exports, load, piece, process.execPath, dirname(process.execPath));
   return piece.exports;
 }

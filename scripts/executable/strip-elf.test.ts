@@ -5,7 +5,9 @@ import { stripElf } from '#scripts/executable/strip-elf.ts';
 
 /** A small ELF file: two segments, and the sections null, .text (loaded), .debug (not loaded), .shstrtab. */
 function elf(
-  segments: readonly { flags: number; offset: number; address: number; bytes: number }[] = [{ flags: 5, offset: 0, address: 0x400000, bytes: 0x100 }],
+  segments: readonly { flags: number; offset: number; address: number; bytes: number }[] = [
+    { flags: 5, offset: 0, address: 0x400000, bytes: 0x100 },
+  ],
 ): Buffer {
   const names = Buffer.from('\0.text\0.debug\0.shstrtab\0');
   const file = Buffer.alloc(0x400);
@@ -84,7 +86,9 @@ describe('the page layout of an executable', () => {
   });
 
   test('an address that differs from its place in the file is a fault', () => {
-    expect(pageLayouts(elf([{ flags: 5, offset: 0x1000, address: 0x12000, bytes: 0x100 }]))[1]?.problems).toHaveLength(1);
+    expect(pageLayouts(elf([{ flags: 5, offset: 0x1000, address: 0x12000, bytes: 0x100 }]))[1]?.problems).toHaveLength(
+      1,
+    );
   });
 
   test('a file with nothing to load was not checked, which is an error', () => {

@@ -20,7 +20,9 @@ interface Layout {
 /** The executable without the sections that no loader reads; throws when the input is not a 64-bit little-endian ELF file. */
 export function stripElf(input: Buffer): Buffer {
   const { mappedEnd, sections, sectionBytes, nameAt } = readLayout(input);
-  const kept = sections.filter((section, index) => index === 0 || (section.readBigUInt64LE(8) & sectionFlagAlloc) !== 0n);
+  const kept = sections.filter(
+    (section, index) => index === 0 || (section.readBigUInt64LE(8) & sectionFlagAlloc) !== 0n,
+  );
   const newIndex = (old: number): number => {
     const section = sections[old];
     return section === undefined ? 0 : Math.max(0, kept.indexOf(section));
@@ -65,7 +67,8 @@ function readLayout(input: Buffer): Layout {
     input.subarray(sectionsAt + index * sectionBytes, sectionsAt + (index + 1) * sectionBytes),
   );
   const nameSection = sections[input.readUInt16LE(62)];
-  if (nameSection === undefined) throw new Error('the ELF file has no section names; it is stripped of its section table already');
+  if (nameSection === undefined)
+    throw new Error('the ELF file has no section names; it is stripped of its section table already');
   const namesAt = Number(nameSection.readBigUInt64LE(24));
   const nameAt = (section: Buffer): string => {
     const start = namesAt + section.readUInt32LE(0);

@@ -6,14 +6,21 @@ import { readFile } from 'node:fs/promises';
 import type { Plugin } from 'esbuild';
 
 /** Of systeminformation only these functions are called; the rest, which runs other programs, is not even there. */
-const systeminformationFunctions: Readonly<Record<string, string>> = { cpu: './cpu.js', system: './system.js', networkInterfaces: './network.js' };
+const systeminformationFunctions: Readonly<Record<string, string>> = {
+  cpu: './cpu.js',
+  system: './system.js',
+  networkInterfaces: './network.js',
+};
 
 /** The plugin for the bundler. */
 export const trim: Plugin = {
   name: 'trim',
   setup(build) {
     // zod re-exports its error texts in some fifty languages as one object; English is what it uses unless told otherwise.
-    build.onLoad({ filter: /[\\/]zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({ contents: "export { default as en } from './en.js';\n", loader: 'js' }));
+    build.onLoad({ filter: /[\\/]zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({
+      contents: "export { default as en } from './en.js';\n",
+      loader: 'js',
+    }));
     // commander can run other programs as subcommands; ours has none, and loading what starts processes is a tenth of a short command's time.
     build.onLoad({ filter: /[\\/]commander[\\/]lib[\\/]command\.js$/ }, async ({ path }) => {
       const text = await readFile(path, 'utf8');

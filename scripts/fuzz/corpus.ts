@@ -20,18 +20,32 @@ export function readCorpus(target: string): readonly CorpusEntry[] {
   const path = pathOf(target);
   if (!existsSync(path)) return [];
   const stored: unknown = JSON.parse(readFileSync(path, 'utf8'));
-  const entries: readonly unknown[] = typeof stored === 'object' && stored !== null && 'inputs' in stored && Array.isArray(stored.inputs) ? stored.inputs : [];
+  const entries: readonly unknown[] =
+    typeof stored === 'object' && stored !== null && 'inputs' in stored && Array.isArray(stored.inputs)
+      ? stored.inputs
+      : [];
   return entries.map((entry) => {
-    const input = typeof entry === 'object' && entry !== null && 'hex' in entry && typeof entry.hex === 'string' ? fromHex(entry.hex) : undefined;
+    const input =
+      typeof entry === 'object' && entry !== null && 'hex' in entry && typeof entry.hex === 'string'
+        ? fromHex(entry.hex)
+        : undefined;
     if (input === undefined) throw new TypeError(`${path} holds an input that is not hexadecimal`);
-    return { input, story: typeof entry === 'object' && entry !== null && 'story' in entry ? String(entry.story) : null };
+    return {
+      input,
+      story: typeof entry === 'object' && entry !== null && 'story' in entry ? String(entry.story) : null,
+    };
   });
 }
 
 /** Write the entries of a target, one a line, so that a change reads well. */
 export function writeCorpus(target: string, entries: readonly CorpusEntry[]): void {
-  const lines = entries.map(({ input, story }) => `    ${JSON.stringify(story === null ? { hex: hex(input) } : { hex: hex(input), story })}`);
-  writeFileSync(pathOf(target), `{\n  "target": ${JSON.stringify(target)},\n  "inputs": [\n${lines.join(',\n')}\n  ]\n}\n`);
+  const lines = entries.map(
+    ({ input, story }) => `    ${JSON.stringify(story === null ? { hex: hex(input) } : { hex: hex(input), story })}`,
+  );
+  writeFileSync(
+    pathOf(target),
+    `{\n  "target": ${JSON.stringify(target)},\n  "inputs": [\n${lines.join(',\n')}\n  ]\n}\n`,
+  );
 }
 
 function pathOf(target: string): string {

@@ -5,7 +5,13 @@ import { maze } from './fixtures/maze.ts';
 import type { FuzzTarget } from './target.ts';
 
 /** Five bytes, one after another: chance alone needs 2^40 tries, one that sees branches a few thousand. */
-const target: FuzzTarget = { name: 'maze', promise: 'nobody finds the way', seeds: () => [new Uint8Array(5)], run: (input) => maze(input) > 0, bytesMax: 8 };
+const target: FuzzTarget = {
+  name: 'maze',
+  promise: 'nobody finds the way',
+  seeds: () => [new Uint8Array(5)],
+  run: (input) => maze(input) > 0,
+  bytesMax: 8,
+};
 
 describe('the search', () => {
   test('finds, guided by coverage, what chance does not, and makes the input small', () => {

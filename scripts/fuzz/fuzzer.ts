@@ -70,7 +70,14 @@ class Search {
     for (const input of known) this.#attribute([input]);
     this.#known = this.#kept.length;
     while (this.#finding === null && performance.now() < until) this.#batch();
-    return { target: this.#target.name, runs: this.#runs, accepted: this.#accepted, reached: this.#coverage.size, kept: this.#kept, finding: this.#finding };
+    return {
+      target: this.#target.name,
+      runs: this.#runs,
+      accepted: this.#accepted,
+      reached: this.#coverage.size,
+      kept: this.#kept,
+      finding: this.#finding,
+    };
   }
 
   #batch(): void {
@@ -123,7 +130,9 @@ class Search {
     const news = this.#kept.slice(Math.max(this.#known, this.#kept.length - NEWS));
     const pool = news.length > 0 && below(this.#rng, 2) === 0 ? news : this.#kept;
     const candidates = Array.from({ length: 3 }, () => pool[below(this.#rng, pool.length)] ?? new Uint8Array(0));
-    return below(this.#rng, 4) === 0 ? (candidates[0] ?? new Uint8Array(0)) : candidates.reduce((best, each) => (each.length < best.length ? each : best));
+    return below(this.#rng, 4) === 0
+      ? (candidates[0] ?? new Uint8Array(0))
+      : candidates.reduce((best, each) => (each.length < best.length ? each : best));
   }
 
   #try(input: Uint8Array): void {
@@ -132,7 +141,8 @@ class Search {
     this.#runs += 1;
     const verdict = judge(this.#target, input);
     if (verdict.kind === 'accepted') this.#accepted += 1;
-    if (verdict.kind === 'broken') this.#finding = { target: this.#target.name, input: this.#smallest(input, verdict.what), what: verdict.what };
+    if (verdict.kind === 'broken')
+      this.#finding = { target: this.#target.name, input: this.#smallest(input, verdict.what), what: verdict.what };
   }
 
   /** Remove what the failure does not need, for so long. */

@@ -29,6 +29,10 @@ export function judge(target: FuzzTarget, input: Uint8Array): Judgement {
     }
     fastest = Math.min(fastest, cpuMs() - began);
   }
-  if (fastest > limit) return { kind: 'broken', what: `took ${fastest.toFixed(0)} ms for ${input.length} bytes; the limit is ${limit.toFixed(0)} ms` };
+  if (fastest > limit)
+    return {
+      kind: 'broken',
+      what: `took ${fastest.toFixed(0)} ms for ${input.length} bytes; the limit is ${limit.toFixed(0)} ms`,
+    };
   return { kind: accepted ? 'accepted' : 'refused' };
 }

@@ -86,7 +86,11 @@ function mutateBytes(input: Uint8Array, from: MutationSources): Uint8Array {
     case 4:
       return concat(input.subarray(0, at + length), input.subarray(at));
     case 5:
-      return concat(input.subarray(0, at), bigEndian(pick(rng, NUMBERS) ?? 0, pick(rng, [1, 2, 4, 8]) ?? 4), input.subarray(at));
+      return concat(
+        input.subarray(0, at),
+        bigEndian(pick(rng, NUMBERS) ?? 0, pick(rng, [1, 2, 4, 8]) ?? 4),
+        input.subarray(at),
+      );
     case 6: {
       const number = bigEndian(pick(rng, NUMBERS) ?? 0, pick(rng, [1, 2, 4, 8]) ?? 4);
       return concat(input.subarray(0, at), number, input.subarray(Math.min(input.length, at + number.length)));
@@ -96,7 +100,11 @@ function mutateBytes(input: Uint8Array, from: MutationSources): Uint8Array {
       return concat(input.subarray(0, at), other.subarray(below(rng, other.length + 1)));
     }
     case 8:
-      return concat(input.subarray(0, at), pick(rng, from.tokens) ?? Uint8Array.of(below(rng, 256)), input.subarray(at));
+      return concat(
+        input.subarray(0, at),
+        pick(rng, from.tokens) ?? Uint8Array.of(below(rng, 256)),
+        input.subarray(at),
+      );
     default:
       return input.slice(0, at);
   }
@@ -157,13 +165,24 @@ function changed(value: RmpValue, target: { left: number }, from: MutationSource
 function replacement(value: RmpValue, from: MutationSources): RmpInput {
   const { rng } = from;
   if (below(rng, 6) === 0) return specimen(from);
-  if (typeof value === 'number') return pick(rng, [value + 1, Math.max(0, value - 1), -value, pick(rng, NUMBERS) ?? 0]) ?? 0;
+  if (typeof value === 'number')
+    return pick(rng, [value + 1, Math.max(0, value - 1), -value, pick(rng, NUMBERS) ?? 0]) ?? 0;
   if (typeof value === 'boolean') return !value;
   if (typeof value === 'string')
-    return pick(rng, ['', `${value}${value}`, value.slice(1), `${value}\u0000`, `${value.slice(0, -1)}é`, value.toUpperCase()]) ?? '';
+    return (
+      pick(rng, [
+        '',
+        `${value}${value}`,
+        value.slice(1),
+        `${value}\u0000`,
+        `${value.slice(0, -1)}é`,
+        value.toUpperCase(),
+      ]) ?? ''
+    );
   if (value instanceof Uint8Array) {
     // Often a document inside a document.
-    const inner = below(rng, 2) === 0 && value.length > 1 ? mutateDocument(value, { ...from, prefixBytes: 0 }) : undefined;
+    const inner =
+      below(rng, 2) === 0 && value.length > 1 ? mutateDocument(value, { ...from, prefixBytes: 0 }) : undefined;
     return inner ?? mutateBytes(value, { ...from, others: [value] });
   }
   if (isList(value)) return changedList(value, rng);

@@ -25,7 +25,13 @@ const LOOK_MS = 500;
 
 /** What a thread was given is typed as anything. */
 export function isOrder(value: unknown): value is Order {
-  return typeof value === 'object' && value !== null && 'target' in value && 'blackboard' in value && value.blackboard instanceof SharedArrayBuffer;
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    'target' in value &&
+    'blackboard' in value &&
+    value.blackboard instanceof SharedArrayBuffer
+  );
 }
 
 /** Search for so long. */
@@ -41,10 +47,21 @@ export async function watchedFuzz(target: string, seed: string, ms: number): Pro
       worker.on('exit', (code) => {
         reject(new Error(`the search of ${target} ended early with ${code}`));
       });
-      let begun: { readonly run: number; readonly at: number; readonly cpuMs: number | undefined } = { run: -1, at: 0, cpuMs: undefined };
+      let begun: { readonly run: number; readonly at: number; readonly cpuMs: number | undefined } = {
+        run: -1,
+        at: 0,
+        cpuMs: undefined,
+      };
       const hangs = (after: string): void => {
         const input = new Uint8Array(order.blackboard, 8).slice(0, numbers[1]);
-        resolve({ target, runs: begun.run, accepted: 0, reached: 0, kept: [], finding: { target, input, what: `does not return within ${after}` } });
+        resolve({
+          target,
+          runs: begun.run,
+          accepted: 0,
+          reached: 0,
+          kept: [],
+          finding: { target, input, what: `does not return within ${after}` },
+        });
       };
       timer = setInterval(() => {
         const run = Atomics.load(numbers, 0);

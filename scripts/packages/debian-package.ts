@@ -52,11 +52,21 @@ export async function writeDebianPackage(contents: DebianPackage, output: string
     for (const [name, text] of contents.scripts) await writeFile(join(tree, 'DEBIAN', name), text, { mode: 0o755 });
     // Gzip: what is large in here is packed already, or packed in seconds instead of minutes.
     const words = ['--root-owner-group', '-Zgzip', '-z6', '--build', tree, part];
-    await run('dpkg-deb', words, { env: { PATH: process.env['PATH'], SOURCE_DATE_EPOCH: String(contents.date), LC_ALL: 'C', TZ: 'UTC' } });
+    await run('dpkg-deb', words, {
+      env: { PATH: process.env['PATH'], SOURCE_DATE_EPOCH: String(contents.date), LC_ALL: 'C', TZ: 'UTC' },
+    });
     await rename(part, output);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT' && 'path' in error && error.path === 'dpkg-deb')
-      throw new Error('dpkg-deb is missing; packages are made on Debian or Ubuntu, or with their package `dpkg`', { cause: error });
+    if (
+      error instanceof Error &&
+      'code' in error &&
+      error.code === 'ENOENT' &&
+      'path' in error &&
+      error.path === 'dpkg-deb'
+    )
+      throw new Error('dpkg-deb is missing; packages are made on Debian or Ubuntu, or with their package `dpkg`', {
+        cause: error,
+      });
     throw error;
   } finally {
     await rm(tree, { recursive: true, force: true });
@@ -66,5 +76,7 @@ export async function writeDebianPackage(contents: DebianPackage, output: string
 
 /** The control file; further lines of a field are indented, and an empty one is a dot. */
 function controlText(fields: ReadonlyMap<string, string>): string {
-  return [...fields].map(([name, value]) => `${name}: ${value.replaceAll('\n\n', '\n.\n').replaceAll('\n', '\n ')}\n`).join('');
+  return [...fields]
+    .map(([name, value]) => `${name}: ${value.replaceAll('\n\n', '\n.\n').replaceAll('\n', '\n ')}\n`)
+    .join('');
 }

@@ -58,7 +58,9 @@ function verbLines(verb: VerbSpec, path: string): readonly string[] {
     ...(verb.arguments ?? []).flatMap(argumentLines),
     ...options.flatMap(optionLines),
     ...exampleLines(verb.examples ?? []),
-    ...(exits.length === 0 ? [] : ['.PP', `Exit status: ${exits.map(([code, meaning]) => `${code} ${text(meaning)}`).join('; ')}.`]),
+    ...(exits.length === 0
+      ? []
+      : ['.PP', `Exit status: ${exits.map(([code, meaning]) => `${code} ${text(meaning)}`).join('; ')}.`]),
     ...verbs.filter(({ hidden }) => hidden !== true).flatMap((below) => verbLines(below, own)),
   ];
 }
@@ -75,12 +77,20 @@ function optionLines(option: OptionSpec): readonly string[] {
     ...(standard === undefined ? [] : [`default: ${String(standard)}`]),
     ...(option.env === undefined ? [] : [`also: ${option.env}`]),
   ];
-  return ['.TP', `.B ${text(option.flags)}`, text(`${option.text}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`)];
+  return [
+    '.TP',
+    `.B ${text(option.flags)}`,
+    text(`${option.text}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`),
+  ];
 }
 
 function exampleLines(examples: NonNullable<VerbSpec['examples']>, heading = '.PP'): readonly string[] {
   if (examples.length === 0) return [];
-  return [heading, ...(heading === '.PP' ? ['Examples:'] : []), ...examples.flatMap(([command, effect]) => ['.TP', `.B ${text(command)}`, text(effect)])];
+  return [
+    heading,
+    ...(heading === '.PP' ? ['Examples:'] : []),
+    ...examples.flatMap(([command, effect]) => ['.TP', `.B ${text(command)}`, text(effect)]),
+  ];
 }
 
 function exitLines({ exits = [] }: ProgramSpec): readonly string[] {
@@ -95,7 +105,10 @@ function text(plain: string): string {
     .replaceAll('-', '\\-')
     .replaceAll('"', '\\(dq')
     .replaceAll(/\s+/g, ' ')
-    .replaceAll(/[^ -~]/gu, (letter) => `\\[u${(letter.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}]`);
+    .replaceAll(
+      /[^ -~]/gu,
+      (letter) => `\\[u${(letter.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}]`,
+    );
   return /^[.']/.test(escaped) ? `\\&${escaped}` : escaped;
 }
 

@@ -38,8 +38,18 @@ async function declarations(root: string): Promise<string> {
     const properties = { input, output, ...(streams !== undefined && { streams: { const: streams } }) };
     return [name, { description: summary, type: 'object', properties, required: Object.keys(properties) }] as const;
   });
-  const schema = { type: 'object', properties: Object.fromEntries(methods), required: methods.map(([name]) => name), $defs: namedSchemas(prefix) };
-  const settings = { additionalProperties: false, bannerComment: '', ignoreMinAndMaxItems: true, undefinedOptionalProperties: true };
+  const schema = {
+    type: 'object',
+    properties: Object.fromEntries(methods),
+    required: methods.map(([name]) => name),
+    $defs: namedSchemas(prefix),
+  };
+  const settings = {
+    additionalProperties: false,
+    bannerComment: '',
+    ignoreMinAndMaxItems: true,
+    undefinedOptionalProperties: true,
+  };
   return [
     await readFile(join(root, 'agent/client/types.ts'), 'utf8'),
     'export declare const connect: Connect;\nexport declare const isRobonetError: IsRobonetError;\n',

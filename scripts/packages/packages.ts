@@ -66,7 +66,9 @@ const PLANS: readonly Plan[] = [
         'make members of a roboNet mesh out of machines on the LAN\nFinds machines that run nothing of ours, logs in over SSH, installs the agent, and lets a\nmember invite each of them. Builds images, and cards that join by themselves. Can undo it all.',
       ],
     ],
-    files: new Map([[PACKAGED_APPLIANCE.unit.slice(1), { from: { text: applianceUnit(PACKAGED_APPLIANCE.executable) } }]]),
+    files: new Map([
+      [PACKAGED_APPLIANCE.unit.slice(1), { from: { text: applianceUnit(PACKAGED_APPLIANCE.executable) } }],
+    ]),
     scripts: ['postinst', 'prerm', 'postrm'],
     page: {
       files: [
@@ -93,16 +95,27 @@ export interface PackagesOptions {
 }
 
 /** Make the packages of these executables. */
-export async function buildPackages({ root, output, version, executables, progress }: PackagesOptions): Promise<readonly Made[]> {
+export async function buildPackages({
+  root,
+  output,
+  version,
+  executables,
+  progress,
+}: PackagesOptions): Promise<readonly Made[]> {
   const folder = join(root, 'scripts/packages');
   const changelog = await readFile(join(folder, 'changelog'), 'utf8');
   const { date, newest } = newestChange(changelog);
-  if (newest !== version) throw new Error(`scripts/packages/changelog begins with ${newest}, and package.json says ${version}: add an entry`);
+  if (newest !== version)
+    throw new Error(`scripts/packages/changelog begins with ${newest}, and package.json says ${version}: add an entry`);
   const notices = await readFile(join(output, 'THIRD-PARTY-NOTICES.txt'), 'utf8');
   const made: Made[] = [];
   for (const plan of PLANS) {
     const common = await commonFiles(plan, { root, version, date, changelog, notices });
-    const scripts = new Map(await Promise.all(plan.scripts.map(async (name) => [name, await readFile(join(folder, plan.name, name), 'utf8')] as const)));
+    const scripts = new Map(
+      await Promise.all(
+        plan.scripts.map(async (name) => [name, await readFile(join(folder, plan.name, name), 'utf8')] as const),
+      ),
+    );
     for (const [architecture, debian] of Object.entries(ARCHITECTURES)) {
       const executable = `${plan.executable}-${architecture}`;
       if (!executables.includes(executable)) continue;
@@ -117,7 +130,10 @@ export async function buildPackages({ root, output, version, executables, progre
           ['Priority', 'optional'],
           ...plan.fields,
         ]),
-        files: new Map([...common, [`usr/bin/${plan.program.name}`, { from: { path: join(output, executable) }, executable: true }]]),
+        files: new Map([
+          ...common,
+          [`usr/bin/${plan.program.name}`, { from: { path: join(output, executable) }, executable: true }],
+        ]),
         scripts,
         date: Math.floor(date.getTime() / 1_000),
       };
@@ -169,7 +185,9 @@ async function commonFiles(
     [`usr/share/doc/${name}/changelog.gz`, text(packed(changelog.replace(/^robonet /gm, `${name} `)))],
     [
       `usr/share/doc/${name}/copyright`,
-      text(`roboNet. Copyright its authors; all rights reserved.\n\nIt contains the following works of others.\n\n${notices}`),
+      text(
+        `roboNet. Copyright its authors; all rights reserved.\n\nIt contains the following works of others.\n\n${notices}`,
+      ),
     ],
   ]);
 }
@@ -189,8 +207,13 @@ function packed(text: string): Uint8Array {
 }
 
 async function keyOf({ fields, files, scripts, date }: DebianPackage): Promise<string> {
-  const parts = [...files].map(async ([path, { from }]) => [path, 'path' in from ? await readFile(from.path) : Buffer.from(from.text)] as const);
-  const contents = (await Promise.all(parts)).map(([path, bytes]) => [path, inputKey({ bytes: bytes.toString('latin1') })]);
+  const parts = [...files].map(
+    async ([path, { from }]) => [path, 'path' in from ? await readFile(from.path) : Buffer.from(from.text)] as const,
+  );
+  const contents = (await Promise.all(parts)).map(([path, bytes]) => [
+    path,
+    inputKey({ bytes: bytes.toString('latin1') }),
+  ]);
   return inputKey({
     fields: JSON.stringify([...fields]),
     files: JSON.stringify(contents),

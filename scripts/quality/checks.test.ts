@@ -22,8 +22,10 @@ const broken: Readonly<Record<string, string>> = {
   'mesh/trust/timer.ts': 'export const later = (): unknown => setTimeout(() => undefined, 1);\n',
   'mesh/trust/disk.ts': "import { readFileSync } from 'node:fs';\n\nexport const read = readFileSync;\n",
   'mesh/trust/upward.ts': "import { read } from '#agent/any.ts';\n\nexport const up = read;\n",
-  'core/time/first.ts': "import { type Second } from './second.ts';\n\nexport interface First {\n  readonly second: Second;\n}\n",
-  'core/time/second.ts': "import { type First } from './first.ts';\n\nexport interface Second {\n  readonly first: First;\n}\n",
+  'core/time/first.ts':
+    "import { type Second } from './second.ts';\n\nexport interface First {\n  readonly second: Second;\n}\n",
+  'core/time/second.ts':
+    "import { type First } from './first.ts';\n\nexport interface Second {\n  readonly first: First;\n}\n",
   'mesh/trust/async.ts': 'export const f = async () => 1;\n',
   'agent/unfinished.ts': '// FIXME\ntry { f(); } catch {}\n',
   'agent/any.ts': 'export const read: any = 1;\n\nexport default read;\n',
@@ -31,7 +33,8 @@ const broken: Readonly<Record<string, string>> = {
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'robonet-checks-'));
-  for (const name of ['.oxlintrc.json', 'package.json', 'tsconfig.json', 'tsconfig.pure.json']) cpSync(join(root, name), join(folder, name));
+  for (const name of ['.oxlintrc.json', 'package.json', 'tsconfig.json', 'tsconfig.pure.json'])
+    cpSync(join(root, name), join(folder, name));
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   for (const [path, text] of Object.entries(broken)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -72,15 +75,23 @@ describe('the linter', () => {
     expect(reported(path)).toContain(message);
   });
 
-  test.each(['no-restricted-properties', 'no-restricted-globals', 'no-restricted-imports'])('applies %s in exactly the pure folders', (rule) => {
-    expect(probes.filter((path) => reported(path).includes(rule))).toEqual(probes.filter(isPure));
-    expect(probes.filter(isPure)).toContain('mesh/store/probe.ts');
-  });
+  test.each(['no-restricted-properties', 'no-restricted-globals', 'no-restricted-imports'])(
+    'applies %s in exactly the pure folders',
+    (rule) => {
+      expect(probes.filter((path) => reported(path).includes(rule))).toEqual(probes.filter(isPure));
+      expect(probes.filter(isPure)).toContain('mesh/store/probe.ts');
+    },
+  );
 });
 
 test('the linter says what to do instead', async () => {
   const output = (await outputOf('oxlint/bin/oxlint', [])).replace(/\s+/g, ' ');
-  for (const advice of ['Time is the argument `now`', 'Publish a deadline', 'Deciding code does no I/O', 'Imports only go down'])
+  for (const advice of [
+    'Time is the argument `now`',
+    'Publish a deadline',
+    'Deciding code does no I/O',
+    'Imports only go down',
+  ])
     expect(output).toContain(advice);
 });
 

@@ -16,15 +16,30 @@ export interface Check {
 /** All static checks, the slowest first. */
 export const checks: readonly Check[] = [
   { name: 'types', tool: 'typescript/bin/tsc', words: ['-p', 'tsconfig.source.json'], hint: 'types do not fit' },
-  { name: 'lint', tool: 'oxlint/bin/oxlint', words: ['--type-aware', '--deny-warnings'], hint: 'the messages say what to do instead' },
-  { name: 'dead code', tool: 'knip/bin/knip.js', words: ['--no-progress'], hint: 'remove what nothing uses, or stop exporting it' },
+  {
+    name: 'lint',
+    tool: 'oxlint/bin/oxlint',
+    words: ['--type-aware', '--deny-warnings'],
+    hint: 'the messages say what to do instead',
+  },
+  {
+    name: 'dead code',
+    tool: 'knip/bin/knip.js',
+    words: ['--no-progress'],
+    hint: 'remove what nothing uses, or stop exporting it',
+  },
   {
     name: 'pure types',
     tool: 'typescript/bin/tsc',
     words: ['-p', 'tsconfig.pure.json'],
     hint: 'a pure folder uses a clock, a timer, the console or another global of the host; take it as an input or return it as an output',
   },
-  { name: 'page types', tool: 'typescript/bin/tsc', words: ['-p', 'agent/features/ui/page'], hint: 'types of the browser code do not fit' },
+  {
+    name: 'page types',
+    tool: 'typescript/bin/tsc',
+    words: ['-p', 'agent/features/ui/page'],
+    hint: 'types of the browser code do not fit',
+  },
   { name: 'format', tool: 'oxfmt/bin/oxfmt', words: ['--check', '.'], hint: 'run: npm run check -- --fix' },
 ];
 

@@ -35,9 +35,13 @@ const RECAP_WIDTH = 300;
 export function failuresOfReport(report: unknown): readonly string[] {
   return listIn(report, 'testResults').flatMap((file) => {
     const tests = listIn(file, 'assertionResults').filter((test) => field(test, 'status') === 'failed');
-    const named = tests.map((test) => recap(`${shown(file, 'name')} > ${shown(test, 'fullName')}`, listIn(test, 'failureMessages').join('\n')));
+    const named = tests.map((test) =>
+      recap(`${shown(file, 'name')} > ${shown(test, 'fullName')}`, listIn(test, 'failureMessages').join('\n')),
+    );
     // A file that failed as a whole (an import, a set-up) has a message and no failed test.
-    return named.length === 0 && field(file, 'status') === 'failed' ? [recap(shown(file, 'name'), shown(file, 'message'))] : named;
+    return named.length === 0 && field(file, 'status') === 'failed'
+      ? [recap(shown(file, 'name'), shown(file, 'message'))]
+      : named;
   });
 }
 
@@ -51,7 +55,9 @@ function recap(name: string, message: string): string {
 }
 
 function field(value: unknown, name: string): unknown {
-  return typeof value === 'object' && value !== null ? new Map<string, unknown>(Object.entries(value)).get(name) : undefined;
+  return typeof value === 'object' && value !== null
+    ? new Map<string, unknown>(Object.entries(value)).get(name)
+    : undefined;
 }
 
 function listIn(value: unknown, name: string): readonly unknown[] {
@@ -66,11 +72,18 @@ function shown(value: unknown, name: string): string {
 
 /** The sum over parts. */
 export function sumOf(tallies: readonly Tally[]): Tally {
-  return tallies.reduce((sum, part) => ({ passed: sum.passed + part.passed, failed: sum.failed + part.failed, skipped: sum.skipped + part.skipped }), {
-    passed: 0,
-    failed: 0,
-    skipped: 0,
-  });
+  return tallies.reduce(
+    (sum, part) => ({
+      passed: sum.passed + part.passed,
+      failed: sum.failed + part.failed,
+      skipped: sum.skipped + part.skipped,
+    }),
+    {
+      passed: 0,
+      failed: 0,
+      skipped: 0,
+    },
+  );
 }
 
 /** The last line of `npm test`. */

@@ -35,7 +35,11 @@ const SEEDS_DEFAULT = 200;
 const COUNTED = ['certified', 'ran', 'vetoed', 'expired', 'voided'] as const;
 
 /** Run what the words ask for; the exit code. */
-export function runApprovalsWorld(words: readonly string[], print: (text: string) => void, say: (text: string) => void): number {
+export function runApprovalsWorld(
+  words: readonly string[],
+  print: (text: string) => void,
+  say: (text: string) => void,
+): number {
   const refuse = (why: string): number => {
     say(`sim: ${why}; npm run sim -- --world approvals --help lists the options`);
     return EXIT.usage;
@@ -59,8 +63,11 @@ export function runApprovalsWorld(words: readonly string[], print: (text: string
   }
   if (values.json) print(JSON.stringify({ traces, failures, sums }, null, 2));
   else {
-    for (const { seed, checker, text } of failures) print(`seed ${seed}, ${checker}: ${text}\n  npm run sim -- --world approvals --seed ${seed} --twice`);
-    print(`${COUNTED.map((name) => `${sums[name]} ${name}`).join(', ')}\n\n${traces} traces, ${failures.length} in which something did not hold`);
+    for (const { seed, checker, text } of failures)
+      print(`seed ${seed}, ${checker}: ${text}\n  npm run sim -- --world approvals --seed ${seed} --twice`);
+    print(
+      `${COUNTED.map((name) => `${sums[name]} ${name}`).join(', ')}\n\n${traces} traces, ${failures.length} in which something did not hold`,
+    );
   }
   return failures.length === 0 ? EXIT.ok : EXIT.failed;
 }
@@ -68,5 +75,7 @@ export function runApprovalsWorld(words: readonly string[], print: (text: string
 function trace(seed: number, twice: boolean): ApprovalsResult {
   const run = (): ApprovalsResult => runApprovalsTrace(new KeyRegistry().port(), seed, STEPS);
   const result = run();
-  return !twice || isDeepStrictEqual(result, run()) ? result : { ...result, violations: [{ checker: 'reproducible', what: 'the second run was another one' }] };
+  return !twice || isDeepStrictEqual(result, run())
+    ? result
+    : { ...result, violations: [{ checker: 'reproducible', what: 'the second run was another one' }] };
 }

@@ -98,9 +98,15 @@ function run(wish: Wish): number {
     const result = runConsensusTrace(options);
     add(sums, result);
     if (wish.twice && runConsensusTrace(options).hash !== result.hash)
-      sums.failures.push({ class: options.class, seed: options.seed, checker: 'reproducible', text: 'the second run was another one' });
+      sums.failures.push({
+        class: options.class,
+        seed: options.seed,
+        checker: 'reproducible',
+        text: 'the second run was another one',
+      });
     if (wish.json) continue;
-    if (wish.verbose) for (const line of [`seed ${options.seed}: ${JSON.stringify(options)}`, ...result.story]) print(line);
+    if (wish.verbose)
+      for (const line of [`seed ${options.seed}: ${JSON.stringify(options)}`, ...result.story]) print(line);
     const [first] = result.violations;
     if (first === undefined) continue;
     print(`seed ${options.seed}, ${(first.at / 1_000).toFixed(3)} s, ${first.checker}: ${first.text}`);
@@ -126,7 +132,8 @@ function add(sums: Sums, { options, violations, counts, faults, virtualMs, settl
   for (const [name, by] of Object.entries(counts)) more(name, by);
   for (const [name, by] of Object.entries(faults)) more(`fault: ${name}`, by);
   const [first] = violations;
-  if (first !== undefined) sums.failures.push({ class: options.class, seed: options.seed, checker: first.checker, text: first.text });
+  if (first !== undefined)
+    sums.failures.push({ class: options.class, seed: options.seed, checker: first.checker, text: first.text });
 }
 
 function table({ classes }: Sums): readonly string[] {
@@ -141,7 +148,8 @@ function table({ classes }: Sums): readonly string[] {
 }
 
 function readSums(wish: Wish): Sums {
-  if (wish.checkpoint === undefined || !existsSync(wish.checkpoint)) return { next: wish.from, failures: [], classes: {} };
+  if (wish.checkpoint === undefined || !existsSync(wish.checkpoint))
+    return { next: wish.from, failures: [], classes: {} };
   const sums = JSON.parse(readFileSync(wish.checkpoint, 'utf8')) as Sums;
   say(`sim: goes on at seed ${sums.next}`);
   return sums;

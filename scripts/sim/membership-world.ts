@@ -26,11 +26,17 @@ export function runMembershipWorld(
   else {
     print(`${measured.nodes} members, seed ${measured.seed}`);
     print(`  links per member: ${measured.linksMean.toFixed(1)}, at most ${measured.linksMax}`);
-    print(`  messages per member and second: ${measured.idlePerSecond.toFixed(2)} idle, ${measured.failingPerSecond.toFixed(2)} while 1 % fail in each minute`);
+    print(
+      `  messages per member and second: ${measured.idlePerSecond.toFixed(2)} idle, ${measured.failingPerSecond.toFixed(2)} while 1 % fail in each minute`,
+    );
     for (const { event, firstMs, allMs } of measured.spreads)
-      print(`  ${event}: the first knows after ${firstMs.toFixed(0)} ms, all ${allMs === null ? 'did not in time' : `after ${allMs.toFixed(0)} ms`}`);
+      print(
+        `  ${event}: the first knows after ${firstMs.toFixed(0)} ms, all ${allMs === null ? 'did not in time' : `after ${allMs.toFixed(0)} ms`}`,
+      );
     print(`  members suspected that were there: ${measured.falseSuspicions}`);
-    print(`  heap per member: ${(measured.heapBytesPerNode / 1_024).toFixed(1)} KiB; ${measured.speed.toFixed(1)} times real time while idle`);
+    print(
+      `  heap per member: ${(measured.heapBytesPerNode / 1_024).toFixed(1)} KiB; ${measured.speed.toFixed(1)} times real time while idle`,
+    );
   }
   return holds ? EXIT.ok : EXIT.failed;
 }

@@ -11,7 +11,11 @@ export interface StoryWish {
 }
 
 /** The exit code. */
-export function tellStory({ story, seed, verbose }: StoryWish, print: (text: string) => void, say: (text: string) => void): number {
+export function tellStory(
+  { story, seed, verbose }: StoryWish,
+  print: (text: string) => void,
+  say: (text: string) => void,
+): number {
   const { told, hash, failure } = play({ file: story, text: readFileSync(story, 'utf8') }, { seed, events: verbose });
   for (const line of told) print(line);
   if (failure === null) {

@@ -33,7 +33,11 @@ interface Volume {
 /** Call it after the scan, which would provision these hosts too. */
 export async function startSurroundings(lab: Lab): Promise<Surroundings> {
   const phone = await lab.addHost({ name: 'phone', base: await appsTree() });
-  const nas = await lab.addHost({ name: 'nas', kind: 'full', programs: { 'docker-registry': '/usr/bin/docker-registry' } });
+  const nas = await lab.addHost({
+    name: 'nas',
+    kind: 'full',
+    programs: { 'docker-registry': '/usr/bin/docker-registry' },
+  });
   const [registry, images] = await Promise.all([startRegistry(nas), debianImages()]);
   await registry.push(await readFile(images.miniflux), 'miniflux/miniflux:latest');
   await registry.push(await readFile(images.postgres), 'library/postgres:17-alpine');
@@ -59,13 +63,22 @@ export function missingForFailover(): string | undefined {
 /** Returns the Pi that is off. */
 export async function cutPowerOfApp(laptop: Host, pis: readonly Host[], { phone, nas }: Surroundings): Promise<Host> {
   const writtenAt = performance.now();
-  const { value: holder, elapsedMs } = await waitFor('a standby has the record', { withinMs: 180_000, everyMs: 1_000 }, async () => {
-    const waitedMs = Math.min(performance.now() - writtenAt, STANDBY_AGE_MS_MAX);
-    const [volume] = (await robonetOk<{ volumes: readonly Volume[] }>(laptop, ['volume', 'show', 'feeds'])).volumes;
-    const isCopied = volume !== undefined && volume.copies.length > 0 && volume.copies.every(({ ageMs }) => (ageMs ?? Infinity) < waitedMs);
-    return isCopied && pis.find(({ name }) => name === volume.holder);
-  });
-  note(`Replication is asynchronous: after ${seconds(elapsedMs)}, another Pi has the record. The registry and ${holder.name} now lose power.`);
+  const { value: holder, elapsedMs } = await waitFor(
+    'a standby has the record',
+    { withinMs: 180_000, everyMs: 1_000 },
+    async () => {
+      const waitedMs = Math.min(performance.now() - writtenAt, STANDBY_AGE_MS_MAX);
+      const [volume] = (await robonetOk<{ volumes: readonly Volume[] }>(laptop, ['volume', 'show', 'feeds'])).volumes;
+      const isCopied =
+        volume !== undefined &&
+        volume.copies.length > 0 &&
+        volume.copies.every(({ ageMs }) => (ageMs ?? Infinity) < waitedMs);
+      return isCopied && pis.find(({ name }) => name === volume.holder);
+    },
+  );
+  note(
+    `Replication is asynchronous: after ${seconds(elapsedMs)}, another Pi has the record. The registry and ${holder.name} now lose power.`,
+  );
   await nas.powerCut();
   const cutAt = performance.now();
   await holder.powerCut();
@@ -76,7 +89,9 @@ export async function cutPowerOfApp(laptop: Host, pis: readonly Host[], { phone,
 }
 
 async function served(phone: Host): Promise<void> {
-  await waitFor('feeds.local answers', { withinMs: 180_000, everyMs: 250 }, () => phone.check([...CURL, '--max-time', '2']));
+  await waitFor('feeds.local answers', { withinMs: 180_000, everyMs: 250 }, () =>
+    phone.check([...CURL, '--max-time', '2']),
+  );
 }
 
 function seconds(ms: number): string {

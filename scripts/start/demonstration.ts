@@ -16,7 +16,12 @@ import { note, perform, show, step, strong } from './screen.ts';
 const PATIENCE = { withinMs: 120_000, everyMs: 500 };
 
 const { values } = parseArgs({
-  options: { keep: { type: 'boolean', default: false }, choose: { type: 'boolean', default: false }, socket: { type: 'string' }, port: { type: 'string' } },
+  options: {
+    keep: { type: 'boolean', default: false },
+    choose: { type: 'boolean', default: false },
+    socket: { type: 'string' },
+    port: { type: 'string' },
+  },
 });
 let isInShell = false;
 // In the shell Ctrl-C belongs to what runs there. Anywhere else it ends the demonstration, and the namespace with it.
@@ -35,7 +40,15 @@ async function demonstrate(): Promise<void> {
 
   step(3, 'Creating a mesh and provisioning the Pis');
   await show(laptop, 'sudo', 'robonet', 'init', 'home');
-  await show(laptop, 'provision', '--scan', '--user', USER, '--accept-new', ...(values.choose && process.stdin.isTTY ? [] : ['--yes']));
+  await show(
+    laptop,
+    'provision',
+    '--scan',
+    '--user',
+    USER,
+    '--accept-new',
+    ...(values.choose && process.stdin.isTTY ? [] : ['--yes']),
+  );
   const members = pis.filter((host) => host.has('/usr/local/bin/robonet'));
   const [pi] = members;
   const surroundings = members.length >= 3 ? startSurroundings(lab) : undefined;
@@ -49,16 +62,25 @@ async function demonstrate(): Promise<void> {
     await switchOff(laptop, pi);
   } else note('The app and the power cuts need three Pis, so they are left out.');
 
-  process.stdout.write(`\n${strong('Done.')} ${values.keep ? '' : 'To explore this mesh from a shell: npm start -- --keep'}\n`);
+  process.stdout.write(
+    `\n${strong('Done.')} ${values.keep ? '' : 'To explore this mesh from a shell: npm start -- --keep'}\n`,
+  );
   if (!values.keep) return;
   if (!laptop.isOn) await laptop.powerOn().then(() => enableControllers(laptop));
-  for (const host of pis) host.followReboots(() => enableControllers(host)).catch((error: unknown) => note(`${host.name} did not boot: ${String(error)}`));
+  for (const host of pis)
+    host
+      .followReboots(() => enableControllers(host))
+      .catch((error: unknown) => note(`${host.name} did not boot: ${String(error)}`));
   if (values.socket !== undefined && values.port !== undefined) await offerPage(laptop, values.socket, values.port);
   await keep(laptop);
 }
 
 async function offerPage(laptop: Host, socket: string, port: string): Promise<void> {
-  await waitFor("the laptop's agent answers", { withinMs: 120_000, everyMs: 500 }, async () => (await statusOf(laptop)).state === 'member');
+  await waitFor(
+    "the laptop's agent answers",
+    { withinMs: 120_000, everyMs: 500 },
+    async () => (await statusOf(laptop)).state === 'member',
+  );
   const { url } = await serveUi(laptop, USER, socket);
   url.port = port;
   process.stdout.write(`\nThe laptop runs \`robonet ui\`. Open it in your browser:\n\n  ${strong(url.href)}\n\n`);
@@ -67,7 +89,11 @@ async function offerPage(laptop: Host, socket: string, port: string): Promise<vo
 
 async function copyFile(pi: Host, laptop: Host): Promise<void> {
   step(5, 'Copying 50 MB from a Pi');
-  const checksum = await pi.check(['sh', '-c', 'cd /srv && head -c 50000000 /dev/urandom > video.bin && chmod 644 video.bin && sha256sum video.bin']);
+  const checksum = await pi.check([
+    'sh',
+    '-c',
+    'cd /srv && head -c 50000000 /dev/urandom > video.bin && chmod 644 video.bin && sha256sum video.bin',
+  ]);
   await laptop.writeFile(`/home/${USER}/video.sha256`, checksum);
   await show(laptop, 'robonet', 'file', 'get', `${pi.name}:/srv/video.bin`);
   await show(laptop, 'sha256sum', '--check', 'video.sha256');
@@ -80,7 +106,10 @@ async function runApp(laptop: Host, pis: readonly Host[], surroundings: Surround
 
   step(7, "Cutting the power of the app's node, with the registry off");
   const missing = missingForFailover();
-  if (missing !== undefined) return note(`Left out: this computer's kernel offers no ${missing}, so the Pis cannot keep copies of the app's volume.`);
+  if (missing !== undefined)
+    return note(
+      `Left out: this computer's kernel offers no ${missing}, so the Pis cannot keep copies of the app's volume.`,
+    );
   const pi = await cutPowerOfApp(laptop, pis, surroundings);
   await pi.powerOn().then(() => enableControllers(pi));
   for (const host of [laptop, pi])
@@ -104,7 +133,10 @@ async function switchOff(laptop: Host, pi: Host): Promise<void> {
   await laptop.powerCut();
   await waitFor('a Pi leads and sees the laptop offline', PATIENCE, async () => {
     const { mesh, nodes } = await statusOf(pi);
-    return (mesh?.leader ?? laptop.name) !== laptop.name && nodes.some(({ name, liveness }) => name === laptop.name && liveness === 'down');
+    return (
+      (mesh?.leader ?? laptop.name) !== laptop.name &&
+      nodes.some(({ name, liveness }) => name === laptop.name && liveness === 'down')
+    );
   });
   await show(pi, 'robonet', 'kv', 'put', 'garden/pump', 'on');
   // `status` exits with 1 while a node is offline.
@@ -114,7 +146,9 @@ async function switchOff(laptop: Host, pi: Host): Promise<void> {
 /** Leaves the LAN up: a shell on the laptop, or without a terminal until a signal comes. */
 async function keep(laptop: Host): Promise<void> {
   if (process.stdin.isTTY) {
-    process.stdout.write(`\nThis is a shell on the laptop. The LAN stays up until you leave it (exit, or Ctrl-D). To log in to a Pi: ssh pi-attic.local\n`);
+    process.stdout.write(
+      `\nThis is a shell on the laptop. The LAN stays up until you leave it (exit, or Ctrl-D). To log in to a Pi: ssh pi-attic.local\n`,
+    );
     isInShell = true;
     await perform(laptop, ['bash', '-i'], { isSilent: true });
     isInShell = false;

@@ -10,7 +10,9 @@ import { relay } from '#test/lan/lab/port-forward.ts';
 export async function forwardPage(): Promise<{ readonly flags: readonly string[]; close(): void }> {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-page-'));
   const path = join(folder, 'socket');
-  const server = await relay({ host: '127.0.0.1', port: UI_PORT }, { path }).catch(() => relay({ host: '127.0.0.1', port: 0 }, { path }));
+  const server = await relay({ host: '127.0.0.1', port: UI_PORT }, { path }).catch(() =>
+    relay({ host: '127.0.0.1', port: 0 }, { path }),
+  );
   return {
     flags: ['--socket', path, '--port', String((server.address() as AddressInfo).port)],
     close: () => {

@@ -8,7 +8,13 @@ export const USER = 'admin';
 
 /** Starts a laptop, four Pis that have Podman and btrfs but no roboNet, a node of another mesh, and a host whose SSH port is filtered. */
 export async function startHosts(lab: Lab): Promise<{ readonly laptop: Host; readonly pis: readonly Host[] }> {
-  const laptop = await lab.addHost({ name: 'laptop', kind: 'booted', maker: 'dell', ownsKey: USER, programs: laptopPrograms() });
+  const laptop = await lab.addHost({
+    name: 'laptop',
+    kind: 'booted',
+    maker: 'dell',
+    ownsKey: USER,
+    programs: laptopPrograms(),
+  });
   const pis = await lab.addHosts([
     { name: 'pi-kitchen', kind: 'full', maker: 'raspberry-pi-4' },
     { name: 'pi-attic', kind: 'full', maker: 'raspberry-pi-5' },

@@ -20,9 +20,16 @@ export function note(text: string): void {
 }
 
 /** Shows a command as typed on a host's prompt and runs it there on this very terminal; resolves with its exit code. */
-export async function perform(host: Host, argv: readonly string[], options: { readonly isSilent?: boolean } = {}): Promise<number> {
-  if (options.isSilent !== true) process.stdout.write(`${strong(`${USER}@${host.name}$`)} ${argv.map(shown).join(' ')}\n`);
-  const [program = '', ...rest] = await host.commandInside(['sh', '-c', 'cd && exec "$@"', 'sh', ...argv], { user: USER });
+export async function perform(
+  host: Host,
+  argv: readonly string[],
+  options: { readonly isSilent?: boolean } = {},
+): Promise<number> {
+  if (options.isSilent !== true)
+    process.stdout.write(`${strong(`${USER}@${host.name}$`)} ${argv.map(shown).join(' ')}\n`);
+  const [program = '', ...rest] = await host.commandInside(['sh', '-c', 'cd && exec "$@"', 'sh', ...argv], {
+    user: USER,
+  });
   const env = {
     ...(await host.environment(USER)),
     TERM: process.env['TERM'] ?? 'dumb',

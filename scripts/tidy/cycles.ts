@@ -12,7 +12,9 @@ export function checkCycles(tree: SourceTree): Finding {
   const visit = (path: string, trail: readonly string[]): void => {
     const start = trail.indexOf(path);
     if (start !== -1) {
-      problems.push(`import cycle: ${[...trail.slice(start), path].join(' → ')}; move what both need into a file below them`);
+      problems.push(
+        `import cycle: ${[...trail.slice(start), path].join(' → ')}; move what both need into a file below them`,
+      );
       return;
     }
     if (done.has(path)) return;

@@ -8,15 +8,19 @@ import { type Finding, type SourceTree, isTest, look } from '#scripts/tidy/sourc
 export function checkLinks(tree: SourceTree, exists: (path: string) => boolean): Finding {
   const documents = new Map([...tree].filter(([path]) => path.endsWith('.md')));
   return look(documents, (path, text) => {
-    const prose = text.replace(/```[\s\S]*?```/g, (block) => block.replace(/[^\n]/g, ' ')).replace(/`[^`\n]*`/g, (span) => ' '.repeat(span.length));
+    const prose = text
+      .replace(/```[\s\S]*?```/g, (block) => block.replace(/[^\n]/g, ' '))
+      .replace(/`[^`\n]*`/g, (span) => ' '.repeat(span.length));
     return [...prose.matchAll(/\]\(([^)\s]+)\)/g)].flatMap((match) => {
       const link = match[1] ?? '';
       if (/^(https?:|mailto:)/.test(link)) return [];
       const [file = '', anchor] = link.split('#');
       const target = file === '' ? path : joined(path, file);
-      if (!tree.has(target) && !exists(target)) return [`${path}:${lineAt(text, match.index)}: the link ${link} leads to no file`];
+      if (!tree.has(target) && !exists(target))
+        return [`${path}:${lineAt(text, match.index)}: the link ${link} leads to no file`];
       const linked = tree.get(target);
-      if (anchor === undefined || linked === undefined || !target.endsWith('.md') || anchorsOf(linked).has(anchor)) return [];
+      if (anchor === undefined || linked === undefined || !target.endsWith('.md') || anchorsOf(linked).has(anchor))
+        return [];
       return [`${path}:${lineAt(text, match.index)}: ${target} has no heading #${anchor}`];
     });
   });
@@ -29,11 +33,21 @@ export function checkLinks(tree: SourceTree, exists: (path: string) => boolean):
 export function checkRules(tree: SourceTree): Finding {
   const written = [...tree].filter(([path]) => isTest(path) && path.endsWith('.test.ts'));
   const vectors = [...tree]
-    .filter(([path]) => path.startsWith('test/vectors/') && path.endsWith('.json') && written.some(([, text]) => text.includes(path)))
-    .flatMap(([path, text]) => [...text.matchAll(/"rule":\s*"([^"]+)"/g)].map((match) => [path, match[1] ?? ''] as const));
-  const titles = [...written.flatMap(([path, text]) => titlesOf(text).map((title) => [path, title] as const)), ...vectors];
+    .filter(
+      ([path]) =>
+        path.startsWith('test/vectors/') && path.endsWith('.json') && written.some(([, text]) => text.includes(path)),
+    )
+    .flatMap(([path, text]) =>
+      [...text.matchAll(/"rule":\s*"([^"]+)"/g)].map((match) => [path, match[1] ?? ''] as const),
+    );
+  const titles = [
+    ...written.flatMap(([path, text]) => titlesOf(text).map((title) => [path, title] as const)),
+    ...vectors,
+  ];
   const named = titles.map(([, title]) => title).join('\n');
-  const pages = new Map([...tree].filter(([path]) => path.startsWith('docs/internals/protocols/') && path.endsWith('.md')));
+  const pages = new Map(
+    [...tree].filter(([path]) => path.startsWith('docs/internals/protocols/') && path.endsWith('.md')),
+  );
   const home = new Map<string, string>();
   const finding = look(pages, (path, text) =>
     rulesOf(text).flatMap((rule) => {
@@ -41,7 +55,9 @@ export function checkRules(tree: SourceTree): Finding {
       home.set(rule, path);
       return [
         ...(other === undefined ? [] : [`${path}: ${rule} is a rule of ${other} already; give it a number of its own`]),
-        ...(new RegExp(`\\b${rule}\\b(?!\\.)`).test(named) ? [] : [`${path}: no test names the rule ${rule}; put it in the name of the test that proves it`]),
+        ...(new RegExp(`\\b${rule}\\b(?!\\.)`).test(named)
+          ? []
+          : [`${path}: no test names the rule ${rule}; put it in the name of the test that proves it`]),
       ];
     }),
   );
@@ -56,13 +72,16 @@ export function checkRules(tree: SourceTree): Finding {
 
 /** Titles of the tests and groups in a test file. */
 export function titlesOf(text: string): readonly string[] {
-  const calls = /\b(?:test|it|describe)(?:\.\w+)?(?:\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\))?\(\s*(['"`])((?:\\.|(?!\1)[\s\S])*?)\1/g;
+  const calls =
+    /\b(?:test|it|describe)(?:\.\w+)?(?:\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\))?\(\s*(['"`])((?:\\.|(?!\1)[\s\S])*?)\1/g;
   return [...text.matchAll(calls)].map((match) => match[2] ?? '');
 }
 
 /** The rules that a page defines: a bold or plain number at the start of a line, a list item or a table row. */
 export function rulesOf(page: string): readonly string[] {
-  return [...page.matchAll(/^\s*(?:[-*]\s+|\|\s*|\d+\.\s+)?(?:\*\*|`)?([A-Z]{1,4}-\d+[a-z]?)(?:\*\*|`)?[\s.:|–—-]/gm)].map((match) => match[1] ?? '');
+  return [
+    ...page.matchAll(/^\s*(?:[-*]\s+|\|\s*|\d+\.\s+)?(?:\*\*|`)?([A-Z]{1,4}-\d+[a-z]?)(?:\*\*|`)?[\s.:|–—-]/gm),
+  ].map((match) => match[1] ?? '');
 }
 
 /** Every constant exported by a `limits.ts` that docs/reference/limits.md does not name. */

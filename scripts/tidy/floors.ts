@@ -36,7 +36,16 @@ const machines = [
   'mesh/store',
   'mesh/federation',
 ];
-const mesh = [...handshake, ...machines, 'mesh/ledger', 'mesh/session', 'mesh/node', 'mesh/border', 'mesh/transport', 'mesh/driver'];
+const mesh = [
+  ...handshake,
+  ...machines,
+  'mesh/ledger',
+  'mesh/session',
+  'mesh/node',
+  'mesh/border',
+  'mesh/transport',
+  'mesh/driver',
+];
 const everything = ['core', 'mesh', 'provisioner', 'agent', 'scripts', 'bench', 'test', 'hw-profiles', 'images'];
 
 /** All floors; the longest matching folder counts. */
@@ -67,9 +76,17 @@ export function checkFloors(tree: SourceTree, table: readonly Floor[] = floors):
   const sources = new Map([...typescriptOf(tree)].filter(([path]) => !isTest(path) && path.includes('/')));
   return look(sources, (path, text) => {
     const floor = floorOf(path, table);
-    if (floor === undefined) return [`${path}: this folder is on no floor; add it to the table in scripts/tidy/floors.ts and docs/internals/architecture.md`];
+    if (floor === undefined)
+      return [
+        `${path}: this folder is on no floor; add it to the table in scripts/tidy/floors.ts and docs/internals/architecture.md`,
+      ];
     return importsOf(path, text).flatMap(({ target }) => {
-      if (target === undefined || isInside(target, floor.folder) || floor.below.some((folder) => isInside(target, folder))) return [];
+      if (
+        target === undefined ||
+        isInside(target, floor.folder) ||
+        floor.below.some((folder) => isInside(target, folder))
+      )
+        return [];
       return [`${path} → ${target}: ${floor.folder} may import only ${floor.below.join(', ')}`];
     });
   });

@@ -5,13 +5,18 @@ import { type Finding, type SourceTree, isTest, typescriptOf } from './source-tr
 
 /** Compares siblings: each subfolder with everything in it, and a folder's own files as one more sibling. */
 export function checkFolderCycles(tree: SourceTree): Finding {
-  const sources = new Map([...typescriptOf(tree)].filter(([path]) => /^(core|mesh|provisioner|agent)\//.test(path) && !isTest(path)));
+  const sources = new Map(
+    [...typescriptOf(tree)].filter(([path]) => /^(core|mesh|provisioner|agent)\//.test(path) && !isTest(path)),
+  );
   const edges = new Map<string, Map<string, string>>();
   for (const [path, targets] of importGraph(sources))
     for (const target of targets) {
       if (dirname(path) === dirname(target)) continue;
       const from = siblingOf(path, target);
-      edges.set(from, (edges.get(from) ?? new Map<string, string>()).set(siblingOf(target, path), `${path} → ${target}`));
+      edges.set(
+        from,
+        (edges.get(from) ?? new Map<string, string>()).set(siblingOf(target, path), `${path} → ${target}`),
+      );
     }
   const done = new Set<string>();
   const problems: string[] = [];

@@ -29,7 +29,10 @@ export function importsOf(path: string, text: string): readonly ImportLink[] {
 /** Every file's links to other files of ours that exist in the tree. */
 export function importGraph(files: SourceTree): ReadonlyMap<string, readonly string[]> {
   return new Map(
-    [...files].map(([path, text]) => [path, importsOf(path, text).flatMap(({ target }) => (target !== undefined && files.has(target) ? [target] : []))]),
+    [...files].map(([path, text]) => [
+      path,
+      importsOf(path, text).flatMap(({ target }) => (target !== undefined && files.has(target) ? [target] : [])),
+    ]),
   );
 }
 

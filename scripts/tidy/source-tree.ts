@@ -16,7 +16,8 @@ export interface Finding {
 }
 
 const skippedFolders: ReadonlySet<string> = new Set(['node_modules', 'dist', 'build', 'coverage', '.git', '.cache']);
-const textEndings = /(\.(ts|mts|mjs|js|json|md|yaml|yml|txt|sh|service|mk)|(^|\/)(\.npmrc|\.gitignore|Dockerfile[^/]*|run|LICENSE))$/;
+const textEndings =
+  /(\.(ts|mts|mjs|js|json|md|yaml|yml|txt|sh|service|mk)|(^|\/)(\.npmrc|\.gitignore|Dockerfile[^/]*|run|LICENSE))$/;
 
 /** Read every text file below `root`. */
 export function readTree(root: string): SourceTree {

@@ -7,10 +7,16 @@ import { type Finding, type SourceTree, look } from '#scripts/tidy/source-tree.t
 
 // Written in parts, since this file is looked at too.
 const traces: readonly { readonly name: string; readonly pattern: RegExp }[] = [
-  { name: 'a registry host', pattern: new RegExp(['registry', '\\.(npmjs|yarnpkg)|', 'npm', 'js\\.org/', '|_authTo', 'ken'].join(''), 'g') },
+  {
+    name: 'a registry host',
+    pattern: new RegExp(['registry', '\\.(npmjs|yarnpkg)|', 'npm', 'js\\.org/', '|_authTo', 'ken'].join(''), 'g'),
+  },
   {
     name: 'a path of one machine',
-    pattern: new RegExp(['/wo', 'rk/(main|shared)|/tmp/', 'team\\b|/home/(?!pi\\b|admin\\b|user\\b|robonet\\b|USER\\b)[a-z]+/'].join(''), 'g'),
+    pattern: new RegExp(
+      ['/wo', 'rk/(main|shared)|/tmp/', 'team\\b|/home/(?!pi\\b|admin\\b|user\\b|robonet\\b|USER\\b)[a-z]+/'].join(''),
+      'g',
+    ),
   },
   { name: 'a mark of a merge', pattern: /^(?:<{7}|>{7}) .*$/gm },
 ];
@@ -19,7 +25,9 @@ const traces: readonly { readonly name: string; readonly pattern: RegExp }[] = [
 export function checkTraces(tree: SourceTree): Finding {
   return look(tree, (path, text) =>
     traces.flatMap(({ name, pattern }) =>
-      [...text.matchAll(pattern)].map((match) => `${path}:${lineAt(text, match.index)}: ${name} (${match[0]}); it means nothing elsewhere`),
+      [...text.matchAll(pattern)].map(
+        (match) => `${path}:${lineAt(text, match.index)}: ${name} (${match[0]}); it means nothing elsewhere`,
+      ),
     ),
   );
 }
@@ -34,7 +42,10 @@ export function checkLockfile(tree: SourceTree): Finding {
   const lock: unknown = JSON.parse(text);
   const packages = entriesOf(valueOf(lock, 'packages'));
   const unpinned = packages
-    .filter(([path, entry]) => path !== '' && valueOf(entry, 'integrity') === undefined && valueOf(entry, 'optional') !== true)
+    .filter(
+      ([path, entry]) =>
+        path !== '' && valueOf(entry, 'integrity') === undefined && valueOf(entry, 'optional') !== true,
+    )
     .map(([path]) => `package-lock.json: ${path} has no hash`);
   const loose = ['dependencies', 'devDependencies', 'optionalDependencies']
     .flatMap((kind) => entriesOf(valueOf(packages.find(([path]) => path === '')?.[1], kind)))

@@ -16,7 +16,8 @@ describe('purity', () => {
 
   test('comments, strings, local variables and shells are left alone', () => {
     const files = tree({
-      'mesh/trust/score.ts': "// await Date.now\nexport const text = 'await Promise';\nexport function f() {\n  let x = 1;\n  return x;\n}",
+      'mesh/trust/score.ts':
+        "// await Date.now\nexport const text = 'await Promise';\nexport function f() {\n  let x = 1;\n  return x;\n}",
       'core/node/clock.ts': 'export const now = async () => Date.now();',
       'mesh/trust/score.test.ts': 'const x = await Promise.resolve(Date.now());',
     });

@@ -20,12 +20,20 @@ export function isPure(path: string): boolean {
 export const impureWords: readonly BannedWord[] = [
   { name: 'Promise', pattern: /\bPromise\b/g, instead: 'return an effect; the driver waits for it' },
   { name: 'new Date', pattern: /\bnew\s+Date\b/g, instead: 'time is the argument `now`' },
-  { name: 'top-level let', pattern: /^(?:export\s+)?(?:let|var)\b/gm, instead: 'state belongs to a machine, not to a module' },
+  {
+    name: 'top-level let',
+    pattern: /^(?:export\s+)?(?:let|var)\b/gm,
+    instead: 'state belongs to a machine, not to a module',
+  },
 ];
 
 /** What no code of ours contains. */
 export const bannedWords: readonly BannedWord[] = [
-  { name: 'barrel', pattern: /\bexport\s+(?:type\s+)?(?:\*|\{[^}]*\})\s*(?:as\s+\w+\s+)?from\b/g, instead: 'import the file that defines the thing' },
+  {
+    name: 'barrel',
+    pattern: /\bexport\s+(?:type\s+)?(?:\*|\{[^}]*\})\s*(?:as\s+\w+\s+)?from\b/g,
+    instead: 'import the file that defines the thing',
+  },
 ];
 
 /** Every impure word in deciding code. */
@@ -40,5 +48,9 @@ export function checkConstructs(tree: SourceTree): Finding {
 
 function occurrences(path: string, text: string, words: readonly BannedWord[]): readonly string[] {
   const code = codeOnly(text);
-  return words.flatMap((word) => [...code.matchAll(word.pattern)].map((match) => `${path}:${lineAt(text, match.index)}: ${word.name}; ${word.instead}`));
+  return words.flatMap((word) =>
+    [...code.matchAll(word.pattern)].map(
+      (match) => `${path}:${lineAt(text, match.index)}: ${word.name}; ${word.instead}`,
+    ),
+  );
 }

@@ -14,7 +14,8 @@ export function absentOptionalPackages(packages) {
   const absent = [];
   for (const [path, entry] of Object.entries(packages)) {
     for (const [name, version] of Object.entries(entry.optionalDependencies ?? {})) {
-      if (path !== '' && !isResolvable(packages, path, name)) absent.push({ path: `node_modules/${name}`, name, version, dev: entry.dev === true });
+      if (path !== '' && !isResolvable(packages, path, name))
+        absent.push({ path: `node_modules/${name}`, name, version, dev: entry.dev === true });
     }
   }
   return absent;
@@ -27,7 +28,8 @@ export function foreignEntry({ name, version, dev }) {
   const cpu = processors.filter((processor) => words.includes(processor));
   const isMusl = words.some((word) => word.startsWith('musl'));
   const isSupported = os.includes('linux') && (cpu.includes('x64') || cpu.includes('arm64')) && !isMusl;
-  if (os.length !== 1 || cpu.length !== 1 || isSupported) throw new Error(`${name} is not plainly for a system we do not support; nothing was written`);
+  if (os.length !== 1 || cpu.length !== 1 || isSupported)
+    throw new Error(`${name} is not plainly for a system we do not support; nothing was written`);
   return { version, cpu, ...(dev ? { dev } : {}), ...(isMusl ? { libc: ['musl'] } : {}), optional: true, os };
 }
 

@@ -15,10 +15,13 @@ export const LLAMA_CPP = 'llama.cpp=*=cpu*';
  * The virtual LAN has no internet, so the first call must happen outside it.
  */
 export function condaProgram(spec: string, program: string): string {
-  if (!/^\w[\w.-]*(=[\w.*]+){0,2}$/.test(spec)) throw new Error(`"${spec}" is not NAME, NAME=VERSION or NAME=VERSION=BUILD`);
+  if (!/^\w[\w.-]*(=[\w.*]+){0,2}$/.test(spec))
+    throw new Error(`"${spec}" is not NAME, NAME=VERSION or NAME=VERSION=BUILD`);
   const prefix = join(cacheFolder(), 'conda', spec.replaceAll(/[=*]+/g, '-').replace(/-$/, ''));
   mkdirSync(dirname(prefix), { recursive: true });
-  const { status } = spawnSync('flock', [`${prefix}.lock`, 'sh', '-c', INSTALL, 'sh', prefix, spec], { stdio: ['ignore', 2, 2] });
+  const { status } = spawnSync('flock', [`${prefix}.lock`, 'sh', '-c', INSTALL, 'sh', prefix, spec], {
+    stdio: ['ignore', 2, 2],
+  });
   if (status === COMMAND_NOT_FOUND) throw new Error(`${spec} comes from conda-forge: install micromamba and try again`);
   if (status !== 0) throw new Error(`micromamba could not install ${spec}; its messages are above`);
   const path = join(prefix, 'bin', program);

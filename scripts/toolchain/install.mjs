@@ -15,13 +15,19 @@ const policyPath = '/usr/sbin/policy-rc.d';
 export function installDebianPackages(entries, say) {
   const environment = { ...process.env, DEBIAN_FRONTEND: 'noninteractive', LC_ALL: 'C.UTF-8' };
   const apt = (...words) =>
-    spawnSync('apt-get', ['-o', 'DPkg::Lock::Timeout=300', '-o', 'Acquire::Retries=3', '-q', ...words], { stdio: ['ignore', 2, 2], env: environment })
-      .status === 0;
+    spawnSync('apt-get', ['-o', 'DPkg::Lock::Timeout=300', '-o', 'Acquire::Retries=3', '-q', ...words], {
+      stdio: ['ignore', 2, 2],
+      env: environment,
+    }).status === 0;
   say('apt-get update');
-  if (!retried(() => apt('update'))) return 'apt-get update failed (its messages are above); check the network and /etc/apt/sources.list';
+  if (!retried(() => apt('update')))
+    return 'apt-get update failed (its messages are above); check the network and /etc/apt/sources.list';
   const names = entries.map((entry) => (entry.or && !isKnown(entry.package) ? entry.or : entry.package));
   say(`apt-get install ${names.join(' ')}`);
-  const installed = withoutStartingServices(() => retried(() => apt('install', '-y', '--no-install-recommends', ...names)), entries);
+  const installed = withoutStartingServices(
+    () => retried(() => apt('install', '-y', '--no-install-recommends', ...names)),
+    entries,
+  );
   if (!installed) return `apt-get could not install ${names.join(' ')} (its messages are above)`;
   return undefined;
 }
@@ -37,7 +43,8 @@ function withoutStartingServices(install, entries) {
   } finally {
     if (!hadPolicy) rmSync(policyPath, { force: true });
     const services = entries.map((entry) => entry.service).filter(Boolean);
-    if (existsSync('/run/systemd/system') && services.length > 0) spawnSync('systemctl', ['disable', '--quiet', ...services], { stdio: ['ignore', 2, 2] });
+    if (existsSync('/run/systemd/system') && services.length > 0)
+      spawnSync('systemctl', ['disable', '--quiet', ...services], { stdio: ['ignore', 2, 2] });
   }
 }
 
@@ -50,10 +57,14 @@ export function installNodeModules(root, architecture, say) {
   const lock = JSON.parse(lockText);
   const stale = staleModules({ lock, installed: installedLock(root), architecture });
   if (stale.length > 0) {
-    say(`npm ci (${stale.length} of ${Object.keys(lock.packages).length - 1} packages are missing or of another version)`);
-    if (!retried(() => runNpmCi(root))) return 'npm ci failed (its messages are above); check the network and the registry that npm is configured for';
+    say(
+      `npm ci (${stale.length} of ${Object.keys(lock.packages).length - 1} packages are missing or of another version)`,
+    );
+    if (!retried(() => runNpmCi(root)))
+      return 'npm ci failed (its messages are above); check the network and the registry that npm is configured for';
     const left = staleModules({ lock, installed: installedLock(root), architecture });
-    if (left.length > 0) return `npm ci ended well but did not install ${left.slice(0, 5).join(', ')}; is npm told to omit optional packages?`;
+    if (left.length > 0)
+      return `npm ci ended well but did not install ${left.slice(0, 5).join(', ')}; is npm told to omit optional packages?`;
   }
   writeFileSync(stampPath, stamp);
   return undefined;
@@ -75,7 +86,10 @@ function runNpmCi(root) {
   ];
   const npm = process.env.npm_execpath;
   const options = { cwd: root, stdio: ['ignore', 2, 2], env: { ...process.env, CI: 'true' } };
-  const result = npm && /npm-cli\.c?js$/.test(npm) ? spawnSync(process.execPath, [npm, ...words], options) : spawnSync('npm', words, options);
+  const result =
+    npm && /npm-cli\.c?js$/.test(npm)
+      ? spawnSync(process.execPath, [npm, ...words], options)
+      : spawnSync('npm', words, options);
   return result.status === 0;
 }
 
@@ -85,7 +99,10 @@ function installedLock(root) {
 }
 
 function isKnown(name) {
-  const { stdout } = spawnSync('apt-cache', ['policy', name], { encoding: 'utf8', env: { ...process.env, LC_ALL: 'C.UTF-8' } });
+  const { stdout } = spawnSync('apt-cache', ['policy', name], {
+    encoding: 'utf8',
+    env: { ...process.env, LC_ALL: 'C.UTF-8' },
+  });
   return /Candidate: (?!\(none\))/.test(stdout ?? '');
 }
 

@@ -8,7 +8,12 @@ export interface Need {
   readonly orProof?: string;
 }
 
-export function unfitMachine(machine: { platform: string; architecture: string; nodeVersion: string; glibc: string | undefined }): string | undefined;
+export function unfitMachine(machine: {
+  platform: string;
+  architecture: string;
+  nodeVersion: string;
+  glibc: string | undefined;
+}): string | undefined;
 export function missingPackages(question: {
   needs: object;
   verb: string;
@@ -18,5 +23,9 @@ export function missingPackages(question: {
 }): readonly Need[];
 export function needsRoot(question: { needs: object; verb: string; words: readonly string[] }): boolean;
 export function isThere(proof: string): boolean;
-export function staleModules(question: { lock: object; installed: object | undefined; architecture: string }): readonly string[];
+export function staleModules(question: {
+  lock: object;
+  installed: object | undefined;
+  architecture: string;
+}): readonly string[];
 export function selectedStages(words: readonly string[]): readonly string[];

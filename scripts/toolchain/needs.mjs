@@ -9,11 +9,15 @@ const commandFolders = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/
 
 /** Why this machine cannot run the project at all; undefined when it can. */
 export function unfitMachine({ platform, architecture, nodeVersion, glibc }) {
-  if (platform !== 'linux') return `this system is ${platform}; the agent, its tests and the demo need Linux (a virtual machine will do)`;
-  if (architecture !== 'x64' && architecture !== 'arm64') return `this processor is ${architecture}; robonet is built on x64 and arm64`;
+  if (platform !== 'linux')
+    return `this system is ${platform}; the agent, its tests and the demo need Linux (a virtual machine will do)`;
+  if (architecture !== 'x64' && architecture !== 'arm64')
+    return `this processor is ${architecture}; robonet is built on x64 and arm64`;
   const major = Number(nodeVersion.split('.')[0]);
-  if (!(major >= 20)) return `Node ${nodeVersion} runs this script; version 20 or newer is needed (for this first step only: the project brings its own Node)`;
-  if (!glibc) return 'this system has no GNU C library (Alpine and other musl systems); the Node that the project brings needs glibc 2.28 or newer';
+  if (!(major >= 20))
+    return `Node ${nodeVersion} runs this script; version 20 or newer is needed (for this first step only: the project brings its own Node)`;
+  if (!glibc)
+    return 'this system has no GNU C library (Alpine and other musl systems); the Node that the project brings needs glibc 2.28 or newer';
   return undefined;
 }
 
@@ -31,7 +35,9 @@ export function needsRoot({ needs, verb, words }) {
 
 /** True when a command is in a system folder or an absolute path exists. */
 export function isThere(proof) {
-  const candidates = proof.startsWith('/') ? [proof] : [...commandFolders, ...(process.env.PATH ?? '').split(':')].map((folder) => `${folder}/${proof}`);
+  const candidates = proof.startsWith('/')
+    ? [proof]
+    : [...commandFolders, ...(process.env.PATH ?? '').split(':')].map((folder) => `${folder}/${proof}`);
   return candidates.some((path) => {
     try {
       accessSync(path, constants.F_OK);
@@ -58,7 +64,8 @@ export function staleModules({ lock, installed, architecture }) {
 
 function wantedGroups({ needs, verb, words, architecture }) {
   return needs.verbs[verb].groups.filter((group) => {
-    if (group === 'arm64-on-x64') return architecture === 'x64' && (verb !== 'test' || selectedStages(words).includes('bin'));
+    if (group === 'arm64-on-x64')
+      return architecture === 'x64' && (verb !== 'test' || selectedStages(words).includes('bin'));
     if ((group === 'lab' || group === 'unit') && verb === 'test') return selectedStages(words).includes('lan');
     return true;
   });

@@ -8,7 +8,9 @@ import { missingPackages, needsRoot, staleModules, unfitMachine } from '#scripts
 const needs = JSON.parse(readFileSync(join(import.meta.dirname, 'debian-packages.json'), 'utf8')) as object;
 const fit = { platform: 'linux', architecture: 'x64', nodeVersion: '20.0.0', glibc: '2.36' };
 const missing = (verb: string, words: string[] = [], architecture = 'x64', there: string[] = []): string[] =>
-  missingPackages({ needs, verb, words, architecture, isThere: (proof) => there.includes(proof) }).map((entry) => entry.package);
+  missingPackages({ needs, verb, words, architecture, isThere: (proof) => there.includes(proof) }).map(
+    (entry) => entry.package,
+  );
 
 describe('what a verb needs of the machine', () => {
   test('a Linux with glibc, Node 20 and a supported processor is fit', () => {
@@ -29,7 +31,8 @@ describe('what a verb needs of the machine', () => {
   });
 
   test("the virtual LAN's own list is in the list of every verb that builds one", () => {
-    for (const verb of ['start', 'test', 'bench']) expect(missing(verb)).toEqual(expect.arrayContaining([...labPackages]));
+    for (const verb of ['start', 'test', 'bench'])
+      expect(missing(verb)).toEqual(expect.arrayContaining([...labPackages]));
   });
 
   test('only the benchmark needs the peers, only the tests on x64 the arm64 libraries', () => {
@@ -61,7 +64,9 @@ describe('whether node_modules is up to date', () => {
       ...toolchain,
     },
   };
-  const stale = (packages: object | undefined): string[] => [...staleModules({ lock, installed: packages && { packages }, architecture: 'x64' })];
+  const stale = (packages: object | undefined): string[] => [
+    ...staleModules({ lock, installed: packages && { packages }, architecture: 'x64' }),
+  ];
 
   test('it is, when every needed package has the locked version and hash', () => {
     expect(stale({ 'node_modules/a': { version: '1.0.0', integrity: 'a' }, ...toolchain })).toEqual([]);
@@ -82,14 +87,21 @@ describe('a lockfile that npm ci accepts on every registry', () => {
   test('an optional package that is asked for and absent is found', () => {
     const packages = {
       '': { optionalDependencies: { own: '1.0.0' } },
-      'node_modules/tool': { dev: true, optionalDependencies: { '@tool/darwin-arm64': '1.0.0', '@tool/linux-x64': '1.0.0' } },
+      'node_modules/tool': {
+        dev: true,
+        optionalDependencies: { '@tool/darwin-arm64': '1.0.0', '@tool/linux-x64': '1.0.0' },
+      },
       'node_modules/@tool/linux-x64': {},
     };
-    expect(absentOptionalPackages(packages)).toEqual([{ path: 'node_modules/@tool/darwin-arm64', name: '@tool/darwin-arm64', version: '1.0.0', dev: true }]);
+    expect(absentOptionalPackages(packages)).toEqual([
+      { path: 'node_modules/@tool/darwin-arm64', name: '@tool/darwin-arm64', version: '1.0.0', dev: true },
+    ]);
   });
 
   test('our own lockfile lacks none', () => {
-    const lock = JSON.parse(readFileSync(join(import.meta.dirname, '..', '..', 'package-lock.json'), 'utf8')) as { packages: object };
+    const lock = JSON.parse(readFileSync(join(import.meta.dirname, '..', '..', 'package-lock.json'), 'utf8')) as {
+      packages: object;
+    };
     expect(Object.keys(lock.packages).length).toBeGreaterThan(100);
     expect(absentOptionalPackages(lock.packages)).toEqual([]);
   });
@@ -102,10 +114,15 @@ describe('a lockfile that npm ci accepts on every registry', () => {
       optional: true,
       os: ['win32'],
     });
-    expect(foreignEntry({ name: '@tool/linux-x64-musl', version: '1.0.0', dev: false })).toMatchObject({ os: ['linux'], libc: ['musl'] });
+    expect(foreignEntry({ name: '@tool/linux-x64-musl', version: '1.0.0', dev: false })).toMatchObject({
+      os: ['linux'],
+      libc: ['musl'],
+    });
   });
 
   test('a package for a system we support is never invented', () => {
-    expect(() => foreignEntry({ name: '@tool/linux-arm64-gnu', version: '1.0.0', dev: false })).toThrow(/system we do not support/);
+    expect(() => foreignEntry({ name: '@tool/linux-arm64-gnu', version: '1.0.0', dev: false })).toThrow(
+      /system we do not support/,
+    );
   });
 });

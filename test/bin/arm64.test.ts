@@ -34,9 +34,12 @@ describe('the arm64 agent', () => {
     }
   });
 
-  test.each(['robonet-linux-arm64', 'provision-linux-arm64'])('%s loads on kernels with 4, 16 and 64 KiB pages', async (name) => {
-    const layouts = pageLayouts(await readFile(join(dist, name)));
-    expect(layouts.map(({ pageBytes }) => pageBytes)).toEqual([4096, 16_384, 65_536]);
-    expect(layouts.flatMap(({ problems }) => problems)).toEqual([]);
-  });
+  test.each(['robonet-linux-arm64', 'provision-linux-arm64'])(
+    '%s loads on kernels with 4, 16 and 64 KiB pages',
+    async (name) => {
+      const layouts = pageLayouts(await readFile(join(dist, name)));
+      expect(layouts.map(({ pageBytes }) => pageBytes)).toEqual([4096, 16_384, 65_536]);
+      expect(layouts.flatMap(({ problems }) => problems)).toEqual([]);
+    },
+  );
 });

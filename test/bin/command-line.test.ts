@@ -12,7 +12,12 @@ describe.each([
   test('says its version and build', async () => {
     const { code, stdout } = await run([program, 'version', '--json']);
     expect(code).toBe(0);
-    expect(JSON.parse(stdout)).toMatchObject({ v: 1, type: 'version', version: '0.2.0', build: expect.stringMatching(/^[0-9a-f]{12}$/) as string });
+    expect(JSON.parse(stdout)).toMatchObject({
+      v: 1,
+      type: 'version',
+      version: '0.2.0',
+      build: expect.stringMatching(/^[0-9a-f]{12}$/) as string,
+    });
   });
 
   test('explains itself with --help', async () => {

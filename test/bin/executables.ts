@@ -38,7 +38,11 @@ export interface Ended {
 }
 
 /** Run a program to its end. */
-export async function run(command: readonly string[], environment: Readonly<Record<string, string>> = {}, timeoutMs = runTimeoutMs): Promise<Ended> {
+export async function run(
+  command: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+  timeoutMs = runTimeoutMs,
+): Promise<Ended> {
   const [program = '', ...words] = command;
   const child = spawn(program, words, {
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -75,10 +79,14 @@ export async function startAgent(command: readonly string[]): Promise<RunningAge
   await mkdir(join(folder, 'run'));
   const socket = join(folder, 'run', 'agent.sock');
   const words = [...command, 'agent', '--state-dir', join(folder, 'state'), '--run-dir', join(folder, 'run')];
-  const child = spawn('unshare', [...aloneOnTheNetwork, 'sh', '-c', `ip link set lo up && echo ${startMark} && exec "$@"`, 'sh', ...words], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: plainEnvironment(),
-  });
+  const child = spawn(
+    'unshare',
+    [...aloneOnTheNetwork, 'sh', '-c', `ip link set lo up && echo ${startMark} && exec "$@"`, 'sh', ...words],
+    {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: plainEnvironment(),
+    },
+  );
   let log = '';
   let startedAt = Number.NaN;
   let firstLineMs = Number.NaN;
@@ -111,7 +119,8 @@ export async function startAgent(command: readonly string[]): Promise<RunningAge
       `the agent's socket ${socket}`,
       () => log,
     );
-    if (child.exitCode !== null) throw new Error(`the agent ended with ${child.exitCode} before its socket was there:\n${log}`);
+    if (child.exitCode !== null)
+      throw new Error(`the agent ended with ${child.exitCode} before its socket was there:\n${log}`);
   } catch (error) {
     await stop();
     throw error;
@@ -123,12 +132,18 @@ export async function startAgent(command: readonly string[]): Promise<RunningAge
 export async function until(isTrue: () => boolean, what: string, context: () => string = () => ''): Promise<void> {
   const deadline = performance.now() + waitTimeoutMs;
   while (!isTrue()) {
-    if (performance.now() > deadline) throw new Error(`waited ${waitTimeoutMs / 1000} s in vain for ${what}\n${context()}`);
+    if (performance.now() > deadline)
+      throw new Error(`waited ${waitTimeoutMs / 1000} s in vain for ${what}\n${context()}`);
     await new Promise((settle) => setTimeout(settle, pollMs));
   }
 }
 
 // What the test runner puts into its environment must not reach the program under test.
 function plainEnvironment(): Record<string, string> {
-  return { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/nonexistent', LANG: 'C.UTF-8', NO_COLOR: '1' };
+  return {
+    PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+    HOME: '/nonexistent',
+    LANG: 'C.UTF-8',
+    NO_COLOR: '1',
+  };
 }

@@ -10,7 +10,8 @@ const goals = { executableBytesMax: 110e6, residentKibMax: 70 * 1024, unsharedKi
 
 describe('footprint', () => {
   test('each agent is at most 110 MB', async () => {
-    for (const name of ['robonet-linux-x64', 'robonet-linux-arm64']) expect((await stat(join(dist, name))).size).toBeLessThanOrEqual(goals.executableBytesMax);
+    for (const name of ['robonet-linux-x64', 'robonet-linux-arm64'])
+      expect((await stat(join(dist, name))).size).toBeLessThanOrEqual(goals.executableBytesMax);
   });
 
   test('an idle agent settles within its memory goals', async () => {

@@ -8,7 +8,15 @@ import { native, root, run } from '#test/bin/executables.ts';
 test('an executable keeps the non-ASCII text of its source', async () => {
   const out = mkdtempSync(join(tmpdir(), 'robonet-non-ascii-'));
   onTestFinished(() => rmSync(out, { recursive: true }));
-  const build = ['scripts/build.ts', '--only', `agent-${native}`, '--agent-entry', 'scripts/executable/fixtures/non-ascii.ts', '--out', out];
+  const build = [
+    'scripts/build.ts',
+    '--only',
+    `agent-${native}`,
+    '--agent-entry',
+    'scripts/executable/fixtures/non-ascii.ts',
+    '--out',
+    out,
+  ];
   execFileSync(process.execPath, build, { cwd: root, stdio: 'pipe' });
   expect((await run([join(out, `robonet-linux-${native}`)])).stdout).toBe('65°C → 温度 🌡 Größe');
 });

@@ -11,19 +11,34 @@ import { followApiGuide, startOperatedAgent } from '#test/kit/api-guide.ts';
 const folder = mkdtempSync(join(tmpdir(), 'robonet-npm-'));
 const checkout = join(folder, 'checkout');
 const env = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(registry|cache|userconfig))/.test(name))),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(registry|cache|userconfig))/.test(name)),
+  ),
   // The machine's own Node (20 or newer) comes before the project's.
   PATH: `/usr/local/bin:/usr/bin:${process.env['PATH']}`,
   // Keeps node-gyp from downloading headers for the optional native parts of ssh2.
   npm_package_config_node_gyp_nodedir: '/nonexistent',
   npm_config_nodedir: '/nonexistent',
 };
-const run = async (cwd: string, program: string, ...words: string[]) => (await promisify(execFile)(program, words, { cwd, env })).stdout;
+const run = async (cwd: string, program: string, ...words: string[]) =>
+  (await promisify(execFile)(program, words, { cwd, env })).stdout;
 const provisionFrom = (prefix: string, bin: string) =>
-  run(root, process.execPath, 'scripts/lab-shell.ts', '--', process.execPath, 'test/lan/stage/provision-from-prefix.ts', prefix, bin);
+  run(
+    root,
+    process.execPath,
+    'scripts/lab-shell.ts',
+    '--',
+    process.execPath,
+    'test/lan/stage/provision-from-prefix.ts',
+    prefix,
+    bin,
+  );
 
 let packed: Promise<string> | undefined;
-const tarball = () => (packed ??= run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder).then((name) => join(folder, name.trim())));
+const tarball = () =>
+  (packed ??= run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder).then((name) =>
+    join(folder, name.trim()),
+  ));
 
 beforeAll(() => run(folder, 'git', 'clone', '--quiet', root, checkout));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -22,11 +22,17 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
     const crypto = make();
 
     test('a hash depends on every byte and on the length, and parts count as joined', () => {
-      const digests = new Set<string>([hex(crypto.sha256(message)), hex(crypto.sha256(concat(message, filled(0, 1)))), hex(crypto.sha256())]);
+      const digests = new Set<string>([
+        hex(crypto.sha256(message)),
+        hex(crypto.sha256(concat(message, filled(0, 1)))),
+        hex(crypto.sha256()),
+      ]);
       for (let index = 0; index < message.length; index += 1) digests.add(hex(crypto.sha256(changed(message, index))));
-      for (let length = 1; length < message.length; length += 1) digests.add(hex(crypto.sha256(message.subarray(0, length))));
+      for (let length = 1; length < message.length; length += 1)
+        digests.add(hex(crypto.sha256(message.subarray(0, length))));
       expect(digests.size).toBe(3 + message.length * 2 - 1);
-      for (const cut of [0, 1, 15, 16, 17, 50]) expect(hex(crypto.sha256(message.subarray(0, cut), message.subarray(cut)))).toBe(hex(crypto.sha256(message)));
+      for (const cut of [0, 1, 15, 16, 17, 50])
+        expect(hex(crypto.sha256(message.subarray(0, cut), message.subarray(cut)))).toBe(hex(crypto.sha256(message)));
       expect(crypto.sha256(message)).toHaveLength(32);
     });
 
@@ -37,9 +43,16 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
     });
 
     test('a MAC depends on key and message', () => {
-      const macs = [crypto.hmac(filled(1), message), crypto.hmac(filled(2), message), crypto.hmac(filled(1), changed(message, 9)), crypto.sha256(message)];
+      const macs = [
+        crypto.hmac(filled(1), message),
+        crypto.hmac(filled(2), message),
+        crypto.hmac(filled(1), changed(message, 9)),
+        crypto.sha256(message),
+      ];
       expect(new Set(macs.map(hex)).size).toBe(macs.length);
-      expect(hex(crypto.hmac(filled(1), message.subarray(0, 40), message.subarray(40)))).toBe(hex(crypto.hmac(filled(1), message)));
+      expect(hex(crypto.hmac(filled(1), message.subarray(0, 40), message.subarray(40)))).toBe(
+        hex(crypto.hmac(filled(1), message)),
+      );
     });
 
     test('derived keys depend on secret, salt and purpose, and have the length asked for', () => {
@@ -50,7 +63,8 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
         crypto.hkdf(filled(1), filled(2), filled(9), 64),
       ];
       expect(new Set(keys.map(hex)).size).toBe(keys.length);
-      for (const length of [1, 32, 64, 96]) expect(crypto.hkdf(filled(1), filled(2), filled(3), length)).toHaveLength(length);
+      for (const length of [1, 32, 64, 96])
+        expect(crypto.hkdf(filled(1), filled(2), filled(3), length)).toHaveLength(length);
       expect(keys.map(hex)[0]).toContain(hex(crypto.hkdf(filled(1), filled(2), filled(3), 32)));
     });
 
@@ -61,8 +75,10 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
       expect(sealed).toHaveLength(message.length + 16);
       expect(hex(crypto.open(key, nonce, aad, sealed) ?? filled(0))).toBe(hex(message));
       expect(hex(sealed)).not.toContain(hex(message.subarray(0, 16)));
-      for (let index = 0; index < sealed.length; index += 1) expect(crypto.open(key, nonce, aad, changed(sealed, index))).toBeUndefined();
-      for (let index = 0; index < aad.length; index += 1) expect(crypto.open(key, nonce, changed(aad, index), sealed)).toBeUndefined();
+      for (let index = 0; index < sealed.length; index += 1)
+        expect(crypto.open(key, nonce, aad, changed(sealed, index))).toBeUndefined();
+      for (let index = 0; index < aad.length; index += 1)
+        expect(crypto.open(key, nonce, changed(aad, index), sealed)).toBeUndefined();
       expect(crypto.open(key, changed(nonce, 3), aad, sealed)).toBeUndefined();
       expect(crypto.open(crypto.aeadKey(changed(filled(7), 31)), nonce, aad, sealed)).toBeUndefined();
       expect(crypto.open(key, nonce, aad, sealed.subarray(0, 15))).toBeUndefined();
@@ -73,7 +89,9 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
       const key = crypto.aeadKey(filled(7));
       const nonce = filled(1, 12);
       expect(crypto.open(key, nonce, nonce, crypto.seal(key, nonce, nonce, filled(0, 0)))).toHaveLength(0);
-      expect(hex(crypto.seal(key, nonce, nonce, message, 24))).toBe('00'.repeat(24) + hex(crypto.seal(key, nonce, nonce, message)));
+      expect(hex(crypto.seal(key, nonce, nonce, message, 24))).toBe(
+        '00'.repeat(24) + hex(crypto.seal(key, nonce, nonce, message)),
+      );
     });
 
     test('a signature verifies under its own key and over its own message only', () => {
@@ -84,8 +102,10 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
       expect(crypto.verify(ada.publicKey, signature, message.subarray(0, 30), message.subarray(30))).toBe(true);
       expect(crypto.verify(bob.publicKey, signature, message)).toBe(false);
       expect(crypto.verify(ada.publicKey, crypto.sign(bob, message), message)).toBe(false);
-      for (let index = 0; index < message.length; index += 1) expect(crypto.verify(ada.publicKey, signature, changed(message, index))).toBe(false);
-      for (let index = 0; index < 64; index += 1) expect(crypto.verify(ada.publicKey, changed(signature, index), message)).toBe(false);
+      for (let index = 0; index < message.length; index += 1)
+        expect(crypto.verify(ada.publicKey, signature, changed(message, index))).toBe(false);
+      for (let index = 0; index < 64; index += 1)
+        expect(crypto.verify(ada.publicKey, changed(signature, index), message)).toBe(false);
       expect(hex(crypto.sign(crypto.signKey(filled(1)), message))).toBe(hex(signature));
     });
 

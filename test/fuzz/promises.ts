@@ -13,5 +13,8 @@ export function promise(holds: boolean, what: string): asserts holds {
 
 /** Throws unless both are the same bytes. */
 export function sameBytes(actual: Uint8Array, expected: Uint8Array, what: string): void {
-  promise(bytesEqual(actual, expected), `${what}: ${hex(actual.subarray(0, 80))} instead of ${hex(expected.subarray(0, 80))}`);
+  promise(
+    bytesEqual(actual, expected),
+    `${what}: ${hex(actual.subarray(0, 80))} instead of ${hex(expected.subarray(0, 80))}`,
+  );
 }

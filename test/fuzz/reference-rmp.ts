@@ -70,8 +70,14 @@ function decode(data: Buffer, at: number, depth: number): [ReferenceValue, numbe
     return data.subarray(start, start + length);
   };
   const int = (value: bigint, end: number): [ReferenceValue, number] => [{ is: 'int', value }, end];
-  const str = (start: number, length: number): [ReferenceValue, number] => [{ is: 'str', value: cut(start, length) }, start + length];
-  const bin = (start: number, length: number): [ReferenceValue, number] => [{ is: 'bin', value: cut(start, length) }, start + length];
+  const str = (start: number, length: number): [ReferenceValue, number] => [
+    { is: 'str', value: cut(start, length) },
+    start + length,
+  ];
+  const bin = (start: number, length: number): [ReferenceValue, number] => [
+    { is: 'bin', value: cut(start, length) },
+    start + length,
+  ];
   if (head <= 0x7f) return int(BigInt(head), at + 1);
   if (head >= 0xe0) return int(BigInt(head) - 256n, at + 1);
   if (head <= 0x8f) return decodeMap(data, at + 1, head - 0x80, depth);
@@ -151,7 +157,12 @@ function decodeMap(data: Buffer, start: number, count: number, depth: number): [
 }
 
 /** The part of W-1 that the value breaks, if any; `depth` counts containers, the value's own included. */
-function restriction(value: ReferenceValue, depth: number, floats: boolean, nodes: { count: number }): string | undefined {
+function restriction(
+  value: ReferenceValue,
+  depth: number,
+  floats: boolean,
+  nodes: { count: number },
+): string | undefined {
   nodes.count += 1;
   switch (value.is) {
     case 'nil':
@@ -216,7 +227,10 @@ function encode(value: ReferenceValue): Buffer {
       return bytes;
     }
     case 'str':
-      return Buffer.concat([value.value.length < 32 ? Buffer.of(0xa0 + value.value.length) : sized([0xd9, 0xda, 0xdb], value.value.length), value.value]);
+      return Buffer.concat([
+        value.value.length < 32 ? Buffer.of(0xa0 + value.value.length) : sized([0xd9, 0xda, 0xdb], value.value.length),
+        value.value,
+      ]);
     case 'bin':
       return Buffer.concat([sized([0xc4, 0xc5, 0xc6], value.value.length), value.value]);
     case 'array':
@@ -226,7 +240,9 @@ function encode(value: ReferenceValue): Buffer {
       ]);
     case 'map':
       return Buffer.concat([
-        value.entries.length < 16 ? Buffer.of(0x80 + value.entries.length) : sized([null, 0xde, 0xdf], value.entries.length),
+        value.entries.length < 16
+          ? Buffer.of(0x80 + value.entries.length)
+          : sized([null, 0xde, 0xdf], value.entries.length),
         ...value.entries.flatMap(([key, item]) => [encode(key), encode(item)]),
       ]);
   }

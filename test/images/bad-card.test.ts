@@ -34,13 +34,30 @@ interface BadCard {
 }
 
 const CARDS: readonly (readonly [name: string, kind: MachineKind, card: BadCard])[] = [
-  ['half-written', 'arm64', { image: 'robonet-raspberry-pi', spoil: cutInHalf, says: /its card is damaged \(cut short/ }],
-  ['for-a-pc', 'arm64', { image: 'robonet-mini-pc', says: /its card is for a PC \(amd64\), and this is a Raspberry Pi/ }],
-  ['altered', 'uefi', { image: 'robonet-mini-pc', spoil: flipOneBit, says: /its card is damaged.* built: \/usr\/local\/bin\/robonet/ }],
+  [
+    'half-written',
+    'arm64',
+    { image: 'robonet-raspberry-pi', spoil: cutInHalf, says: /its card is damaged \(cut short/ },
+  ],
+  [
+    'for-a-pc',
+    'arm64',
+    { image: 'robonet-mini-pc', says: /its card is for a PC \(amd64\), and this is a Raspberry Pi/ },
+  ],
+  [
+    'altered',
+    'uefi',
+    { image: 'robonet-mini-pc', spoil: flipOneBit, says: /its card is damaged.* built: \/usr\/local\/bin\/robonet/ },
+  ],
   [
     'too-small',
     'bios',
-    { image: 'robonet-mini-pc', cardSize: '900M', hasRouter: false, says: /its card is too small: it has 900 MiB, the image needs \d+ MiB/ },
+    {
+      image: 'robonet-mini-pc',
+      cardSize: '900M',
+      hasRouter: false,
+      says: /its card is too small: it has 900 MiB, the image needs \d+ MiB/,
+    },
   ],
 ];
 let count = 0;
@@ -52,7 +69,8 @@ async function cutInHalf(disk: string): Promise<void> {
 /** In the agent. */
 async function flipOneBit(disk: string): Promise<void> {
   const { rootAt } = await partitionsOf(disk);
-  const at = rootAt + BLOCK * Number(await useTool(['debugfs', '-R', 'bmap /usr/local/bin/robonet 1000', rootOf(disk, rootAt)]));
+  const at =
+    rootAt + BLOCK * Number(await useTool(['debugfs', '-R', 'bmap /usr/local/bin/robonet 1000', rootOf(disk, rootAt)]));
   const file = await open(disk, 'r+');
   const { buffer } = await file.read(Buffer.alloc(1), 0, 1, at);
   await file.write(Buffer.of(buffer[0]! ^ 1), 0, 1, at);
@@ -60,7 +78,11 @@ async function flipOneBit(disk: string): Promise<void> {
 }
 
 /** Switched on, until the test ends. */
-async function startFrom(name: string, kind: MachineKind, { image, spoil, cardSize = '4G', hasRouter = true }: Omit<BadCard, 'says'>): Promise<Machine> {
+async function startFrom(
+  name: string,
+  kind: MachineKind,
+  { image, spoil, cardSize = '4G', hasRouter = true }: Omit<BadCard, 'says'>,
+): Promise<Machine> {
   const folder = await mkdtemp(join(tmpdir(), 'robonet-boards-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const { bridge } = lan.lab;
@@ -73,25 +95,45 @@ async function startFrom(name: string, kind: MachineKind, { image, spoil, cardSi
     });
   }
   const [disk = ''] = await cardsFrom(lan.host('laptop'), imageOf(image), folder, ['--name', name]);
-  const machine = await Machine.make({ name, kind, disk, mac: `dc:a6:32:00:01:0${String((count += 1))}`, bridge, cardSize }, join(folder, name));
+  const machine = await Machine.make(
+    { name, kind, disk, mac: `dc:a6:32:00:01:0${String((count += 1))}`, bridge, cardSize },
+    join(folder, name),
+  );
   onTestFinished(() => machine.remove());
   await spoil?.(disk);
   machine.powerOn();
   return machine;
 }
 
-test.each(CARDS)('a card that is %s says so at the board and on the mesh, on a computer of kind %s', { timeout: 3 * WITHIN_MS }, async (name, kind, card) => {
-  const machine = await startFrom(name, kind, card);
-  await machine.shows(new RegExp(`roboNet  ${name}\\s+PENDING  ${card.says.source}`), WITHIN_MS);
-  const { value } = await waitFor('the laptop lists it', { withinMs: WITHIN_MS, everyMs: 2_000, evidence: () => machine.evidence() }, async () =>
-    (await robonetOk<{ readonly pending: readonly PendingBoard[] }>(lan.host('laptop'), ['requests'])).pending.find((board) => board.name === name),
-  );
-  expect(value.reason).toMatch(card.says);
-  expect(value.address).toMatch(card.hasRouter === false ? /^169\.254\./ : /^10\.77\./);
-  expect(await nodesOf(lan.host('laptop'))).toHaveLength(1);
-});
+test.each(CARDS)(
+  'a card that is %s says so at the board and on the mesh, on a computer of kind %s',
+  { timeout: 3 * WITHIN_MS },
+  async (name, kind, card) => {
+    const machine = await startFrom(name, kind, card);
+    await machine.shows(new RegExp(`roboNet  ${name}\\s+PENDING  ${card.says.source}`), WITHIN_MS);
+    const { value } = await waitFor(
+      'the laptop lists it',
+      { withinMs: WITHIN_MS, everyMs: 2_000, evidence: () => machine.evidence() },
+      async () =>
+        (await robonetOk<{ readonly pending: readonly PendingBoard[] }>(lan.host('laptop'), ['requests'])).pending.find(
+          (board) => board.name === name,
+        ),
+    );
+    expect(value.reason).toMatch(card.says);
+    expect(value.address).toMatch(card.hasRouter === false ? /^169\.254\./ : /^10\.77\./);
+    expect(await nodesOf(lan.host('laptop'))).toHaveLength(1);
+  },
+);
 
-test('a card that ends before its kernel says so on the screen, on a computer of kind uefi', { timeout: 2 * WITHIN_MS }, async () => {
-  const machine = await startFrom('stump', 'uefi', { image: 'robonet-mini-pc', spoil: (disk) => truncate(disk, 200 * MEBIBYTE), hasRouter: false });
-  await machine.shows(/roboNet: this card is damaged or half written/, WITHIN_MS);
-});
+test(
+  'a card that ends before its kernel says so on the screen, on a computer of kind uefi',
+  { timeout: 2 * WITHIN_MS },
+  async () => {
+    const machine = await startFrom('stump', 'uefi', {
+      image: 'robonet-mini-pc',
+      spoil: (disk) => truncate(disk, 200 * MEBIBYTE),
+      hasRouter: false,
+    });
+    await machine.shows(/roboNet: this card is damaged or half written/, WITHIN_MS);
+  },
+);

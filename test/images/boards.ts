@@ -24,5 +24,8 @@ export async function serveAddresses(bridge: string, folder: string): Promise<Ru
     '--bind-interfaces',
     '--dhcp-range=10.77.0.100,10.77.0.200,1h',
   ];
-  return startCommand(['dnsmasq', ...words, `--dhcp-leasefile=${join(folder, 'leases')}`, '--pid-file=', '--user=root'], { timeoutMs: 4 * 3_600_000 });
+  return startCommand(
+    ['dnsmasq', ...words, `--dhcp-leasefile=${join(folder, 'leases')}`, '--pid-file=', '--user=root'],
+    { timeoutMs: 4 * 3_600_000 },
+  );
 }

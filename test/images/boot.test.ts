@@ -42,7 +42,8 @@ beforeAll(async () => {
   router = await serveAddresses(lan.lab.bridge, folder);
 });
 afterEach(async (context) => {
-  if (context.task.result?.state === 'fail') for (const machine of machines) process.stderr.write(`\n${machine.evidence()}\n`);
+  if (context.task.result?.state === 'fail')
+    for (const machine of machines) process.stderr.write(`\n${machine.evidence()}\n`);
   for (const machine of machines.splice(0)) await machine.remove();
 });
 afterAll(async () => {
@@ -50,7 +51,13 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-async function machineWith(name: string, kind: MachineKind, mac: string, options: readonly string[], clock?: string): Promise<Machine> {
+async function machineWith(
+  name: string,
+  kind: MachineKind,
+  mac: string,
+  options: readonly string[],
+  clock?: string,
+): Promise<Machine> {
   const image = imageOf(kind === 'arm64' ? 'robonet-raspberry-pi' : 'robonet-mini-pc');
   const [disk = ''] = await cardsFrom(lan.host('laptop'), image, folder, ['--name', name, ...options]);
   const machine = await Machine.make(
@@ -89,7 +96,12 @@ describe.each([
       await waitForMembers(lan.host('laptop'), members, async () => machine.evidence(), STARTED_WITHIN_MS);
       expect(machine.console.match(/roboNet: the card is sound/g), 'checked at the first start alone').toHaveLength(1);
       const joinedMs = Math.round(performance.now() - startedAt);
-      record({ useCase: 'images', what: `${kind}${hasKvm(kind) ? '' : ', emulated'}: from power-on to a member`, measuredMs: joinedMs, promisedMs: null });
+      record({
+        useCase: 'images',
+        what: `${kind}${hasKvm(kind) ? '' : ', emulated'}: from power-on to a member`,
+        measuredMs: joinedMs,
+        promisedMs: null,
+      });
       const node = (await nodesOf(lan.host('laptop'))).find((each) => each.name === name);
       // The phrase on its own screen, the whole card in use, and without a key nobody at the door.
       await machine.shows(new RegExp(`roboNet  ${name}  ${node?.fingerprint ?? 'unknown'}`), STARTED_WITHIN_MS, cut);
@@ -102,18 +114,26 @@ describe.each([
       const row = (await scan(lan.host('laptop'))).hosts.find(({ mac: seen }) => seen === mac);
       expect(row).toMatchObject({ standing: 'member', ...(isUpdated ? {} : { os: null }) });
       expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
-      expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', name])).signs).toContain('its screen shows a message');
+      expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', name])).signs).toContain(
+        'its screen shows a message',
+      );
       await machine.shows(/note {5}the clock is not synchronised/, STARTED_WITHIN_MS, cut);
       await waitFor('the mesh knows of its clock', { withinMs: STARTED_WITHIN_MS }, async () =>
-        (await nodesOf(lan.host('laptop'))).some((each) => each.name === name && each.conditions.some((one) => one.kind === 'clock-unsynchronised')),
+        (await nodesOf(lan.host('laptop'))).some(
+          (each) => each.name === name && each.conditions.some((one) => one.kind === 'clock-unsynchronised'),
+        ),
       );
       if (isUpdated) {
         const address = row?.address ?? '';
         const { runs, either } = await cutWhileUpdating(machine, address, lan.host('laptop'), STARTED_WITHIN_MS);
         expect(either).toContain(runs);
         await waitForMembers(lan.host('laptop'), members, async () => machine.evidence());
-        expect((await nodesOf(lan.host('laptop'))).find((each) => each.name === name)?.fingerprint).toBe(node?.fingerprint);
-        expect(await lan.host('laptop').check(onBoard(address, 'systemctl is-active systemd-timesyncd'))).toBe('active\n');
+        expect((await nodesOf(lan.host('laptop'))).find((each) => each.name === name)?.fingerprint).toBe(
+          node?.fingerprint,
+        );
+        expect(await lan.host('laptop').check(onBoard(address, 'systemctl is-active systemd-timesyncd'))).toBe(
+          'active\n',
+        );
         expect(await lan.host('laptop').check(['getent', 'ahostsv4', `${name}.local`])).toContain(address);
       }
       await robonetOk(lan.host('laptop'), ['node', 'forget', name]);

@@ -19,7 +19,14 @@ export async function containerBase(architecture: string): Promise<string> {
   if (existsSync(archive)) return archive;
   await mkdir(imageCache(), { recursive: true });
   const slim = ['doc', 'man', 'locale', 'info'].map((name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`);
-  const words = ['--variant=minbase', '--format=tar', `--architectures=${architecture}`, ...slim, 'bookworm', `${archive}.unfinished`];
+  const words = [
+    '--variant=minbase',
+    '--format=tar',
+    `--architectures=${architecture}`,
+    ...slim,
+    'bookworm',
+    `${archive}.unfinished`,
+  ];
   await runChecked(['mmdebstrap', ...words], { timeoutMs: 1_800_000 });
   await rename(`${archive}.unfinished`, archive);
   return archive;

@@ -41,22 +41,37 @@ afterEach(async () => {
 });
 
 async function podman(...words: readonly string[]): Promise<string> {
-  const there = ['nsenter', `--net=/run/netns/${lan.host('server').description.namespace}`, 'env', '-C', ROOT, `CONTAINERS_CONF=${folder}/engine.conf`];
-  const storage = ['--storage-driver=vfs', `--root=${folder}/root`, `--runroot=${folder}/run`, `--tmpdir=${folder}/tmp`];
+  const there = [
+    'nsenter',
+    `--net=/run/netns/${lan.host('server').description.namespace}`,
+    'env',
+    '-C',
+    ROOT,
+    `CONTAINERS_CONF=${folder}/engine.conf`,
+  ];
+  const storage = [
+    '--storage-driver=vfs',
+    `--root=${folder}/root`,
+    `--runroot=${folder}/run`,
+    `--tmpdir=${folder}/tmp`,
+  ];
   return (await runChecked([...there, 'podman', ...storage, ...words], { timeoutMs: WITHIN_MS })).stdout;
 }
 
 /** The words after `docker VERB` in the head of the file. */
 async function documented(verb: string): Promise<readonly string[]> {
-  const [, words] = new RegExp(`^#   docker ${verb} (.+)$`, 'm').exec(await readFile(join(ROOT, 'Dockerfile.agent'), 'utf8')) ?? [];
+  const [, words] =
+    new RegExp(`^#   docker ${verb} (.+)$`, 'm').exec(await readFile(join(ROOT, 'Dockerfile.agent'), 'utf8')) ?? [];
   if (words === undefined) throw new Error(`Dockerfile.agent does not say how to ${verb}`);
   return words.split(' ');
 }
 
 async function start(): Promise<StatusAnswer> {
   await podman('run', ...(await documented('run')));
-  const { value } = await waitFor('its agent answers', { withinMs: WITHIN_MS, everyMs: 1_000, evidence: () => podman('logs', 'robonet') }, () =>
-    podman('exec', 'robonet', 'robonet', 'status', '--json'),
+  const { value } = await waitFor(
+    'its agent answers',
+    { withinMs: WITHIN_MS, everyMs: 1_000, evidence: () => podman('logs', 'robonet') },
+    () => podman('exec', 'robonet', 'robonet', 'status', '--json'),
   );
   return JSON.parse(value);
 }
@@ -76,17 +91,23 @@ test.each(CONTAINER_ARCHITECTURES)(
       `--platform=linux/${architecture}`,
       ...(await documented('build')),
     );
-    const [whole = NaN, base = NaN] = (await podman('image', 'inspect', '--format={{.Size}}', 'robonet-agent', BASE)).split('\n').map(Number);
+    const [whole = NaN, base = NaN] = (await podman('image', 'inspect', '--format={{.Size}}', 'robonet-agent', BASE))
+      .split('\n')
+      .map(Number);
     expect(whole - base - (await stat(robonetProgram(arch))).size).toBeLessThan(1_000_000);
     const { name, fingerprint } = (await start()).self;
     expect(await podman('exec', 'robonet', 'cat', '/proc/1/status')).toMatch(/^Uid:\t7411\t[^]*^CapEff:\t0+$/m);
     await Promise.all([
       podman('exec', ...(await documented('exec'))),
-      waitFor('it asks, and is approved', { withinMs: WITHIN_MS, everyMs: 1_000 }, () => robonetOk(laptop, ['approve', fingerprint])),
+      waitFor('it asks, and is approved', { withinMs: WITHIN_MS, everyMs: 1_000 }, () =>
+        robonetOk(laptop, ['approve', fingerprint]),
+      ),
     ]);
     await waitForMembers(laptop, ['laptop', name], lan.evidence);
     expect(JSON.parse(await podman('exec', 'robonet', 'robonet', 'version', '--json'))).toMatchObject({ arch });
-    await expect(podman('exec', 'robonet', 'robonet', 'run', '--on', name, '--', 'id')).rejects.toThrow('cannot sandbox commands');
+    await expect(podman('exec', 'robonet', 'robonet', 'run', '--on', name, '--', 'id')).rejects.toThrow(
+      'cannot sandbox commands',
+    );
     await podman('healthcheck', 'run', 'robonet');
 
     await podman('stop', 'robonet');

@@ -19,8 +19,22 @@ const DISK_BYTES = 4 * 2 ** 30;
 
 /** Work of a first boot that the tree has already had, a console that nobody uses, and the search for devices, which is most of an emulated boot. */
 const MASKED = [
-  ...['ldconfig', 'systemd-hwdb-update', 'systemd-journal-catalog-update', 'systemd-sysusers', 'systemd-tpm2-setup', 'systemd-tpm2-setup-early'],
-  ...['getty-static', 'serial-getty@', 'systemd-logind', 'modprobe@', 'systemd-udev-trigger', 'systemd-udev-load-credentials'],
+  ...[
+    'ldconfig',
+    'systemd-hwdb-update',
+    'systemd-journal-catalog-update',
+    'systemd-sysusers',
+    'systemd-tpm2-setup',
+    'systemd-tpm2-setup-early',
+  ],
+  ...[
+    'getty-static',
+    'serial-getty@',
+    'systemd-logind',
+    'modprobe@',
+    'systemd-udev-trigger',
+    'systemd-udev-load-credentials',
+  ],
 ];
 
 /** systemd-networkd would wait for udev to announce the network card. */
@@ -35,7 +49,10 @@ ExecStart=sh -ec 'modprobe virtio_net; ip address add 10.77.0.${number}/24 dev e
 WantedBy=multi-user.target
 `;
 
-export async function makeDebianMachine({ name, number, bridge, authorizedKey }: DebianMachineOptions, folder: string): Promise<Machine> {
+export async function makeDebianMachine(
+  { name, number, bridge, authorizedKey }: DebianMachineOptions,
+  folder: string,
+): Promise<Machine> {
   const base = await machineTree();
   const directory = join(folder, 'tree');
   const root = await makeRoot({ name, directory, base, authorizedKey, alterations: [] });
@@ -45,11 +62,26 @@ export async function makeDebianMachine({ name, number, bridge, authorizedKey }:
   const disk = join(folder, 'disk.img');
   await writeFile(disk, '');
   await truncate(disk, DISK_BYTES);
-  await runChecked(['mkfs.ext4', '-q', '-E', 'assume_storage_prezeroed=1', '-d', root.merged, disk], { timeoutMs: 300_000 });
+  await runChecked(['mkfs.ext4', '-q', '-E', 'assume_storage_prezeroed=1', '-d', root.merged, disk], {
+    timeoutMs: 300_000,
+  });
   await dropRoot(root, directory);
   const isArm = process.arch === 'arm64';
   const commandLine = `loglevel=4 root=/dev/nvme0n1 rootwait rw net.ifnames=0 console=${isArm ? 'ttyAMA0' : 'ttyS0'} ${FOR_EMULATION}`;
   const linux = { kernel: join(base, 'vmlinuz'), commandLine };
   const mac = `52:54:00:00:7b:${number.toString(16).padStart(2, '0')}`;
-  return Machine.make({ name, kind: isArm ? 'arm64' : 'bios', disk, cardSize: '4G', bridge, mac, memoryMebibytes: 512, processors: 1, linux }, folder);
+  return Machine.make(
+    {
+      name,
+      kind: isArm ? 'arm64' : 'bios',
+      disk,
+      cardSize: '4G',
+      bridge,
+      mac,
+      memoryMebibytes: 512,
+      processors: 1,
+      linux,
+    },
+    folder,
+  );
 }

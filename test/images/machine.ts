@@ -70,7 +70,12 @@ export function hasKvm(kind: MachineKind): boolean {
 export async function uefiFirmware(folder: string): Promise<readonly string[]> {
   const variables = join(folder, 'variables.fd');
   await copyFile(UEFI_VARIABLES, variables);
-  return ['-drive', `if=pflash,format=raw,readonly=on,file=${UEFI}`, '-drive', `if=pflash,format=raw,file=${variables}`];
+  return [
+    '-drive',
+    `if=pflash,format=raw,readonly=on,file=${UEFI}`,
+    '-drive',
+    `if=pflash,format=raw,file=${variables}`,
+  ];
 }
 
 export class Machine {
@@ -93,7 +98,19 @@ export class Machine {
     await runChecked(['ip', 'tuntap', 'add', 'dev', port, 'mode', 'tap']);
     await runChecked(['ip', 'link', 'set', port, 'master', options.bridge, 'up']);
     const machine = new Machine(options, folder, port);
-    await runChecked(['qemu-img', 'create', '-q', '-f', 'qcow2', '-F', 'raw', '-b', options.disk, join(folder, 'card.qcow2'), options.cardSize]);
+    await runChecked([
+      'qemu-img',
+      'create',
+      '-q',
+      '-f',
+      'qcow2',
+      '-F',
+      'raw',
+      '-b',
+      options.disk,
+      join(folder, 'card.qcow2'),
+      options.cardSize,
+    ]);
     machine.#start = await machine.#firmware();
     return machine;
   }
@@ -113,19 +130,45 @@ export class Machine {
     const { kind, mac, clock, memoryMebibytes = 1_024, processors = 2, linux } = this.#options;
     const isArm = kind === 'arm64';
     // Programs use AVX where they find it, and emulated AVX is slower than plain instructions. Nehalem has none.
-    const speed = hasKvm(kind) ? ['-accel', 'kvm', '-cpu', 'host'] : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'Nehalem'];
+    const speed = hasKvm(kind)
+      ? ['-accel', 'kvm', '-cpu', 'host']
+      : ['-accel', 'tcg,thread=multi', '-cpu', isArm ? 'cortex-a72' : 'Nehalem'];
     const controller = linux === undefined ? 'virtio-blk-pci,drive=card,bootindex=1' : 'nvme,drive=card,serial=card';
     const words = [
       ...(isArm ? ['-M', 'virt'] : ['-M', 'q35', '-smbios', FIXED_ADDRESSES, '-smbios', PATIENCE]),
       ...speed,
-      ...['-smp', String(processors), '-m', String(memoryMebibytes), '-display', 'none', '-monitor', 'none', '-no-reboot'],
+      ...[
+        '-smp',
+        String(processors),
+        '-m',
+        String(memoryMebibytes),
+        '-display',
+        'none',
+        '-monitor',
+        'none',
+        '-no-reboot',
+      ],
       ...this.#start,
       ...['-drive', `if=none,id=card,format=qcow2,file=${join(this.#folder, 'card.qcow2')}`, '-device', controller],
-      ...['-netdev', `tap,id=lan,ifname=${this.#port},script=no,downscript=no`, '-device', `virtio-net-pci,netdev=lan,mac=${mac},romfile=`],
-      ...['-device', 'virtio-rng-pci', '-chardev', `file,id=line,append=on,path=${join(this.#folder, 'console.log')}`, '-serial', 'chardev:line'],
+      ...[
+        '-netdev',
+        `tap,id=lan,ifname=${this.#port},script=no,downscript=no`,
+        '-device',
+        `virtio-net-pci,netdev=lan,mac=${mac},romfile=`,
+      ],
+      ...[
+        '-device',
+        'virtio-rng-pci',
+        '-chardev',
+        `file,id=line,append=on,path=${join(this.#folder, 'console.log')}`,
+        '-serial',
+        'chardev:line',
+      ],
       ...(clock === undefined ? [] : ['-rtc', `base=${clock}`]),
     ];
-    const child = spawn(isArm ? 'qemu-system-aarch64' : 'qemu-system-x86_64', words, { stdio: ['ignore', 'ignore', 'inherit'] });
+    const child = spawn(isArm ? 'qemu-system-aarch64' : 'qemu-system-x86_64', words, {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
     this.#process = child;
   }
 
@@ -141,10 +184,15 @@ export class Machine {
 
   /** Wait until the screen shows something; `since` counts characters of the console. */
   async shows(text: RegExp, withinMs: number, since = 0): Promise<Waited<RegExpExecArray>> {
-    return waitFor(`the screen of ${this.#options.name} shows ${String(text)}`, { withinMs, everyMs: 250, evidence: () => this.evidence() }, () => {
-      if (this.#process?.exitCode !== null && this.#process !== null) throw new Error(`QEMU ended with ${String(this.#process.exitCode)}`);
-      return text.exec(this.console.slice(since)) ?? undefined;
-    });
+    return waitFor(
+      `the screen of ${this.#options.name} shows ${String(text)}`,
+      { withinMs, everyMs: 250, evidence: () => this.evidence() },
+      () => {
+        if (this.#process?.exitCode !== null && this.#process !== null)
+          throw new Error(`QEMU ended with ${String(this.#process.exitCode)}`);
+        return text.exec(this.console.slice(since)) ?? undefined;
+      },
+    );
   }
 
   evidence(): string {
@@ -174,6 +222,13 @@ export class Machine {
     const line = (await text('cmdline.txt')).trim().replaceAll(/console=ttyS1\S*/g, 'console=ttyAMA0');
     // As `PATIENCE`.
     const patience = 'systemd.default_device_timeout_sec=900';
-    return ['-kernel', join(this.#folder, 'kernel'), '-initrd', join(this.#folder, 'initrd'), '-append', `${line} ${FOR_EMULATION} ${patience}`];
+    return [
+      '-kernel',
+      join(this.#folder, 'kernel'),
+      '-initrd',
+      join(this.#folder, 'initrd'),
+      '-append',
+      `${line} ${FOR_EMULATION} ${patience}`,
+    ];
   }
 }

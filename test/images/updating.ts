@@ -21,7 +21,9 @@ export async function cutWhileUpdating(
   laptop: Host,
   withinMs: number,
 ): Promise<{ readonly runs: string; readonly either: readonly string[] }> {
-  const agent: { readonly build: string } = JSON.parse(await laptop.check(onBoard(address, 'robonet version --json'), { timeoutMs: withinMs }));
+  const agent: { readonly build: string } = JSON.parse(
+    await laptop.check(onBoard(address, 'robonet version --json'), { timeoutMs: withinMs }),
+  );
   const publisher = await Publisher.at(() => laptop.path(`${FOLDER}/${machine.arch}`), machine.arch);
   await publisher.publish('next.gz', [[agent.build, NEXT]]);
   const files = ['next.gz', 'next.gz.minisig', 'release.pub'].map((name) => `${FOLDER}/${machine.arch}/${name}`);
@@ -34,16 +36,24 @@ export async function cutWhileUpdating(
     { withinMs, evidence: () => updating.stderr() + machine.evidence() },
     () => updating.stdout().includes('on trial') || updating.child.exitCode !== null,
   );
-  if (!updating.stdout().includes('on trial')) throw new Error(`the update ended before its trial: ${updating.stderr()}`);
+  if (!updating.stdout().includes('on trial'))
+    throw new Error(`the update ended before its trial: ${updating.stderr()}`);
   await machine.powerCut();
   updating.child.kill('SIGKILL');
   await updating.ended;
   machine.powerOn();
-  const back = await waitFor('it is a member again', { withinMs, everyMs: 3_000, evidence: () => machine.evidence() }, async () => {
-    // `status` exits with 1, because the board's clock is wrong.
-    const { stdout } = await laptop.run(onBoard(address, '[ ! -e /var/lib/robonet/trial ] && robonet status --json'), { timeoutMs: withinMs });
-    const status: StatusAnswer = JSON.parse(stdout);
-    return status.state === 'member' ? status.agent.build : undefined;
-  });
+  const back = await waitFor(
+    'it is a member again',
+    { withinMs, everyMs: 3_000, evidence: () => machine.evidence() },
+    async () => {
+      // `status` exits with 1, because the board's clock is wrong.
+      const { stdout } = await laptop.run(
+        onBoard(address, '[ ! -e /var/lib/robonet/trial ] && robonet status --json'),
+        { timeoutMs: withinMs },
+      );
+      const status: StatusAnswer = JSON.parse(stdout);
+      return status.state === 'member' ? status.agent.build : undefined;
+    },
+  );
   return { runs: back.value, either: [agent.build, NEXT] };
 }

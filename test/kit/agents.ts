@@ -35,7 +35,13 @@ export async function eventually<Value>(check: () => Value | Promise<Value>): Pr
   return (await waitFor('the condition', { withinMs: 45_000 }, async () => ({ result: await check() }))).value.result;
 }
 
-function agentIn(folder: string, network: MemoryNetwork, name: string, host: string, { features = builtIn, settings, disk }: Options) {
+function agentIn(
+  folder: string,
+  network: MemoryNetwork,
+  name: string,
+  host: string,
+  { features = builtIn, settings, disk }: Options,
+) {
   const directory = join(folder, name);
   const client = createClient(join(directory, 'agent.sock'));
   const logged: string[] = [];
@@ -50,7 +56,8 @@ function agentIn(folder: string, network: MemoryNetwork, name: string, host: str
       return agent.node;
     },
     platform: (feature: string) => agent.host.platformFor(features.find((each) => each.name === feature)!),
-    robonet: (words: readonly string[], signal?: AbortSignal) => runRobonet(client.path, words, signal, { HOME: join(folder, 'home') }),
+    robonet: (words: readonly string[], signal?: AbortSignal) =>
+      runRobonet(client.path, words, signal, { HOME: join(folder, 'home') }),
     stop: () => agent.stop(),
     start: async () => {
       agent = await startAgent({
@@ -60,7 +67,8 @@ function agentIn(folder: string, network: MemoryNetwork, name: string, host: str
         stateDirectory: join(directory, 'state'),
         runDirectory: directory,
         transport: network.machine(host),
-        createNode: (options) => createMeshNode({ ...options, listenHosts: [host], ...(disk === undefined ? {} : { disk: disk(name) }) }),
+        createNode: (options) =>
+          createMeshNode({ ...options, listenHosts: [host], ...(disk === undefined ? {} : { disk: disk(name) }) }),
         log: (level, text) => void logged.push(`${level} ${text}`),
         fatal: (error) => {
           throw error;
@@ -76,8 +84,12 @@ export async function startAgents(names: readonly string[], options: Options = {
   const network = createMemoryNetwork();
   const mismatches = new Set<string>();
   const isChecked = (feature: Feature) => process.env['VITEST'] !== undefined && builtIn.includes(feature);
-  const features = (options.features ?? builtIn).map((feature) => (isChecked(feature) ? withCheckedOutputs(feature, mismatches) : feature));
-  const agents = names.map((name, index) => agentIn(folder, network, name, `127.0.1.${index + 1}`, { ...options, features }));
+  const features = (options.features ?? builtIn).map((feature) =>
+    isChecked(feature) ? withCheckedOutputs(feature, mismatches) : feature,
+  );
+  const agents = names.map((name, index) =>
+    agentIn(folder, network, name, `127.0.1.${index + 1}`, { ...options, features }),
+  );
   for (const agent of agents) await agent.start();
   const [founder, ...others] = agents;
   const created = await founder!.robonet(['init', 'home']);
@@ -93,7 +105,9 @@ export async function startAgents(names: readonly string[], options: Options = {
   }
   await eventually(() => {
     for (const { name, node } of agents) {
-      const ready = node.status().nodes.filter(({ self, link, capabilities }) => self || (link === 'open' && capabilities !== null));
+      const ready = node
+        .status()
+        .nodes.filter(({ self, link, capabilities }) => self || (link === 'open' && capabilities !== null));
       if (ready.length < names.length) throw new Error(`${name} is linked to ${ready.length} of ${names.length} nodes`);
     }
   });

@@ -49,7 +49,8 @@ export async function startOperatedAgent() {
   const { port } = node;
   const operator = { HOME: join(folder, 'home'), ROBONET_CONTEXT: 'home' };
   const add = ['context', 'add', `127.0.0.1:${port}`, '--fingerprint', node.status().self.fingerprint];
-  for (const words of [['init', 'home'], add]) expect(await runRobonet(socketPath, words, undefined, { HOME: operator.HOME })).toMatchObject({ code: 0 });
+  for (const words of [['init', 'home'], add])
+    expect(await runRobonet(socketPath, words, undefined, { HOME: operator.HOME })).toMatchObject({ code: 0 });
   return {
     operator,
     local: { HOME: join(folder, 'nobody'), ROBONET_SOCKET: socketPath },
@@ -59,7 +60,10 @@ export async function startOperatedAgent() {
   };
 }
 
-export async function followApiGuide(project: string, { local, operator }: Awaited<ReturnType<typeof startOperatedAgent>>): Promise<void> {
+export async function followApiGuide(
+  project: string,
+  { local, operator }: Awaited<ReturnType<typeof startOperatedAgent>>,
+): Promise<void> {
   // The machine's own Node (20 or newer) comes before the project's.
   const PATH = `/usr/local/bin:/usr/bin:${process.env['PATH']}`;
   const run = (env: object, program: string, ...words: string[]) =>
@@ -68,12 +72,25 @@ export async function followApiGuide(project: string, { local, operator }: Await
       (error) => expect.unreachable(`${error.message}\n${error.stdout}`),
     );
 
-  expect(await run(local, 'bash', '-ec', example('bash'))).toMatch(/"key":"garden\/pump","value":"on"[^]*\nwater at six\n$/);
+  expect(await run(local, 'bash', '-ec', example('bash'))).toMatch(
+    /"key":"garden\/pump","value":"on"[^]*\nwater at six\n$/,
+  );
   expect(await run(local, 'python3', '-c', example('python'))).toBe('attic done 0 Linux\n\n');
 
   writeFileSync(join(project, 'example.mts'), example('ts'));
   writeFileSync(join(project, 'mistakes.mts'), MISTAKES);
-  await run({}, process.execPath, join(root, 'node_modules/typescript/bin/tsc'), '--strict', '--module', 'nodenext', 'example.mts', 'mistakes.mts');
+  await run(
+    {},
+    process.execPath,
+    join(root, 'node_modules/typescript/bin/tsc'),
+    '--strict',
+    '--module',
+    'nodenext',
+    'example.mts',
+    'mistakes.mts',
+  );
   for (const env of [local, operator])
-    expect(await run(env, 'node', 'example.mjs')).toMatch(/^attic is up\n[^]*exit 0: Linux\n\ngarden\/valve became open\nRN-KV-002: .+\n$/);
+    expect(await run(env, 'node', 'example.mjs')).toMatch(
+      /^attic is up\n[^]*exit 0: Linux\n\ngarden\/valve became open\nRN-KV-002: .+\n$/,
+    );
 }

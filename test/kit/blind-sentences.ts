@@ -16,7 +16,12 @@ export interface BlindSentence {
 
 export type Verdict = 'right' | 'declined' | 'silently wrong' | 'wrong action';
 
-const NODES: Readonly<Record<string, string>> = { '*': namedLexicon.names.join(), pis: 'pi-attic,pi-kitchen', attic: 'pi-attic', kitchen: 'pi-kitchen' };
+const NODES: Readonly<Record<string, string>> = {
+  '*': namedLexicon.names.join(),
+  pis: 'pi-attic,pi-kitchen',
+  attic: 'pi-attic',
+  kitchen: 'pi-kitchen',
+};
 
 export function blindSentences(set: string): readonly BlindSentence[] {
   let domain = '';
@@ -32,10 +37,15 @@ export function blindSentences(set: string): readonly BlindSentence[] {
 /** "every day 07:00; ask disk on nas where", "act reboot on nas", "call alerts.list {}". */
 export function lineOf(graph: Graph): string {
   const timing = stepOf(graph, 'schedule')?.timing;
-  const days = timing?.kind === 'days' ? `${timing.days.length === 7 ? 'day' : timing.days.map((day) => day.slice(0, 3)).join()} ${timing.at}` : 'once';
+  const days =
+    timing?.kind === 'days'
+      ? `${timing.days.length === 7 ? 'day' : timing.days.map((day) => day.slice(0, 3)).join()} ${timing.at}`
+      : 'once';
   const parts = stagesOf(graph).flatMap((stage) => {
     const { on = [], except = [] } = stepOf(stage, 'query') ?? {};
-    const nodes = namedLexicon.names.filter((name) => (on.length === 0 || on.includes(name)) && !except.includes(name)).join();
+    const nodes = namedLexicon.names
+      .filter((name) => (on.length === 0 || on.includes(name)) && !except.includes(name))
+      .join();
     const narrowing = `${stepOf(stage, 'filter') === undefined ? '' : ' where'}${stepOf(stage, 'rank') === undefined ? '' : ' rank'}`;
     return stage.flatMap((step) => {
       if (step.kind === 'scatter') return [`ask ${step.questions.join()} on ${nodes}${narrowing}`];
@@ -43,7 +53,10 @@ export function lineOf(graph: Graph): string {
       return step.kind === 'act' ? [`act ${[step.action, ...step.words].join(' ')} on ${nodes}`] : [];
     });
   });
-  return [...(timing === undefined ? [] : [`every ${timing.kind === 'interval' ? `${String(timing.minutes * 60)}s` : days}`]), ...parts].join('; ');
+  return [
+    ...(timing === undefined ? [] : [`every ${timing.kind === 'interval' ? `${String(timing.minutes * 60)}s` : days}`]),
+    ...parts,
+  ].join('; ');
 }
 
 export function fits(readings: readonly string[], line: string): boolean {
@@ -62,5 +75,9 @@ export function fits(readings: readonly string[], line: string): boolean {
 
 export function verdictOf({ readings }: BlindSentence, reading: Reading): Verdict {
   if (reading.kind !== 'graph') return readings.includes('decline') ? 'right' : 'declined';
-  return fits(readings, lineOf(reading.graph)) ? 'right' : changesSomething(reading) ? 'wrong action' : 'silently wrong';
+  return fits(readings, lineOf(reading.graph))
+    ? 'right'
+    : changesSomething(reading)
+      ? 'wrong action'
+      : 'silently wrong';
 }

@@ -3,22 +3,40 @@ import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 
 export const DESKTOP = { viewport: { width: 1280, height: 800 } } satisfies BrowserContextOptions;
-export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true } satisfies BrowserContextOptions;
+export const PHONE = {
+  viewport: { width: 390, height: 844 },
+  isMobile: true,
+  hasTouch: true,
+} satisfies BrowserContextOptions;
 
 /** No host name resolves, so neither the browser nor a page can reach the internet. */
 export function launchBrowser(): Promise<Browser> {
-  const args = ['--no-proxy-server', '--disable-gpu', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE 10.*'];
+  const args = [
+    '--no-proxy-server',
+    '--disable-gpu',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE 10.*',
+  ];
   return chromium.launch({ executablePath: '/usr/bin/chromium', args });
 }
 
 /** `faults` collects script errors, violations of the content security policy and requests to other origins. */
-export async function openPage(browser: Browser, url: string, options: BrowserContextOptions = DESKTOP): Promise<{ page: Page; faults: string[] }> {
+export async function openPage(
+  browser: Browser,
+  url: string,
+  options: BrowserContextOptions = DESKTOP,
+): Promise<{ page: Page; faults: string[] }> {
   const page = await browser.newPage(options);
   const faults: string[] = [];
   page.setDefaultTimeout(30_000);
   page.on('pageerror', (error) => faults.push(error.message));
-  page.on('console', (message) => void (/Content Security Policy|Trusted/.test(message.text()) && faults.push(message.text())));
-  page.on('request', (request) => void (new URL(request.url()).origin !== new URL(url).origin && faults.push(request.url())));
+  page.on(
+    'console',
+    (message) => void (/Content Security Policy|Trusted/.test(message.text()) && faults.push(message.text())),
+  );
+  page.on(
+    'request',
+    (request) => void (new URL(request.url()).origin !== new URL(url).origin && faults.push(request.url())),
+  );
   await page.goto(url);
   return { page, faults };
 }
@@ -26,6 +44,10 @@ export async function openPage(browser: Browser, url: string, options: BrowserCo
 /** One line for each element that breaks a rule of axe-core, WCAG 2.2 AA and its best practices included. */
 export async function accessibilityViolations(page: Page): Promise<readonly string[]> {
   if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source);
-  const { violations } = await page.evaluate<axe.AxeResults>(`axe.run({ resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })`);
-  return violations.flatMap(({ id, nodes }) => nodes.map(({ html, failureSummary }) => `${id}: ${html.slice(0, 120)} ${failureSummary}`));
+  const { violations } = await page.evaluate<axe.AxeResults>(
+    `axe.run({ resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })`,
+  );
+  return violations.flatMap(({ id, nodes }) =>
+    nodes.map(({ html, failureSummary }) => `${id}: ${html.slice(0, 120)} ${failureSummary}`),
+  );
 }

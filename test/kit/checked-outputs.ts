@@ -30,7 +30,9 @@ function observed(result: unknown, see: (output: unknown) => void): unknown {
       if (done !== true) see(value);
     };
     const next = () => observed(items.next(), seeItem);
-    return { [Symbol.asyncIterator]: () => ({ next, return: items.return?.bind(items), throw: items.throw?.bind(items) }) };
+    return {
+      [Symbol.asyncIterator]: () => ({ next, return: items.return?.bind(items), throw: items.throw?.bind(items) }),
+    };
   }
   return result;
 }

@@ -11,7 +11,12 @@ export interface Printed {
 }
 
 /** Every document printed with `--json` is checked against its schema. */
-export async function runRobonet(path: string, words: readonly string[], signal = new AbortController().signal, env = {}): Promise<Printed> {
+export async function runRobonet(
+  path: string,
+  words: readonly string[],
+  signal = new AbortController().signal,
+  env = {},
+): Promise<Printed> {
   const [out, err]: [Buffer[], Buffer[]] = [[], []]; // joined as bytes: a character may come in two pieces
   const argv = ['--socket', path, ...words];
   const code = await runProgram(robonetProgram, {

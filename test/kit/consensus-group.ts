@@ -6,7 +6,14 @@ import { utf8 } from '#core/bytes/bytes.ts';
 import { TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
 import type { Configuration } from '#mesh/consensus/config/configuration.ts';
 import type { ProposalKey, SealedEntry } from '#mesh/consensus/log.ts';
-import type { Answer, Committed, ConsensusEvent, ConsensusInput, ConsensusOutput, Write } from '#mesh/consensus/raft/inputs.ts';
+import type {
+  Answer,
+  Committed,
+  ConsensusEvent,
+  ConsensusInput,
+  ConsensusOutput,
+  Write,
+} from '#mesh/consensus/raft/inputs.ts';
 import { RAFT_LIMITS } from '#mesh/consensus/raft/limits.ts';
 import { ConsensusMachine, type ConsensusView } from '#mesh/consensus/raft/machine.ts';
 import type { ConsensusMessage } from '#mesh/consensus/raft/messages.ts';
@@ -22,7 +29,12 @@ export const TIMING = TIMING_PROFILES.lan;
 /** Longer than any election timeout. */
 export const LONG = TIMING.electionMsMax + 50;
 
-const BLANK: Stored = { hard: { term: 0, vote: null, commit: 0, damagedSince: null }, snapshot: null, entries: [], intact: true };
+const BLANK: Stored = {
+  hard: { term: 0, vote: null, commit: 0, damagedSince: null },
+  snapshot: null,
+  entries: [],
+  intact: true,
+};
 
 /** One server on the table. */
 export class Seat {
@@ -135,7 +147,11 @@ export class Group {
 
   /** One step, and what it sends stays in the queue until the next input. */
   step(seat: Seat, input: ConsensusInput): ConsensusOutput {
-    const output = seat.machine.step(input, { mono: this.now, wall: 1_700_000_000_000 + this.now + seat.wallAhead, chance: seat.chance });
+    const output = seat.machine.step(input, {
+      mono: this.now,
+      wall: 1_700_000_000_000 + this.now + seat.wallAhead,
+      chance: seat.chance,
+    });
     if (output.write !== null) seat.waiting.push(output.write);
     seat.events.push(...output.events);
     seat.answers.push(...output.answers);
@@ -194,13 +210,21 @@ export class Group {
       {
         crypto,
         mesh: MESH,
-        self: { id: aidText(identity.established.aid), aid: identity.established.aid, incarnation: seat.incarnation, signKey: identity.signKey },
+        self: {
+          id: aidText(identity.established.aid),
+          aid: identity.established.aid,
+          incarnation: seat.incarnation,
+          signKey: identity.signKey,
+        },
         keyOf: (signer) => keyOf(typeof signer === 'string' ? signer : aidText(signer)),
         lineage: () => ({ keyFor: ({ voter }) => keyOf(aidText(voter)), keyOf, took: () => undefined }),
         areTrusted: (signers) => signers.length > 1,
         votes: {
           sign: (vote) => {
-            const made = makeStatement(crypto, identity.signKey, scope, tip, { kind: 'vote', body: encodeVote(MESH, vote) });
+            const made = makeStatement(crypto, identity.signKey, scope, tip, {
+              kind: 'vote',
+              body: encodeVote(MESH, vote),
+            });
             ({ tip } = made);
             return made.object;
           },
@@ -227,5 +251,10 @@ function after(stored: Stored, { snapshot, truncateFrom, append, hard }: Write):
   let entries: readonly SealedEntry[] = stored.entries;
   if (snapshot !== null) entries = entries.filter(({ entry }) => entry.index > snapshot.base.index);
   if (truncateFrom !== null) entries = entries.filter(({ entry }) => entry.index < truncateFrom);
-  return { hard: hard ?? stored.hard, snapshot: snapshot ?? stored.snapshot, entries: [...entries, ...append], intact: stored.intact };
+  return {
+    hard: hard ?? stored.hard,
+    snapshot: snapshot ?? stored.snapshot,
+    entries: [...entries, ...append],
+    intact: stored.intact,
+  };
 }

@@ -3,7 +3,13 @@ import { applyApproval, APPROVAL_ENTRIES, type AppliedApproval } from '#mesh/app
 import { type Decision, encodeDecisions, makeDecision } from '#mesh/approvals/decision.ts';
 import type { Electorate } from '#mesh/approvals/electorate.ts';
 import { makeOutcome, type OutcomeResult, packOutcome } from '#mesh/approvals/outcome.ts';
-import { encodeRequestEntry, makeRequest, type Order, type RequestEntry, type RequestTerms } from '#mesh/approvals/request.ts';
+import {
+  encodeRequestEntry,
+  makeRequest,
+  type Order,
+  type RequestEntry,
+  type RequestTerms,
+} from '#mesh/approvals/request.ts';
 import { type Approvals, NO_APPROVALS, type RequestState } from '#mesh/approvals/state.ts';
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
@@ -13,13 +19,18 @@ import { aidOf, WALL } from './meshes.ts';
 export const MESH_ID = bytesFor('the mesh of approvals', 32);
 
 /** Voters by name; `others` are members without a vote. */
-export function electorateOf(voters: readonly string[], others: readonly string[] = [], more: Partial<Electorate> = {}): Electorate {
+export function electorateOf(
+  voters: readonly string[],
+  others: readonly string[] = [],
+  more: Partial<Electorate> = {},
+): Electorate {
   const all = [...voters, ...others];
   return {
     meshId: MESH_ID,
     voters: voters.map((name) => ({ aid: aidOf(name), signKey: identityOf(name).established.signKey, score: null })),
     memberCount: all.length,
-    keyOf: (aid: Aid) => all.map((name) => identityOf(name).established).find((known) => bytesEqual(known.aid, aid))?.signKey,
+    keyOf: (aid: Aid) =>
+      all.map((name) => identityOf(name).established).find((known) => bytesEqual(known.aid, aid))?.signKey,
     scoreMin: 0,
     ...more,
   };
@@ -31,7 +42,12 @@ export function restartOf(...targets: readonly string[]): Order {
 }
 
 /** A signed request of `by`. */
-export function requestOf(by: string, order: Order, more: Partial<RequestTerms> = {}, id = `${by} ${order.operation}`): RequestEntry {
+export function requestOf(
+  by: string,
+  order: Order,
+  more: Partial<RequestTerms> = {},
+  id = `${by} ${order.operation}`,
+): RequestEntry {
   const { established, signKey } = identityOf(by);
   const terms = {
     meshId: MESH_ID,
@@ -47,9 +63,21 @@ export function requestOf(by: string, order: Order, more: Partial<RequestTerms> 
 }
 
 /** A signed decision. */
-export function decisionOf(voter: string, { request }: Pick<RequestEntry, 'request'>, approves = true, person = false): Decision {
+export function decisionOf(
+  voter: string,
+  { request }: Pick<RequestEntry, 'request'>,
+  approves = true,
+  person = false,
+): Decision {
   const { established, signKey } = identityOf(voter);
-  return makeDecision(crypto, signKey, { id: request.id, digest: request.digest, voter: established.aid, approves, person, why: '' });
+  return makeDecision(crypto, signKey, {
+    id: request.id,
+    digest: request.digest,
+    voter: established.aid,
+    approves,
+    person,
+    why: '',
+  });
 }
 
 /** A log that is folded as it grows. */
@@ -65,7 +93,13 @@ export class ApprovalLog {
 
   /** What the entry did, as words: kinds, and why it was void. */
   append(kind: string, body: Uint8Array): readonly string[] {
-    this.last = applyApproval(crypto, this.approvals, this.electorate, { index: this.approvals.index + 1, term: 1, kind, body, at: this.at });
+    this.last = applyApproval(crypto, this.approvals, this.electorate, {
+      index: this.approvals.index + 1,
+      term: 1,
+      kind,
+      body,
+      at: this.at,
+    });
     this.approvals = this.last.approvals;
     return this.last.effects.map((effect) => (effect.kind === 'void' ? `void: ${effect.why}` : effect.kind));
   }
@@ -85,7 +119,14 @@ export class ApprovalLog {
   tell(entry: RequestEntry, by: string, result: OutcomeResult = 'done'): readonly string[] {
     const { established, signKey } = identityOf(by);
     const { decided } = this.state(entry);
-    const terms = { digest: entry.request.digest, executor: established.aid, result, why: '', term: decided?.term ?? 0, index: decided?.index ?? 0 };
+    const terms = {
+      digest: entry.request.digest,
+      executor: established.aid,
+      result,
+      why: '',
+      term: decided?.term ?? 0,
+      index: decided?.index ?? 0,
+    };
     return this.append(APPROVAL_ENTRIES.outcome, packOutcome(makeOutcome(crypto, signKey, terms)));
   }
 

@@ -50,7 +50,13 @@ export async function startFakeAgent(answers: Partial<ApiHandlers>): Promise<Fak
   const path = join(folder, 'agent.sock');
   const calls: (readonly [ApiMethod, unknown])[] = [];
   const events = { recentEvents: () => [], onEvent: () => () => undefined };
-  const server = await serveApi({ path, route: fakeRouter(answers, calls), authority: fakeAuthority, events, onProblem: () => undefined });
+  const server = await serveApi({
+    path,
+    route: fakeRouter(answers, calls),
+    authority: fakeAuthority,
+    events,
+    onProblem: () => undefined,
+  });
   return {
     calls,
     folder,

@@ -10,7 +10,11 @@ import { DAY } from '#core/time/time.ts';
 const writtenByProcess = (): number => Number(/^wchar: (\d+)/m.exec(readFileSync('/proc/self/io', 'utf8'))?.[1]);
 
 /** Bytes written on the second day, as counted by `written`, which runs after every flush. */
-export async function measureHistoryWrites({ parent = tmpdir(), written = writtenByProcess, nodes = 3 } = {}): Promise<number> {
+export async function measureHistoryWrites({
+  parent = tmpdir(),
+  written = writtenByProcess,
+  nodes = 3,
+} = {}): Promise<number> {
   const directory = mkdtempSync(join(parent, 'history-'));
   const time = { wall: 0, mono: 0 };
   const registry = new StateRegistry(directory, { now: () => time }, () => undefined);
@@ -19,7 +23,10 @@ export async function measureHistoryWrites({ parent = tmpdir(), written = writte
   try {
     for (; time.wall <= 2 * DAY; time.mono = time.wall += LIMITS.flushMs) {
       for (const stepMs of [LIMITS.sampleMs, LIMITS.rollupMs]) {
-        const readings = Array.from({ length: LIMITS.flushMs / stepMs }, (_, index) => ({ at: time.wall + index * stepMs, values: { cpu: index } }));
+        const readings = Array.from({ length: LIMITS.flushMs / stepMs }, (_, index) => ({
+          at: time.wall + index * stepMs,
+          values: { cpu: index },
+        }));
         for (let node = 0; node < nodes; node += 1) await store.add({ node: `node ${node}`, stepMs }, readings);
       }
       await store.flush();

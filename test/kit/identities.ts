@@ -27,7 +27,10 @@ export function bytesFor(label: string, byteCount: number): Uint8Array {
 }
 
 /** A board with these facts. */
-export function binding(facts: Readonly<Record<string, string>>, kind: HardwareBinding['kind'] = 'soft'): HardwareBinding {
+export function binding(
+  facts: Readonly<Record<string, string>>,
+  kind: HardwareBinding['kind'] = 'soft',
+): HardwareBinding {
   const text = Object.entries(facts)
     .map(([name, value]) => `${name}=${value}`)
     .join('\n');

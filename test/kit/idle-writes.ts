@@ -50,7 +50,10 @@ export function measureIdleWrites(
   const ring = new EventRing(folder, counter.calls);
   founder.onPersist = (records) => state.persist(records);
   world.command(founder, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: 'home' } });
-  const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: peers, expiresInMs: 24 * HOUR, label: null } });
+  const id = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: peers, expiresInMs: 24 * HOUR, label: null },
+  });
   const reply = founder.replies.get(id);
   if (reply?.kind !== 'done') throw new Error('no invitation');
   const { token } = reply.value as Invitation;
@@ -60,10 +63,14 @@ export function measureIdleWrites(
     devices.push(device);
     // Nobody dials a device but voters, whose word everybody needs: links lead to the founder, which is the one that is measured.
     if (index >= voters) world.unreachable.add(device.address.host);
-    world.command(device, { kind: 'join', options: { mode: 'token', token, peers: [`${founder.address.host}:${founder.address.port}`] } });
+    world.command(device, {
+      kind: 'join',
+      options: { mode: 'token', token, peers: [`${founder.address.host}:${founder.address.port}`] },
+    });
     world.run(500);
   }
-  const linked = (): number => founder.swarm?.status().nodes.filter((node) => !node.self && node.liveness === 'up').length ?? 0;
+  const linked = (): number =>
+    founder.swarm?.status().nodes.filter((node) => !node.self && node.liveness === 'up').length ?? 0;
   world.runUntil(() => linked() === peers, 5 * MINUTE);
   for (let index = 1; index < voters; index += 1) {
     world.command(founder, { kind: 'add-voter', who: `device-${index}`, witness: false });
@@ -84,7 +91,8 @@ export function measureIdleWrites(
     ring.add(founder.events.slice(before));
   }
   const { mesh } = founder.swarm?.status() ?? { mesh: null };
-  if (mesh?.voters !== voters || mesh.leader !== 'founder') throw new Error(`${mesh?.voters ?? 0} vote, and ${mesh?.leader ?? 'nobody'} leads`);
+  if (mesh?.voters !== voters || mesh.leader !== 'founder')
+    throw new Error(`${mesh?.voters ?? 0} vote, and ${mesh?.leader ?? 'nobody'} leads`);
   if (linked() !== peers) throw new Error(`${linked()} of ${peers} members are linked at the end`);
   const counted = counter.perHour(span);
   state.close();

@@ -36,7 +36,9 @@ export function isInScope({ readings }: Labelled): boolean {
 /** A plan in the format of the labels. Tests for the presence of a row are left out, and >= counts as >. */
 function fieldsOf(graph: Graph): Readonly<Record<string, string>> {
   const [schedule, wait, rank] = [stepOf(graph, 'schedule'), stepOf(graph, 'wait'), stepOf(graph, 'rank')];
-  const conditions = [...stagesOf(graph).flatMap(conditionsOf), ...(stepOf(graph, 'tell')?.conditions ?? [])].filter(({ is }) => is !== 'exists');
+  const conditions = [...stagesOf(graph).flatMap(conditionsOf), ...(stepOf(graph, 'tell')?.conditions ?? [])].filter(
+    ({ is }) => is !== 'exists',
+  );
   const acts = stepsOf(graph, 'act');
   const stages = stagesOf(graph).filter((stage) => acts.length === 0 || stepOf(stage, 'act') !== undefined);
   const nodes = stepsOf(stages.flat(), 'query').map(({ on, except = [] }) =>
@@ -51,7 +53,9 @@ function fieldsOf(graph: Graph): Readonly<Record<string, string>> {
             .sort()
             .join(' '),
     on: [...new Set(nodes)].join(' then '),
-    where: conditions.map(({ question, column, is, value }) => `${question}.${column} ${is.charAt(0)} ${String(value)}`).join(', '),
+    where: conditions
+      .map(({ question, column, is, value }) => `${question}.${column} ${is.charAt(0)} ${String(value)}`)
+      .join(', '),
     rank: rank === undefined ? '' : `${rank.question}.${rank.column} ${rank.order} ${String(rank.count)}`,
     do: acts.map(({ action, words }) => [action, ...words].join(' ')).join(', '),
     when: schedule === undefined ? (wait === undefined ? '' : waitWords(wait)) : timingWords(schedule.timing),
@@ -59,10 +63,17 @@ function fieldsOf(graph: Graph): Readonly<Record<string, string>> {
 }
 
 function fits(reading: string, got: Readonly<Record<string, string>>): boolean {
-  const wanted = new Map(reading.split('; ').map((field) => [field.split(' ')[0] ?? '', field.slice(field.indexOf(' ') + 1)]));
+  const wanted = new Map(
+    reading.split('; ').map((field) => [field.split(' ')[0] ?? '', field.slice(field.indexOf(' ') + 1)]),
+  );
   const on = wanted.get('on')?.split(' ') ?? NODES;
   if (!on.includes('then'))
-    wanted.set('on', NODES.filter((name) => (on[0]?.startsWith('-') === true ? !on.includes(`-${name}`) : on.includes(name))).join(' '));
+    wanted.set(
+      'on',
+      NODES.filter((name) => (on[0]?.startsWith('-') === true ? !on.includes(`-${name}`) : on.includes(name))).join(
+        ' ',
+      ),
+    );
   return Object.entries(got).every(([key, value]) => {
     const label = wanted.get(key) ?? '';
     return label.includes('*') ? label.replaceAll(/\*|\d+/g, '') === value.replaceAll(/\d+/g, '') : label === value;
@@ -71,7 +82,8 @@ function fits(reading: string, got: Readonly<Record<string, string>>): boolean {
 
 export function judge({ sentence, readings }: Labelled): { readonly verdict: Verdict; readonly got: string } {
   const reading = readSentence(sentence, homeLexicon);
-  if (reading.kind !== 'graph') return { verdict: readings.includes('decline') ? 'right' : 'declined', got: reading.message };
+  if (reading.kind !== 'graph')
+    return { verdict: readings.includes('decline') ? 'right' : 'declined', got: reading.message };
   const fields = fieldsOf(reading.graph);
   const got = Object.entries(fields)
     .flatMap(([key, value]) => (value === '' ? [] : [`${key} ${value}`]))

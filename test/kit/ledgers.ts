@@ -59,21 +59,34 @@ export class TestLedger {
   }
 
   vote(voters: readonly string[], learners: readonly string[] = []): void {
-    const learning: readonly Learner[] = learners.map((name) => ({ id: aidText(aidOf(name)), promote: true, incarnation: 1 }));
+    const learning: readonly Learner[] = learners.map((name) => ({
+      id: aidText(aidOf(name)),
+      promote: true,
+      incarnation: 1,
+    }));
     const config = { voters: voters.map((name) => aidText(aidOf(name))), learners: learning, quorum: null };
     this.append(ENTRY_KINDS.config, encodeConfiguration(config));
   }
 
   /** Everybody may judge what these sign. */
   introduce(...names: readonly string[]): void {
-    for (const name of names) this.decide({ kind: 'voter', aid: aidOf(name), events: identityOf(name).established.events });
+    for (const name of names)
+      this.decide({ kind: 'voter', aid: aidOf(name), events: identityOf(name).established.events });
   }
 
   ask(by: string, order: Order, id = `${by} ${order.operation} ${this.entries.length}`): RequestEntry {
     const { established, signKey } = identityOf(by);
     const { aid } = established;
     const basis = this.entries.length;
-    const terms = { meshId: this.ledger.registry.mesh.id, id: bytesFor(id, 16), initiator: aid, host: aid, reason: '', basis, notAfterIndex: basis + 900 };
+    const terms = {
+      meshId: this.ledger.registry.mesh.id,
+      id: bytesFor(id, 16),
+      initiator: aid,
+      host: aid,
+      reason: '',
+      basis,
+      notAfterIndex: basis + 900,
+    };
     const entry = makeRequest(crypto, signKey, terms, order);
     this.said = wordsOf(this.append(APPROVAL_ENTRIES.request, encodeRequestEntry(entry)));
     return entry;
@@ -102,6 +115,7 @@ export class TestLedger {
 
 /** Everything that an entry did, as words. */
 function wordsOf({ decided, approvals }: AppliedLedger): string {
-  const of = (effect: { readonly kind: string; readonly why?: string }): string => (effect.kind === 'void' ? `void: ${effect.why ?? ''}` : effect.kind);
+  const of = (effect: { readonly kind: string; readonly why?: string }): string =>
+    effect.kind === 'void' ? `void: ${effect.why ?? ''}` : effect.kind;
   return [...decided.filter(({ kind }) => kind !== 'foreign'), ...approvals].map(of).join(', ');
 }

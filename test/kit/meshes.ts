@@ -7,7 +7,13 @@ import { encodeChange, type LedgerChange } from '#mesh/admission/entries.ts';
 import { type FoundingChoices, makeGenesis, type Mesh } from '#mesh/admission/genesis.ts';
 import { type InvitationOrder, type InvitationOutcome, makeInvitation } from '#mesh/admission/invitation.ts';
 import { Lobby } from '#mesh/admission/lobby.ts';
-import { admission, type AdmissionDecision, type Applicant, type ConnectionMode, decideAdmission } from '#mesh/admission/policy.ts';
+import {
+  admission,
+  type AdmissionDecision,
+  type Applicant,
+  type ConnectionMode,
+  decideAdmission,
+} from '#mesh/admission/policy.ts';
 import type { Registry } from '#mesh/admission/registry.ts';
 import type { AdmissionMode } from '#mesh/admission/roles.ts';
 import type { Aid } from '#mesh/hcth/identity-text.ts';
@@ -16,12 +22,25 @@ import { bytesFor, crypto, identityOf } from '#test/kit/identities.ts';
 /** The wall clock of tests. */
 export const WALL = 1_800_000_000_000;
 
-const ORDER: InvitationOrder = { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null, hardware: null, peers: ['192.168.1.7:7411'] };
+const ORDER: InvitationOrder = {
+  role: 'member',
+  uses: 1,
+  expiresInMs: 3_600_000,
+  label: null,
+  hardware: null,
+  peers: ['192.168.1.7:7411'],
+};
 
 /** The genesis of a mesh with these founders. */
 export function meshOf(founders: readonly string[] = ['ada'], choices: Partial<FoundingChoices> = {}): Mesh {
   const signers = founders.map((name) => ({ ...identityOf(name), name }));
-  const verdict = makeGenesis(crypto, { name: 'home', admission: 'approve', trustProfile: 'home', ...choices }, signers, bytesFor('genesis', 16), WALL);
+  const verdict = makeGenesis(
+    crypto,
+    { name: 'home', admission: 'approve', trustProfile: 'home', ...choices },
+    signers,
+    bytesFor('genesis', 16),
+    WALL,
+  );
   if (verdict.kind === 'bad') throw new Error(verdict.why);
   return verdict.mesh;
 }
@@ -45,13 +64,24 @@ export class TestMesh {
   }
 
   commit(change: LedgerChange): EntryEffect {
-    const applied: Applied = applyEntry(crypto, this.registry, { index: this.registry.index + 1, at: this.wall, ...encodeChange(change) });
+    const applied: Applied = applyEntry(crypto, this.registry, {
+      index: this.registry.index + 1,
+      at: this.wall,
+      ...encodeChange(change),
+    });
     this.registry = applied.registry;
     return applied.effect;
   }
 
   invite(order: Partial<InvitationOrder> = {}, number = 'invitation'): Extract<InvitationOutcome, { kind: 'invited' }> {
-    const outcome = makeInvitation(crypto, this.registry, { ...ORDER, ...order }, this.ada.established.aid, this.wall, bytesFor(number, 40));
+    const outcome = makeInvitation(
+      crypto,
+      this.registry,
+      { ...ORDER, ...order },
+      this.ada.established.aid,
+      this.wall,
+      bytesFor(number, 40),
+    );
     if (outcome.kind === 'refuse') throw new Error(outcome.why);
     this.commit(outcome.change);
     return outcome;
@@ -59,8 +89,21 @@ export class TestMesh {
 
   /** What the voter says to a machine of this name. */
   judge(name: string, approach: ConnectionMode, more: Partial<Applicant> = {}): AdmissionDecision {
-    const applicant: Applicant = { established: identityOf(name).established, approach, meshTag: this.mesh.tag, name, role: 'member', hardware: null, ...more };
-    return decideAdmission(applicant, { registry: this.registry, lobby: this.lobby, now: this.now, levelOf: () => this.level });
+    const applicant: Applicant = {
+      established: identityOf(name).established,
+      approach,
+      meshTag: this.mesh.tag,
+      name,
+      role: 'member',
+      hardware: null,
+      ...more,
+    };
+    return decideAdmission(applicant, {
+      registry: this.registry,
+      lobby: this.lobby,
+      now: this.now,
+      levelOf: () => this.level,
+    });
   }
 
   /** Judge, sign and commit; throws where the machine is not admitted. */

@@ -10,7 +10,10 @@ export interface Entry {
   readonly payload: Uint8Array;
 }
 
-export function messagesOf(frame: Pick<Frame, 'type' | 'channel' | 'flags'>, plaintext: Uint8Array): readonly Entry[] | Refused {
+export function messagesOf(
+  frame: Pick<Frame, 'type' | 'channel' | 'flags'>,
+  plaintext: Uint8Array,
+): readonly Entry[] | Refused {
   const batch = new BatchReader();
   const refusal = batch.read(frame, plaintext);
   if (refusal !== undefined) return refusal;

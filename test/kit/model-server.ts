@@ -34,17 +34,30 @@ export async function startModelServer(options: ModelOptions = {}, port = 0) {
   const state = { requests: [] as Chat[], active: 0 };
   let queue = Promise.resolve();
   const server = createServer((request, response) => {
-    const { model = 'tiny', text = 'The mesh has five healthy nodes.', msPerToken = 1, slots = 1, parameters = 1e6, owner = 'llamacpp' } = options;
-    const reply = (status: number, body: object): void => void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+    const {
+      model = 'tiny',
+      text = 'The mesh has five healthy nodes.',
+      msPerToken = 1,
+      slots = 1,
+      parameters = 1e6,
+      owner = 'llamacpp',
+    } = options;
+    const reply = (status: number, body: object): void =>
+      void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
     const send = (chunk: object): boolean => response.write(`data: ${JSON.stringify(chunk)}\n\n`);
-    if (options.key !== undefined && request.headers.authorization !== `Bearer ${options.key}`) return reply(401, { error: { message: 'Invalid API Key' } });
+    if (options.key !== undefined && request.headers.authorization !== `Bearer ${options.key}`)
+      return reply(401, { error: { message: 'Invalid API Key' } });
     if (options.isLoading === true) return reply(503, { error: { message: 'Loading model' } });
     if (request.url === '/props') return reply(200, { total_slots: slots });
-    if (request.url === '/v1/models') return reply(200, { data: [{ id: model, owned_by: owner, meta: { n_ctx: CONTEXT_TOKENS, n_params: parameters } }] });
+    if (request.url === '/v1/models')
+      return reply(200, {
+        data: [{ id: model, owned_by: owner, meta: { n_ctx: CONTEXT_TOKENS, n_params: parameters } }],
+      });
     if (request.method === 'GET') return reply(404, { error: { message: 'File Not Found' } });
     const answer = async (chat: Chat): Promise<void> => {
       const prompt = chat.messages.findLast(({ role }) => role === 'user')?.content ?? '';
-      if (prompt.length > 4 * CONTEXT_TOKENS) return reply(400, { error: { message: 'too long', type: 'exceed_context_size_error' } });
+      if (prompt.length > 4 * CONTEXT_TOKENS)
+        return reply(400, { error: { message: 'too long', type: 'exceed_context_size_error' } });
       const said = chat.messages.at(-1)?.role === 'assistant' ? (chat.messages.at(-1)?.content ?? '') : '';
       const words =
         text
@@ -53,7 +66,8 @@ export async function startModelServer(options: ModelOptions = {}, port = 0) {
           .match(/ ?[^ ]+/g) ?? [];
       const allowed = words.slice(0, chat.max_tokens);
       response.writeHead(200, { 'content-type': 'text/event-stream' });
-      if (options.toolCall !== undefined) send({ choices: [{ delta: { tool_calls: [{ index: 0, id: 'call_1', function: options.toolCall }] } }] });
+      if (options.toolCall !== undefined)
+        send({ choices: [{ delta: { tool_calls: [{ index: 0, id: 'call_1', function: options.toolCall }] } }] });
       const beganAt = performance.now();
       for (const [at, content] of allowed.entries()) {
         if (response.destroyed || at === options.cutAfter) return void response.end();
@@ -61,7 +75,10 @@ export async function startModelServer(options: ModelOptions = {}, port = 0) {
         send({ choices: [{ delta: { content } }] });
       }
       send({ choices: [{ delta: {}, finish_reason: allowed.length < words.length ? 'length' : 'stop' }] });
-      send({ choices: [], usage: { prompt_tokens: 10 + (said.match(/[^ ]+/g)?.length ?? 0), completion_tokens: allowed.length } });
+      send({
+        choices: [],
+        usage: { prompt_tokens: 10 + (said.match(/[^ ]+/g)?.length ?? 0), completion_tokens: allowed.length },
+      });
       response.end('data: [DONE]\n\n');
     };
     void json(request).then(async (body) => {

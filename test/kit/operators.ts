@@ -11,14 +11,20 @@ export async function addOperator({ agents }: TestAgents, name: string, role: Op
   const key = crypto.signKey(randomBytes(32));
   await agents[0]!.client.call('approvals.add-operator', { name, role, key: formatPublicKey(key.publicKey) });
   await eventually(() => {
-    if (agents.some(({ node }) => node.credentials.operator(Buffer.from(key.publicKey).toString('hex')) === undefined)) throw new Error(`${name} is unknown`);
+    if (agents.some(({ node }) => node.credentials.operator(Buffer.from(key.publicKey).toString('hex')) === undefined))
+      throw new Error(`${name} is unknown`);
   });
-  const principalOn = (index: number, token?: string) => agents[index]!.platform('approvals').authority.ofClient({ name, role, key: key.publicKey }, token);
-  const signer = { publicKey: key.publicKey, sign: (message: Uint8Array) => Promise.resolve(crypto.sign(key, message)) };
+  const principalOn = (index: number, token?: string) =>
+    agents[index]!.platform('approvals').authority.ofClient({ name, role, key: key.publicKey }, token);
+  const signer = {
+    publicKey: key.publicKey,
+    sign: (message: Uint8Array) => Promise.resolve(crypto.sign(key, message)),
+  };
   return {
     /** After a login at this agent. */
     principalOn,
     /** The same with a session token, as the command line sends it. */
-    signedOn: async (index: number) => principalOn(index, await signSession(signer, agents[index]!.node.status().self.aid, Date.now() + SESSION_MS)),
+    signedOn: async (index: number) =>
+      principalOn(index, await signSession(signer, agents[index]!.node.status().self.aid, Date.now() + SESSION_MS)),
   };
 }

@@ -94,11 +94,27 @@ export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
     });
     const boot = decodeBoot(bootObject.body);
     assert(boot !== undefined, 'a boot event of our own decodes');
-    this.self = { aid: established.aid, text: aidText(established.aid), signKey, staticKey, established, bootObject, boot };
+    this.self = {
+      aid: established.aid,
+      text: aidText(established.aid),
+      signKey,
+      staticKey,
+      established,
+      bootObject,
+      boot,
+    };
     this.#line = world.stranger(to, options.host);
     this.session = new Session(
       this.#host(),
-      { id: 1, initiator: true, remote: to.address, mode: options.mode ?? 0, tokenId: options.tokenId ?? null, psk: options.psk ?? null, rates: [] },
+      {
+        id: 1,
+        initiator: true,
+        remote: to.address,
+        mode: options.mode ?? 0,
+        tokenId: options.tokenId ?? null,
+        psk: options.psk ?? null,
+        rates: [],
+      },
       world.now,
     );
     // The keys are taken as they pass by.
@@ -195,7 +211,12 @@ export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
       completedHandshake: () => undefined,
       onResponder: () => {
         const { incarnation, nonce } = self.boot;
-        const own: ResumeBlock = { ownCheckpoint: null, peerCheckpoint: null, sent: { incarnation, nonce, sequence: 0, head: NO_ANCHOR }, received: null };
+        const own: ResumeBlock = {
+          ownCheckpoint: null,
+          peerCheckpoint: null,
+          sent: { incarnation, nonce, sequence: 0, head: NO_ANCHOR },
+          received: null,
+        };
         return { kind: 'go', resume: this.#options.block?.(own) ?? own };
       },
       onInitiator: () => refuse,
@@ -234,12 +255,29 @@ export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
     this.accepted = accept;
     if (this.#options.refusal !== undefined) return this.#options.refusal(peer);
     this.#holding = this.#options.holdAccept === true;
-    const limits = this.#options.limits ?? { payloadBytesMax: 262_144, framesPerSecond: 1_000, bytesPerSecond: 1_000_000 };
-    const own: Accept = { kind: 'accept', meshId: null, level: 4, role: 'member', verdict: 'first-contact', resume: null, limits, proof: null };
+    const limits = this.#options.limits ?? {
+      payloadBytesMax: 262_144,
+      framesPerSecond: 1_000,
+      bytesPerSecond: 1_000_000,
+    };
+    const own: Accept = {
+      kind: 'accept',
+      meshId: null,
+      level: 4,
+      role: 'member',
+      verdict: 'first-contact',
+      resume: null,
+      limits,
+      proof: null,
+    };
     return {
       kind: 'accept',
       accept: own,
-      link: { link: accept.role === 'lobby' ? this.#lobbyLink(peer) : this.#memberLink(peer, accept), announce: null, recorded: false },
+      link: {
+        link: accept.role === 'lobby' ? this.#lobbyLink(peer) : this.#memberLink(peer, accept),
+        announce: null,
+        recorded: false,
+      },
     };
   }
 
@@ -266,10 +304,24 @@ export class Outlaw<Target extends { readonly address: Address } = WorldNode> {
     });
     const decision = decideResume(
       crypto,
-      { self: established, peer: peer.established, known: null, received: null, peerCheckpoint: null, peerBoot: null, earlier: 'none', simultaneous: false },
+      {
+        self: established,
+        peer: peer.established,
+        known: null,
+        received: null,
+        peerCheckpoint: null,
+        peerBoot: null,
+        earlier: 'none',
+        simultaneous: false,
+      },
       { incarnation: peer.boot.incarnation, nonce: peer.boot.nonce, block: accept.resume },
     );
     assert(sending.kind === 'send' && decision.kind === 'continue', 'an empty memory fits any history');
-    return new Link({ sending: sending.chain, receiving: new LinkChain(crypto, decision.receive), ownCheckpoint: null, peerCheckpoint: null });
+    return new Link({
+      sending: sending.chain,
+      receiving: new LinkChain(crypto, decision.receive),
+      ownCheckpoint: null,
+      peerCheckpoint: null,
+    });
   }
 }

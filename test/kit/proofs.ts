@@ -49,21 +49,40 @@ export function checkpointAt(
 }
 
 /** The first statement of an incarnation, saying `text`. */
-export function statementOf(identity: Identity, text: string, kind: StatementKind = 'report', nonceLabel = '3'): SignedObject {
+export function statementOf(
+  identity: Identity,
+  text: string,
+  kind: StatementKind = 'report',
+  nonceLabel = '3',
+): SignedObject {
   const { object: boot, nonce } = bootOf(identity, 3, nonceLabel);
   const scope = { aid: identity.established.aid, incarnation: 3, nonce };
-  return makeStatement(crypto, identity.signKey, scope, statementTipAtBoot(crypto, boot), { kind, body: utf8(text) }).object;
+  return makeStatement(crypto, identity.signKey, scope, statementTipAtBoot(crypto, boot), { kind, body: utf8(text) })
+    .object;
 }
 
 /** A vote of one life as statement `number`: whatever stands before it is not asked for. */
-export function voteOf(identity: Identity, number: number, term: number, candidate: string, { mesh = 'mesh', nonceLabel = '3' } = {}): SignedObject {
+export function voteOf(
+  identity: Identity,
+  number: number,
+  term: number,
+  candidate: string,
+  { mesh = 'mesh', nonceLabel = '3' } = {},
+): SignedObject {
   const scope = { aid: identity.established.aid, incarnation: 3, nonce: bootOf(identity, 3, nonceLabel).nonce };
   const before = { number: number - 1, digest: bytesFor(`statement ${number - 1}`, 32) };
-  return makeStatement(crypto, identity.signKey, scope, before, { kind: 'vote', body: encodeVote(bytesFor(mesh, 32), { term, candidate }) }).object;
+  return makeStatement(crypto, identity.signKey, scope, before, {
+    kind: 'vote',
+    body: encodeVote(bytesFor(mesh, 32), { term, candidate }),
+  }).object;
 }
 
 /** A recovery rotation of a fresh identity, to a static key of the given name. */
-export function rotationOf(identity: Identity, staticName: string, staticKey = bytesFor(staticName, 32)): EstablishmentEvent {
+export function rotationOf(
+  identity: Identity,
+  staticName: string,
+  staticKey = bytesFor(staticName, 32),
+): EstablishmentEvent {
   const { nextSeed, established } = identity;
   if (nextSeed === null) throw new Error('a fresh identity has its next seed');
   const next = { previous: established.head, staticKey, nextDigest: bytesFor('next 2', 32) };
@@ -72,7 +91,10 @@ export function rotationOf(identity: Identity, staticName: string, staticKey = b
 
 /** The identity after that rotation. */
 export function rotated(identity: Identity, staticName = 'static 2', staticKey?: Uint8Array): Identity {
-  const verdict = verifyEstablishment(crypto, [...identity.established.events, rotationOf(identity, staticName, staticKey)]);
+  const verdict = verifyEstablishment(crypto, [
+    ...identity.established.events,
+    rotationOf(identity, staticName, staticKey),
+  ]);
   if (verdict.kind === 'bad' || identity.nextSeed === null) throw new Error('the rotation holds');
   return { ...identity, established: verdict.established, signKey: crypto.signKey(identity.nextSeed), nextSeed: null };
 }
@@ -82,15 +104,24 @@ export function proofCases(): readonly ProofCase[] {
   const [ada, bob, cleo] = [identityOf('ada'), identityOf('bob'), identityOf('cleo')];
   const late = rotated(ada);
   const [one, two] = [checkpointAt(ada, bob, 17, 'one'), checkpointAt(ada, bob, 17, 'two')];
-  const proofOf = (kind: ProofKind, a: SignedObject, b: SignedObject, of: Established = ada.established): EquivocationProof =>
-    makeProof(crypto, kind, ada.established.aid, of.events, a, b);
+  const proofOf = (
+    kind: ProofKind,
+    a: SignedObject,
+    b: SignedObject,
+    of: Established = ada.established,
+  ): EquivocationProof => makeProof(crypto, kind, ada.established.aid, of.events, a, b);
   const good = proofOf('checkpoint', one, two);
   const wire = encodeProof(good);
   return [
     { name: 'two heads for one frame', proof: good, place: 'frame 17 of incarnation 3' },
     {
       name: 'two heads for one frame, signed after a rotation',
-      proof: proofOf('checkpoint', checkpointAt(late, bob, 17, 'one'), checkpointAt(late, bob, 17, 'two'), late.established),
+      proof: proofOf(
+        'checkpoint',
+        checkpointAt(late, bob, 17, 'one'),
+        checkpointAt(late, bob, 17, 'two'),
+        late.established,
+      ),
       place: 'frame 17 of incarnation 3',
     },
     {
@@ -113,7 +144,11 @@ export function proofCases(): readonly ProofCase[] {
       proof: proofOf('statement', voteOf(ada, 4, 7, 'bob'), voteOf(ada, 6, 7, 'bob')),
       why: 'different places',
     },
-    { name: 'votes in two terms', proof: proofOf('statement', voteOf(ada, 4, 7, 'bob'), voteOf(ada, 6, 8, 'cleo')), why: 'different places' },
+    {
+      name: 'votes in two terms',
+      proof: proofOf('statement', voteOf(ada, 4, 7, 'bob'), voteOf(ada, 6, 8, 'cleo')),
+      why: 'different places',
+    },
     {
       name: 'votes in one term of two meshes',
       proof: proofOf('statement', voteOf(ada, 4, 7, 'bob'), voteOf(ada, 6, 7, 'cleo', { mesh: 'another mesh' })),
@@ -121,21 +156,49 @@ export function proofCases(): readonly ProofCase[] {
     },
     {
       name: 'votes in one term of two lives: a card that lost the first one is no crime',
-      proof: proofOf('statement', voteOf(ada, 4, 7, 'bob'), voteOf(ada, 1, 7, 'cleo', { nonceLabel: 'after the power cut' })),
+      proof: proofOf(
+        'statement',
+        voteOf(ada, 4, 7, 'bob'),
+        voteOf(ada, 1, 7, 'cleo', { nonceLabel: 'after the power cut' }),
+      ),
       why: 'different incarnations',
     },
-    { name: 'two rotations of one event', proof: proofOf('rotation', rotationOf(ada, 'static 2'), rotationOf(ada, 'static 3')), place: 'rotation 1' },
+    {
+      name: 'two rotations of one event',
+      proof: proofOf('rotation', rotationOf(ada, 'static 2'), rotationOf(ada, 'static 3')),
+      place: 'rotation 1',
+    },
     { name: 'the same object twice', proof: proofOf('checkpoint', one, one), why: 'both objects say the same' },
-    { name: 'the same statement twice', proof: proofOf('statement', statementOf(ada, 'yes'), statementOf(ada, 'yes')), why: 'both objects say the same' },
-    { name: 'the same rotation twice', proof: proofOf('rotation', rotationOf(ada, 'static 2'), rotationOf(ada, 'static 2')), why: 'both objects say the same' },
+    {
+      name: 'the same statement twice',
+      proof: proofOf('statement', statementOf(ada, 'yes'), statementOf(ada, 'yes')),
+      why: 'both objects say the same',
+    },
+    {
+      name: 'the same rotation twice',
+      proof: proofOf('rotation', rotationOf(ada, 'static 2'), rotationOf(ada, 'static 2')),
+      why: 'both objects say the same',
+    },
     {
       name: 'different acknowledgements of one head',
       proof: proofOf('checkpoint', one, checkpointAt(ada, bob, 17, 'one', { slot: 2 })),
       why: 'do not contradict',
     },
-    { name: 'two frames', proof: proofOf('checkpoint', one, checkpointAt(ada, bob, 18, 'two')), why: 'do not contradict' },
-    { name: 'two peers', proof: proofOf('checkpoint', one, checkpointAt(ada, cleo, 17, 'two')), why: 'do not contradict' },
-    { name: 'two incarnations', proof: proofOf('checkpoint', one, checkpointAt(ada, bob, 17, 'two', { incarnation: 4 })), why: 'do not contradict' },
+    {
+      name: 'two frames',
+      proof: proofOf('checkpoint', one, checkpointAt(ada, bob, 18, 'two')),
+      why: 'do not contradict',
+    },
+    {
+      name: 'two peers',
+      proof: proofOf('checkpoint', one, checkpointAt(ada, cleo, 17, 'two')),
+      why: 'do not contradict',
+    },
+    {
+      name: 'two incarnations',
+      proof: proofOf('checkpoint', one, checkpointAt(ada, bob, 17, 'two', { incarnation: 4 })),
+      why: 'do not contradict',
+    },
     {
       name: 'two nonces of one incarnation: a restored node is not its former self',
       proof: proofOf('checkpoint', one, checkpointAt(ada, bob, 17, 'two', { nonce: bytesFor('restored', 16) })),
@@ -152,7 +215,11 @@ export function proofCases(): readonly ProofCase[] {
       why: 'different incarnations',
     },
     { name: 'checkpoints presented as statements', proof: proofOf('statement', one, two), why: 'not both signed' },
-    { name: 'statements presented as checkpoints', proof: proofOf('checkpoint', statementOf(ada, 'yes'), statementOf(ada, 'no')), why: 'not both signed' },
+    {
+      name: 'statements presented as checkpoints',
+      proof: proofOf('checkpoint', statementOf(ada, 'yes'), statementOf(ada, 'no')),
+      why: 'not both signed',
+    },
     {
       name: 'a checkpoint signed under another label',
       proof: proofOf('checkpoint', one, checkpointAt(ada, bob, 17, 'two', {}, LABELS.statement)),
@@ -168,7 +235,11 @@ export function proofCases(): readonly ProofCase[] {
       proof: proofOf('checkpoint', one, checkpointAt(late, bob, 17, 'two'), late.established),
       why: 'not both signed',
     },
-    { name: 'objects of the old key under the newer log', proof: proofOf('checkpoint', one, two, late.established), why: 'not both signed' },
+    {
+      name: 'objects of the old key under the newer log',
+      proof: proofOf('checkpoint', one, two, late.established),
+      why: 'not both signed',
+    },
     {
       name: 'a signature with one bit flipped',
       proof: proofOf('checkpoint', one, { ...two, sig: two.sig.map((byte, index) => (index === 5 ? byte ^ 1 : byte)) }),
@@ -190,18 +261,34 @@ export function proofCases(): readonly ProofCase[] {
     },
     {
       name: 'a rotation and what is none',
-      proof: proofOf('rotation', rotationOf(ada, 'static 2'), signObject(crypto, ada.signKey, LABELS.rotation, utf8('no'))),
+      proof: proofOf(
+        'rotation',
+        rotationOf(ada, 'static 2'),
+        signObject(crypto, ada.signKey, LABELS.rotation, utf8('no')),
+      ),
       why: 'not two rotations',
     },
-    { name: 'rotations of two identities', proof: proofOf('rotation', rotationOf(ada, 'static 2'), rotationOf(bob, 'static 2')), why: 'not two rotations' },
+    {
+      name: 'rotations of two identities',
+      proof: proofOf('rotation', rotationOf(ada, 'static 2'), rotationOf(bob, 'static 2')),
+      why: 'not two rotations',
+    },
     {
       name: 'rotations one after the other',
       proof: proofOf('rotation', rotationOf(ada, 'static 2'), rotationOf(ada, 'static 3'), late.established),
       why: 'not two rotations',
     },
-    { name: 'the objects in the other order', proof: { ...good, first: good.second, second: good.first }, why: 'not in the order' },
+    {
+      name: 'the objects in the other order',
+      proof: { ...good, first: good.second, second: good.first },
+      why: 'not in the order',
+    },
     { name: 'no establishment log', proof: { ...good, establishment: [] }, why: 'not valid' },
-    { name: 'a forged establishment log', proof: { ...good, establishment: bob.established.events }, why: 'another identity' },
+    {
+      name: 'a forged establishment log',
+      proof: { ...good, establishment: bob.established.events },
+      why: 'another identity',
+    },
     { name: 'one byte short', proof: wire.slice(0, -1), why: 'does not decode' },
     { name: 'one byte long', proof: concat(wire, Uint8Array.of(0)), why: 'does not decode' },
     { name: 'nothing', proof: new Uint8Array(0), why: 'does not decode' },

@@ -26,7 +26,10 @@ export const NEXT_KEY_DIGEST = Buffer.from(identity.established.nextDigest).toSt
 export function nextKeyDocument(change: Partial<IdentityDocument> = {}): IdentityDocument {
   const { established, nextSeed } = identity;
   const parts = { established, name: 'host', mesh: null, membership: null, peers: [] };
-  return { ...identityDocument(parts, 0, nextKeyText(crypto, established.aid, 1, nextSeed ?? new Uint8Array(32))), ...change };
+  return {
+    ...identityDocument(parts, 0, nextKeyText(crypto, established.aid, 1, nextSeed ?? new Uint8Array(32))),
+    ...change,
+  };
 }
 
 export interface TestMesh {
@@ -47,10 +50,15 @@ export function makeTestMesh(dir: string): TestMesh {
   chmodSync(mesh, 0o777);
   writeFileSync(join(mesh, 'next-key.json'), `${JSON.stringify(nextKeyDocument())}\n`);
   // Padding that does not compress makes the transfer take more than one packet.
-  const padding = Buffer.from(Array.from({ length: 600_000 }, (_, index) => 33 + ((index * index * 31 + index * 7) % 89)))
+  const padding = Buffer.from(
+    Array.from({ length: 600_000 }, (_, index) => 33 + ((index * index * 31 + index * 7) % 89)),
+  )
     .toString('latin1')
     .replaceAll('\\', 'x');
-  writeFileSync(join(agents, 'robonet-linux-x64.gz'), gzipSync(`${agentScript(mesh)}\nexit 0\n: <<'PADDING'\n${padding}\nPADDING\n`));
+  writeFileSync(
+    join(agents, 'robonet-linux-x64.gz'),
+    gzipSync(`${agentScript(mesh)}\nexit 0\n: <<'PADDING'\n${padding}\nPADDING\n`),
+  );
   writeFileSync(join(sponsorPath, 'robonet'), sponsorScript(mesh), { mode: 0o755 });
   return { agents, sponsorPath, mesh };
 }

@@ -29,7 +29,10 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
   'pools.status': { pools: [{ name: 'thumbs', jobs: { waiting: 3, running: 0, parked: 0 } }] },
   'objects.list': { objects: named('docs/tax.txt'), folders: ['docs/'] },
   'kv.list': { entries: [{ key: 'greeting' }] },
-  'alerts.list': { alerts: [{ rule: 'disk-full' }], silences: [{ id: '5f3a9c1e', rule: 'disk-full', node: 'pi-attic' }] },
+  'alerts.list': {
+    alerts: [{ rule: 'disk-full' }],
+    silences: [{ id: '5f3a9c1e', rule: 'disk-full', node: 'pi-attic' }],
+  },
   'alerts.rules': { rules: named('disk-full', 'node-down') },
   'forge.list': { strikers: [{ models: [{ id: 'llama:latest' }] }] },
   'volumes.list': [

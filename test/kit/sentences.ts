@@ -3,13 +3,30 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Lexicon } from '#agent/features/language/lexicon.ts';
 import { readSentence } from '#agent/features/language/read-sentence.ts';
-import { type Condition, type Graph, type Selector, stagesOf, stepOf, stepsOf, waitWords } from '#agent/features/plans/graph.ts';
+import {
+  type Condition,
+  type Graph,
+  type Selector,
+  stagesOf,
+  stepOf,
+  stepsOf,
+  waitWords,
+} from '#agent/features/plans/graph.ts';
 import { timingWords } from '#agent/features/plans/timing.ts';
 
 /** The mesh that the corpus speaks of. */
 export const corpusLexicon = new Lexicon({
   names: ['attic', 'cellar', 'kitchen', 'shed', 'pi-4'],
-  skills: ['ai-inference', 'camera', 'code-execution', 'data-processing', 'gpio', 'room=attic', 'room=cellar', 'folder=camera-clips'],
+  skills: [
+    'ai-inference',
+    'camera',
+    'code-execution',
+    'data-processing',
+    'gpio',
+    'room=attic',
+    'room=cellar',
+    'folder=camera-clips',
+  ],
 });
 
 /** `meaning` is the plan in short form, or `refused`, `unknown` or `unclear`. */
@@ -29,12 +46,28 @@ export function meaningOf(sentence: string, lexicon = corpusLexicon): string {
 }
 
 function shortOf(graph: Graph): string {
-  const [query, filter, rank, tell] = [stepOf(graph, 'query'), stepOf(graph, 'filter'), stepOf(graph, 'rank'), stepOf(graph, 'tell')];
+  const [query, filter, rank, tell] = [
+    stepOf(graph, 'query'),
+    stepOf(graph, 'filter'),
+    stepOf(graph, 'rank'),
+    stepOf(graph, 'tell'),
+  ];
   const [schedule, wait, as] = [stepOf(graph, 'schedule'), stepOf(graph, 'wait'), stepOf(graph, 'synthesize')?.as];
-  const own = [query === undefined ? '' : shortSelector(query), query?.anyOf?.map(shortSelector).join(' or ') ?? ''].join(' ').trim();
-  const nodes = [own || 'all', ...(query?.except ?? []).map((name) => `-${name}`), ...(query?.without ?? []).map((need) => `-{${need}}`)].join(' ');
-  const either = filter?.anyOf?.map(({ on, conditions }) => [...on, ...conditions.map(shortCondition)].join(' ')).join(' or ');
-  const conditions = filter === undefined ? '-' : [...filter.conditions.map(shortCondition), ...(either === undefined ? [] : [either])].join(', ');
+  const own = [query === undefined ? '' : shortSelector(query), query?.anyOf?.map(shortSelector).join(' or ') ?? '']
+    .join(' ')
+    .trim();
+  const nodes = [
+    own || 'all',
+    ...(query?.except ?? []).map((name) => `-${name}`),
+    ...(query?.without ?? []).map((need) => `-{${need}}`),
+  ].join(' ');
+  const either = filter?.anyOf
+    ?.map(({ on, conditions }) => [...on, ...conditions.map(shortCondition)].join(' '))
+    .join(' or ');
+  const conditions =
+    filter === undefined
+      ? '-'
+      : [...filter.conditions.map(shortCondition), ...(either === undefined ? [] : [either])].join(', ');
   const ranked = rank === undefined ? [] : [`${rank.order} ${String(rank.count)} ${rank.question}.${rank.column}`];
   const acts = stepsOf(graph, 'act').map(({ action, words }) => ['do', action, ...words].join(' '));
   return [

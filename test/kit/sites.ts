@@ -16,7 +16,14 @@ import { signStand } from '#mesh/federation/backing.ts';
 import { encodeSiteChange, type SiteChange } from '#mesh/federation/entries.ts';
 import { SITE_MESSAGE_ID_BYTES } from '#mesh/federation/message.ts';
 import { signSiteKeys, writeSiteKeys } from '#mesh/federation/site-keys.ts';
-import { type Asked, type InboundRequest, NO_SITES, type Sites, withoutSite, withSite } from '#mesh/federation/sites.ts';
+import {
+  type Asked,
+  type InboundRequest,
+  NO_SITES,
+  type Sites,
+  withoutSite,
+  withSite,
+} from '#mesh/federation/sites.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
 import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { EventQueue } from '#test/sim/event-queue.ts';
@@ -161,7 +168,12 @@ export class SiteWorld {
     mesh.index += 1;
     const body = encodeSiteChange(change);
     assert(body.length <= LOG_LIMITS.bodyBytesMax, `the log takes a ${change.kind} of ${body.length} bytes`);
-    const applied = applySites(this.crypto, mesh.sites, mesh.voters, { index: mesh.index, kind: change.kind, body, at: this.now });
+    const applied = applySites(this.crypto, mesh.sites, mesh.voters, {
+      index: mesh.index,
+      kind: change.kind,
+      body,
+      at: this.now,
+    });
     assert(applied !== null, 'an entry of ours is understood');
     mesh.sites = applied.sites;
     this.tellHome(mesh);
@@ -178,7 +190,8 @@ export class SiteWorld {
       mesh.worked.push(hex(letter.id));
       const { body } = letter.content;
       const site = mesh.sites.known.get(from);
-      if (site !== undefined) this.#enter(mesh, { kind: 'site-answer', from: site.aid, id: letter.id, content: { kind: 'done', body } });
+      if (site !== undefined)
+        this.#enter(mesh, { kind: 'site-answer', from: site.aid, id: letter.id, content: { kind: 'done', body } });
     }
   }
 
@@ -186,7 +199,12 @@ export class SiteWorld {
   newGateway(mesh: TestSite): void {
     for (const end of [...mesh.ends.values()]) this.#break(end);
     mesh.border = new Border(
-      { crypto: this.crypto, entropy: this.entropy, rng: createRng(`${this.#seed}/${mesh.name}/${this.#draws}`), handshakesPerSecond: 20 },
+      {
+        crypto: this.crypto,
+        entropy: this.entropy,
+        rng: createRng(`${this.#seed}/${mesh.name}/${this.#draws}`),
+        handshakesPerSecond: 20,
+      },
       this.#instant,
     );
     this.tellHome(mesh);
@@ -206,12 +224,21 @@ export class SiteWorld {
     if (border === null) return;
     const effects = border.step(input, this.#instant);
     for (const { connection, bytes } of effects.send) this.#send(mesh.ends.get(connection), bytes);
-    for (const { connection } of effects.close) this.later(this.latencyMs, () => this.#break(mesh.ends.get(connection)));
+    for (const { connection } of effects.close)
+      this.later(this.latencyMs, () => this.#break(mesh.ends.get(connection)));
     for (const { connection, address } of effects.dial) this.#dial(mesh, connection, address.host);
     for (const { connection, stand } of effects.stands) {
       const { seats } = mesh.sites;
-      const words = seats === null ? [] : mesh.seats.slice(0, mesh.answering).map((key, seat) => ({ seat, sig: signStand(this.crypto, key, seats, stand) }));
-      this.later(this.latencyMs, () => mesh.border === border && this.input(mesh, { kind: 'stood', connection, words }));
+      const words =
+        seats === null
+          ? []
+          : mesh.seats
+              .slice(0, mesh.answering)
+              .map((key, seat) => ({ seat, sig: signStand(this.crypto, key, seats, stand) }));
+      this.later(
+        this.latencyMs,
+        () => mesh.border === border && this.input(mesh, { kind: 'stood', connection, words }),
+      );
     }
     for (const change of effects.enter) this.#enter(mesh, change);
     mesh.events.push(...effects.events);
@@ -231,7 +258,8 @@ export class SiteWorld {
   #dial(mesh: TestSite, connection: number, host: string): void {
     const target = this.meshes.find((other) => other.host === host);
     this.later(this.latencyMs, () => {
-      if (target === undefined || this.cut.has(mesh.host) || this.cut.has(host)) return this.input(mesh, { kind: 'dial-failed', connection, why: 'ETIMEDOUT' });
+      if (target === undefined || this.cut.has(mesh.host) || this.cut.has(host))
+        return this.input(mesh, { kind: 'dial-failed', connection, why: 'ETIMEDOUT' });
       const near: End = { mesh, connection, other: null, open: true };
       const far: End = { mesh: target, connection: target.accepted, other: near, open: true };
       target.accepted += 1;

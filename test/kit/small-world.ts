@@ -89,7 +89,15 @@ export class WorldNode {
   options: WorldNodeOptions;
   identity: Identity;
   swarm: Swarm | null = null;
-  disk: Disk = { ledger: [], peers: new Map(), documents: new Map(), statements: [], incarnation: 0, evidence: new Map(), boots: [] };
+  disk: Disk = {
+    ledger: [],
+    peers: new Map(),
+    documents: new Map(),
+    statements: [],
+    incarnation: 0,
+    evidence: new Map(),
+    boots: [],
+  };
   readonly events: EventRecord[] = [];
   readonly replies = new Map<number, Reply>();
   readonly ends = new Map<number, End>();
@@ -128,7 +136,12 @@ export class WorldNode {
   }
 }
 
-const NO_BINDING: HardwareBinding = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map() };
+const NO_BINDING: HardwareBinding = {
+  kind: 'none',
+  digest: new Uint8Array(32),
+  secret: new Uint8Array(32),
+  facts: new Map(),
+};
 
 /** Ticks at one instant, by all machines together. */
 const TICKS_MAX = 1_000;
@@ -180,7 +193,11 @@ export class World {
 
   /** A new machine, switched on. */
   add(name: string, options: WorldNodeOptions = {}): WorldNode {
-    const { identity } = createIdentity(this.crypto, this.entropy(IDENTITY_RANDOM_BYTES), options.binding ?? NO_BINDING);
+    const { identity } = createIdentity(
+      this.crypto,
+      this.entropy(IDENTITY_RANDOM_BYTES),
+      options.binding ?? NO_BINDING,
+    );
     const node = new WorldNode(name, { host: `10.0.0.${this.nodes.length + 1}`, port: 7_411 }, identity, options);
     this.nodes.push(node);
     this.start(node);
@@ -212,7 +229,15 @@ export class World {
         crypto,
         entropy: this.entropy,
         rng: createRng(`${this.#seed}/${node.name}/${node.disk.incarnation}`),
-        identity: { aid: established.aid, text: aidText(established.aid), signKey, staticKey, established, bootObject, boot },
+        identity: {
+          aid: established.aid,
+          text: aidText(established.aid),
+          signKey,
+          staticKey,
+          established,
+          bootObject,
+          boot,
+        },
         startReason: reason,
         degraded: [],
         facts: { name: node.name, capabilities: SOME_CAPABILITIES, conditions: [] },
@@ -247,7 +272,10 @@ export class World {
   }
 
   /** Rotate the machine's key: durable first, then told, then a new incarnation, as the driver does it. */
-  rotate(node: WorldNode, options: { readonly recovery?: boolean; readonly nextSeed?: Uint8Array; readonly tell?: boolean } = {}): void {
+  rotate(
+    node: WorldNode,
+    options: { readonly recovery?: boolean; readonly nextSeed?: Uint8Array; readonly tell?: boolean } = {},
+  ): void {
     const { identity } = node;
     const seed = options.nextSeed ?? identity.nextSeed;
     assert(seed !== null, 'the next key is at hand');
@@ -260,7 +288,8 @@ export class World {
     );
     assert(rotated.kind === 'rotated', 'the key fits');
     node.identity = rotated.identity;
-    if (options.tell !== false) this.input(node, { kind: 'rotated', event: rotated.event, number: rotated.identity.established.rotations });
+    if (options.tell !== false)
+      this.input(node, { kind: 'rotated', event: rotated.event, number: rotated.identity.established.rotations });
     const after = node.disk.incarnation + 1;
     this.#later(() => {
       this.kill(node);
@@ -294,7 +323,14 @@ export class World {
   /** Call a verb on a peer. */
   request(node: WorldNode, who: string, verb: string, body: Uint8Array): number {
     this.#command += 1;
-    this.input(node, { kind: 'ask', id: this.#command, who, verb: bytesMethod(verb), question: body, timeoutMs: 5_000 });
+    this.input(node, {
+      kind: 'ask',
+      id: this.#command,
+      who,
+      verb: bytesMethod(verb),
+      question: body,
+      timeoutMs: 5_000,
+    });
     return this.#command;
   }
 
@@ -354,8 +390,28 @@ export class World {
   } {
     const received: Uint8Array[] = [];
     const shadow = new WorldNode('stranger', { host, port: 1 }, to.identity, {});
-    const mine: End = { node: shadow, connection: 0, other: null, open: true, paused: false, held: [], inbox: [], waiting: false, arrivesAt: 0 };
-    const theirs: End = { node: to, connection: to.nextAccepted, other: mine, open: true, paused: false, held: [], inbox: [], waiting: false, arrivesAt: 0 };
+    const mine: End = {
+      node: shadow,
+      connection: 0,
+      other: null,
+      open: true,
+      paused: false,
+      held: [],
+      inbox: [],
+      waiting: false,
+      arrivesAt: 0,
+    };
+    const theirs: End = {
+      node: to,
+      connection: to.nextAccepted,
+      other: mine,
+      open: true,
+      paused: false,
+      held: [],
+      inbox: [],
+      waiting: false,
+      arrivesAt: 0,
+    };
     to.nextAccepted += 1;
     mine.other = theirs;
     to.ends.set(theirs.connection, theirs);
@@ -395,9 +451,11 @@ export class World {
       const at = this.nodes.find((candidate) => candidate.address.host === host);
       if (at !== undefined) this.#later(() => this.input(node, { kind: 'neighbour', host, mac: at.mac }));
     }
-    for (const key of effects.recheck) this.#later(() => this.input(node, { kind: 'stored-record', key, record: node.disk.peers.get(key) ?? null }));
+    for (const key of effects.recheck)
+      this.#later(() => this.input(node, { kind: 'stored-record', key, record: node.disk.peers.get(key) ?? null }));
     for (const reply of effects.replies) node.replies.set(reply.id, reply);
-    for (const { id, record, start, end } of effects.answers) node.replies.set(id, { id, kind: 'done', value: record.subarray(start, end) });
+    for (const { id, record, start, end } of effects.answers)
+      node.replies.set(id, { id, kind: 'done', value: record.subarray(start, end) });
     for (const { call, verb, record, start, end } of effects.calls) {
       const body = node.onCall(verb, record.subarray(start, end));
       this.#later(() => this.input(node, { kind: 'answer', call, shape: BYTES, answer: body }));
@@ -422,7 +480,8 @@ export class World {
     if (ticket === undefined) return sync();
     this.#later(() => {
       sync();
-      if (!node.unsynced.some((each) => each.kind === 'ledger' && each.ticket === ticket)) this.input(node, { kind: 'persisted', ticket });
+      if (!node.unsynced.some((each) => each.kind === 'ledger' && each.ticket === ticket))
+        this.input(node, { kind: 'persisted', ticket });
     }, node.options.syncMs);
   }
 
@@ -481,7 +540,17 @@ export class World {
       () => {
         if (target === undefined || target.swarm === null || dark || this.unreachable.has(address.host))
           return this.input(node, { kind: 'dial-failed', connection, why: dark ? 'ETIMEDOUT' : 'ECONNREFUSED' });
-        const mine: End = { node, connection, other: null, open: true, paused: false, held: [], inbox: [], waiting: false, arrivesAt: 0 };
+        const mine: End = {
+          node,
+          connection,
+          other: null,
+          open: true,
+          paused: false,
+          held: [],
+          inbox: [],
+          waiting: false,
+          arrivesAt: 0,
+        };
         const theirs: End = {
           node: target,
           connection: target.nextAccepted,
@@ -499,7 +568,13 @@ export class World {
         target.ends.set(theirs.connection, theirs);
         const from = relayedTo === undefined ? node.address.host : address.host;
         const remote = { host: from, port: 40_000 + theirs.connection };
-        this.input(target, { kind: 'accepted', connection: theirs.connection, remote, local: target.address, mac: this.macs.get(from) ?? null });
+        this.input(target, {
+          kind: 'accepted',
+          connection: theirs.connection,
+          remote,
+          local: target.address,
+          mac: this.macs.get(from) ?? null,
+        });
         this.input(node, { kind: 'connected', connection, remote: address, local: node.address });
       },
       dark ? 3_000 : this.latencyMs,
@@ -527,7 +602,8 @@ export class World {
         continue;
       }
       this.delivered += bytes.length;
-      if (end.other !== null && this.breakAfter?.(end.other.node, end.node, this.delivered) === true) return this.#break(end);
+      if (end.other !== null && this.breakAfter?.(end.other.node, end.node, this.delivered) === true)
+        return this.#break(end);
       const arrived = this.tamper !== null && end.other !== null ? this.tamper(end.other.node, end.node, bytes) : bytes;
       if (end.paused) end.held.push(arrived);
       else this.input(end.node, { kind: 'received', connection: end.connection, bytes: arrived });
@@ -579,7 +655,8 @@ export class World {
     if (!end.open) return;
     end.open = false;
     end.node.ends.delete(end.connection);
-    if (!this.#strangers.has(end)) this.#later(() => this.input(end.node, { kind: 'closed', connection: end.connection, why: 'ECONNRESET' }));
+    if (!this.#strangers.has(end))
+      this.#later(() => this.input(end.node, { kind: 'closed', connection: end.connection, why: 'ECONNRESET' }));
   }
 
   #later(run: () => void, delay: Millis = this.latencyMs): void {

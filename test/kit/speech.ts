@@ -46,7 +46,8 @@ function synthesize(text: string, voice: string, speed: number): Int16Array {
   const folder = mkdtempSync(join(tmpdir(), 'speech-'));
   const file = join(folder, 'speech.wav');
   try {
-    if (engine === 'flite') execFileSync('flite', ['-voice', name, '--setf', `duration_stretch=${1 / speed}`, '-t', text, '-o', file]);
+    if (engine === 'flite')
+      execFileSync('flite', ['-voice', name, '--setf', `duration_stretch=${1 / speed}`, '-t', text, '-o', file]);
     else execFileSync('espeak-ng', ['-v', name, '-s', String(Math.round(165 * speed)), '-w', file, text]);
     const trim = ['silence', '1', '0.005', '0.3%', 'reverse'];
     return fromBytes(sox(['-', ...RAW, '-', 'norm', '-9', ...trim, ...trim], readFileSync(file)));

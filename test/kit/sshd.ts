@@ -42,7 +42,8 @@ export function sshdProblem(): string | null {
 export async function startSshd(emptied: readonly string[] = [], settings: readonly string[] = []): Promise<TestSshd> {
   const dir = mkdtempSync(join(tmpdir(), 'sshd-'));
   chmodSync(dir, 0o755);
-  for (const name of ['host', 'id']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'test', '-f', join(dir, name)]);
+  for (const name of ['host', 'id'])
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'test', '-f', join(dir, name)]);
   const publicKey = readFileSync(join(dir, 'id.pub'), 'utf8');
   writeFileSync(join(dir, 'authorized_keys'), publicKey, { mode: 0o644 });
   writeAccounts(dir);
@@ -73,7 +74,10 @@ export async function startSshd(emptied: readonly string[] = [], settings: reado
   let log = '';
   let child: ChildProcess;
   const start = async (): Promise<void> => {
-    child = spawn('unshare', ['-m', '--propagation', 'private', 'sh', '-c', script], { stdio: ['ignore', 'ignore', 'pipe'], detached: true });
+    child = spawn('unshare', ['-m', '--propagation', 'private', 'sh', '-c', script], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      detached: true,
+    });
     child.stderr?.on('data', (chunk: Buffer) => (log += chunk.toString()));
     await listening(port, () => log);
   };
@@ -110,20 +114,37 @@ function writeAccounts(dir: string): void {
       .filter((line) => !accounts.some((account) => line.startsWith(`${account.name}:`)))
       .join('\n')
       .trimEnd();
-  writeFileSync(join(dir, 'greeting-shell'), '#!/bin/sh\necho 1000; printf "Welcome! no line end"; echo "stty: not a tty" >&2\nexec /bin/sh "$@"\n', {
-    mode: 0o755,
-  });
+  writeFileSync(
+    join(dir, 'greeting-shell'),
+    '#!/bin/sh\necho 1000; printf "Welcome! no line end"; echo "stty: not a tty" >&2\nexec /bin/sh "$@"\n',
+    {
+      mode: 0o755,
+    },
+  );
   const shells = new Map([
     ['noisy', join(dir, 'greeting-shell')],
     ['shut', '/usr/sbin/nologin'],
   ]);
-  const passwd = accounts.map(({ name, id }) => `${name}:x:${id}:${id}::${join(dir, `home-${name}`)}:${shells.get(name) ?? '/bin/sh'}`);
-  const shadow = accounts.map(({ name }) => `${name}:${['pi', 'expired', 'both'].includes(name) ? hash : '*'}:${name === 'expired' ? 0 : 19_000}:0:99999:7:::`);
-  writeFileSync(join(dir, 'passwd'), `${without(readFileSync('/etc/passwd', 'utf8'))}\n${passwd.join('\n')}\n`, { mode: 0o644 });
-  writeFileSync(join(dir, 'shadow'), `${without(readFileSync('/etc/shadow', 'utf8'))}\n${shadow.join('\n')}\n`, { mode: 0o640 });
-  writeFileSync(join(dir, 'group'), `${without(readFileSync('/etc/group', 'utf8'))}\n${accounts.map(({ name, id }) => `${name}:x:${id}:`).join('\n')}\n`, {
+  const passwd = accounts.map(
+    ({ name, id }) => `${name}:x:${id}:${id}::${join(dir, `home-${name}`)}:${shells.get(name) ?? '/bin/sh'}`,
+  );
+  const shadow = accounts.map(
+    ({ name }) =>
+      `${name}:${['pi', 'expired', 'both'].includes(name) ? hash : '*'}:${name === 'expired' ? 0 : 19_000}:0:99999:7:::`,
+  );
+  writeFileSync(join(dir, 'passwd'), `${without(readFileSync('/etc/passwd', 'utf8'))}\n${passwd.join('\n')}\n`, {
     mode: 0o644,
   });
+  writeFileSync(join(dir, 'shadow'), `${without(readFileSync('/etc/shadow', 'utf8'))}\n${shadow.join('\n')}\n`, {
+    mode: 0o640,
+  });
+  writeFileSync(
+    join(dir, 'group'),
+    `${without(readFileSync('/etc/group', 'utf8'))}\n${accounts.map(({ name, id }) => `${name}:x:${id}:`).join('\n')}\n`,
+    {
+      mode: 0o644,
+    },
+  );
   writeFileSync(
     join(dir, 'sudoers'),
     'root ALL=(ALL:ALL) ALL\npi,both ALL=(ALL:ALL) ALL\nadmin ALL=(ALL:ALL) NOPASSWD: ALL\nnoisy ALL=(ALL:ALL) NOPASSWD: ALL\n',
@@ -143,7 +164,9 @@ export function freePort(): Promise<number> {
     server.on('error', reject);
     server.listen(0, '127.0.0.1', () => {
       const address = server.address();
-      server.close(() => (address !== null && typeof address === 'object' ? resolve(address.port) : reject(new Error('no port'))));
+      server.close(() =>
+        address !== null && typeof address === 'object' ? resolve(address.port) : reject(new Error('no port')),
+      );
     });
   });
 }

@@ -3,7 +3,11 @@ import { type Health, HealthRegistry } from '#agent/platform/health.ts';
 import { type FeatureState, StateRegistry } from '#agent/platform/state/state.ts';
 import { createSystemClock, type DriverClock } from '#mesh/driver/clock.ts';
 
-export function stateIn(folder: string, feature = 'sample', clock: Pick<DriverClock, 'now'> = createSystemClock()): FeatureState {
+export function stateIn(
+  folder: string,
+  feature = 'sample',
+  clock: Pick<DriverClock, 'now'> = createSystemClock(),
+): FeatureState {
   return new StateRegistry(folder, clock, () => undefined).forFeature(feature);
 }
 

@@ -23,7 +23,12 @@ export function helloBody(changes: Partial<Hello> = {}): Uint8Array {
 }
 
 /** One frame in the clear. */
-export function strangeFrame(crypto: CryptoPort, type: number, payload: Uint8Array, changes: { flags?: number; sequence?: number } = {}): Uint8Array {
+export function strangeFrame(
+  crypto: CryptoPort,
+  type: number,
+  payload: Uint8Array,
+  changes: { flags?: number; sequence?: number } = {},
+): Uint8Array {
   return encodeFrame(crypto, { type, flags: changes.flags ?? 0, channel: 0, sequence: changes.sequence ?? 0 }, payload);
 }
 

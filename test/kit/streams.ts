@@ -27,5 +27,6 @@ export function outputFrom(read: (request: { task: string; offset: number }) => 
 
 /** The same for `tasks.outputs`. */
 export function outputsFrom(read: Parameters<typeof outputFrom>[0]) {
-  return ({ tasks }: { readonly tasks: readonly string[] }) => mergeOutputs(tasks, (task) => outputFrom(read)({ task }));
+  return ({ tasks }: { readonly tasks: readonly string[] }) =>
+    mergeOutputs(tasks, (task) => outputFrom(read)({ task }));
 }

@@ -32,20 +32,38 @@ export function exportStory(): Pick<TrustExportSource, 'observer' | 'peer' | 'pr
     chainOf(youngBob, ada, 2, oldBoot.nonce),
     chainOf(bob, ada, 3, newBoot.nonce),
   ];
-  const ofAda = { from: ada.established.aid, to: bob.established.aid, sending: adaSends, echo: bytesFor('echo of bob', 16) };
+  const ofAda = {
+    from: ada.established.aid,
+    to: bob.established.aid,
+    sending: adaSends,
+    echo: bytesFor('echo of bob', 16),
+  };
   const ofBob = { from: bob.established.aid, to: ada.established.aid, echo: bytesFor('echo of ada', 16) };
   const statementAfter = (signer: Identity, incarnation: number, boot: ReturnType<typeof bootOf>): SignedObject => {
     const scope = { aid: signer.established.aid, incarnation, nonce: boot.nonce };
-    return makeStatement(crypto, signer.signKey, scope, statementTipAtBoot(crypto, boot.object), { kind: 'ckroot', body: bytesFor('root', 32) }).object;
+    return makeStatement(crypto, signer.signKey, scope, statementTipAtBoot(crypto, boot.object), {
+      kind: 'ckroot',
+      body: bytesFor('root', 32),
+    }).object;
   };
   exchange(3, adaSends);
   exchange(4, oldBobSends);
-  const bobOne = makeCheckpoint(crypto, youngBob.signKey, { ...ofBob, sending: oldBobSends, received: adaSends.position, slot: 7 });
+  const bobOne = makeCheckpoint(crypto, youngBob.signKey, {
+    ...ofBob,
+    sending: oldBobSends,
+    received: adaSends.position,
+    slot: 7,
+  });
   const adaOne = makeCheckpoint(crypto, ada.signKey, { ...ofAda, received: oldBobSends.position, slot: 20 });
   exchange(2, adaSends);
   exchange(6, bobSends);
   const adaTwo = makeCheckpoint(crypto, ada.signKey, { ...ofAda, received: bobSends.position, slot: 21 });
-  const bobTwo = makeCheckpoint(crypto, bob.signKey, { ...ofBob, sending: bobSends, received: adaSends.position, slot: 1 });
+  const bobTwo = makeCheckpoint(crypto, bob.signKey, {
+    ...ofBob,
+    sending: bobSends,
+    received: adaSends.position,
+    slot: 1,
+  });
   exchange(1, adaSends, bobSends);
   return {
     observer: {
@@ -72,7 +90,8 @@ export function exportStory(): Pick<TrustExportSource, 'observer' | 'peer' | 'pr
 export function proofsAgainstBob(): readonly Uint8Array[] {
   const proofOf = (kind: ProofKind, of: Identity, one: SignedObject, two: SignedObject): Uint8Array =>
     encodeProof(makeProof(crypto, kind, bob.established.aid, of.established.events, one, two));
-  const checkpoints = (of: Identity): Uint8Array => proofOf('checkpoint', of, checkpointAt(of, ada, 17, 'one'), checkpointAt(of, ada, 17, 'two'));
+  const checkpoints = (of: Identity): Uint8Array =>
+    proofOf('checkpoint', of, checkpointAt(of, ada, 17, 'one'), checkpointAt(of, ada, 17, 'two'));
   return [
     checkpoints(youngBob),
     checkpoints(bob),
@@ -101,7 +120,11 @@ export function edited(document: object, { set, drop, swap, value }: DocumentEdi
   const holder = path.slice(0, -1).reduce<Container>((at, step) => at[step] as Container, copy);
   if (set !== undefined) holder[last] = value;
   else if (Array.isArray(holder))
-    holder.splice(Number(last), swap === undefined ? 1 : 2, ...(swap === undefined ? [] : [holder[Number(last) + 1], holder[last]]));
+    holder.splice(
+      Number(last),
+      swap === undefined ? 1 : 2,
+      ...(swap === undefined ? [] : [holder[Number(last) + 1], holder[last]]),
+    );
   else delete holder[last];
   return copy;
 }

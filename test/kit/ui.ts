@@ -22,11 +22,19 @@ export async function startUi(words: readonly string[], env: Readonly<Record<str
   if (document.type !== 'ui' || documentFault(document) !== undefined) throw new Error(await printed.promise);
   const post = async (path: string, input: object) => {
     const headers = { authorization: `Bearer ${document.token}` };
-    return (await fetch(`${document.urls[0]}/api/${path}`, { method: 'POST', headers, body: JSON.stringify(input) })).json();
+    return (
+      await fetch(`${document.urls[0]}/api/${path}`, { method: 'POST', headers, body: JSON.stringify(input) })
+    ).json();
   };
   const stop = (): Promise<number> => {
     stopped.abort();
     return ended;
   };
-  return { url: document.url as string, origin: document.urls[0] as string, fingerprint: document.fingerprint as string | null, post, stop };
+  return {
+    url: document.url as string,
+    origin: document.urls[0] as string,
+    fingerprint: document.fingerprint as string | null,
+    post,
+    stop,
+  };
 }

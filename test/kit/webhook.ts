@@ -8,7 +8,12 @@ export async function startWebhook() {
   const requests: { url: URL; headers: IncomingHttpHeaders; body: string; status: number }[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
-      requests.push({ url: new URL(request.url!, webhook.url), headers: request.headers, body, status: webhook.status });
+      requests.push({
+        url: new URL(request.url!, webhook.url),
+        headers: request.headers,
+        body,
+        status: webhook.status,
+      });
       response.writeHead(webhook.status).end();
     });
   }).listen(0, '127.0.0.1');
@@ -18,7 +23,8 @@ export async function startWebhook() {
     status: 200,
     requests,
     /** The accepted JSON bodies. */
-    received: () => requests.filter(({ status, body }) => status === 200 && body.startsWith('{')).map(({ body }) => JSON.parse(body)),
+    received: () =>
+      requests.filter(({ status, body }) => status === 200 && body.startsWith('{')).map(({ body }) => JSON.parse(body)),
     close: () => void server.close(),
   };
   return webhook;

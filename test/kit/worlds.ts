@@ -13,24 +13,43 @@ export interface MeshOfNodesOptions extends WorldNodeOptions {
 }
 
 /** A mesh of so many machines, the first of them its founder; the first `voters` of them vote. */
-export function meshOfNodes(world: World, count: number, voters: number, options: MeshOfNodesOptions = {}): readonly WorldNode[] {
-  const { admission = 'token', grownWithinMs = 60_000, verified = options.supportedVersion !== 1, timing, ...node } = options;
+export function meshOfNodes(
+  world: World,
+  count: number,
+  voters: number,
+  options: MeshOfNodesOptions = {},
+): readonly WorldNode[] {
+  const {
+    admission = 'token',
+    grownWithinMs = 60_000,
+    verified = options.supportedVersion !== 1,
+    timing,
+    ...node
+  } = options;
   const [founder, ...others] = Array.from({ length: count }, (_, index) => world.add(`node-${index + 1}`, node));
   if (founder === undefined) throw new Error('a mesh has a founder');
   world.command(founder, { kind: 'found', options: { name: 'attic', admission, trustProfile: 'home', timing } });
-  const invited = world.command(founder, { kind: 'invite', options: { role: 'member', uses: count, expiresInMs: 3_600_000, label: null } });
+  const invited = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: count, expiresInMs: 3_600_000, label: null },
+  });
   const { token } = valueOf(founder, invited) as Invitation;
   for (const node of others) {
     world.command(node, { kind: 'join', options: { mode: 'token', token, peers: [] } });
     world.hint(node, founder, founder.swarm?.status().mesh?.tag ?? null);
   }
   const nodes = [founder, ...others];
-  world.runUntil(() => nodes.every((node) => node.swarm?.status().nodes.filter(({ liveness }) => liveness === 'up').length === count), 30_000);
+  world.runUntil(
+    () =>
+      nodes.every((node) => node.swarm?.status().nodes.filter(({ liveness }) => liveness === 'up').length === count),
+    30_000,
+  );
   if (verified) {
     for (const { name } of others) valueOf(founder, world.command(founder, { kind: 'verify', who: name }), world);
     world.run(100);
   }
-  for (const node of others.slice(0, voters - 1)) valueOf(founder, world.command(founder, { kind: 'add-voter', who: node.name, witness: false }), world);
+  for (const node of others.slice(0, voters - 1))
+    valueOf(founder, world.command(founder, { kind: 'add-voter', who: node.name, witness: false }), world);
   world.runUntil(() => nodes.every((node) => node.swarm?.status().mesh?.voters === voters), grownWithinMs);
   return nodes;
 }
@@ -47,5 +66,7 @@ export function valueOf(node: WorldNode, id: number, world?: World): unknown {
 export function refusalTo(world: World, node: WorldNode, id: number): string {
   world.runUntil(() => node.replies.has(id), 15_000);
   const reply = node.replies.get(id);
-  return reply?.kind === 'refused' ? `${reply.refusal.code} ${reply.refusal.text}` : `no refusal but ${JSON.stringify(reply)}`;
+  return reply?.kind === 'refused'
+    ? `${reply.refusal.code} ${reply.refusal.text}`
+    : `no refusal but ${JSON.stringify(reply)}`;
 }

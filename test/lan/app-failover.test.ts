@@ -24,9 +24,20 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n'
 echo $TOKEN $(cat /data/notes)
 `;
 const sh = async (script, host = 'a', stdin?) =>
-  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/notes; cd /root/notes; ${script}`], { timeoutMs: 180_000, stdin })).trim();
+  (
+    await lan
+      .host(host)
+      .check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/notes; cd /root/notes; ${script}`], {
+        timeoutMs: 180_000,
+        stdin,
+      })
+  ).trim();
 const eventually = (script, host = 'a') =>
-  waitFor(script, { withinMs: 120_000, everyMs: 500, evidence: lan.evidence }, async () => (await sh(script, host)) || true).then(({ value }) => value);
+  waitFor(
+    script,
+    { withinMs: 120_000, everyMs: 500, evidence: lan.evidence },
+    async () => (await sh(script, host)) || true,
+  ).then(({ value }) => value);
 const read = () => eventually('curl -fsS -m 3 http://notes.local/cgi-bin/notes', 'client');
 const write = (record) => sh(`curl -fsS -m 20 'http://notes.local/cgi-bin/notes?${record}'`, 'client');
 const volume = async () => JSON.parse(await sh('robonet volume show notes --json')).volumes[0];
@@ -34,16 +45,23 @@ const volume = async () => JSON.parse(await sh('robonet volume show notes --json
 /** Waits until the standbys have everything that was written before the call. */
 async function replicated() {
   const start = Date.now();
-  await waitFor('the copies have caught up', { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence }, async () => {
-    const waitedMs = Date.now() - start;
-    const { copies } = await volume();
-    return copies.length === 2 && copies.every(({ ageMs }) => (ageMs ?? Infinity) < waitedMs);
-  });
+  await waitFor(
+    'the copies have caught up',
+    { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence },
+    async () => {
+      const waitedMs = Date.now() - start;
+      const { copies } = await volume();
+      return copies.length === 2 && copies.every(({ ageMs }) => (ageMs ?? Infinity) < waitedMs);
+    },
+  );
 }
 
 // The client has curl, avahi and nothing of roboNet.
 const lan = useLan(
-  () => [...NODES.map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })), { name: 'client', kind: 'full' }],
+  () => [
+    ...NODES.map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() } })),
+    { name: 'client', kind: 'full' },
+  ],
   async () => {
     await found(lan.host('a'));
     await adopt(lan.host('a'), ['b', 'c'].map(lan.host));

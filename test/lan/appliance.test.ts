@@ -35,7 +35,18 @@ const lan = useLan(
   },
 );
 
-const OPTIONS = ['--policy', 'known-vendor', '--maker', 'Raspberry Pi', '--user', 'admin', '--accept-new', '--every', '1s', '--json'];
+const OPTIONS = [
+  '--policy',
+  'known-vendor',
+  '--maker',
+  'Raspberry Pi',
+  '--user',
+  'admin',
+  '--accept-new',
+  '--every',
+  '1s',
+  '--json',
+];
 const SERVICE = 'robonet-colonize.service';
 
 function watch(host: Host): Promise<RunningCommand> {
@@ -45,19 +56,26 @@ function watch(host: Host): Promise<RunningCommand> {
 /** What the service says, as the journal has it. */
 async function watchAsService(host: Host, ...words: readonly string[]): Promise<RunningCommand> {
   await host.check(['robonet', 'colonize', 'on', '--', ...OPTIONS, ...words], { timeoutMs: 120_000 });
-  return host.start(['journalctl', '--follow', '--lines=all', '--output=cat', `--unit=${SERVICE}`], { timeoutMs: 170_000 });
+  return host.start(['journalctl', '--follow', '--lines=all', '--output=cat', `--unit=${SERVICE}`], {
+    timeoutMs: 170_000,
+  });
 }
 
 const told = (appliance: RunningCommand, host: Host): readonly WatchEvent[] =>
   parseLines<WatchEvent>(appliance.stdout()).filter(({ address }) => address === host.address);
 
-const logins = async (host: Host): Promise<number> => (await host.authLog()).split('\n').filter((line) => line.includes('Accepted publickey')).length;
+const logins = async (host: Host): Promise<number> =>
+  (await host.authLog()).split('\n').filter((line) => line.includes('Accepted publickey')).length;
 
 async function waitForRoleAt(...names: readonly string[]): Promise<void> {
-  await waitFor(`the laptop sees the role at [${names.join()}]`, { withinMs: 60_000, evidence: lan.evidence }, async () => {
-    const { nodes } = await robonetOk<{ readonly nodes: readonly string[] }>(lan.host('laptop'), ['colonize']);
-    return nodes.join() === names.join();
-  });
+  await waitFor(
+    `the laptop sees the role at [${names.join()}]`,
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => {
+      const { nodes } = await robonetOk<{ readonly nodes: readonly string[] }>(lan.host('laptop'), ['colonize']);
+      return nodes.join() === names.join();
+    },
+  );
 }
 
 test('the role is not taken with options that cannot work, and nothing is left of the attempt', async () => {
@@ -70,8 +88,10 @@ test('the role is not taken with options that cannot work, and nothing is left o
 test('a new machine becomes a member once, of two appliances; one that refuses is not asked again, one that was taken out stays out', async () => {
   const [laptop, shelf] = [lan.host('laptop'), lan.host('shelf')];
   const appliances = [await watch(laptop), await watchAsService(shelf, '--via', asAdmin(laptop))];
-  const evidence = async (): Promise<string> => `${appliances.map((each) => `${each.stdout()}${each.stderr()}`).join('\n--\n')}\n${await lan.evidence()}`;
-  const joined = (): readonly WatchEvent[] => appliances.flatMap((each) => told(each, attic!)).filter(({ outcome }) => outcome?.result === 'joined');
+  const evidence = async (): Promise<string> =>
+    `${appliances.map((each) => `${each.stdout()}${each.stderr()}`).join('\n--\n')}\n${await lan.evidence()}`;
+  const joined = (): readonly WatchEvent[] =>
+    appliances.flatMap((each) => told(each, attic!)).filter(({ outcome }) => outcome?.result === 'joined');
   const startedAt = performance.now();
   const [attic, old, office] = await lan.lab.addHosts([
     { name: 'attic' },
@@ -87,7 +107,8 @@ test('a new machine becomes a member once, of two appliances; one that refuses i
   });
   await waitFor('both have seen everything', { withinMs: 60_000, evidence }, async () => {
     for (const each of appliances)
-      if (told(each, old!).every(({ event }) => event !== 'refused') || told(each, office!).length === 0) throw new Error('not yet');
+      if (told(each, old!).every(({ event }) => event !== 'refused') || told(each, office!).length === 0)
+        throw new Error('not yet');
     if (joined().length === 0) throw new Error('nobody has made a member of it yet');
     if (readMemory(laptop.path('/root/.local/share/robonet/watch.json'))?.get(attic!.card.mac)?.wasMember !== true)
       throw new Error('the laptop does not know it yet');
@@ -119,10 +140,14 @@ test('a new machine becomes a member once, of two appliances; one that refuses i
 
   expect((await provision(laptop, ['--undo', asAdmin(attic!), '--yes'])).result.code).toBe(0);
   const [before, again] = [await logins(attic!), await watch(laptop)];
-  await waitFor('the appliance has looked again', { withinMs: 60_000, evidence: async () => again.stdout() + again.stderr() }, async () => {
-    if (told(again, attic!).length === 0 || told(again, old!).length === 0) throw new Error('not yet');
-    return true;
-  });
+  await waitFor(
+    'the appliance has looked again',
+    { withinMs: 60_000, evidence: async () => again.stdout() + again.stderr() },
+    async () => {
+      if (told(again, attic!).length === 0 || told(again, old!).length === 0) throw new Error('not yet');
+      return true;
+    },
+  );
   expect(told(again, attic!).at(-1)?.text).toContain('was removed from the mesh');
   expect(told(again, old!).at(-1)?.text).toContain('it refused');
   expect([await logins(old!), await logins(attic!)]).toEqual([2, before]);

@@ -36,7 +36,9 @@ dpkg-deb --build . /srv/apt/greeter.deb; cd /srv/apt
 rm -f /etc/apt/sources.list.d/*; echo 'deb [trusted=yes] file:/srv/apt ./' >/etc/apt/sources.list`;
 
 const sh = async (host, script, stdin?) =>
-  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`], { timeoutMs: 240_000, stdin })).trim();
+  (
+    await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`], { timeoutMs: 240_000, stdin })
+  ).trim();
 const apply = (options = '--yes') => sh('laptop', `robonet apply mesh.yaml ${options} 2>&1`);
 const provision = async (host, options = '') => {
   await sh(host, `${REPOSITORY}; hostname attic`);
@@ -44,7 +46,9 @@ const provision = async (host, options = '') => {
 };
 
 async function expectEverythingOn(host) {
-  expect(await sh(host, 'stat -c "%a %U:%G" /etc/greeter/greeting; cat /run/greeted; curl -fsS localhost:8080')).toBe('640 pi:users\nhello\ngreeter');
+  expect(await sh(host, 'stat -c "%a %U:%G" /etc/greeter/greeting; cat /run/greeted; curl -fsS localhost:8080')).toBe(
+    '640 pi:users\nhello\ngreeter',
+  );
   expect(await sh('laptop', 'robonet app exec notes web -- env')).toContain('TOKEN=hunter2');
   await sh('laptop', 'robonet workflow run report');
   expect(await apply('')).toBe('The mesh matches the file.');
@@ -66,7 +70,9 @@ const lan = useLan(
 );
 
 test('one file gives a node its packages, files, service, app and workflow', async () => {
-  expect(await apply('--dry-run')).toMatch(/node attic: install greeter\n.*node attic: create \/etc\/greeter\/greeting\n.*node attic: restart greeter/);
+  expect(await apply('--dry-run')).toMatch(
+    /node attic: install greeter\n.*node attic: create \/etc\/greeter\/greeting\n.*node attic: restart greeter/,
+  );
   expect(lan.host('old').has('/etc/greeter')).toBe(false);
   await apply();
   await expectEverythingOn('old');
@@ -76,7 +82,9 @@ test('a changed file is put back, and a package that does not exist fails', asyn
   await sh('old', 'chmod 666 /etc/greeter/greeting');
   expect(await apply()).toContain('node attic: replace /etc/greeter/greeting');
   expect(await sh('old', 'stat -c %a /etc/greeter/greeting')).toBe('640');
-  expect(await sh('laptop', `! echo 'packages: [{install: gree.er, on: attic}]' | robonet apply - --yes 2>&1`)).toContain('Unable to locate package gree.er');
+  expect(
+    await sh('laptop', `! echo 'packages: [{install: gree.er, on: attic}]' | robonet apply - --yes 2>&1`),
+  ).toContain('Unable to locate package gree.er');
 });
 
 test('a replacement with the old name gets everything from the same file', async () => {

@@ -11,7 +11,16 @@ import type { PolicyView } from '#mesh/ledger/policy-view.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
-import { type Answer, type ErrorDocument, eventsOf, nodesOf, robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
+import {
+  type Answer,
+  type ErrorDocument,
+  eventsOf,
+  nodesOf,
+  robonet,
+  robonetOk,
+  robonetRefused,
+  statusOf,
+} from './stage/documents.ts';
 import { recordsOf, writeRecords } from './stage/journals.ts';
 import { useLan } from './stage/lan.ts';
 import { adopt, found, waitForMembers } from './stage/mesh.ts';
@@ -43,36 +52,59 @@ async function ask(
   seenBy: Host,
   words: readonly string[],
 ): Promise<{ readonly command: CommandView; readonly ended: Promise<Answer<{ readonly error?: ErrorDocument }>> }> {
-  const ended = robonet<{ readonly error?: ErrorDocument }>(at, words, { env: { ROBONET_OPERATOR_KEY: '/nonexistent' } });
-  const { value: command } = await waitFor(`${seenBy.name} sees what is asked`, { withinMs: 10_000, evidence: lan.evidence }, async () => {
-    const { approvals } = await robonetOk<{ readonly approvals: readonly CommandView[] }>(seenBy, ['requests']);
-    const found = approvals.find(({ phase, asksHere }) => phase === 'open' && asksHere !== null);
-    if (found === undefined) throw new Error(JSON.stringify(approvals));
-    return found;
+  const ended = robonet<{ readonly error?: ErrorDocument }>(at, words, {
+    env: { ROBONET_OPERATOR_KEY: '/nonexistent' },
   });
+  const { value: command } = await waitFor(
+    `${seenBy.name} sees what is asked`,
+    { withinMs: 10_000, evidence: lan.evidence },
+    async () => {
+      const { approvals } = await robonetOk<{ readonly approvals: readonly CommandView[] }>(seenBy, ['requests']);
+      const found = approvals.find(({ phase, asksHere }) => phase === 'open' && asksHere !== null);
+      if (found === undefined) throw new Error(JSON.stringify(approvals));
+      return found;
+    },
+  );
   return { command, ended };
 }
 
 async function turnsOf(host: Host, { id }: CommandView): Promise<readonly number[]> {
-  return (await eventsOf(host)).flatMap(({ code, at, data }) => (code === 'COMMAND_TURN' && data['request'] === id ? [at] : []));
+  return (await eventsOf(host)).flatMap(({ code, at, data }) =>
+    code === 'COMMAND_TURN' && data['request'] === id ? [at] : [],
+  );
 }
 
 /** The first drill as a host's audit verifies it: who asked, who approved, what each target did. */
 async function expectDrillOnRecord(host: Host): Promise<void> {
-  await waitFor(`${host.name} verifies the record of the drill`, { withinMs: 20_000, evidence: lan.evidence }, async () => {
-    const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(host, ['audit']);
-    const drill = commands.find(({ reason }) => reason === 'first try');
-    expect(drill).toMatchObject({ by: { name: 'one' }, phase: 'done', outcomes: VOTERS.map((name) => ({ name, result: 'done' })) });
-    expect(drill?.decisions.filter(({ approves }) => approves).length).toBeGreaterThanOrEqual(4);
-    return true;
-  });
+  await waitFor(
+    `${host.name} verifies the record of the drill`,
+    { withinMs: 20_000, evidence: lan.evidence },
+    async () => {
+      const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(host, ['audit']);
+      const drill = commands.find(({ reason }) => reason === 'first try');
+      expect(drill).toMatchObject({
+        by: { name: 'one' },
+        phase: 'done',
+        outcomes: VOTERS.map((name) => ({ name, result: 'done' })),
+      });
+      expect(drill?.decisions.filter(({ approves }) => approves).length).toBeGreaterThanOrEqual(4);
+      return true;
+    },
+  );
 }
 
 describe('a command that takes approval', () => {
   test('TASK-08 is seen by its approvers, and runs in rolling order once enough have approved', async () => {
     const [one, two] = [lan.host('one'), lan.host('two')];
     const { command, ended } = await ask(one, two, ['drill', ...VOTERS, '--reason', 'first try']);
-    expect(command).toMatchObject({ by: { name: 'one' }, reason: 'first try', needed: 4, given: 1, voters: 5, members: 6 });
+    expect(command).toMatchObject({
+      by: { name: 'one' },
+      reason: 'first try',
+      needed: 4,
+      given: 1,
+      voters: 5,
+      members: 6,
+    });
     expect(command.targets.map(({ name }) => name)).toEqual(VOTERS);
     for (const name of VOTERS) expect(await turnsOf(lan.host(name), command)).toEqual([]);
     const approvedAt = performance.now();
@@ -120,7 +152,10 @@ describe('the quorum of a class', () => {
     // As many have approved the change as it asks of others.
     const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(lan.host('guest'), ['audit']);
     const change = commands.findLast(({ what }) => what.startsWith('change how many approvals'));
-    expect(new Set(change?.decisions.flatMap(({ approves, name }) => (approves ? [name] : []))).size, change?.what).toBeGreaterThanOrEqual(4);
+    expect(
+      new Set(change?.decisions.flatMap(({ approves, name }) => (approves ? [name] : []))).size,
+      change?.what,
+    ).toBeGreaterThanOrEqual(4);
   });
 });
 
@@ -141,7 +176,9 @@ describe('evictions', () => {
     barred = command;
     // Two of five are off: what takes four is refused at once, and says what is missing.
     await lan.host('four').check(['robonet', 'agent', 'stop']);
-    const refused = await waitFor('it is refused', { withinMs: 20_000, evidence: lan.evidence }, () => robonetRefused(one!, ['node', 'unbar', 'guest']));
+    const refused = await waitFor('it is refused', { withinMs: 20_000, evidence: lan.evidence }, () =>
+      robonetRefused(one!, ['node', 'unbar', 'guest']),
+    );
     expect(refused.value).toMatchObject({ code: 'RN-MESH-071', exit: 75 });
     expect(refused.value.message).toContain('this command needs 4 of 5 voters; 3 can be reached now');
   });
@@ -154,28 +191,50 @@ describe('evictions', () => {
     await writeRecords(four!, LEDGER, records.with(at, records[at]!.with(40, records[at]![40]! ^ 1)));
     await five!.check(['rm', LEDGER]);
     await Promise.all([four!, five!].map((host) => host.check(['robonet', 'agent', 'start'])));
-    await waitFor('the others say that four and five lost a part of their logs', { withinMs: 30_000, evidence: lan.evidence }, async () => {
-      const told = (await Promise.all([one!, two!].map((host) => eventsOf(host)))).flat().filter(({ code }) => code === 'LEDGER_CUT');
-      if (!['four ', 'five '].every((name) => told.some(({ text }) => text.startsWith(name)))) throw new Error(JSON.stringify(told));
-      return true;
-    });
+    await waitFor(
+      'the others say that four and five lost a part of their logs',
+      { withinMs: 30_000, evidence: lan.evidence },
+      async () => {
+        const told = (await Promise.all([one!, two!].map((host) => eventsOf(host))))
+          .flat()
+          .filter(({ code }) => code === 'LEDGER_CUT');
+        if (!['four ', 'five '].every((name) => told.some(({ text }) => text.startsWith(name))))
+          throw new Error(JSON.stringify(told));
+        return true;
+      },
+    );
     const recorded = async (): Promise<CommandView> => {
-      const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(five!, ['audit', '--export', '/tmp/log.json']);
+      const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(five!, [
+        'audit',
+        '--export',
+        '/tmp/log.json',
+      ]);
       const found = commands.find(({ id }) => id === barred.id);
       if (found?.phase !== 'done') throw new Error(JSON.stringify(commands.map(({ what, phase }) => [what, phase])));
       return found;
     };
-    await waitFor('five has the record of what was decided without it', { withinMs: 30_000, evidence: lan.evidence }, recorded);
+    await waitFor(
+      'five has the record of what was decided without it',
+      { withinMs: 30_000, evidence: lan.evidence },
+      recorded,
+    );
     await one!.powerCut();
     const audit = await recorded();
     await expectDrillOnRecord(five!);
     // Off during the vote, and bound by it (SECU-10).
     expect((await nodesOf(five!)).map(({ name }) => name)).not.toContain('guest');
     expect(audit).toMatchObject({ by: { name: 'one' }, what: 'ban members permanently: guest (stolen)' });
-    expect(audit.decisions.filter(({ approves }) => approves).map(({ name }) => name)).toEqual(expect.arrayContaining(['one', 'two']));
+    expect(audit.decisions.filter(({ approves }) => approves).map(({ name }) => name)).toEqual(
+      expect.arrayContaining(['one', 'two']),
+    );
     // The same without any agent.
     await five!.check(['robonet', 'agent', 'stop']);
-    const offline = await robonetOk<{ readonly commands: readonly CommandView[] }>(five!, ['audit', barred.id.slice(0, 8), '--verify', '/tmp/log.json']);
+    const offline = await robonetOk<{ readonly commands: readonly CommandView[] }>(five!, [
+      'audit',
+      barred.id.slice(0, 8),
+      '--verify',
+      '/tmp/log.json',
+    ]);
     expect(offline.commands).toEqual([audit]);
   });
 });

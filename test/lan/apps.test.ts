@@ -23,7 +23,14 @@ volumes:
   cache:
 `;
 const sh = async (script, stdin?) =>
-  (await lan.host('a').check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /tmp/shop; cd /tmp/shop; ${script}`], { timeoutMs: 180_000, stdin })).trim();
+  (
+    await lan
+      .host('a')
+      .check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /tmp/shop; cd /tmp/shop; ${script}`], {
+        timeoutMs: 180_000,
+        stdin,
+      })
+  ).trim();
 const page = () => sh(`timeout 3 busybox wget -qO- http://${lan.host('a').address}:8081/`);
 
 const lan = useLan(
@@ -36,14 +43,22 @@ const lan = useLan(
     await adopt(lan.host('a'), [lan.host('box')]);
     await waitForMembers(lan.host('a'), ['a', 'box']);
     await sh('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'from the image' }));
-    await sh('cat > compose.yaml; mkdir site rows; echo one > site/index.html; echo kept > rows/old; echo PASSWORD=hunter1 > .env', COMPOSE);
+    await sh(
+      'cat > compose.yaml; mkdir site rows; echo one > site/index.html; echo kept > rows/old; echo PASSWORD=hunter1 > .env',
+      COMPOSE,
+    );
   },
 );
 
 test('a Compose file runs with its files, its data and its private values', async () => {
-  expect(JSON.parse(await sh('robonet app config --json'))).toMatchObject({ name: 'shop', services: { db: { environment: { PASSWORD: 'hunter1' } } } });
+  expect(JSON.parse(await sh('robonet app config --json'))).toMatchObject({
+    name: 'shop',
+    services: { db: { environment: { PASSWORD: 'hunter1' } } },
+  });
   expect(await sh('robonet app up --dry-run')).toContain('volume dir.rows: fill from ./rows');
-  expect(await sh('robonet app list --json; robonet secret list --json; robonet volume list --json')).not.toContain('shop');
+  expect(await sh('robonet app list --json; robonet secret list --json; robonet volume list --json')).not.toContain(
+    'shop',
+  );
 
   expect(await sh('robonet app up --yes 2>&1')).not.toContain('hunter1');
   expect(await page()).toBe('one');
@@ -60,7 +75,9 @@ test('a Compose file runs with its files, its data and its private values', asyn
 });
 
 test('a rollback returns the files and the private values, and keeps the data', async () => {
-  await sh(`echo new | robonet app exec -i shop db -- sh -c 'cat > /www/new'; echo two > site/index.html; echo PASSWORD=hunter2 > .env`);
+  await sh(
+    `echo new | robonet app exec -i shop db -- sh -c 'cat > /www/new'; echo two > site/index.html; echo PASSWORD=hunter2 > .env`,
+  );
   expect(await sh('robonet app up --yes')).toMatch(/~ mount \/www: copied files[^]*private values: changed/);
   expect(await page()).toBe('two');
   await sh('robonet app rollback --yes');
@@ -74,9 +91,14 @@ test('a rollback returns the files and the private values, and keeps the data', 
 });
 
 test('a member without a key reaches neither the values nor the data, and cannot replace or remove the app', async () => {
-  const onBox = (script, stdin?) => lan.host('box').check(['bash', '-c', `cd /tmp; ${script} 2>&1 || echo "exit $?"`], { timeoutMs: 60_000, stdin });
+  const onBox = (script, stdin?) =>
+    lan.host('box').check(['bash', '-c', `cd /tmp; ${script} 2>&1 || echo "exit $?"`], { timeoutMs: 60_000, stdin });
   await sh('robonet node verify box');
-  for (const command of ['app exec shop db -- env', 'volume export shop/dir.rows rows.tar', 'volume export shop/dir.rows rows.tar --dry-run'])
+  for (const command of [
+    'app exec shop db -- env',
+    'volume export shop/dir.rows rows.tar',
+    'volume export shop/dir.rows rows.tar --dry-run',
+  ])
     expect(await onBox(`robonet ${command}`)).toMatch(/shop is protected[^]*exit 77/);
   expect(await onBox('robonet app down shop --dry-run')).toContain('after approval');
   expect(await onBox('robonet app restart shop --dry-run')).toContain('after approval');
@@ -84,7 +106,9 @@ test('a member without a key reaches neither the values nor the data, and cannot
   expect(await sh('HOME=/tmp/nobody robonet app exec shop db -- cat /www/old')).toBe('kept');
 
   await onBox('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'replaced' }));
-  expect(await sh('! robonet app update --yes 2>&1')).toContain("box pushed the image localhost/tiny:1 without an admin's key");
+  expect(await sh('! robonet app update --yes 2>&1')).toContain(
+    "box pushed the image localhost/tiny:1 without an admin's key",
+  );
   await sh('robonet image push -', await tinyImage({ name: 'localhost/tiny:1', text: 'from the image' }));
 });
 

@@ -6,10 +6,12 @@ import { adopt, found } from './stage/mesh.ts';
 import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
-const sh = async (host, script) => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /srv; ${script}`], { timeoutMs: 120_000 })).trim();
+const sh = async (host, script) =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /srv; ${script}`], { timeoutMs: 120_000 })).trim();
 const attempt = (host, command) => sh(host, `${command} 2>&1 || echo "exit $?"`);
 const until = (what, look) => waitFor(what, { withinMs: 60_000, everyMs: 500, evidence: lan.evidence }, look);
-const problemsOnA = async () => JSON.parse(await sh('a', 'robonet status --json || true')).problems.filter(({ code }) => code.startsWith('BACKUP_'));
+const problemsOnA = async () =>
+  JSON.parse(await sh('a', 'robonet status --json || true')).problems.filter(({ code }) => code.startsWith('BACKUP_'));
 
 const lan = useLan(
   () => ['a', 'b'].map((name) => ({ name, programs: { robonet: robonetProgram() } })),
@@ -17,7 +19,10 @@ const lan = useLan(
     await found(lan.host('a'));
     await adopt(lan.host('a'), [lan.host('b')]);
     await until('b is verified', () => sh('a', 'robonet node verify b').then(() => true));
-    await sh('a', 'mkdir photos; for i in $(seq 12); do head -c 500000 /dev/urandom > photos/$i.jpg; done; robonet store put photos');
+    await sh(
+      'a',
+      'mkdir photos; for i in $(seq 12); do head -c 500000 /dev/urandom > photos/$i.jpg; done; robonet store put photos',
+    );
   },
 );
 
@@ -25,9 +30,16 @@ test('a full, read-only or unmounted disk is an error, and what was copied can b
   await sh('a', 'mkdir stick; mount -t tmpfs -o size=4m stick stick');
   expect(await attempt('a', 'robonet store backup stick')).toMatch(/is full.*exit 1$/s);
   await sh('a', 'robonet store rm -r --purge photos');
-  expect(await attempt('a', 'robonet store restore --from stick')).toMatch(/interrupted before it was copied.*exit 2$/s);
-  expect(await sh('a', 'robonet store get photos back; for file in back/*; do cmp $file photos/${file#*/}; done')).toMatch(/downloaded [4-8] objects/);
-  await sh('a', 'robonet store put photos; mount -o remount,size=20m stick; robonet store backup stick; mount -o remount,ro stick');
+  expect(await attempt('a', 'robonet store restore --from stick')).toMatch(
+    /interrupted before it was copied.*exit 2$/s,
+  );
+  expect(
+    await sh('a', 'robonet store get photos back; for file in back/*; do cmp $file photos/${file#*/}; done'),
+  ).toMatch(/downloaded [4-8] objects/);
+  await sh(
+    'a',
+    'robonet store put photos; mount -o remount,size=20m stick; robonet store backup stick; mount -o remount,ro stick',
+  );
   expect(await attempt('a', 'robonet store backup stick')).toMatch(/is read-only.*exit 1$/s);
   await sh('a', 'robonet store restore --from stick; umount stick');
   expect(await attempt('a', 'robonet store backup stick')).toMatch(/not mounted at \/srv\/stick.*exit 1$/s);
@@ -39,11 +51,15 @@ test('a full, read-only or unmounted disk is an error, and what was copied can b
 
 test('a scheduled backup waits for its disk, and another node reports it', async () => {
   await sh('b', 'mkdir usb');
-  expect(await attempt('a', 'robonet store backup /srv/usb/backup --on b --every 1d')).toMatch(/no disk is mounted.*exit 1$/s);
+  expect(await attempt('a', 'robonet store backup /srv/usb/backup --on b --every 1d')).toMatch(
+    /no disk is mounted.*exit 1$/s,
+  );
   expect(await sh('b', 'ls -A usb')).toBe('');
   expect(await problemsOnA()).toMatchObject([{ code: 'BACKUP_FAILED', severity: 'critical' }]);
   await sh('b', 'mount -t tmpfs usb usb');
-  expect(await sh('a', 'robonet store backup /srv/usb/backup --on b')).toContain('generation 1 is complete: 12 objects');
+  expect(await sh('a', 'robonet store backup /srv/usb/backup --on b')).toContain(
+    'generation 1 is complete: 12 objects',
+  );
   expect(await problemsOnA()).toEqual([]);
   expect(await sh('a', 'robonet status || true')).toMatch(/last good backup: .* ago \(\/srv\/usb\/backup on b\)/);
   expect(await sh('b', 'robonet store backups usb/backup')).toContain('complete');

@@ -3,7 +3,13 @@
  * password and a changed host key are in PHYS-03; hostile and broken frames in MESH-11.)
  */
 import { expect, test } from 'vitest';
-import { pretend32BitUserland, pretendMachine, withoutStandardCxx, withoutSudo, withoutSudoRights } from './lab/host/alterations.ts';
+import {
+  pretend32BitUserland,
+  pretendMachine,
+  withoutStandardCxx,
+  withoutSudo,
+  withoutSudoRights,
+} from './lab/host/alterations.ts';
 import type { HostOptions } from './lab/lab.ts';
 import type { Snapshot } from './lab/host/snapshot.ts';
 import { waitFor } from './lab/wait-for.ts';
@@ -26,8 +32,20 @@ interface BadHost {
 }
 
 const badHosts: readonly BadHost[] = [
-  { what: 'an unsupported CPU', host: { name: 'old-cpu', alterations: [pretendMachine('armv6l')] }, code: 'RN-PROV-012', exit: 69, names: /armv6l/ },
-  { what: 'a 32-bit userland', host: { name: 'half-old', alterations: [pretend32BitUserland] }, code: 'RN-PROV-013', exit: 69, names: /32-bit/ },
+  {
+    what: 'an unsupported CPU',
+    host: { name: 'old-cpu', alterations: [pretendMachine('armv6l')] },
+    code: 'RN-PROV-012',
+    exit: 69,
+    names: /armv6l/,
+  },
+  {
+    what: 'a 32-bit userland',
+    host: { name: 'half-old', alterations: [pretend32BitUserland] },
+    code: 'RN-PROV-013',
+    exit: 69,
+    names: /32-bit/,
+  },
   {
     what: 'too little disk',
     host: { name: 'tiny-disk', smallDisks: [{ path: '/usr/local', size: '20m' }] },
@@ -35,10 +53,34 @@ const badHosts: readonly BadHost[] = [
     exit: 75,
     names: /\/usr\/local\/bin has \d+ MiB free/,
   },
-  { what: 'no sudo', host: { name: 'no-sudo', alterations: [withoutSudo] }, code: 'RN-PROV-010', exit: 77, names: /root|sudo/ },
-  { what: 'a user without the right to sudo', host: { name: 'no-rights', alterations: [withoutSudoRights] }, code: 'RN-PROV-01[01]', exit: 77, names: /sudo/ },
-  { what: 'a read-only root', host: { name: 'read-only', readOnly: true }, code: 'RN-PROV-015', exit: 75, names: /read-only/ },
-  { what: 'a missing C++ library', host: { name: 'no-library', alterations: [withoutStandardCxx] }, code: 'RN-PROV-016', exit: 69, names: /libstdc\+\+/ },
+  {
+    what: 'no sudo',
+    host: { name: 'no-sudo', alterations: [withoutSudo] },
+    code: 'RN-PROV-010',
+    exit: 77,
+    names: /root|sudo/,
+  },
+  {
+    what: 'a user without the right to sudo',
+    host: { name: 'no-rights', alterations: [withoutSudoRights] },
+    code: 'RN-PROV-01[01]',
+    exit: 77,
+    names: /sudo/,
+  },
+  {
+    what: 'a read-only root',
+    host: { name: 'read-only', readOnly: true },
+    code: 'RN-PROV-015',
+    exit: 75,
+    names: /read-only/,
+  },
+  {
+    what: 'a missing C++ library',
+    host: { name: 'no-library', alterations: [withoutStandardCxx] },
+    code: 'RN-PROV-016',
+    exit: 69,
+    names: /libstdc\+\+/,
+  },
 ];
 
 const before = new Map<string, Snapshot>();
@@ -79,7 +121,12 @@ test('bad input: a host that does not answer is refused in reasonable time', asy
   const run = await provision(lan.host('laptop'), [`admin@${nobody}`, '--accept-new', '--yes']);
   expect(run.result.code).toBe(69);
   expect(run.hosts[0]?.error?.code).toBe('RN-PROV-001');
-  record({ useCase: 'BAD-INPUT', what: 'an unreachable host is reported', measuredMs: run.result.elapsedMs, promisedMs: 30_000 });
+  record({
+    useCase: 'BAD-INPUT',
+    what: 'an unreachable host is reported',
+    measuredMs: run.result.elapsedMs,
+    promisedMs: 30_000,
+  });
 });
 
 test("bad input: another mesh's agent is left alone", async () => {
@@ -93,7 +140,13 @@ test("bad input: another mesh's agent is left alone", async () => {
 
 test('bad input: one bad host does not stop the others, and each has its own line', async () => {
   const [laptop, good] = [lan.host('laptop'), await lan.lab.addHost({ name: 'good' })];
-  const run = await provision(laptop, [asAdmin(lan.host('old-cpu')), asAdmin(good), asAdmin(lan.host('no-library')), '--accept-new', '--yes']);
+  const run = await provision(laptop, [
+    asAdmin(lan.host('old-cpu')),
+    asAdmin(good),
+    asAdmin(lan.host('no-library')),
+    '--accept-new',
+    '--yes',
+  ]);
   expect(run.result.code).toBe(2);
   expect(run.of(lan.host('old-cpu')).error?.code).toBe('RN-PROV-012');
   expect(run.of(lan.host('no-library')).error?.code).toBe('RN-PROV-016');
@@ -133,7 +186,10 @@ test('bad input: unknown verbs and options are answered with the nearest, exit 6
 test('bad input: an expired, a used, a foreign, a revoked and a garbled token each get their own error, and nothing is joined', async () => {
   const [laptop, foreign, fresh] = [lan.host('laptop'), lan.host('foreign'), lan.host('fresh')];
   const join = (token: string) =>
-    robonetRefused(fresh, ['join', '--token-file', '-', '--peer', `${laptop.address}:${PORT}`, '--wait', '15'], { stdin: `${token}\n`, timeoutMs: 60_000 });
+    robonetRefused(fresh, ['join', '--token-file', '-', '--peer', `${laptop.address}:${PORT}`, '--wait', '15'], {
+      stdin: `${token}\n`,
+      timeoutMs: 60_000,
+    });
 
   const garbled = await join('rnj1.this-is-no-token');
   expect(garbled.exit).toBe(65);
@@ -154,14 +210,17 @@ test('bad input: an expired, a used, a foreign, a revoked and a garbled token ea
   await robonetOk(user, ['join', '--token-file', '-', '--wait', '30'], { stdin: `${single}\n` });
   const used = await join(single);
   expect(used.message).toMatch(/used/i);
-  expect((await lan.host('laptop').check(['robonet', 'events', '--limit', '100', '--json'])).includes('TOKEN_REUSED')).toBe(true);
+  expect(
+    (await lan.host('laptop').check(['robonet', 'events', '--limit', '100', '--json'])).includes('TOKEN_REUSED'),
+  ).toBe(true);
 
   const codes = [garbled, ofAnother, expired, used].map((error) => `${error.code} ${error.message}`);
   expect(new Set(codes).size).toBe(codes.length);
   for (const error of [garbled, ofAnother, expired, used, revoked]) {
     expect(error.next.length).toBeGreaterThan(10);
     expect(error.effect.length).toBeGreaterThan(10);
-    for (const secret of [single, taken.token, brief.token]) expect(JSON.stringify(error)).not.toContain(secret.slice(5, 60));
+    for (const secret of [single, taken.token, brief.token])
+      expect(JSON.stringify(error)).not.toContain(secret.slice(5, 60));
   }
   expect((await statusOf(fresh)).state).toBe('unjoined');
   expect((await nodesOf(laptop)).some((node) => node.name === 'fresh')).toBe(false);

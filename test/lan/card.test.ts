@@ -52,7 +52,9 @@ async function cardOf(mebibytes: number, file: string): Promise<string> {
 
 async function write(reader: string, name: string, image = 'image.img'): Promise<CommandResult> {
   const words = ['--name', name, '--write', reader, '--fixed-disk', '--confirm', reader, '--out', folder];
-  return runCommand([provisionProgram(), 'image', '--personalise', join(folder, image), ...words], { env: await withAgentOf(lan.host('laptop'), folder) });
+  return runCommand([provisionProgram(), 'image', '--personalise', join(folder, image), ...words], {
+    env: await withAgentOf(lan.host('laptop'), folder),
+  });
 }
 
 async function textsAt(host: string, wanted: string): Promise<readonly string[]> {
@@ -61,11 +63,14 @@ async function textsAt(host: string, wanted: string): Promise<readonly string[]>
 
 /** At the member that had nothing to do with it. */
 async function serverHears(words: RegExp): Promise<void> {
-  await waitFor(`the server hears ${String(words)}`, patiently, async () => (await textsAt('server', 'CARD_FAILED')).some((text) => words.test(text)));
+  await waitFor(`the server hears ${String(words)}`, patiently, async () =>
+    (await textsAt('server', 'CARD_FAILED')).some((text) => words.test(text)),
+  );
 }
 
 async function invitations(): Promise<readonly InvitationShown[]> {
-  return (await robonetOk<{ readonly invitations: readonly InvitationShown[] }>(lan.host('laptop'), ['invite', 'list'])).invitations;
+  return (await robonetOk<{ readonly invitations: readonly InvitationShown[] }>(lan.host('laptop'), ['invite', 'list']))
+    .invitations;
 }
 
 test('a card is written and read back, and carries its seed', async () => {
@@ -77,7 +82,10 @@ test('a card is written and read back, and carries its seed', async () => {
 
 test('a card that is too small is left as it is; one that goes away while it is written is told, and starts nothing', async () => {
   const small = await write(await cardOf(20, 'too-small'), 'barn');
-  expect([small.code, small.stderr]).toEqual([expect.any(Number), expect.stringContaining('has 20 MiB, the image needs')]);
+  expect([small.code, small.stderr]).toEqual([
+    expect.any(Number),
+    expect.stringContaining('has 20 MiB, the image needs'),
+  ]);
   expect(small.code).not.toBe(0);
   // It takes 16 MiB and then fails, as a card does that was pulled out or has less in it than it says.
   const failing = await write(await cardOf(64, 'small/card'), 'shed');
@@ -86,7 +94,9 @@ test('a card that is too small is left as it is; one that goes away while it is 
   await expect(partitionsOf(join(folder, 'small/card'))).rejects.toThrow();
   await serverHears(/^laptop reports: no card was made for barn: .* has 20 MiB, the image needs/);
   await serverHears(/no card was made for shed: .* disappeared after/);
-  const cards = (await invitations()).filter(({ label }) => label !== null).map(({ label, standing }) => `${String(label)}: ${standing}`);
+  const cards = (await invitations())
+    .filter(({ label }) => label !== null)
+    .map(({ label, standing }) => `${String(label)}: ${standing}`);
   expect(cards.sort()).toEqual(['PC card for attic: open', 'PC card for shed: revoked']);
 });
 
@@ -95,7 +105,9 @@ test('an image that is cut or altered is told to its writer and to the mesh', as
   for (const name of ['cut.img', 'altered.img']) copyFileSync(join(folder, 'image.img'), join(folder, name));
   truncateSync(join(folder, 'cut.img'), 42 * MEBIBYTE);
   writeFileSync(join(folder, 'altered.img.sha256'), '0'.repeat(64));
-  expect((await write(reader, 'porch', 'cut.img')).stderr).toMatch(/failure was reported to the mesh[^]*the image is truncated/);
+  expect((await write(reader, 'porch', 'cut.img')).stderr).toMatch(
+    /failure was reported to the mesh[^]*the image is truncated/,
+  );
   await serverHears(/for porch: the image is truncated/);
   expect((await write(reader, 'porch', 'altered.img')).stderr).toContain('truncated, corrupted or modified');
   await serverHears(/for porch: altered.img does not match/);
@@ -106,7 +118,8 @@ test('an image that is cut or altered is told to its writer and to the mesh', as
 test('a member cannot fill the events of others with reports', async () => {
   const reports = Array.from({ length: REPORTS_PER_MINUTE_MAX + 1 }, (_, index) => `card ${String(index)} broke`);
   for (const text of reports) await robonetOk(lan.host('laptop'), ['invite', 'failed', text]);
-  const countAt = async (host: string): Promise<number> => (await textsAt(host, 'CARD_FAILED')).filter((text) => text.endsWith(' broke')).length;
+  const countAt = async (host: string): Promise<number> =>
+    (await textsAt(host, 'CARD_FAILED')).filter((text) => text.endsWith(' broke')).length;
   expect(await countAt('laptop')).toBe(reports.length);
   // The four before them count as well, for as long as their minute lasts.
   expect(await countAt('server')).toBeGreaterThanOrEqual(REPORTS_PER_MINUTE_MAX - 4);
@@ -119,23 +132,42 @@ test('the mesh speaks for a silent card, until its board says without an agent t
   // Ten minutes pass in six seconds.
   await laptop.writeFile('/etc/robonet/config.yaml', 'clock_rate: 100\n');
   await laptop.check(['robonet', 'agent', 'start']);
-  const isSilent = async (): Promise<boolean> => (await statusOf(laptop)).problems.some(({ code }) => code === 'CARD_SILENT');
+  const isSilent = async (): Promise<boolean> =>
+    (await statusOf(laptop)).problems.some(({ code }) => code === 'CARD_SILENT');
   await waitFor('it stands in the status', patiently, isSilent);
 
-  await board.writeFile('/srv/announce', readFileSync(join(import.meta.dirname, '../../images/common/start/robonet/announce'), 'utf8'));
+  await board.writeFile(
+    '/srv/announce',
+    readFileSync(join(import.meta.dirname, '../../images/common/start/robonet/announce'), 'utf8'),
+  );
   await board.writeFile('/srv/seed', await seedOn(join(folder, 'card')));
   await board.writeFile('/srv/lights/ACT/brightness', '');
   // It ends with its host.
-  await board.check(['sh', '-c', 'setsid -f perl /srv/announce "its card is damaged" /srv/seed /srv/lights /srv/screen < /dev/null > /dev/null 2>&1']);
+  await board.check([
+    'sh',
+    '-c',
+    'setsid -f perl /srv/announce "its card is damaged" /srv/seed /srv/lights /srv/screen < /dev/null > /dev/null 2>&1',
+  ]);
   const { value } = await waitFor('the laptop lists it', patiently, async () =>
     (await robonetOk<{ readonly pending: readonly PendingBoard[] }>(laptop, ['requests'])).pending.at(0),
   );
-  expect(value).toMatchObject({ name: 'attic', reason: 'its card is damaged', address: board.address, mac: board.card.mac });
+  expect(value).toMatchObject({
+    name: 'attic',
+    reason: 'its card is damaged',
+    address: board.address,
+    mac: board.card.mac,
+  });
   await waitFor('its screen shows a message', patiently, async () =>
     (await board.readFile('/srv/screen')).includes('roboNet  attic\nPENDING  its card is damaged'),
   );
   for (const level of ['1', '0'])
-    await waitFor('its light flashes', { ...patiently, everyMs: 50 }, async () => (await board.readFile('/srv/lights/ACT/brightness')) === level);
+    await waitFor(
+      'its light flashes',
+      { ...patiently, everyMs: 50 },
+      async () => (await board.readFile('/srv/lights/ACT/brightness')) === level,
+    );
   await waitFor('it is silent no more', patiently, async () => !(await isSilent()));
-  expect(await textsAt('laptop', 'CARD_SILENT')).toEqual([expect.stringContaining('the card for attic has not been seen; it boots only a 64-bit PC (amd64)')]);
+  expect(await textsAt('laptop', 'CARD_SILENT')).toEqual([
+    expect.stringContaining('the card for attic has not been seen; it boots only a 64-bit PC (amd64)'),
+  ]);
 });

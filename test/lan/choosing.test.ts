@@ -33,7 +33,9 @@ async function atTheQuestion(): Promise<{ readonly screen: Terminal; readonly of
   const screen = await Terminal.open(lan.host('laptop'), scanning);
   try {
     await screen.sees(/Which machines should join/, 30_000);
-    const options = (await screen.sees(/(alpha|bravo)\S* +10\.77\.\d+\.\d+[^]*?(alpha|bravo)\S* +10\.77\.\d+\.\d+/, 30_000)).value;
+    const options = (
+      await screen.sees(/(alpha|bravo)\S* +10\.77\.\d+\.\d+[^]*?(alpha|bravo)\S* +10\.77\.\d+\.\d+/, 30_000)
+    ).value;
     return { screen, offered: options.slice(1, 3) };
   } catch (error) {
     screen.close();
@@ -46,7 +48,10 @@ async function beforehand(host: Host): Promise<{ readonly snapshot: Snapshot; re
   return { snapshot: await host.snapshot(), log: (await host.authLog()).length };
 }
 
-async function expectUntouched(host: Host, before: { readonly snapshot: Snapshot; readonly log: number }): Promise<void> {
+async function expectUntouched(
+  host: Host,
+  before: { readonly snapshot: Snapshot; readonly log: number },
+): Promise<void> {
   expect(await changesSince(host, before.snapshot), host.name).toBe('');
   expect((await host.authLog()).slice(before.log), host.name).not.toMatch(LOGGED_IN);
 }
@@ -55,7 +60,9 @@ test.each([
   { name: 'Ctrl-C', key: keys.interrupt },
   { name: 'Escape', key: keys.escape },
 ])('PHYS-02 choosing: $name at the selection ends with 130 and nothing is changed anywhere', async ({ key }) => {
-  const before = new Map(await Promise.all(candidates.map(async (name) => [name, await beforehand(lan.host(name))] as const)));
+  const before = new Map(
+    await Promise.all(candidates.map(async (name) => [name, await beforehand(lan.host(name))] as const)),
+  );
   const laptop = await lan.host('laptop').snapshot();
   const { screen, offered } = await atTheQuestion();
   try {
@@ -70,13 +77,17 @@ test.each([
   }
   for (const name of candidates) await expectUntouched(lan.host(name), before.get(name)!);
   // The laptop's own agent goes on writing its state; nothing else may differ there, known hosts included.
-  const changed = (await changesSince(lan.host('laptop'), laptop)).split('\n').filter((line) => line !== '' && !line.includes('/var/lib/robonet'));
+  const changed = (await changesSince(lan.host('laptop'), laptop))
+    .split('\n')
+    .filter((line) => line !== '' && !line.includes('/var/lib/robonet'));
   expect(changed).toEqual([]);
   await waitForMembers(lan.host('laptop'), ['laptop'], lan.evidence);
 });
 
 test('PHYS-03 choosing: arrow, space and enter make exactly the marked one of two candidates a member', async () => {
-  const before = new Map(await Promise.all(candidates.map(async (name) => [name as string, await beforehand(lan.host(name))] as const)));
+  const before = new Map(
+    await Promise.all(candidates.map(async (name) => [name as string, await beforehand(lan.host(name))] as const)),
+  );
   const { screen, offered } = await atTheQuestion();
   try {
     [picked.passedOver = '', picked.chosen = ''] = offered;

@@ -17,14 +17,20 @@ const lan = useLan(
 );
 const sh = async (script, host = 'laptop', stdin = '') =>
   (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000, stdin })).trim();
-const eventually = (script, host?) => waitFor(script, { withinMs: 60_000, everyMs: 500, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 60_000, everyMs: 500, evidence: lan.evidence }, () => sh(script, host).then(() => true));
 
 // Not shown: changes of the system's address or firewall, which roboNet does not make.
 test('CONF-03 a node that a port change cuts off reverts and says why; a port that works is confirmed', async () => {
   for (const other of ['laptop', 'a', 'b']) await lan.lab.blockTcp(lan.host('c'), lan.host(other), 7600);
   const beganAt = performance.now();
   expect(await sh('! robonet config set port 7600 --node c 2>&1')).toMatch(/reverted: c: .*7600/);
-  record({ useCase: 'CONF-03', what: 'a blocked port is reverted', measuredMs: performance.now() - beganAt, promisedMs: 60_000 });
+  record({
+    useCase: 'CONF-03',
+    what: 'a blocked port is reverted',
+    measuredMs: performance.now() - beganAt,
+    promisedMs: 60_000,
+  });
   expect(await sh('robonet config get port --node c')).toBe('7411');
   expect(await sh('robonet config history')).toContain('reverted');
   await sh('robonet config set port 7500 --node c');
@@ -34,7 +40,9 @@ test('CONF-03 a node that a port change cuts off reverts and says why; a port th
 
 test('CONF-04 an unhealthy canary stops the rollout and reverts, and the others are never touched', async () => {
   const check = `'test $(uname -n) != b'`;
-  expect(await sh(`! robonet config set tasks_per_user 1 --canary b --soak 1s --check ${check} 2>&1`)).toMatch(/b: the check failed/);
+  expect(await sh(`! robonet config set tasks_per_user 1 --canary b --soak 1s --check ${check} 2>&1`)).toMatch(
+    /b: the check failed/,
+  );
   for (const node of NODES) expect(await sh(`robonet config get tasks_per_user --node ${node}`)).toBe('64');
   const [{ stages, reverts }] = JSON.parse(await sh('robonet config history --json')).changes;
   expect([stages[0], reverts.map(({ node }) => node)]).toEqual([['b'], ['b']]);
@@ -49,7 +57,9 @@ test('CONF-05 a returning node applies three missed changes, and shows a local e
   await lan.host('a').writeFile('/etc/robonet/config.yaml', 'log_level: warning\n');
   await sh('robonet agent start', 'a');
   await eventually('robonet config get tasks_per_user --node a | grep -x 12', 'a');
-  expect(await sh('robonet status || true', 'a')).toMatch(/log_level stays warning from config.yaml, although the mesh layer says notice/);
+  expect(await sh('robonet status || true', 'a')).toMatch(
+    /log_level stays warning from config.yaml, although the mesh layer says notice/,
+  );
   await sh('robonet config unset log_level');
 });
 

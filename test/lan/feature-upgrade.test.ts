@@ -62,11 +62,26 @@ test('the features work with either node upgraded first, and the service is not 
 
 async function recordFixtures() {
   await mkdir(RELEASED_FEATURE_STATE, { recursive: true });
-  await writeFile(join(RELEASED_FEATURE_STATE, 'expected.json'), `${JSON.stringify({ recordedAt: Date.now() }, null, 2)}\n`);
+  await writeFile(
+    join(RELEASED_FEATURE_STATE, 'expected.json'),
+    `${JSON.stringify({ recordedAt: Date.now() }, null, 2)}\n`,
+  );
   for (const host of members()) await shell(host, 'robonet agent stop');
   for (const host of members()) {
-    const paths = ['var/lib/robonet', ...(host.name === 'laptop' ? ['root/.config/robonet', 'root/backup', 'root/s3.env'] : [])];
-    await host.check(['tar', '-czf', '/var/tmp/state.tar.gz', '--exclude=agent.log', '--exclude=reserve', '-C', '/', ...paths]);
+    const paths = [
+      'var/lib/robonet',
+      ...(host.name === 'laptop' ? ['root/.config/robonet', 'root/backup', 'root/s3.env'] : []),
+    ];
+    await host.check([
+      'tar',
+      '-czf',
+      '/var/tmp/state.tar.gz',
+      '--exclude=agent.log',
+      '--exclude=reserve',
+      '-C',
+      '/',
+      ...paths,
+    ]);
     await copyFile(host.path('/var/tmp/state.tar.gz'), join(RELEASED_FEATURE_STATE, `${host.name}.tar.gz`));
   }
   for (const host of members()) await shell(host, 'robonet agent start');

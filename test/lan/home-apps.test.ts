@@ -45,15 +45,23 @@ volumes: {config: {}}
 secrets: {token: {file: ./token}}
 configs: {lists: {content: blocked}}
 `;
-const UDP_ECHO = 'socket(S, 2, 2, 0); bind(S, pack("Snx12", 2, 53)); while ($from = recv(S, $text, 512, 0)) { send(S, $text, 0, $from) }';
-const wiki = (image, port = '8082:8080') => `services:\n  web:\n    image: ${image}\n    restart: always\n    ports: ['${port}']\nx-robonet: {on: a}\n`;
+const UDP_ECHO =
+  'socket(S, 2, 2, 0); bind(S, pack("Snx12", 2, 53)); while ($from = recv(S, $text, 512, 0)) { send(S, $text, 0, $from) }';
+const wiki = (image, port = '8082:8080') =>
+  `services:\n  web:\n    image: ${image}\n    restart: always\n    ports: ['${port}']\nx-robonet: {on: a}\n`;
 const RATE_LIMIT = `require('http').createServer((_, response) => response.writeHead(429, { 'retry-after': 60 }).end()).listen(5001)`;
 
 const [blank, packages] = [await baseTree(), await podmanPackages()];
 const sh = async (script, host = 'laptop', stdin?) =>
-  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`], { timeoutMs: 400_000, stdin })).trim();
+  (
+    await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`], { timeoutMs: 400_000, stdin })
+  ).trim();
 const eventually = (script, host?) =>
-  waitFor(script, { withinMs: 90_000, everyMs: 2_000, evidence: lan.evidence }, async () => (await sh(script, host)) || true).then(({ value }) => value);
+  waitFor(
+    script,
+    { withinMs: 90_000, everyMs: 2_000, evidence: lan.evidence },
+    async () => (await sh(script, host)) || true,
+  ).then(({ value }) => value);
 const write = (path, text) => lan.host('laptop').writeFile(`/root/${path}`, text);
 const page = (host, port) => sh(`timeout 5 busybox wget -qO- http://${lan.host(host).address}:${port}/`);
 
@@ -69,7 +77,11 @@ const lan = useLan(
     await adopt(lan.host('laptop'), ['a', 'b'].map(lan.host));
     await waitForMembers(lan.host('laptop'), ['a', 'b', 'laptop']);
     await sh('robonet node verify a; robonet node verify b');
-    await sh('robonet image push -', 'laptop', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny', programs: ['/usr/bin/perl'] }));
+    await sh(
+      'robonet image push -',
+      'laptop',
+      await tinyImage({ name: 'localhost/tiny:1', text: 'tiny', programs: ['/usr/bin/perl'] }),
+    );
   },
 );
 
@@ -80,14 +92,23 @@ test('Podman and btrfs-progs are installed with apt', async () => {
 }, 500_000);
 
 test('an app with grants goes to the node that has its disk, and does not start without it', async () => {
-  await sh(`mkdir -p /mnt/usb /srv/usb/films; echo film > /srv/usb/films/index.html; mknod -m 666 /dev/tuner c 1 5; rm -f /etc/timezone`, 'b');
+  await sh(
+    `mkdir -p /mnt/usb /srv/usb/films; echo film > /srv/usb/films/index.html; mknod -m 666 /dev/tuner c 1 5; rm -f /etc/timezone`,
+    'b',
+  );
   await sh(`echo '/srv/usb /mnt/usb none bind,nofail' >> /etc/fstab; mount /mnt/usb`, 'b');
   await write('media/compose.yaml', MEDIA);
-  expect(await sh('! robonet app up media </dev/null 2>&1')).toMatch(/host path \/mnt\/usb\/films.*device \/dev\/tuner.*host's network.*NET_ADMIN/);
+  expect(await sh('! robonet app up media </dev/null 2>&1')).toMatch(
+    /host path \/mnt\/usb\/films.*device \/dev\/tuner.*host's network.*NET_ADMIN/,
+  );
   expect(await sh('robonet app up media --yes 2>&1')).toContain('healthy on b');
   expect(await page('b', 8080)).toBe('film');
-  expect(await sh(`robonet app exec media -- sh -c 'touch /config/new && head -c 3 /dev/dvb | wc -c && cat /etc/timezone'`)).toBe('3\nEtc/UTC');
-  expect(await sh(`robonet app exec -u 0 media -- sh -c 'id -u; touch /www/x 2>&1 || true'`)).toMatch(/^0\n.*Read-only/);
+  expect(
+    await sh(`robonet app exec media -- sh -c 'touch /config/new && head -c 3 /dev/dvb | wc -c && cat /etc/timezone'`),
+  ).toBe('3\nEtc/UTC');
+  expect(await sh(`robonet app exec -u 0 media -- sh -c 'id -u; touch /www/x 2>&1 || true'`)).toMatch(
+    /^0\n.*Read-only/,
+  );
   await sh('test ! -e /etc/timezone; test ! -e /run/docker.sock', 'b');
   expect(await sh('robonet app up media')).toContain('up to date');
 
@@ -118,14 +139,26 @@ test("a DNS server takes ports 53 and 80 beside another app, under Docker's fire
   expect(await sh(`exec 3<>/dev/udp/${lan.host('a').address}/53; echo ping >&3; timeout 5 head -n 1 <&3`)).toBe('ping');
   expect(await page('a', 80)).toBe('tiny');
   expect(await sh('robonet app exec wiki -- busybox timeout 8 wget -qO- http://web:8080/')).toBe('tiny');
-  expect(await sh(`robonet app exec dns dns -- sh -c 'busybox timeout 8 wget -qO- http://dns/; cat /config/ready; stat -c " %u" /config'`)).toBe(
-    'tiny\nhunter2\nblocked 1000',
-  );
-  expect(await sh('robonet app list --json; robonet service history dns --json; grep -rl hunter1 /var/lib/robonet || true', 'b')).not.toMatch(/hunter|^\/var/m);
+  expect(
+    await sh(
+      `robonet app exec dns dns -- sh -c 'busybox timeout 8 wget -qO- http://dns/; cat /config/ready; stat -c " %u" /config'`,
+    ),
+  ).toBe('tiny\nhunter2\nblocked 1000');
+  expect(
+    await sh(
+      'robonet app list --json; robonet service history dns --json; grep -rl hunter1 /var/lib/robonet || true',
+      'b',
+    ),
+  ).not.toMatch(/hunter|^\/var/m);
   await sh('! robonet app exec dns dns -- env', 'b');
   // Without a grant, it can neither mount, nor use a device of the node, nor change its settings.
-  const attempts = ['busybox mount -t tmpfs x /tmp', 'busybox mknod /tmp/kmsg c 1 11 && : >/tmp/kmsg', 'test -e /run/robonet'];
-  for (const attempt of attempts) expect(await sh(`robonet app exec wiki -- sh -c '(${attempt}) 2>/dev/null || echo refused'`)).toBe('refused');
+  const attempts = [
+    'busybox mount -t tmpfs x /tmp',
+    'busybox mknod /tmp/kmsg c 1 11 && : >/tmp/kmsg',
+    'test -e /run/robonet',
+  ];
+  for (const attempt of attempts)
+    expect(await sh(`robonet app exec wiki -- sh -c '(${attempt}) 2>/dev/null || echo refused'`)).toBe('refused');
   expect(await sh('robonet app exec wiki -- cat /proc/mounts')).toMatch(/ \/proc\/sys proc ro,/);
   await sh('robonet app down dns');
 }, 500_000);
@@ -134,7 +167,8 @@ test('each bad update gets its own error, and the running version stays up', asy
   const registry = await startRegistry(lan.host('a'), { isPrivate: true });
   const limited = `${lan.host('a').address}:5001`;
   const mock = lan.host('a').startOnNetwork([process.execPath, '-e', RATE_LIMIT], { timeoutMs: 500_000 });
-  const push = async (tag, text, architecture?) => registry.push(await tinyImage({ name: 'localhost/x:1', text, architecture }), `wiki:${tag}`);
+  const push = async (tag, text, architecture?) =>
+    registry.push(await tinyImage({ name: 'localhost/x:1', text, architecture }), `wiki:${tag}`);
   const refusal = async (...compose: [string, string?]) => {
     await write('wiki/compose.yaml', wiki(...compose));
     return sh('! robonet app up wiki 2>&1');
@@ -162,7 +196,9 @@ test('each bad update gets its own error, and the running version stays up', asy
   expect(await sh('robonet status || true')).toContain('service wiki is failing: the disk of a is too full');
 
   await sh('mount -o remount,size=2g /var/lib/containers; systemctl stop registry', 'a');
-  await eventually(`robonet app list wiki --check && busybox wget -qO- http://${lan.host('a').address}:8082/ | grep two`);
+  await eventually(
+    `robonet app list wiki --check && busybox wget -qO- http://${lan.host('a').address}:8082/ | grep two`,
+  );
   await sh('robonet app rollback wiki 2>&1');
   expect(await page('a', 8082)).toBe('one');
   await expectNobodyQuarantined(lan);

@@ -69,7 +69,11 @@ let pid: number | undefined;
 const all: Record<Window, number[]> = { rest: [], attack: [], control: [] };
 
 const lan = useLan(
-  () => [{ name: 'victim', programs: programs() }, { name: 'friend', programs: programs() }, ...attackKinds.map((name) => ({ name, programs: programs() }))],
+  () => [
+    { name: 'victim', programs: programs() },
+    { name: 'friend', programs: programs() },
+    ...attackKinds.map((name) => ({ name, programs: programs() })),
+  ],
   async () => {
     const [victim, friend] = [lan.host('victim'), lan.host('friend')];
     await found(victim);
@@ -128,10 +132,15 @@ function startAttack(kind: AttackOrder['kind']): RunningCommand {
 
 const attacksOf = (attack: RunningCommand): number => Number(/(\d+) attacks\s*$/.exec(attack.stdout())?.[1] ?? 0);
 
-async function under<Result>(kind: AttackOrder['kind'], measure: (attack: RunningCommand) => Promise<Result>): Promise<Result> {
+async function under<Result>(
+  kind: AttackOrder['kind'],
+  measure: (attack: RunningCommand) => Promise<Result>,
+): Promise<Result> {
   const attack = startAttack(kind);
   try {
-    await waitFor('the attack has begun', { withinMs: 60_000, evidence: () => attack.stderr() }, () => /(\d+) attacks/.test(attack.stdout()));
+    await waitFor('the attack has begun', { withinMs: 60_000, evidence: () => attack.stderr() }, () =>
+      /(\d+) attacks/.test(attack.stdout()),
+    );
     const result = await measure(attack);
     expect(attacksOf(attack), 'it went on').toBeGreaterThan(10);
     return result;
@@ -149,17 +158,27 @@ for (const kind of attackKinds) {
       await delay(ENDS_BY_TIME.has(kind) ? HALF_OPEN_MS : GOES_ON_MS);
       return ms;
     });
-    const said = (await eventsOf(lan.host('victim'), 1_000)).filter(({ at, source }) => at >= beganAt && source !== null && facesOf(kind).includes(source));
+    const said = (await eventsOf(lan.host('victim'), 1_000)).filter(
+      ({ at, source }) => at >= beganAt && source !== null && facesOf(kind).includes(source),
+    );
     expect(
       said.some(({ code }) => SAID[kind].test(code)),
       [...new Set(said.map(({ code }) => code))].join(' '),
     ).toBe(true);
-    record({ useCase: 'MESH-11', what: `member back under ${kind}`, measuredMs: Math.round(backMs), promisedMs: BACK_WITHIN_MS });
+    record({
+      useCase: 'MESH-11',
+      what: `member back under ${kind}`,
+      measuredMs: Math.round(backMs),
+      promisedMs: BACK_WITHIN_MS,
+    });
   });
 }
 
 /** One window: round trips of the friend's agent to the victim, and what the victim's agent used of its processor meanwhile. */
-async function windowOf(what: Window, attack: RunningCommand): Promise<{ readonly trips: readonly number[]; readonly busy: number }> {
+async function windowOf(
+  what: Window,
+  attack: RunningCommand,
+): Promise<{ readonly trips: readonly number[]; readonly busy: number }> {
   attack.child.stdin?.write(`${what}\n`);
   await delay(SETTLE_MS);
   const friend = createClient(lan.host('friend').path('/run/robonet/agent.sock'));
@@ -187,15 +206,21 @@ test('the victim was not restarted', async () => {
 
 for (const kind of attackKinds) {
   test(`hostile load, ${kind}: the victim spends under a fifth of a processor on it`, async () => {
-    const sink = lan.host('victim').startOnNetwork([process.execPath, join(SCRIPTS, 'sink.ts'), '0.0.0.0', String(CONTROL_PORT)]);
+    const sink = lan
+      .host('victim')
+      .startOnNetwork([process.execPath, join(SCRIPTS, 'sink.ts'), '0.0.0.0', String(CONTROL_PORT)]);
     try {
-      await waitFor('the control listens', { withinMs: 30_000, evidence: () => sink.stderr() }, () => sink.stdout().includes('listening'));
+      await waitFor('the control listens', { withinMs: 30_000, evidence: () => sink.stderr() }, () =>
+        sink.stdout().includes('listening'),
+      );
       const trips: Record<Window, number[]> = { rest: [], attack: [], control: [] };
       const busy: Record<Window, number[]> = { rest: [], attack: [], control: [] };
       await under(kind, async (attack) => {
         for (let round = 0; round < ROUNDS; round += 1) {
           // Another order each round: none of the three always follows the same one.
-          const order = (['rest', 'attack', 'control'] as const).map((_, index, kinds) => kinds[(index + round) % 3] ?? 'rest');
+          const order = (['rest', 'attack', 'control'] as const).map(
+            (_, index, kinds) => kinds[(index + round) % 3] ?? 'rest',
+          );
           for (const what of order) {
             const seen = await windowOf(what, attack);
             trips[what].push(...seen.trips);
@@ -260,11 +285,21 @@ test('hostile load: nobody is blamed, nobody restarted, and the mesh is healthy'
 });
 
 function recordSlowdown(name: string, ratio: number): void {
-  record({ useCase: 'MESH-11', what: `round trip under ${name} (% of quiet)`, measuredMs: Math.round(ratio * 100), promisedMs: Math.round(SLOWER_MAX * 100) });
+  record({
+    useCase: 'MESH-11',
+    what: `round trip under ${name} (% of quiet)`,
+    measuredMs: Math.round(ratio * 100),
+    promisedMs: Math.round(SLOWER_MAX * 100),
+  });
 }
 
 function recordTrips(name: string, trips: readonly number[]): void {
-  record({ useCase: 'MESH-11', what: `round trip, ${name} (µs)`, measuredMs: Math.round(median(trips) * 1_000), promisedMs: null });
+  record({
+    useCase: 'MESH-11',
+    what: `round trip, ${name} (µs)`,
+    measuredMs: Math.round(median(trips) * 1_000),
+    promisedMs: null,
+  });
 }
 
 function mean(values: readonly number[]): number {
@@ -273,5 +308,9 @@ function mean(values: readonly number[]): number {
 
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
-  return ((sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN) + (sorted[Math.ceil((sorted.length - 1) / 2)] ?? Number.NaN)) / 2;
+  return (
+    ((sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN) +
+      (sorted[Math.ceil((sorted.length - 1) / 2)] ?? Number.NaN)) /
+    2
+  );
 }

@@ -10,7 +10,10 @@ import { REQUERY_MS_MIN } from '#provisioner/discover/mdns/limits.ts';
 const SOON = { timeout: 10_000 };
 
 /** A browser that has heard its own first question, and counts all that are asked for its type. */
-async function browse(type: string, missesNobody: boolean): Promise<{ readonly browser: MdnsBrowser; heard(): number }> {
+async function browse(
+  type: string,
+  missesNobody: boolean,
+): Promise<{ readonly browser: MdnsBrowser; heard(): number }> {
   let heard = 0;
   const browser = new MdnsBrowser({
     types: [type],
@@ -41,7 +44,13 @@ test('who misses somebody asks again; who misses nobody does not, and takes the 
 
 test('an ordinary DNS client gets a unicast reply with a short TTL', async () => {
   const { browser } = await browse('_legacy._tcp', true);
-  browser.advertise({ instance: 'pi', type: '_legacy._tcp', host: 'legacy.local', port: 7_411, txt: new Map([['v', '1']]) });
+  browser.advertise({
+    instance: 'pi',
+    type: '_legacy._tcp',
+    host: 'legacy.local',
+    port: 7_411,
+    txt: new Map([['v', '1']]),
+  });
   const resolver = new Resolver();
   resolver.setServers(['127.0.0.1:5353']);
   expect(await resolver.resolve4('legacy.local', { ttl: true })).toMatchObject([{ address: '127.0.0.1', ttl: 10 }]);

@@ -55,7 +55,8 @@ async function agreed(what: string): Promise<number> {
     for (const host of all()) {
       const { mesh, nodes } = await statusOf(host);
       const up = nodes.filter(({ liveness }) => liveness === 'up').length;
-      if (mesh?.leader == null || up !== NAMES.length) throw new Error(`${host.name} sees ${String(up)} up, leader ${String(mesh?.leader)}`);
+      if (mesh?.leader == null || up !== NAMES.length)
+        throw new Error(`${host.name} sees ${String(up)} up, leader ${String(mesh?.leader)}`);
       views.add(`${mesh.leader} ${String(mesh.term)} ${String(mesh.commitIndex)}`);
     }
     if (views.size > 1) throw new Error([...views].join(' | '));
@@ -67,18 +68,28 @@ async function agreed(what: string): Promise<number> {
 /** Without a quorum: once the others are missed, every change is refused at once, with the reason. How many before that were left open. */
 async function saysWhatItNeeds(host: Host, cutAt: number, whose: string): Promise<number> {
   let open = 0;
-  await waitFor(`${host.name} says what it needs`, { withinMs: 20_000, everyMs: 100, evidence: lan.evidence }, async () => {
-    const startedAt = performance.now();
-    const { code, message } = await robonetRefused(host, ['invite']);
-    const tookMs = performance.now() - startedAt;
-    if (code !== 'RN-MESH-019') {
-      open += 1;
-      throw new Error(message);
-    }
-    if (!message.includes('read-only: 2 of 5, need 3') || tookMs > REFUSED_WITHIN_MS) throw new Error(`${message} after ${String(tookMs)} ms`);
-    return true;
+  await waitFor(
+    `${host.name} says what it needs`,
+    { withinMs: 20_000, everyMs: 100, evidence: lan.evidence },
+    async () => {
+      const startedAt = performance.now();
+      const { code, message } = await robonetRefused(host, ['invite']);
+      const tookMs = performance.now() - startedAt;
+      if (code !== 'RN-MESH-019') {
+        open += 1;
+        throw new Error(message);
+      }
+      if (!message.includes('read-only: 2 of 5, need 3') || tookMs > REFUSED_WITHIN_MS)
+        throw new Error(`${message} after ${String(tookMs)} ms`);
+      return true;
+    },
+  );
+  record({
+    useCase: 'MESH-06',
+    what: `the two say what they need, ${whose}`,
+    measuredMs: Math.round(performance.now() - cutAt),
+    promisedMs: null,
   });
-  record({ useCase: 'MESH-06', what: `the two say what they need, ${whose}`, measuredMs: Math.round(performance.now() - cutAt), promisedMs: null });
   return open;
 }
 
@@ -92,7 +103,12 @@ test('MESH-01 five nodes that are powered on together list the same members, lea
   await Promise.all(all().map((host) => host.powerOn()));
   await Promise.all(all().map((host) => host.check(['robonet', 'agent', 'start'])));
   const tookMs = await agreed('five agree');
-  record({ useCase: 'MESH-01', what: 'five powered on together agree', measuredMs: tookMs, promisedMs: AGREE_WITHIN_MS });
+  record({
+    useCase: 'MESH-01',
+    what: 'five powered on together agree',
+    measuredMs: tookMs,
+    promisedMs: AGREE_WITHIN_MS,
+  });
 });
 
 test('MESH-06 the LAN splits 3/2: the three go on, the two say what they need, and healed there is one history', async () => {
@@ -106,9 +122,18 @@ test('MESH-06 the LAN splits 3/2: the three go on, the two say what they need, a
   const cutAt = performance.now();
   const cut = await lan.lab.split(two, three).finally(() => clearInterval(timer));
   asking.push(write(leader));
-  const readOnly = Promise.all(two.map((host) => saysWhatItNeeds(host, cutAt, host === leader ? 'the cut-off leader' : 'its follower')));
-  const kept = await waitFor('the three decide', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(three[0]!, ['invite', '--label', 'kept']));
-  record({ useCase: 'MESH-06', what: 'the three decide again without their leader', measuredMs: Math.round(kept.elapsedMs), promisedMs: null });
+  const readOnly = Promise.all(
+    two.map((host) => saysWhatItNeeds(host, cutAt, host === leader ? 'the cut-off leader' : 'its follower')),
+  );
+  const kept = await waitFor('the three decide', { withinMs: 20_000, evidence: lan.evidence }, async () =>
+    robonetOk(three[0]!, ['invite', '--label', 'kept']),
+  );
+  record({
+    useCase: 'MESH-06',
+    what: 'the three decide again without their leader',
+    measuredMs: Math.round(kept.elapsedMs),
+    promisedMs: null,
+  });
   const open = (await readOnly).reduce((sum, count) => sum + count);
   const refusals = (await Promise.all(asking)).filter(({ answer }) => answer !== 'done').length;
   expect(refusals).toBeGreaterThan(0);
@@ -123,13 +148,22 @@ test('MESH-06 the LAN splits 3/2: the three go on, the two say what they need, a
   });
   await cut.heal();
   const tookMs = await agreed('one leader, one history');
-  record({ useCase: 'MESH-06', what: 'healed: one leader, one history', measuredMs: tookMs, promisedMs: AGREE_WITHIN_MS });
+  record({
+    useCase: 'MESH-06',
+    what: 'healed: one leader, one history',
+    measuredMs: tookMs,
+    promisedMs: AGREE_WITHIN_MS,
+  });
   for (const host of [leader, three[0]!]) {
-    const report = await waitFor('heal-report knows both sides', { withinMs: 30_000, evidence: lan.evidence }, async () => {
-      const { split } = await robonetOk<{ readonly split: HealReport | null }>(host, ['heal-report']);
-      if (split?.sides.length !== 2) throw new Error(JSON.stringify(split));
-      return split;
-    });
+    const report = await waitFor(
+      'heal-report knows both sides',
+      { withinMs: 30_000, evidence: lan.evidence },
+      async () => {
+        const { split } = await robonetOk<{ readonly split: HealReport | null }>(host, ['heal-report']);
+        if (split?.sides.length !== 2) throw new Error(JSON.stringify(split));
+        return split;
+      },
+    );
     const [majority, minority] = report.value.sides.toSorted((a, b) => b.members.length - a.members.length);
     expect([...majority!.members].sort()).toEqual(three.map(({ name }) => name).sort());
     expect(majority!.decided.map(({ what }) => what)).toContain('token');
@@ -149,16 +183,26 @@ test('MESH-07 30 % loss, then a one-way link: at most one other leader in two mi
   const watchers = all().filter((host) => host !== bad);
   const words = ['run', '--detach', '--repeatable', '--prefer', `room=${bad.name}`, '--', 'sleep', '240'];
   const task = (await leader.check(['robonet', ...words])).trim();
-  const taskNow = async (): Promise<TaskView> => (await apiOf(leader).call('task-read', { task, offset: 0, waitMs: 0 })).task;
+  const taskNow = async (): Promise<TaskView> =>
+    (await apiOf(leader).call('task-read', { task, offset: 0, waitMs: 0 })).task;
   expect(await taskNow()).toMatchObject({ node: { name: bad.name }, attempt: 1 });
   const since = Date.now();
   const loss = await lan.lab.lose(bad, 30);
-  const shown = await waitFor('the bad node is shown as unstable', { withinMs: 60_000, everyMs: 1_000, evidence: lan.evidence }, async () => {
-    const node = (await statusOf(watchers[0]!)).nodes.find(({ name }) => name === bad.name);
-    if (node?.unstable !== true) throw new Error(JSON.stringify(node));
-    return true;
+  const shown = await waitFor(
+    'the bad node is shown as unstable',
+    { withinMs: 60_000, everyMs: 1_000, evidence: lan.evidence },
+    async () => {
+      const node = (await statusOf(watchers[0]!)).nodes.find(({ name }) => name === bad.name);
+      if (node?.unstable !== true) throw new Error(JSON.stringify(node));
+      return true;
+    },
+  );
+  record({
+    useCase: 'MESH-07',
+    what: '30 % loss: shown as unstable',
+    measuredMs: Math.round(shown.elapsedMs),
+    promisedMs: null,
   });
-  record({ useCase: 'MESH-07', what: '30 % loss: shown as unstable', measuredMs: Math.round(shown.elapsedMs), promisedMs: null });
   await delay(Math.max(0, since + LOSSY_MS - Date.now()));
   expect(await loss.count()).toBeGreaterThan(100);
   await loss.heal();
@@ -191,11 +235,16 @@ test('MESH-07 30 % loss at the leader, then nobody hears it: one other takes ove
     expect(await loss.count()).toBeGreaterThan(10);
     for (const host of others) await lan.lab.oneWay(leader, host);
     await loss.heal();
-    await waitFor('the others decide', { withinMs: 30_000, evidence: lan.evidence }, async () => robonetOk(others[0]!, ['invite']));
+    await waitFor('the others decide', { withinMs: 30_000, evidence: lan.evidence }, async () =>
+      robonetOk(others[0]!, ['invite']),
+    );
     await delay(500);
   };
   const hurting = hurt();
-  const [holders, writes] = await Promise.all([expectOneLeaderDuring(all(), hurting), writeDuring(others[0]!, hurting, 250)]);
+  const [holders, writes] = await Promise.all([
+    expectOneLeaderDuring(all(), hurting),
+    writeDuring(others[0]!, hurting, 250),
+  ]);
   expect(holders.filter((name) => name !== leader.name)).toHaveLength(1);
   await lan.lab.healAll();
   await agreed('it follows');

@@ -46,7 +46,12 @@ test('MESH-02 a node with a container bridge, a VLAN and a dead card joins over 
   const startedAt = performance.now();
   await adopt(lan.host('founder'), [lan.host('gateway')]);
   const seen = await waitForMembers(lan.host('founder'), ['founder', 'bystander', 'gateway'], lan.evidence);
-  record({ useCase: 'MESH-02', what: 'joined and seen up', measuredMs: Math.round(performance.now() - startedAt), promisedMs: null });
+  record({
+    useCase: 'MESH-02',
+    what: 'joined and seen up',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: null,
+  });
   const gateway = seen.value.find((node) => node.name === 'gateway');
   expect(gateway?.address).toMatch(/^10\.77\.[01]\./);
 });
@@ -63,11 +68,20 @@ test('MESH-02 disabling that card moves the node to the next usable one', async 
   const gateway = lan.host('gateway');
   const startedAt = performance.now();
   await gateway.check(['ip', 'link', 'set', 'eth0', 'down']);
-  await waitFor('the founder reaches the gateway over the second card', { withinMs: 60_000, evidence: lan.evidence }, async () => {
-    const node = (await nodesOf(lan.host('founder'))).find((each) => each.name === 'gateway');
-    return node?.liveness === 'up' && node.address?.startsWith('10.77.1.') === true;
+  await waitFor(
+    'the founder reaches the gateway over the second card',
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => {
+      const node = (await nodesOf(lan.host('founder'))).find((each) => each.name === 'gateway');
+      return node?.liveness === 'up' && node.address?.startsWith('10.77.1.') === true;
+    },
+  );
+  record({
+    useCase: 'MESH-02',
+    what: 'moved to the second card',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: null,
   });
-  record({ useCase: 'MESH-02', what: 'moved to the second card', measuredMs: Math.round(performance.now() - startedAt), promisedMs: null });
   await waitFor(
     'doctor names eth1',
     { withinMs: 20_000 },
@@ -79,16 +93,22 @@ test('MESH-02 disabling that card moves the node to the next usable one', async 
 test('MESH-02 with no usable card left doctor says so, and the others stay healthy', async () => {
   const gateway = lan.host('gateway');
   await gateway.check(['ip', 'link', 'set', 'eth1', 'down']);
-  await waitFor('doctor says that no usable interface is left', { withinMs: 30_000, evidence: lan.evidence }, async () =>
-    /no (usable )?interface/i.test((await gateway.run(['robonet', 'doctor', '--no-color'])).stdout),
+  await waitFor(
+    'doctor says that no usable interface is left',
+    { withinMs: 30_000, evidence: lan.evidence },
+    async () => /no (usable )?interface/i.test((await gateway.run(['robonet', 'doctor', '--no-color'])).stdout),
   );
   const doctor = await gateway.run(['robonet', 'doctor', '--no-color']);
   expect(doctor.code).not.toBe(0);
   for (const observer of ['founder', 'bystander']) {
-    await waitFor(`${observer} sees the gateway down and the rest up`, { withinMs: 60_000, evidence: lan.evidence }, async () => {
-      const nodes = await nodesOf(lan.host(observer));
-      return nodes.every((node) => (node.name === 'gateway' ? node.liveness === 'down' : node.liveness === 'up'));
-    });
+    await waitFor(
+      `${observer} sees the gateway down and the rest up`,
+      { withinMs: 60_000, evidence: lan.evidence },
+      async () => {
+        const nodes = await nodesOf(lan.host(observer));
+        return nodes.every((node) => (node.name === 'gateway' ? node.liveness === 'down' : node.liveness === 'up'));
+      },
+    );
   }
 });
 

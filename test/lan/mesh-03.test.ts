@@ -29,7 +29,9 @@ const lan = useLan(
 
 let deaf: Fault;
 
-async function doctorOf(name: string): Promise<{ readonly text: string; readonly elapsedMs: number; readonly code: number | null }> {
+async function doctorOf(
+  name: string,
+): Promise<{ readonly text: string; readonly elapsedMs: number; readonly code: number | null }> {
   const result = await lan.host(name).run(['robonet', 'doctor', '--no-color'], { timeoutMs: 60_000 });
   return { text: result.stdout, elapsedMs: result.elapsedMs, code: result.code };
 }
@@ -47,14 +49,25 @@ test('MESH-03 doctor says that multicast is blocked and unicast works, at both e
     ['beta', 'alpha'],
     ['alpha', 'beta'],
   ] as const) {
-    const said = await waitFor(`doctor on ${here} names the blocked multicast`, { withinMs: 30_000, everyMs: 500, evidence: lan.evidence }, async () => {
-      const { text } = await doctorOf(here);
-      const line = text.split('\n').find((each) => /multicast blocked between/i.test(each) && each.includes(here) && each.includes(there));
-      if (line === undefined) throw new Error(text);
-      return line;
-    });
+    const said = await waitFor(
+      `doctor on ${here} names the blocked multicast`,
+      { withinMs: 30_000, everyMs: 500, evidence: lan.evidence },
+      async () => {
+        const { text } = await doctorOf(here);
+        const line = text
+          .split('\n')
+          .find((each) => /multicast blocked between/i.test(each) && each.includes(here) && each.includes(there));
+        if (line === undefined) throw new Error(text);
+        return line;
+      },
+    );
     expect(said.value).toMatch(/unicast works/i);
-    record({ useCase: 'MESH-03', what: `doctor on ${here} names the blocked multicast`, measuredMs: said.elapsedMs, promisedMs: 15_000 });
+    record({
+      useCase: 'MESH-03',
+      what: `doctor on ${here} names the blocked multicast`,
+      measuredMs: said.elapsedMs,
+      promisedMs: 15_000,
+    });
   }
   expect(await deaf.count()).toBeGreaterThan(0);
 });
@@ -71,7 +84,12 @@ test('MESH-03 after a power cut the node is back from its peer cache alone', asy
   const startedAt = performance.now();
   await beta.check(['robonet', 'agent', 'start']);
   await waitForMembers(beta, ['alpha', 'beta', 'bystander'], lan.evidence);
-  record({ useCase: 'MESH-03', what: 'back from the peer cache', measuredMs: Math.round(performance.now() - startedAt), promisedMs: null });
+  record({
+    useCase: 'MESH-03',
+    what: 'back from the peer cache',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: null,
+  });
   expect((await statusOf(beta)).state).toBe('member');
 });
 
@@ -90,14 +108,28 @@ test('MESH-03 with unicast blocked too doctor names the blocked port instead of 
   );
   record({ useCase: 'MESH-03', what: 'a silent link is noticed', measuredMs: noticed.elapsedMs, promisedMs: null });
   await cut.heal();
-  const said = await waitFor('doctor names the port', { withinMs: 60_000, everyMs: 500, evidence: lan.evidence }, async () => {
-    const doctor = await doctorOf('beta');
-    const line = doctor.text.split('\n').find((each) => each.includes('alpha') && each.includes(String(PORT)) && /block|filter|no answer|closed/i.test(each));
-    if (line === undefined) throw new Error(doctor.text);
-    return { line, elapsedMs: doctor.elapsedMs };
-  });
+  const said = await waitFor(
+    'doctor names the port',
+    { withinMs: 60_000, everyMs: 500, evidence: lan.evidence },
+    async () => {
+      const doctor = await doctorOf('beta');
+      const line = doctor.text
+        .split('\n')
+        .find(
+          (each) =>
+            each.includes('alpha') && each.includes(String(PORT)) && /block|filter|no answer|closed/i.test(each),
+        );
+      if (line === undefined) throw new Error(doctor.text);
+      return { line, elapsedMs: doctor.elapsedMs };
+    },
+  );
   record({ useCase: 'MESH-03', what: 'one run of doctor', measuredMs: said.value.elapsedMs, promisedMs: 15_000 });
-  record({ useCase: 'MESH-03', what: 'doctor with everything blocked answered in', measuredMs: said.value.elapsedMs, promisedMs: 15_000 });
+  record({
+    useCase: 'MESH-03',
+    what: 'doctor with everything blocked answered in',
+    measuredMs: said.value.elapsedMs,
+    promisedMs: 15_000,
+  });
   expect(await block.count()).toBeGreaterThan(0);
   expect((await nodesOf(bystander)).every((node) => node.liveness === 'up')).toBe(true);
 });
@@ -116,10 +148,17 @@ test('MESH-03 a node that is not joined and reaches nobody names the port, too',
     { stdin: `${token}\n`, timeoutMs: 60_000 },
   );
   expect(answer.result.code).toBe(75);
-  record({ useCase: 'MESH-03', what: 'a blocked join gives up', measuredMs: answer.result.elapsedMs, promisedMs: 20_000 });
+  record({
+    useCase: 'MESH-03',
+    what: 'a blocked join gives up',
+    measuredMs: answer.result.elapsedMs,
+    promisedMs: 20_000,
+  });
   expect(answer.document.error?.message).toContain(alpha.address);
   expect(`${answer.document.error?.message} ${answer.document.error?.next}`).toContain(String(PORT));
-  const doctor = await fresh.run(['robonet', 'doctor', '--no-color', '--peer', `${alpha.address}:${PORT}`], { timeoutMs: 60_000 });
+  const doctor = await fresh.run(['robonet', 'doctor', '--no-color', '--peer', `${alpha.address}:${PORT}`], {
+    timeoutMs: 60_000,
+  });
   expect(doctor.stdout).toMatch(/TCP port 7411 .* blocked/);
   // It would go on trying; this one has been taken away.
   await fresh.powerCut();

@@ -33,7 +33,12 @@ const crypto = createNodeCrypto();
 const all = (): readonly Host[] => NAMES.map((name) => lan.host(name));
 
 const lan = useLan(
-  () => NAMES.map((name) => ({ name, programs: { robonet: robonetProgram() }, ext4: { path: STATE, bytes: 8 * 1024 * 1024 } })),
+  () =>
+    NAMES.map((name) => ({
+      name,
+      programs: { robonet: robonetProgram() },
+      ext4: { path: STATE, bytes: 8 * 1024 * 1024 },
+    })),
   async () => {
     const [one, two, three] = NAMES.map((name) => lan.host(name));
     await found(one!, { admission: 'token' });
@@ -53,7 +58,11 @@ const lan = useLan(
 async function oneHistory(what: string): Promise<NonNullable<Awaited<ReturnType<typeof statusOf>>['mesh']>> {
   const { value } = await waitFor(what, { withinMs: 40_000, evidence: lan.evidence }, async () => {
     const views = await Promise.all(NAMES.map(async (name) => (await statusOf(lan.host(name))).mesh!));
-    if (views[0]?.leader == null || new Set(views.map(({ leader, term, commitIndex }) => `${leader ?? ''} ${String(term)} ${String(commitIndex)}`)).size !== 1)
+    if (
+      views[0]?.leader == null ||
+      new Set(views.map(({ leader, term, commitIndex }) => `${leader ?? ''} ${String(term)} ${String(commitIndex)}`))
+        .size !== 1
+    )
       throw new Error(JSON.stringify(views));
     return views[0];
   });
@@ -80,9 +89,18 @@ test('MESH-04 the leader loses power: another one serves writes, and the old one
   const inFlight = Promise.all([two!, three!].map((host) => writeDuring(host, cut, 10)));
   await cut;
   const cutAt = performance.now();
-  await waitFor('an invitation is made without the former leader', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(two!, ['invite']));
+  await waitFor(
+    'an invitation is made without the former leader',
+    { withinMs: 20_000, evidence: lan.evidence },
+    async () => robonetOk(two!, ['invite']),
+  );
   const tookMs = Math.round(performance.now() - cutAt);
-  record({ useCase: 'MESH-04', what: 'from the leader’s power cut to a write that is answered', measuredMs: tookMs, promisedMs: SERVES_WITHIN_MS });
+  record({
+    useCase: 'MESH-04',
+    what: 'from the leader’s power cut to a write that is answered',
+    measuredMs: tookMs,
+    promisedMs: SERVES_WITHIN_MS,
+  });
   const after = (await statusOf(two!)).mesh!;
   expect(after.term).toBeGreaterThan(before.term);
   expect(after.leader).not.toBe('one');
@@ -96,7 +114,9 @@ test('MESH-04 the leader loses power: another one serves writes, and the old one
     measuredMs: Math.round(Math.max(...writes.map((one) => one.tookMs))),
     promisedMs: null,
   });
-  expect(writes.filter(({ answer }) => !['done', 'RN-MESH-038', 'RN-MESH-036', 'RN-MESH-019'].includes(answer))).toEqual([]);
+  expect(
+    writes.filter(({ answer }) => !['done', 'RN-MESH-038', 'RN-MESH-036', 'RN-MESH-019'].includes(answer)),
+  ).toEqual([]);
   await expectAsAnswered(all(), writes);
 });
 
@@ -106,10 +126,18 @@ test('MESH-05 the leader stands still for 10 s: another one leads, and awake aga
   const frozen = lan.host(before.leader!);
   const [other] = hosts.filter((host) => host !== frozen);
   const pid = await agentPid(frozen);
-  await waitFor('it holds a lease', { withinMs: 10_000, evidence: lan.evidence }, async () => (await apiOf(frozen).call('status', {})).raft?.lease != null);
+  await waitFor(
+    'it holds a lease',
+    { withinMs: 10_000, evidence: lan.evidence },
+    async () => (await apiOf(frozen).call('status', {})).raft?.lease != null,
+  );
   process.kill(pid!, 'SIGSTOP');
   const stoppedAt = performance.now();
-  await waitFor('an invitation is made without the frozen leader', { withinMs: 60_000, evidence: lan.evidence }, async () => robonetOk(other!, ['invite']));
+  await waitFor(
+    'an invitation is made without the frozen leader',
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => robonetOk(other!, ['invite']),
+  );
   record({
     useCase: 'MESH-05',
     what: 'from the leader’s freezing to a write that is answered',
@@ -127,34 +155,58 @@ test('MESH-05 the leader stands still for 10 s: another one leads, and awake aga
 });
 
 test.each([
-  { what: 'stands still', hurt: async (host: Host) => host.ext4.standStill(), mend: async (host: Host) => host.ext4.goOn(), withinMs: SERVES_WITHIN_MS },
-  { what: 'is full', hurt: (host: Host) => void host.ext4.fillUp(), mend: (host: Host) => host.ext4.makeRoom(), withinMs: FULL_SERVES_WITHIN_MS },
-])('MESH-05 the disk of the leader $what: another one leads, and mended it follows', async ({ what, hurt, mend, withinMs }) => {
-  const before = await oneHistory('somebody leads');
-  const leader = lan.host(before.leader!);
-  const other = NAMES.map((name) => lan.host(name)).find((host) => host !== leader)!;
-  await hurt(leader);
-  const served = await waitFor('an invitation is made without it', { withinMs: 20_000, everyMs: 50, evidence: lan.evidence }, async () => {
-    await robonetOk(other, ['invite']);
-    return ![null, leader.name].includes((await statusOf(other)).mesh!.leader);
-  });
-  await mend(leader);
-  record({
-    useCase: 'MESH-05',
-    what: `the disk of the leader ${what}: to a write that is answered`,
-    measuredMs: Math.round(served.elapsedMs),
-    promisedMs: withinMs,
-  });
-  expect((await oneHistory('it follows')).term).toBeGreaterThan(before.term);
-});
+  {
+    what: 'stands still',
+    hurt: async (host: Host) => host.ext4.standStill(),
+    mend: async (host: Host) => host.ext4.goOn(),
+    withinMs: SERVES_WITHIN_MS,
+  },
+  {
+    what: 'is full',
+    hurt: (host: Host) => void host.ext4.fillUp(),
+    mend: (host: Host) => host.ext4.makeRoom(),
+    withinMs: FULL_SERVES_WITHIN_MS,
+  },
+])(
+  'MESH-05 the disk of the leader $what: another one leads, and mended it follows',
+  async ({ what, hurt, mend, withinMs }) => {
+    const before = await oneHistory('somebody leads');
+    const leader = lan.host(before.leader!);
+    const other = NAMES.map((name) => lan.host(name)).find((host) => host !== leader)!;
+    await hurt(leader);
+    const served = await waitFor(
+      'an invitation is made without it',
+      { withinMs: 20_000, everyMs: 50, evidence: lan.evidence },
+      async () => {
+        await robonetOk(other, ['invite']);
+        return ![null, leader.name].includes((await statusOf(other)).mesh!.leader);
+      },
+    );
+    await mend(leader);
+    record({
+      useCase: 'MESH-05',
+      what: `the disk of the leader ${what}: to a write that is answered`,
+      measuredMs: Math.round(served.elapsedMs),
+      promisedMs: withinMs,
+    });
+    expect((await oneHistory('it follows')).term).toBeGreaterThan(before.term);
+  },
+);
 
 test('MESH-05 the disk of the leader is slow: so are decisions, and each is made once', async () => {
   const leader = lan.host((await oneHistory('somebody leads')).leader!);
   const other = all().find((host) => host !== leader)!;
   const slow = leader.ext4.crawl(SLOW_DISK_MS, 3_000);
   const [writes] = await Promise.all([writeDuring(other, slow, 50), expectOneLeaderDuring(all(), slow)]);
-  const slowestMs = Math.round(Math.max(...writes.flatMap(({ answer, tookMs }) => (answer === 'done' ? [tookMs] : []))));
-  record({ useCase: 'MESH-05', what: 'the disk of the leader is slow: the slowest write', measuredMs: slowestMs, promisedMs: null });
+  const slowestMs = Math.round(
+    Math.max(...writes.flatMap(({ answer, tookMs }) => (answer === 'done' ? [tookMs] : []))),
+  );
+  record({
+    useCase: 'MESH-05',
+    what: 'the disk of the leader is slow: the slowest write',
+    measuredMs: slowestMs,
+    promisedMs: null,
+  });
   expect(writes.map(({ answer }) => answer)).toContain('done');
   await oneHistory('all have the same');
   await expectAsAnswered(all(), writes);
@@ -182,7 +234,9 @@ test('MESH-07 the line of the leader comes and goes: another one leads, never be
     // Shorter than its lease, longer than that, as long as an election takes, and again.
     for (const awayMs of [300, 1_100, null, 1_100, 300]) {
       await leader.unplug();
-      await (awayMs === null ? waitFor('the others decide', { withinMs: 20_000, evidence: lan.evidence }, isReplaced) : delay(awayMs));
+      await (awayMs === null
+        ? waitFor('the others decide', { withinMs: 20_000, evidence: lan.evidence }, isReplaced)
+        : delay(awayMs));
       await leader.replug();
       await delay(300);
     }
@@ -204,15 +258,21 @@ test('MESH-05 the wall clock of the leader jumps by an hour, forth and back: it 
   for (const host of hosts) await restartWithOwnClock(host);
   const ahead = new Map<Host, number>();
   for (const jumpMs of [1, -1].map((hours) => hours * HOUR)) {
-    await waitFor('an invitation is made', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(lan.host('one'), ['invite']));
+    await waitFor('an invitation is made', { withinMs: 20_000, evidence: lan.evidence }, async () =>
+      robonetOk(lan.host('one'), ['invite']),
+    );
     const before = await oneHistory('somebody leads');
     const leader = lan.host(before.leader!);
     ahead.set(leader, (ahead.get(leader) ?? 0) + jumpMs);
     await setClock(leader, ahead.get(leader)!);
     await waitFor('it has noticed', { withinMs: 10_000, evidence: lan.evidence }, async () =>
-      (await eventsOf(leader)).some(({ code, data }) => code === 'CLOCK_JUMP' && Math.abs(Number(data['jumpMs']) - jumpMs) < MINUTE),
+      (await eventsOf(leader)).some(
+        ({ code, data }) => code === 'CLOCK_JUMP' && Math.abs(Number(data['jumpMs']) - jumpMs) < MINUTE,
+      ),
     );
-    await waitFor('an invitation is made there again', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(leader, ['invite']));
+    await waitFor('an invitation is made there again', { withinMs: 20_000, evidence: lan.evidence }, async () =>
+      robonetOk(leader, ['invite']),
+    );
     await expectTermOver(before);
   }
 });
@@ -221,7 +281,9 @@ test('TASK-08 runs nowhere when nobody approves in time, nor when the quorum is 
   const [one, two, three] = all();
   const waiting = { withinMs: 30_000, evidence: lan.evidence };
   const commandsAt = async (host: Host): Promise<readonly CommandView[]> =>
-    (await robonetOk<{ readonly commands: readonly CommandView[] }>(host, ['audit'])).commands.filter(({ operation }) => operation === 'drill');
+    (await robonetOk<{ readonly commands: readonly CommandView[] }>(host, ['audit'])).commands.filter(
+      ({ operation }) => operation === 'drill',
+    );
   /** The clocks are those of the test before, which has left them up to an hour apart. */
   const setClocks = async (aheadMs: number): Promise<void> => {
     const from = Date.now() + aheadMs;
@@ -250,7 +312,10 @@ test('TASK-08 runs nowhere when nobody approves in time, nor when the quorum is 
   await lan.lab.healAll();
   await waitFor('decisions are made again', waiting, async () => robonetOk(one!, ['invite']));
   await oneHistory('the mesh is whole');
-  for (const { id } of asked) expect((await robonetRefused(three!, ['approve', id.slice(0, 8)])).message).toContain('it was not approved in time');
+  for (const { id } of asked)
+    expect((await robonetRefused(three!, ['approve', id.slice(0, 8)])).message).toContain(
+      'it was not approved in time',
+    );
   for (const host of all()) {
     expect((await commandsAt(host)).map(({ phase }) => phase)).toEqual(['expired', 'expired']);
     expect((await eventsOf(host)).filter(({ code }) => code === 'COMMAND_TURN')).toEqual([]);

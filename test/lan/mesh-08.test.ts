@@ -34,12 +34,16 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
   const [one, two] = [lan.host('one'), lan.host('two')];
   const here = ['robonet', 'run', '--on', 'one'];
   const task = (await one.check([...here, '--detach', '--', 'sleep', '240'])).trim();
-  await waitFor('it says what it can lose, and what would help', { withinMs: 20_000, evidence: lan.evidence }, async () => {
-    const { stdout, stderr } = await one.run(['robonet', 'voters']);
-    expect(stdout + stderr).toMatch(/2 voters, can lose none.*even a laptop/s);
-    expect((await one.run(['robonet', 'status'])).stdout).toContain('2 voters, can lose none');
-    return true;
-  });
+  await waitFor(
+    'it says what it can lose, and what would help',
+    { withinMs: 20_000, evidence: lan.evidence },
+    async () => {
+      const { stdout, stderr } = await one.run(['robonet', 'voters']);
+      expect(stdout + stderr).toMatch(/2 voters, can lose none.*even a laptop/s);
+      expect((await one.run(['robonet', 'status'])).stdout).toContain('2 voters, can lose none');
+      return true;
+    },
+  );
   await two.powerCut();
   await waitFor('it says why', { withinMs: 30_000, evidence: lan.evidence }, async () => {
     const { problems } = await statusOf(one);
@@ -51,7 +55,10 @@ test('MESH-08 of two voters the survivor says what is missing, reads on, and ref
   expect((await nodesOf(one)).map(({ name }) => name).toSorted()).toEqual(['one', 'two']);
   expect((await robonetRefused(one, ['invite'])).message).toContain('read-only: 1 of 2, need 2');
   expect((await robonetRefused(one, ['drill'])).message).toBe('this command needs 2 of 2 voters; 1 can be reached now');
-  expect((await apiOf(one).call('task-read', { task, offset: 0, waitMs: 0 })).task).toMatchObject({ state: 'running', attempt: 1 });
+  expect((await apiOf(one).call('task-read', { task, offset: 0, waitMs: 0 })).task).toMatchObject({
+    state: 'running',
+    attempt: 1,
+  });
   expect(await one.check([...here, '--', 'sh', '-c', 'echo $((6 * 7))'])).toContain('42');
   await two.powerOn();
   await two.check(['robonet', 'agent', 'start']);
@@ -63,10 +70,16 @@ test('MESH-08 of two voters that lose each other neither leads', async () => {
   const part = async (): Promise<void> => {
     const cut = await lan.lab.cut(...pair);
     for (const host of pair)
-      await waitFor(`${host.name} knows no leader`, { withinMs: 20_000, evidence: lan.evidence }, async () => (await statusOf(host)).mesh?.leader === null);
+      await waitFor(
+        `${host.name} knows no leader`,
+        { withinMs: 20_000, evidence: lan.evidence },
+        async () => (await statusOf(host)).mesh?.leader === null,
+      );
     for (const host of pair) expect((await robonetRefused(host, ['invite'])).code).toBe('RN-MESH-019');
     await cut.heal();
-    await waitFor('they decide again', { withinMs: 40_000, evidence: lan.evidence }, async () => robonetOk(pair[0], ['invite']));
+    await waitFor('they decide again', { withinMs: 40_000, evidence: lan.evidence }, async () =>
+      robonetOk(pair[0], ['invite']),
+    );
   };
   expect(await expectOneLeaderDuring(pair, part())).not.toEqual([]);
 });
@@ -80,7 +93,9 @@ test('MESH-08 with a laptop as witness either may be lost, and the witness does 
   const { leader } = (await statusOf(two)).mesh!;
   const [dies, stays] = leader === 'one' ? [one, two] : [two, one];
   const decides = async (): Promise<unknown> =>
-    waitFor('the other one decides', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(stays, ['invite']));
+    waitFor('the other one decides', { withinMs: 20_000, evidence: lan.evidence }, async () =>
+      robonetOk(stays, ['invite']),
+    );
   // Its cable goes first: only one that lives can believe that it still leads.
   await expectOneLeaderDuring([one, two, laptop], dies.unplug().then(decides));
   await dies.powerCut();

@@ -46,7 +46,11 @@ async function ask(): Promise<AskedAnswer> {
 
 async function answered({ id }: AskedAnswer, withinMs: number): Promise<number> {
   const { elapsedMs } = await waitFor('the valley has answered', { withinMs, evidence: lan.evidence }, async () => {
-    const { request } = await robonetOk<{ readonly request: AskedAnswer }>(lan.host('hilltop'), ['federation', 'result', id]);
+    const { request } = await robonetOk<{ readonly request: AskedAnswer }>(lan.host('hilltop'), [
+      'federation',
+      'result',
+      id,
+    ]);
     if (request.state !== 'done') throw new Error(JSON.stringify([request, await federationOf(lan.host('hilltop'))]));
     expect([request.result, request.command?.exitCode]).toEqual([expect.stringMatching(/^42 [1-9]\d*\n$/), 0]);
     return true;
@@ -57,7 +61,12 @@ async function answered({ id }: AskedAnswer, withinMs: number): Promise<number> 
 test('MESH-10 sites federate: each is one peer with summed capability, and does what the other may ask for', async () => {
   const [hilltop, southgate, doorstep] = ['hilltop', 'southgate', 'doorstep'].map((name) => lan.host(name));
   const capture = await Capture.start(hilltop!, `tcp port ${BORDER_PORT}`);
-  const { card } = await robonetOk<{ readonly card: string }>(southgate!, ['federation', 'card', '--door', doorstep!.address]);
+  const { card } = await robonetOk<{ readonly card: string }>(southgate!, [
+    'federation',
+    'card',
+    '--door',
+    doorstep!.address,
+  ]);
   await robonetOk(hilltop!, ['federation', 'add', card, '--allow', 'capability']);
   const { value: applicant } = await waitFor(
     'the hill has asked',
@@ -66,28 +75,42 @@ test('MESH-10 sites federate: each is one peer with summed capability, and does 
   );
   expect(applicant).toMatchObject({ name: 'hill', fingerprint: (await federationOf(hilltop!)).self?.fingerprint });
   await robonetOk(southgate!, ['federation', 'add', applicant.fingerprint, '--allow', 'capability,command']);
-  const { value: valley } = await waitFor('the hill sees the valley', { withinMs: 40_000, evidence: lan.evidence }, async () => {
-    const { sites } = await federationOf(hilltop!);
-    if (sites[0]?.live?.capability == null) throw new Error(JSON.stringify(sites));
-    return sites[0];
-  });
+  const { value: valley } = await waitFor(
+    'the hill sees the valley',
+    { withinMs: 40_000, evidence: lan.evidence },
+    async () => {
+      const { sites } = await federationOf(hilltop!);
+      if (sites[0]?.live?.capability == null) throw new Error(JSON.stringify(sites));
+      return sites[0];
+    },
+  );
   const machines = await nodesOf(southgate!);
-  expect(valley.live?.capability?.cores).toBe(machines.reduce((sum, { capabilities }) => sum + (capabilities?.cpu.cores ?? 0), 0));
+  expect(valley.live?.capability?.cores).toBe(
+    machines.reduce((sum, { capabilities }) => sum + (capabilities?.cpu.cores ?? 0), 0),
+  );
   record({
     useCase: 'MESH-10',
     what: 'a command that another site runs, there and back',
     measuredMs: Math.round(await answered(await ask(), 10_000)),
     promisedMs: null,
   });
-  expect((await robonetRefused(southgate!, ['federation', 'run', 'hill', 'drill'])).message).toContain('does not allow the job "drill"');
+  expect((await robonetRefused(southgate!, ['federation', 'run', 'hill', 'drill'])).message).toContain(
+    'does not allow the job "drill"',
+  );
   const seen = JSON.stringify([{ ...(await federationOf(hilltop!)), gateway: null }, await eventsOf(hilltop!)]);
-  const inside = [...VALLEY, ...machines.map(({ aid }) => aid), lan.host('southgate').address, lan.host('woodshed').address];
+  const inside = [
+    ...VALLEY,
+    ...machines.map(({ aid }) => aid),
+    lan.host('southgate').address,
+    lan.host('woodshed').address,
+  ];
   for (const word of inside) expect(seen).not.toContain(word);
   const directions = tcpDirections(await capture.stop());
   const ends = new Set(directions.flatMap(({ from, to }) => [from, to]).map((end) => end.split(':')[0]));
   expect(ends).toEqual(new Set([hilltop!.address, doorstep!.address]));
   expect(directions.length).toBeGreaterThan(1);
-  for (const { bytes } of directions) for (const word of [...inside, 'valley', 'hill', '6 * 7']) expect(bytes.includes(word)).toBe(false);
+  for (const { bytes } of directions)
+    for (const word of [...inside, 'valley', 'hill', '6 * 7']) expect(bytes.includes(word)).toBe(false);
 });
 
 test('MESH-10 a node that fails inside is invisible; with the line cut both run on, and what waits is delivered once', async () => {
@@ -104,7 +127,9 @@ test('MESH-10 a node that fails inside is invisible; with the line cut both run 
   expect(await cut.count()).toBeGreaterThan(0);
   await cut.heal();
   for (const request of waiting) await answered(request, 60_000);
-  const begun = (await Promise.all([southgate!, doorstep!].map((host) => eventsOf(host)))).flat().filter(({ code }) => code === 'TASK_STARTED');
+  const begun = (await Promise.all([southgate!, doorstep!].map((host) => eventsOf(host))))
+    .flat()
+    .filter(({ code }) => code === 'TASK_STARTED');
   expect(begun).toHaveLength(2 + waiting.length);
 });
 
@@ -123,13 +148,25 @@ test('MESH-10, F-4, F-12 the gateway stands still and is deposed: the next one i
     return [southgate!, woodshed!].find(({ name }) => name === leader);
   });
   const begun = async (): Promise<number> =>
-    (await Promise.all(valley.map((host) => eventsOf(host, 500)))).flat().filter(({ code }) => code === 'TASK_STARTED').length;
+    (await Promise.all(valley.map((host) => eventsOf(host, 500)))).flat().filter(({ code }) => code === 'TASK_STARTED')
+      .length;
   const [before, begunBefore, pid] = [await federationOf(hilltop!), await begun(), await agentPid(gateway)];
   process.kill(pid!, 'SIGSTOP');
   // The letter goes to the one that stands still, which finds it when it wakes up.
-  const tookMs = await answered(await ask(), BORDER_LIMITS.silentMsMax - BORDER_LIMITS.pingMs).finally(() => process.kill(pid!, 'SIGCONT'));
-  record({ useCase: 'MESH-10', what: 'from the freezing of the gateway to an answer of the next one', measuredMs: Math.round(tookMs), promisedMs: null });
-  await waitFor('the former gateway follows', waiting, async () => ![null, gateway.name].includes((await statusOf(gateway)).mesh!.leader));
+  const tookMs = await answered(await ask(), BORDER_LIMITS.silentMsMax - BORDER_LIMITS.pingMs).finally(() =>
+    process.kill(pid!, 'SIGCONT'),
+  );
+  record({
+    useCase: 'MESH-10',
+    what: 'from the freezing of the gateway to an answer of the next one',
+    measuredMs: Math.round(tookMs),
+    promisedMs: null,
+  });
+  await waitFor(
+    'the former gateway follows',
+    waiting,
+    async () => ![null, gateway.name].includes((await statusOf(gateway)).mesh!.leader),
+  );
   await answered(await ask(), 60_000);
   expect(await begun()).toBe(begunBefore + 2);
   const [{ sites }, events] = [await federationOf(hilltop!), await eventsOf(hilltop!)];

@@ -41,7 +41,9 @@ const lan = useLan(
     await waitForMembers(lan.host('friend'), members, lan.evidence);
     tag = (await statusOf(lan.host('victim'))).mesh?.tag ?? '';
     for (let last = 100; last < 220; last++) faces.push(`10.77.0.${last}`);
-    await lan.host('stranger').check(['sh', '-c', 'for n in $(seq 100 219); do ip addr add 10.77.0.$n/24 dev eth0; done']);
+    await lan
+      .host('stranger')
+      .check(['sh', '-c', 'for n in $(seq 100 219); do ip addr add 10.77.0.$n/24 dev eth0; done']);
     incarnations = await Promise.all(members.map(async (name) => (await statusOf(lan.host(name))).self.incarnation));
     pids = await Promise.all(members.map((name) => agentPid(lan.host(name))));
   },
@@ -59,8 +61,15 @@ function freshFace(): string {
 }
 
 async function visits(plans: readonly Omit<Visit, 'host' | 'port' | 'patienceMs'>[]): Promise<readonly Reception[]> {
-  const complete = plans.map((plan): Visit => ({ ...plan, host: lan.host('victim').address, port: PORT, patienceMs: CLOSED_WITHIN_MS + 5_000 }));
-  const command = lan.host('stranger').startOnNetwork([process.execPath, join(STRANGER_SCRIPTS, 'raw-client.ts')], { stdin: JSON.stringify(complete) });
+  const complete = plans.map((plan): Visit => ({
+    ...plan,
+    host: lan.host('victim').address,
+    port: PORT,
+    patienceMs: CLOSED_WITHIN_MS + 5_000,
+  }));
+  const command = lan
+    .host('stranger')
+    .startOnNetwork([process.execPath, join(STRANGER_SCRIPTS, 'raw-client.ts')], { stdin: JSON.stringify(complete) });
   const result = await command.ended;
   if (result.code !== 0) throw new Error(result.stderr);
   return JSON.parse(result.stdout);
@@ -70,7 +79,10 @@ async function attributed(to: string, codes: RegExp): Promise<EventRecord> {
   const waited = await waitFor(
     `an event ${codes} names ${to}`,
     { withinMs: 10_000, evidence: async () => JSON.stringify(await eventsOf(lan.host('victim'), 50), null, 1) },
-    async () => (await eventsOf(lan.host('victim'), 500)).find((event) => event.source?.includes(to) === true && codes.test(event.code)),
+    async () =>
+      (await eventsOf(lan.host('victim'), 500)).find(
+        (event) => event.source?.includes(to) === true && codes.test(event.code),
+      ),
   );
   return waited.value;
 }
@@ -85,7 +97,11 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const good = (): Buffer => frame({ type: frameTypes.hello, payload: hello(tag) });
 
 const attacks: readonly Attack[] = [
-  { what: 'bytes that are no frame at all', send: () => [{ hex: hex(Buffer.from('GET / HTTP/1.1\r\nHost: victim\r\n\r\n')) }], codes: /^FRAME_MAGIC$/ },
+  {
+    what: 'bytes that are no frame at all',
+    send: () => [{ hex: hex(Buffer.from('GET / HTTP/1.1\r\nHost: victim\r\n\r\n')) }],
+    codes: /^FRAME_MAGIC$/,
+  },
   {
     what: 'an unknown frame version',
     send: () => [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag), version: 9 })) }],
@@ -106,9 +122,21 @@ const attacks: readonly Attack[] = [
     send: () => [{ hex: hex(frame({ type: frameTypes.hello, payload: Buffer.alloc(1_500) })) }],
     codes: /^(FRAME_SIZE|RMP_INVALID)$/,
   },
-  { what: 'a wrong checksum', send: () => [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag), isChecksumWrong: true })) }], codes: /^FRAME_CRC$/ },
-  { what: 'an unknown message type', send: () => [{ hex: hex(frame({ type: 0x77, payload: hello(tag) })) }], codes: /^FRAME_TYPE$/ },
-  { what: 'reserved flags', send: () => [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag), flags: 0xf0 })) }], codes: /^FRAME_FLAGS$/ },
+  {
+    what: 'a wrong checksum',
+    send: () => [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag), isChecksumWrong: true })) }],
+    codes: /^FRAME_CRC$/,
+  },
+  {
+    what: 'an unknown message type',
+    send: () => [{ hex: hex(frame({ type: 0x77, payload: hello(tag) })) }],
+    codes: /^FRAME_TYPE$/,
+  },
+  {
+    what: 'reserved flags',
+    send: () => [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag), flags: 0xf0 })) }],
+    codes: /^FRAME_FLAGS$/,
+  },
   {
     what: 'a handshake out of sequence',
     send: () => [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag), sequence: 7 })) }],
@@ -116,7 +144,10 @@ const attacks: readonly Attack[] = [
   },
   {
     what: 'a skipped handshake step',
-    send: () => [{ hex: hex(good()) }, { hex: hex(frame({ type: frameTypes.hs3, payload: Buffer.alloc(200, 7), sequence: 1 })), afterBytes: 1 }],
+    send: () => [
+      { hex: hex(good()) },
+      { hex: hex(frame({ type: frameTypes.hs3, payload: Buffer.alloc(200, 7), sequence: 1 })), afterBytes: 1 },
+    ],
     codes: /^(FRAME_TYPE|HS_FAIL)$/,
   },
   {
@@ -128,8 +159,16 @@ const attacks: readonly Attack[] = [
     ],
     codes: /^(HS_FAIL|AEAD_FAIL)$/,
   },
-  { what: 'half a header, never finished', send: () => [{ hex: hex(good().subarray(0, 11)) }], codes: /^(HS_TIMEOUT|SLOW_PEER)$/ },
-  { what: 'half a payload, never finished', send: () => [{ hex: hex(good().subarray(0, 40)) }], codes: /^(HS_TIMEOUT|SLOW_PEER)$/ },
+  {
+    what: 'half a header, never finished',
+    send: () => [{ hex: hex(good().subarray(0, 11)) }],
+    codes: /^(HS_TIMEOUT|SLOW_PEER)$/,
+  },
+  {
+    what: 'half a payload, never finished',
+    send: () => [{ hex: hex(good().subarray(0, 40)) }],
+    codes: /^(HS_TIMEOUT|SLOW_PEER)$/,
+  },
   { what: 'a connection that never speaks', send: () => [], codes: /^(HS_TIMEOUT|SLOW_PEER)$/ },
 ];
 
@@ -139,7 +178,12 @@ test('MESH-11 each broken connection of a stranger is closed, and attributed to 
   for (const [index, { attack, from }] of plans.entries()) {
     const reception = receptions[index]!;
     expect(reception.ending, attack.what).toMatch(/closed by the peer|reset by the peer/);
-    record({ useCase: 'MESH-11', what: `connection closed: ${attack.what}`, measuredMs: Math.round(reception.elapsedMs), promisedMs: CLOSED_WITHIN_MS });
+    record({
+      useCase: 'MESH-11',
+      what: `connection closed: ${attack.what}`,
+      measuredMs: Math.round(reception.elapsedMs),
+      promisedMs: CLOSED_WITHIN_MS,
+    });
     const event = await attributed(from, attack.codes);
     expect(event.text.length, attack.what).toBeGreaterThan(20);
     // Nothing a stranger sends is ever held against an identity.
@@ -157,7 +201,9 @@ test('MESH-11 a recorded handshake that is replayed fails and is attributed', as
   pids = await Promise.all(members.map((name) => agentPid(lan.host(name))));
   incarnations = await Promise.all(members.map(async (name) => (await statusOf(lan.host(name))).self.incarnation));
   // Only the initiator's HELLO offers a list of versions; whoever dialled, its bytes are replayed to the victim.
-  const initiator = directions.filter(({ bytes }) => bytes.length > 200 && bytes[3] === frameTypes.hello).toSorted((a, b) => b.bytes.length - a.bytes.length);
+  const initiator = directions
+    .filter(({ bytes }) => bytes.length > 200 && bytes[3] === frameTypes.hello)
+    .toSorted((a, b) => b.bytes.length - a.bytes.length);
   expect(initiator.length).toBeGreaterThan(0);
   for (const { bytes } of initiator.slice(0, 2)) {
     const from = freshFace();
@@ -171,7 +217,12 @@ test('MESH-11 a recorded handshake that is replayed fails and is attributed', as
 test('MESH-11 frames out of sequence and malformed from an authenticated member are closed, attributed to it and held against it', async () => {
   const [victim, stranger] = [lan.host('victim'), lan.host('stranger')];
   const traitor = stranger.startOnNetwork(
-    [process.execPath, join(STRANGER_SCRIPTS, 'hostile-member.ts'), `${stranger.path('/tmp')}/traitor`, `${victim.address}:${PORT}`],
+    [
+      process.execPath,
+      join(STRANGER_SCRIPTS, 'hostile-member.ts'),
+      `${stranger.path('/tmp')}/traitor`,
+      `${victim.address}:${PORT}`,
+    ],
     {
       stdin: `${await invite(victim)}\n`,
       keepInputOpen: true,
@@ -192,10 +243,16 @@ test('MESH-11 frames out of sequence and malformed from an authenticated member 
       // After its first offence it is kept waiting (H-47) and shown as up for a moment more: only a new link is one.
       await waitFor('the traitor is linked', { withinMs: 60_000, evidence: lan.evidence }, async () => {
         if ((await traitorSeen(joined.value))?.liveness !== 'up') return false;
-        return offendedAt === 0 || (await eventsOf(victim, 500)).some((each) => each.code === 'RESUMED' && each.aid === joined.value && each.at > offendedAt);
+        return (
+          offendedAt === 0 ||
+          (await eventsOf(victim, 500)).some(
+            (each) => each.code === 'RESUMED' && each.aid === joined.value && each.at > offendedAt,
+          )
+        );
       });
       const before = (await traitorSeen(joined.value))?.trust?.debt ?? 0;
-      const named = async (): Promise<EventRecord | undefined> => (await eventsOf(victim, 500)).find((each) => each.code === code && each.aid === joined.value);
+      const named = async (): Promise<EventRecord | undefined> =>
+        (await eventsOf(victim, 500)).find((each) => each.code === code && each.aid === joined.value);
       // It bends the first frame it seals, to whichever member: the order is repeated until that was the victim.
       let [sent, sentAt] = [0, -Infinity];
       const event = await waitFor(
@@ -225,7 +282,9 @@ test('MESH-11 frames out of sequence and malformed from an authenticated member 
 
 test('MESH-11 an agent of another protocol version is told which side to upgrade first', async () => {
   const from = freshFace();
-  const [reception] = await visits([{ from, send: [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag, [9]) })) }] }]);
+  const [reception] = await visits([
+    { from, send: [{ hex: hex(frame({ type: frameTypes.hello, payload: hello(tag, [9]) })) }] },
+  ]);
   expect(reception?.ending).toMatch(/closed by the peer|reset by the peer/);
   expect(reception?.receivedHex.length).toBeGreaterThan(48);
   const event = await attributed(from, /^VERSION_FLOOR$/);
@@ -235,9 +294,12 @@ test('MESH-11 an agent of another protocol version is told which side to upgrade
 test('MESH-11 an agent that meets only an incompatible mesh says what to upgrade, instead of garbage', async () => {
   const [stranger, newcomer, victim] = [lan.host('stranger'), lan.host('newcomer'), lan.host('victim')];
   const answers = { reply: hex(frame({ type: frameTypes.hello, payload: helloAnswer(tag, 9) })) };
-  const server = stranger.startOnNetwork([process.execPath, join(STRANGER_SCRIPTS, 'raw-server.ts'), stranger.address, String(PORT), answers.reply], {
-    keepInputOpen: true,
-  });
+  const server = stranger.startOnNetwork(
+    [process.execPath, join(STRANGER_SCRIPTS, 'raw-server.ts'), stranger.address, String(PORT), answers.reply],
+    {
+      keepInputOpen: true,
+    },
+  );
   const block = await lan.lab.cut(newcomer, victim);
   const blockFriend = await lan.lab.cut(newcomer, lan.host('friend'));
   try {
@@ -259,6 +321,8 @@ test('MESH-11 an agent that meets only an incompatible mesh says what to upgrade
 
 test('MESH-11 no node restarted, and the mesh is healthy', async () => {
   expect(await Promise.all(members.map((name) => agentPid(lan.host(name))))).toEqual(pids);
-  expect(await Promise.all(members.map(async (name) => (await statusOf(lan.host(name))).self.incarnation))).toEqual(incarnations);
+  expect(await Promise.all(members.map(async (name) => (await statusOf(lan.host(name))).self.incarnation))).toEqual(
+    incarnations,
+  );
   await expectHealthy(members.map((name) => lan.host(name)));
 });

@@ -17,8 +17,10 @@ import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'];
-const sh = async (host, script) => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 150_000 })).trim();
-const json = async (host, ...words) => JSON.parse(JSON.stringify(await robonetOk(lan.host(host), words, { timeoutMs: 150_000 })));
+const sh = async (host, script) =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 150_000 })).trim();
+const json = async (host, ...words) =>
+  JSON.parse(JSON.stringify(await robonetOk(lan.host(host), words, { timeoutMs: 150_000 })));
 const statusAt = (host) => apiOf(lan.host(host)).call('status', {});
 const nodeAt = async (host, name) => (await statusAt(host)).nodes.find((node) => node.name === name)!;
 const leaderAt = async (host) => (await statusAt(host)).nodes.find(({ leader }) => leader)!.name;
@@ -46,34 +48,46 @@ const lan = useLan(
 // Not shown: a budget for CPU, memory or network, which are only reported, and a whole day. One node's idle writes are extrapolated, plus a replayed day of history.
 test('MONR-09 every node reports its cost, and an idle node stays within the write budget', async () => {
   const { nodes } = await json('a', 'metrics', '--cost');
-  for (const { cost } of nodes) expect(Math.min(cost.cpuPercent, cost.memoryBytes, cost.networkBytesPerDay)).toBeGreaterThan(0);
+  for (const { cost } of nodes)
+    expect(Math.min(cost.cpuPercent, cost.memoryBytes, cost.networkBytesPerDay)).toBeGreaterThan(0);
   expect(nodes.find(({ name }) => name === 'c').cost.writtenBytesPerDay).toBeGreaterThan(0);
-  const written = async () => Number(/^robonet_agent_written_bytes_total (\d+)/m.exec(await sh('a', 'robonet metrics c --prometheus'))![1]);
+  const written = async () =>
+    Number(/^robonet_agent_written_bytes_total (\d+)/m.exec(await sh('a', 'robonet metrics c --prometheus'))![1]);
   const historyBytes = await measureHistoryWrites();
   await until('the writes of joining are over', async () => {
     await sh('c', 'sync -f /var/lib/robonet');
     const [before, since] = [await written(), performance.now()];
     await sleep(15_000);
-    expect(historyBytes + ((await written()) - before) * (DAY / (performance.now() - since))).toBeLessThan(METRICS_LIMITS.writeBudgetBytesPerDay);
+    expect(historyBytes + ((await written()) - before) * (DAY / (performance.now() - since))).toBeLessThan(
+      METRICS_LIMITS.writeBudgetBytesPerDay,
+    );
   });
 }, 240_000);
 
 test('MONR-02 an unplugged node is suspect, then down with its last-seen time, then up, and no other node changes', async () => {
   const since = Date.now();
   const survivors = NAMES.slice(0, 4);
-  const all = (check) => until('all survivors agree', async () => (await Promise.all(survivors.map((name) => nodeAt(name, 'e')))).forEach(check));
+  const all = (check) =>
+    until('all survivors agree', async () =>
+      (await Promise.all(survivors.map((name) => nodeAt(name, 'e')))).forEach(check),
+    );
   await lan.host('e').unplug();
   const suspectMs = await all(({ liveness }) => expect(liveness).not.toBe('up'));
-  const downMs = suspectMs + (await all((node) => expect(node).toMatchObject({ liveness: 'down', lastSeen: expect.any(Number) })));
+  const downMs =
+    suspectMs + (await all((node) => expect(node).toMatchObject({ liveness: 'down', lastSeen: expect.any(Number) })));
   expect((await lan.host('a').run(['robonet', 'status'])).stdout).toMatch(/^e +.*(ago|just now)/m);
   await lan.host('e').replug();
   const upMs = await all(({ liveness }) => expect(liveness).toBe('up'));
   record({ useCase: 'MONR-02', what: 'suspect on all survivors', measuredMs: suspectMs, promisedMs: 3_000 });
   record({ useCase: 'MONR-02', what: 'down on all survivors', measuredMs: downMs, promisedMs: 10_000 });
   record({ useCase: 'MONR-02', what: 'up again on all survivors', measuredMs: upMs, promisedMs: 10_000 });
-  const events = (await Promise.all(survivors.map((name) => apiOf(lan.host(name)).call('events', { limit: 100 })))).flat();
+  const events = (
+    await Promise.all(survivors.map((name) => apiOf(lan.host(name)).call('events', { limit: 100 })))
+  ).flat();
   expect(events.some(({ at, code }) => at >= since && code === 'MEMBER_SUSPECT')).toBe(true);
-  const changed = events.filter(({ at, code }) => at >= since && /^MEMBER_(DOWN|SUSPECT)/.test(code)).map(({ aid }) => aid);
+  const changed = events
+    .filter(({ at, code }) => at >= since && /^MEMBER_(DOWN|SUSPECT)/.test(code))
+    .map(({ aid }) => aid);
   expect(new Set(changed)).toEqual(new Set([(await nodeAt('a', 'e')).aid]));
   await allUp();
 });
@@ -86,19 +100,30 @@ test('MONR-05 one grouped alert reaches the webhook once although the leader die
       .bodies('/hook')
       .map((body) => JSON.parse(body))
       .filter(({ rule }) => rule === 'working');
-  await lan.host('a').writeFile('/srv/alerts.yaml', `receivers: [{webhook: "${receiver.url}/hook"}]\nrules: [{name: working, when: tasks > 0, for: 10s}]`);
+  await lan
+    .host('a')
+    .writeFile(
+      '/srv/alerts.yaml',
+      `receivers: [{webhook: "${receiver.url}/hook"}]\nrules: [{name: working, when: tasks > 0, for: 10s}]`,
+    );
   await json('a', 'alerts', 'apply', '/srv/alerts.yaml');
   const leader = await leaderAt('a');
   const owner = leader === 'a' ? 'b' : 'a';
-  const tasks = await Promise.all(['d', 'e'].map((name) => sh(owner, `robonet run --detach --on ${name} -- sleep 300`)));
-  await until('the tasks run', async () => expect((await json(owner, 'top')).nodes.filter(({ values }) => values.tasks > 0)).toHaveLength(2));
+  const tasks = await Promise.all(
+    ['d', 'e'].map((name) => sh(owner, `robonet run --detach --on ${name} -- sleep 300`)),
+  );
+  await until('the tasks run', async () =>
+    expect((await json(owner, 'top')).nodes.filter(({ values }) => values.tasks > 0)).toHaveLength(2),
+  );
   await lan.host(leader).powerCut();
   await until('the webhook is called', () => expect(received()).toHaveLength(1));
   await lan.host(leader).powerOn();
   await sh(leader, 'robonet agent start');
   await allUp();
   const { id } = await json('e', 'alerts', 'acknowledge', 'working');
-  await until('the old leader knows', async () => expect((await json(leader, 'alerts')).alerts).toMatchObject([{ id, acknowledgedBy: 'e' }]));
+  await until('the old leader knows', async () =>
+    expect((await json(leader, 'alerts')).alerts).toMatchObject([{ id, acknowledgedBy: 'e' }]),
+  );
   for (const task of tasks) await sh(owner, `robonet task cancel ${task}`);
   await until('it resolves', () =>
     expect(received()).toMatchObject([
@@ -113,7 +138,12 @@ test('MONR-01 status agrees on all nodes', async () => {
   const task = await sh('a', 'robonet run --detach --on d -- sleep 300');
   const summaryAt = async (name) => {
     const { nodes, mesh, overview } = await json(name, 'status');
-    return { members: nodes.map((node) => `${node.name} ${node.liveness}`).sort(), leader: mesh.leader, voters: mesh.voters, overview };
+    return {
+      members: nodes.map((node) => `${node.name} ${node.liveness}`).sort(),
+      leader: mesh.leader,
+      voters: mesh.voters,
+      overview,
+    };
   };
   const measuredMs = await until('all agree', async () => {
     const [first, ...others] = await Promise.all(NAMES.map(summaryAt));
@@ -128,7 +158,9 @@ test('MONR-01 status agrees on all nodes', async () => {
 test('MONR-10 drills ask first, compare promised with measured times, and end although the command is killed', async () => {
   const leader = await leaderAt('a');
   const pid = await agentPid(lan.host(leader));
-  expect(await sh('a', '! robonet drill kill-leader 2>&1')).toMatch(new RegExp(`agent on ${leader} is killed[^]*keeps its quorum[^]*Promised[^]*--yes`));
+  expect(await sh('a', '! robonet drill kill-leader 2>&1')).toMatch(
+    new RegExp(`agent on ${leader} is killed[^]*keeps its quorum[^]*Promised[^]*--yes`),
+  );
   expect(await agentPid(lan.host(leader))).toBe(pid);
   const measured = ({ fault, results }) => {
     for (const { text, measuredMs, promisedMs } of results) {
@@ -137,14 +169,17 @@ test('MONR-10 drills ask first, compare promised with measured times, and end al
     }
     return results[0].measuredMs;
   };
-  const drill = async (fault) => (await robonet<Report>(lan.host('a'), ['drill', fault, '--yes'], { timeoutMs: 150_000 })).document;
+  const drill = async (fault) =>
+    (await robonet<Report>(lan.host('a'), ['drill', fault, '--yes'], { timeoutMs: 150_000 })).document;
   measured(await drill('kill-leader'));
   expect(await agentPid(lan.host(leader))).not.toBe(pid);
   await allUp();
 
   const command = await lan.host('a').start(['robonet', 'drill', 'split', 'd', '--yes']);
   await until('d is cut off', async () => expect((await nodeAt('a', 'd')).liveness).toBe('down'));
-  const running = (await lan.host('a').processes()).filter((each) => each.command.endsWith('robonet drill split d --yes'));
+  const running = (await lan.host('a').processes()).filter((each) =>
+    each.command.endsWith('robonet drill split d --yes'),
+  );
   expect(running).toHaveLength(1);
   process.kill(running[0]!.pid, 'SIGKILL');
   await command.ended;
@@ -164,14 +199,23 @@ test('MONR-07 a trace follows a request across the border of a mesh', async () =
   const { card } = await json('outside', 'federation', 'card', '--door', lan.host('outside').address);
   await json('a', 'federation', 'add', card, '--allow', 'capability');
   await until('the hill accepts', async () =>
-    json('outside', 'federation', 'add', (await json('outside', 'federation')).applicants[0].fingerprint, '--allow', 'command'),
+    json(
+      'outside',
+      'federation',
+      'add',
+      (await json('outside', 'federation')).applicants[0].fingerprint,
+      '--allow',
+      'command',
+    ),
   );
   const { request } = JSON.parse(await sh('a', 'robonet federation run hill command --json -- sleep 1'));
   expect((await json('b', 'trace', request.id)).steps.filter(({ outcome }) => outcome !== null)).toMatchObject([
     { peer: 'mesh hill', outcome: 'done', slowest: true },
     { node: 'mesh hill', name: 'unknown' },
   ]);
-  expect((await json('outside', 'trace', request.id)).steps).toContainEqual(expect.objectContaining({ name: 'run', outcome: 'exit 0' }));
+  expect((await json('outside', 'trace', request.id)).steps).toContainEqual(
+    expect.objectContaining({ name: 'run', outcome: 'exit 0' }),
+  );
 });
 
 let [prometheus, task, destroyedAt] = [undefined as unknown as ReturnType<typeof startPrometheus>, '', 0];
@@ -180,11 +224,16 @@ let [prometheus, task, destroyedAt] = [undefined as unknown as ReturnType<typeof
 test('MONR-04 Prometheus discovers and scrapes all nodes over TLS, and keeps its series through a rename', async () => {
   const config = await sh('a', 'robonet prometheus enable --listen :7419');
   prometheus = startPrometheus(lan.host('outside'), config, (await json('a', 'prometheus', 'status')).certificate);
-  const series = async () => (await prometheus.query('robonet_memory_size_bytes or robonet_member_up == 1')).map(({ metric }) => JSON.stringify(metric)).sort();
+  const series = async () =>
+    (await prometheus.query('robonet_memory_size_bytes or robonet_member_up == 1'))
+      .map(({ metric }) => JSON.stringify(metric))
+      .sort();
   await until('all nodes are scraped', async () => expect(await series()).toHaveLength(5 + 25));
   const before = await series();
   await json('a', 'node', 'rename', 'd', 'den');
-  await until('the new name is scraped', async () => expect(await prometheus.query('robonet_member_info{name="den"}')).toHaveLength(5));
+  await until('the new name is scraped', async () =>
+    expect(await prometheus.query('robonet_member_info{name="den"}')).toHaveLength(5),
+  );
   expect(await series()).toEqual(before);
 });
 
@@ -192,14 +241,25 @@ test('MONR-06 the timeline is in causal order despite skewed clocks, and has the
   await sh('d', 'robonet agent stop');
   await startWithOwnClock(lan.host('d'), -5 * MINUTE);
   await until('den runs a task', () => sh('a', 'robonet run --on den -- true'));
-  for (const [index, name] of ['b', 'den', 'e', 'den'].entries()) await sh('a', `robonet run --on ${name} -- echo step${index} --token hunter2`);
+  for (const [index, name] of ['b', 'den', 'e', 'den'].entries())
+    await sh('a', `robonet run --on ${name} -- echo step${index} --token hunter2`);
   // The first attempt waits until its node is destroyed.
-  task = await sh('a', `robonet run --detach --repeatable --prefer place=cellar -- sh -c 'test ! -e /etc/slow || sleep 300'`);
+  task = await sh(
+    'a',
+    `robonet run --detach --repeatable --prefer place=cellar -- sh -c 'test ! -e /etc/slow || sleep 300'`,
+  );
   await sleep(2_000);
   destroyedAt = Date.now();
   await lan.host('e').powerCut();
   await until('e is down', async () => expect((await nodeAt('a', 'e')).liveness).toBe('down'));
-  const { lines, gaps, clocks } = await json('a', 'timeline', '--around', new Date(destroyedAt).toISOString(), '--limit', '1000');
+  const { lines, gaps, clocks } = await json(
+    'a',
+    'timeline',
+    '--around',
+    new Date(destroyedAt).toISOString(),
+    '--limit',
+    '1000',
+  );
   const steps = lines.flatMap(({ node, text }) => /step\d/.exec(text)?.map((step) => `${step} ${node}`) ?? []);
   expect(steps).toEqual(['step0 b', 'step1 den', 'step2 e', 'step3 den']);
   expect(gaps).toContainEqual(expect.objectContaining({ node: 'e', to: null }));
@@ -222,19 +282,36 @@ test('MONR-04 the series of a dead node are stale', async () => {
   onTestFinished(prometheus.stop);
   const { aid } = await nodeAt('a', 'e');
   await until('Prometheus marks it', async () =>
-    expect(await prometheus.query(`{instance="${aid}", __name__=~"up|robonet_.*"}`)).toMatchObject([{ value: [expect.anything(), '0'] }]),
+    expect(await prometheus.query(`{instance="${aid}", __name__=~"up|robonet_.*"}`)).toMatchObject([
+      { value: [expect.anything(), '0'] },
+    ]),
   );
 });
 
 test('MONR-07 a trace shows the retry of a task, and its dead node as unknown', async () => {
-  await until('the second attempt ends', async () => expect(await sh('b', `robonet trace ${task}`)).toMatch(/run \(attempt 2\): exit 0/));
+  await until('the second attempt ends', async () =>
+    expect(await sh('b', `robonet trace ${task}`)).toMatch(/run \(attempt 2\): exit 0/),
+  );
   const text = await sh('b', `robonet trace ${task}`);
-  for (const step of [/a +send → e: accepted/, /a +wait for the result → e: node lost +← slowest/, /e +unknown: unreachable/]) expect(text).toMatch(step);
+  for (const step of [
+    /a +send → e: accepted/,
+    /a +wait for the result → e: node lost +← slowest/,
+    /e +unknown: unreachable/,
+  ])
+    expect(text).toMatch(step);
 });
 
 // Not shown: the memory in use; each answer and the merge hold a fixed number of lines.
 test('MONR-08 a search covers all reachable nodes, names the others, and masks secrets', async () => {
-  const { document, result } = await robonet<{ lines: Line[] }>(lan.host('c'), ['logs', 'ECHO', 'step', '--since', '10m', '--limit', '3']);
+  const { document, result } = await robonet<{ lines: Line[] }>(lan.host('c'), [
+    'logs',
+    'ECHO',
+    'step',
+    '--since',
+    '10m',
+    '--limit',
+    '3',
+  ]);
   expect({ code: result.code, ...document }).toMatchObject({
     code: 2,
     truncated: true,

@@ -16,7 +16,9 @@ const sh = (script: string): Promise<string> => lan.host('laptop').check(['sh', 
 
 async function npmInstall(program: string): Promise<void> {
   await copyFile(program, lan.host('laptop').path('/var/tmp/robonet'));
-  await sh(`sudo install -D /var/tmp/robonet ${FOLDER}/robonet && sudo ln -sf ${FOLDER}/robonet /usr/local/bin/robonet`);
+  await sh(
+    `sudo install -D /var/tmp/robonet ${FOLDER}/robonet && sudo ln -sf ${FOLDER}/robonet /usr/local/bin/robonet`,
+  );
 }
 
 test('update --self restarts an agent whose executable npm has replaced', { timeout: 300_000 }, async () => {
@@ -34,7 +36,9 @@ test('agent install lets every user run an executable that the last release left
 });
 
 test('a user without sudo learns why the agent did not start', async () => {
-  await sh('sudo robonet agent stop && sudo rm /var/lib/robonet/ledger.journal && sudo mkdir /var/lib/robonet/ledger.journal');
+  await sh(
+    'sudo robonet agent stop && sudo rm /var/lib/robonet/ledger.journal && sudo mkdir /var/lib/robonet/ledger.journal',
+  );
   expect(await sh('! sudo robonet agent start 2>&1')).toContain('RN-MESH-101');
   expect(await sh('! robonet status 2>&1')).toContain('RN-MESH-101');
 });

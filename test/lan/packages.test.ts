@@ -30,7 +30,9 @@ let fingerprint = '';
 
 /** Put a package on the server and let `dpkg` do something with it. */
 async function dpkg(...words: readonly string[]): Promise<void> {
-  await lan.host('server').check(['dpkg', ...words], { timeoutMs: 120_000, env: { DEBIAN_FRONTEND: 'noninteractive' } });
+  await lan
+    .host('server')
+    .check(['dpkg', ...words], { timeoutMs: 120_000, env: { DEBIAN_FRONTEND: 'noninteractive' } });
 }
 
 async function isActive(): Promise<string> {
@@ -45,7 +47,13 @@ async function packages(): Promise<readonly [string, string]> {
   await copyFile(join(DIST, executable), join(folder, executable));
   await copyFile(join(DIST, 'THIRD-PARTY-NOTICES.txt'), join(folder, 'THIRD-PARTY-NOTICES.txt'));
   const version = await packageVersion(ROOT);
-  const [made] = await buildPackages({ root: ROOT, output: folder, version, executables: [executable], progress: () => undefined });
+  const [made] = await buildPackages({
+    root: ROOT,
+    output: folder,
+    version,
+    executables: [executable],
+    progress: () => undefined,
+  });
   if (made === undefined) throw new Error('no package was made');
   await runChecked(['dpkg-deb', '-R', made.path, join(folder, 'tree')]);
   await runChecked(['sed', '-i', 's/^Version: .*/Version: 9.0.0/', join(folder, 'tree/DEBIAN/control')]);
@@ -59,7 +67,10 @@ test('a package installs a service that runs, with completion and manual, and it
   const [first, later] = await packages();
   await dpkg('-i', first);
   expect(await isActive()).toBe('active');
-  expect((await robonet(server, ['status'])).document).toMatchObject({ state: 'unjoined', agent: { stateDirectory: '/var/lib/robonet' } });
+  expect((await robonet(server, ['status'])).document).toMatchObject({
+    state: 'unjoined',
+    agent: { stateDirectory: '/var/lib/robonet' },
+  });
   // The agent that is there is asked, not another one pushed.
   const run = await provision(lan.host('laptop'), [asAdmin(server), '--accept-new', '--yes']);
   expect(run.result.code, run.result.stderr).toBe(0);
@@ -93,7 +104,9 @@ test('removed, its state stays and is taken up again; purged, nothing is left', 
   await dpkg('-P', 'robonet');
   await rm(server.path('/tmp/packages'), { recursive: true });
   // What dpkg keeps about itself is dpkg's.
-  const changes = (await changesSince(server, before!)).split('\n').filter((line) => !/^\/var\/(lib\/dpkg|cache)\b/.test(line));
+  const changes = (await changesSince(server, before!))
+    .split('\n')
+    .filter((line) => !/^\/var\/(lib\/dpkg|cache)\b/.test(line));
   expect(changes.filter((line) => line !== '')).toEqual([]);
   expect(server.has('/run/robonet')).toBe(false);
 });

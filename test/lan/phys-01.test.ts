@@ -44,7 +44,13 @@ let copied = '';
 
 /** A board with its card in, switched on. */
 async function plugIn(name: string, seed: string, circumstances: Partial<HostOptions> = {}): Promise<Host> {
-  return lan.lab.addHost({ name, kind: 'booted', alterations: [startingFromCard(seed)], programs: { robonet: robonetProgram() }, ...circumstances });
+  return lan.lab.addHost({
+    name,
+    kind: 'booted',
+    alterations: [startingFromCard(seed)],
+    programs: { robonet: robonetProgram() },
+    ...circumstances,
+  });
 }
 
 /** Cards for several boards, made with one command; what stands on each. */
@@ -53,7 +59,11 @@ async function seedsOfBatch(names: readonly string[]): Promise<readonly Seed[]> 
   try {
     await writeFile(join(folder, 'seed'), seedText({ labels: { room: 'attic' }, ssh_key }));
     const options = names.flatMap((name) => ['--name', name]);
-    const cards = await cardsFrom(lan.host('laptop'), await smallImage(folder), folder, [...options, '--seed', join(folder, 'seed')]);
+    const cards = await cardsFrom(lan.host('laptop'), await smallImage(folder), folder, [
+      ...options,
+      '--seed',
+      join(folder, 'seed'),
+    ]);
     return await Promise.all(
       cards.map(async (card) => {
         const reading = readSeed(await seedOn(card));
@@ -80,22 +90,41 @@ test('PHYS-01 a board joins by itself, the mesh of its invitation and no other, 
   copied = seedText(seed);
   const board = await plugIn('attic', copied);
   await waitForMembers(lan.host('laptop'), ['laptop', 'attic-pi'], lan.evidence, WITHIN_MS);
-  record({ useCase: 'PHYS-01', what: 'from power-on to a member', measuredMs: Math.round(performance.now() - startedAt), promisedMs: WITHIN_MS });
+  record({
+    useCase: 'PHYS-01',
+    what: 'from power-on to a member',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: WITHIN_MS,
+  });
   expect(await board.readFile(SEED_PATH)).not.toContain(token.slice(5, 40));
-  await waitFor('the invitation is destroyed', { withinMs: 10_000, evidence: lan.evidence }, async () => !board.has('/var/lib/robonet/seed-wish'));
-  expect(await board.check(['grep', '-rlF', token.slice(5, 40), '/var/lib/robonet', '/etc', '/run/robonet'], {}).catch(() => '')).toBe('');
+  await waitFor(
+    'the invitation is destroyed',
+    { withinMs: 10_000, evidence: lan.evidence },
+    async () => !board.has('/var/lib/robonet/seed-wish'),
+  );
+  expect(
+    await board
+      .check(['grep', '-rlF', token.slice(5, 40), '/var/lib/robonet', '/etc', '/run/robonet'], {})
+      .catch(() => ''),
+  ).toBe('');
   expect(await board.check(['hostname'])).toBe('attic-pi\n');
   expect(await board.readFile('/root/.ssh/authorized_keys')).toBe(`${ssh_key[0] ?? ''}\n`);
-  expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', 'attic-pi'])).signs).toContain('its screen shows a message');
+  expect((await robonetOk<{ readonly signs: string }>(lan.host('laptop'), ['blink', 'attic-pi'])).signs).toContain(
+    'its screen shows a message',
+  );
   expect(await board.readFile('/run/robonet/issue')).toContain('HERE I AM');
   expect((await statusOf(lan.host('neighbour'))).nodes).toHaveLength(1);
   // The other card starts nowhere, as in a machine of another kind: the mesh says so for it.
   expect(await robonetOk(lan.host('laptop'), ['requests'])).toMatchObject({ cards: [{ name: 'barn-pi' }] });
-  expect(await lan.host('laptop').check(['robonet', 'requests'])).toMatch(/barn-pi {2}boots only a 64-bit PC.*another kind of machine/);
+  expect(await lan.host('laptop').check(['robonet', 'requests'])).toMatch(
+    /barn-pi {2}boots only a 64-bit PC.*another kind of machine/,
+  );
 });
 
 test('PHYS-01 a board whose invitation came too late is pending within 60 s: why, model, RAM, MAC, and the phrase of its own console', async () => {
-  const { token, tokenId } = await robonetOk<{ readonly token: string; readonly tokenId: string }>(lan.host('laptop'), ['invite']);
+  const { token, tokenId } = await robonetOk<{ readonly token: string; readonly tokenId: string }>(lan.host('laptop'), [
+    'invite',
+  ]);
   await robonetOk(lan.host('laptop'), ['invite', 'revoke', tokenId]);
   const startedAt = performance.now();
   const board = await plugIn('shed', seedText({ name: 'shed-pi', invitation: token, ssh_key }));
@@ -103,17 +132,29 @@ test('PHYS-01 a board whose invitation came too late is pending within 60 s: why
     const { requests } = await statusOf(lan.host('laptop'));
     return requests.find(({ name }) => name === 'shed-pi');
   });
-  record({ useCase: 'PHYS-01', what: 'from power-on to pending', measuredMs: Math.round(performance.now() - startedAt), promisedMs: WITHIN_MS });
+  record({
+    useCase: 'PHYS-01',
+    what: 'from power-on to pending',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: WITHIN_MS,
+  });
   const console = await board.readFile('/run/robonet/issue');
   expect(console).toContain(`roboNet  shed-pi  ${row.value.fingerprint}`);
   expect(console).toContain('PENDING  its invitation is unusable');
-  const { value: seen } = await waitFor('it says that it waits', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
-    (await scan(lan.host('laptop'))).hosts.find(({ name, because }) => name === 'shed-pi' && because.startsWith('waits for approval')),
+  const { value: seen } = await waitFor(
+    'it says that it waits',
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () =>
+      (await scan(lan.host('laptop'))).hosts.find(
+        ({ name, because }) => name === 'shed-pi' && because.startsWith('waits for approval'),
+      ),
   );
   expect(seen).toMatchObject({ standing: 'pending', mac: board.card.mac });
   expect(seen.because).toContain(row.value.fingerprint);
   expect(seen.because).toContain('its invitation is unusable');
-  const refusals = (await eventsOf(lan.host('laptop'))).filter(({ text }) => text.includes(`invitation ${tokenId} has been revoked`));
+  const refusals = (await eventsOf(lan.host('laptop'))).filter(({ text }) =>
+    text.includes(`invitation ${tokenId} has been revoked`),
+  );
   expect(refusals).not.toEqual([]);
   expect(seen.because).toMatch(/Raspberry Pi 4.*, [\d.]+ GiB, ([0-9a-f]{2}:){5}/);
   await robonetOk(lan.host('laptop'), ['approve', row.value.fingerprint]);
@@ -128,9 +169,18 @@ test('PHYS-01 a board with a typo in its seed says so everywhere, joins nothing,
   const told = await waitFor('the laptop tells why', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
     (await pendingOn('laptop')).find(({ reason }) => reason === complaint),
   );
-  expect(told.value).toMatchObject({ name: 'cellar-pi', address: board.address, model: expect.stringContaining('Raspberry Pi 4') as string });
-  expect([told.value.mac, told.value.memoryBytes]).toEqual([expect.stringMatching(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/), expect.any(Number)]);
-  expect(await board.readFile('/run/robonet/issue')).toMatch(new RegExp(`${told.value.fingerprint}\\nPENDING  seed error, line 3`));
+  expect(told.value).toMatchObject({
+    name: 'cellar-pi',
+    address: board.address,
+    model: expect.stringContaining('Raspberry Pi 4') as string,
+  });
+  expect([told.value.mac, told.value.memoryBytes]).toEqual([
+    expect.stringMatching(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/),
+    expect.any(Number),
+  ]);
+  expect(await board.readFile('/run/robonet/issue')).toMatch(
+    new RegExp(`${told.value.fingerprint}\\nPENDING  seed error, line 3`),
+  );
   const row = (await scan(lan.host('laptop'))).hosts.find(({ address }) => address === board.address);
   expect(row).toMatchObject({ standing: 'pending' });
   expect(row?.because).toContain(complaint);
@@ -145,7 +195,10 @@ test('PHYS-01 a board with a typo in its seed says so everywhere, joins nothing,
 test('PHYS-01 a board with a full card, and one that gets no address from the network, say so on their screens and on the LAN', async () => {
   const [first, second] = [await invite(lan.host('laptop')), await invite(lan.host('laptop'))];
   const [full, alone] = await Promise.all([
-    plugIn('full', seedText({ name: 'full-pi', invitation: first, ssh_key }), { ext4: { path: '/var/lib/robonet', bytes: 8 * 1024 * 1024 }, off: true }),
+    plugIn('full', seedText({ name: 'full-pi', invitation: first, ssh_key }), {
+      ext4: { path: '/var/lib/robonet', bytes: 8 * 1024 * 1024 },
+      off: true,
+    }),
     plugIn('alone', seedText({ name: 'alone-pi', invitation: second, ssh_key }), { selfGiven: true }),
   ]);
   full.ext4.fillUp();
@@ -154,10 +207,16 @@ test('PHYS-01 a board with a full card, and one that gets no address from the ne
     [full, 'full-pi', 'its agent cannot run: the disk is full'],
     [alone, 'alone-pi', 'it got no DHCP address, so only link-local machines can reach it'],
   ] as const) {
-    const told = await waitFor(`the laptop tells about ${name}`, { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
-      (await pendingOn('laptop')).find((row) => row.name === name && row.reason?.startsWith(complaint) === true),
+    const told = await waitFor(
+      `the laptop tells about ${name}`,
+      { withinMs: WITHIN_MS, evidence: lan.evidence },
+      async () =>
+        (await pendingOn('laptop')).find((row) => row.name === name && row.reason?.startsWith(complaint) === true),
     );
-    expect(told.value).toMatchObject({ address: board.address, model: expect.stringContaining('Raspberry Pi 4') as string });
+    expect(told.value).toMatchObject({
+      address: board.address,
+      model: expect.stringContaining('Raspberry Pi 4') as string,
+    });
     expect(await board.readFile('/run/robonet/issue')).toContain(`PENDING  ${complaint}`);
   }
   // The only copy of what could not be kept stays on the card, and is good for the next start.
@@ -169,8 +228,11 @@ test('PHYS-01 a board with a full card, and one that gets no address from the ne
 
 test('PHYS-07 a card copied before its first start makes a second machine, not a second self: it is told, named and kept waiting', async () => {
   const twin = await plugIn('twin', copied);
-  const told = await waitFor('the laptop sees the second machine', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
-    (await statusOf(lan.host('laptop'))).requests.find(({ address }) => address.startsWith(`${twin.address}:`)),
+  const told = await waitFor(
+    'the laptop sees the second machine',
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () =>
+      (await statusOf(lan.host('laptop'))).requests.find(({ address }) => address.startsWith(`${twin.address}:`)),
   );
   const attic = (await statusOf(lan.host('laptop'))).nodes.find(({ name }) => name === 'attic-pi');
   expect(told.value.fingerprint).not.toBe(attic?.fingerprint);

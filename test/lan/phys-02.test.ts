@@ -65,7 +65,8 @@ test('PHYS-02 every host that answers is listed as what it is', async () => {
 
 test('PHYS-02 each row has address, host name and what is known of system and maker', async () => {
   const { hosts } = await scan(lan.host('laptop'));
-  for (const name of ['announcing', 'plain', 'filtered']) expect(rowOf(hosts, name)?.name).toMatch(new RegExp(`^${name}(\\.local)?$`));
+  for (const name of ['announcing', 'plain', 'filtered'])
+    expect(rowOf(hosts, name)?.name).toMatch(new RegExp(`^${name}(\\.local)?$`));
   expect(rowOf(hosts, 'plain')?.maker).toMatch(/raspberry/i);
   expect(rowOf(hosts, 'announcing')?.maker).toMatch(/raspberry/i);
   // The SSH banner of a Debian names the system.
@@ -78,7 +79,12 @@ test('PHYS-02 with --sweep a host nobody has ever spoken with is found', async (
   const stranger = await lan.lab.addHost({ name: 'never-met', avahi: false });
   const before = await stranger.snapshot();
   const { hosts, elapsedMs } = await scan(lan.host('laptop'), ['--sweep']);
-  record({ useCase: 'PHYS-02', what: 'complete list with --sweep', measuredMs: elapsedMs, promisedMs: COMPLETE_WITHIN_MS });
+  record({
+    useCase: 'PHYS-02',
+    what: 'complete list with --sweep',
+    measuredMs: elapsedMs,
+    promisedMs: COMPLETE_WITHIN_MS,
+  });
   expect(hosts.find((row) => row.address === stranger.address)?.standing).toBe('candidate');
   expect(await changesSince(stranger, before)).toBe('');
   expect(await stranger.authLog()).not.toMatch(/Accepted|Failed|Invalid user|authenticating user/);
@@ -114,7 +120,9 @@ test('PHYS-02 no host was changed or logged into', async () => {
 test('PHYS-02 a scan that finds nothing says which interfaces were searched and what to check', async () => {
   const lonely = await lan.lab.addHost({ name: 'lonely', programs: laptopPrograms() });
   await lonely.unplug();
-  const found_ = await lonely.run(['provision', '--scan', '--yes', '--no-color', '--timeout', '3'], { timeoutMs: 60_000 });
+  const found_ = await lonely.run(['provision', '--scan', '--yes', '--no-color', '--timeout', '3'], {
+    timeoutMs: 60_000,
+  });
   expect(found_.code).not.toBe(0);
   const said = `${found_.stdout}\n${found_.stderr}`;
   expect(said).toMatch(/eth0/);

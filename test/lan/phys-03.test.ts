@@ -49,8 +49,19 @@ test('PHYS-03 a wrong password is refused clearly, with its own exit code, and t
 test('PHYS-03 a right login with a wrong sudo password is refused, and the host is unchanged', async () => {
   const [laptop, pi] = [lan.host('laptop'), lan.host('pi')];
   const before = await pi.snapshot();
-  const files = [await passwordFile(laptop, 'right', labPasswords.pi), await passwordFile(laptop, 'wrong', 'strawberry')];
-  const run = await provision(laptop, [asPi(pi), '--password-file', files[0]!, '--sudo-password-file', files[1]!, '--accept-new', '--yes']);
+  const files = [
+    await passwordFile(laptop, 'right', labPasswords.pi),
+    await passwordFile(laptop, 'wrong', 'strawberry'),
+  ];
+  const run = await provision(laptop, [
+    asPi(pi),
+    '--password-file',
+    files[0]!,
+    '--sudo-password-file',
+    files[1]!,
+    '--accept-new',
+    '--yes',
+  ]);
   expect(run.result.code).toBe(77);
   expect(run.of(pi).error?.code).toBe('RN-PROV-011');
   expect(await changesSince(pi, before)).toBe('');
@@ -61,7 +72,9 @@ test('PHYS-03 a host that closes logins because it is still booting is tried aga
   await pi.writeFile('/run/nologin', 'System is booting up.\n');
   onTestFinished(async () => void (await pi.check(['rm', '-f', '/run/nologin'])));
   const running = laptop.run(['provision', `admin@${pi.address}`, '--accept-new', '--dry-run']);
-  await waitFor('sshd has closed a login', { withinMs: MEMBER_WITHIN_MS }, async () => /denied for user admin by PAM/.test(await pi.authLog()));
+  await waitFor('sshd has closed a login', { withinMs: MEMBER_WITHIN_MS }, async () =>
+    /denied for user admin by PAM/.test(await pi.authLog()),
+  );
   await pi.check(['rm', '/run/nologin']);
   const { code, stdout, stderr } = await running;
   expect(code, stdout + stderr).toBe(0);
@@ -81,12 +94,19 @@ test('PHYS-03 the owner sees the host key, enters both passwords, and the host i
     await screen.sees(/sudo password/i, 20_000);
     screen.type(`${labPasswords.pi}${keys.enter}`);
     const ended = await screen.ended();
-    record({ useCase: 'PHYS-03', what: 'from the command to a member', measuredMs: Math.round(performance.now() - startedAt), promisedMs: MEMBER_WITHIN_MS });
+    record({
+      useCase: 'PHYS-03',
+      what: 'from the command to a member',
+      measuredMs: Math.round(performance.now() - startedAt),
+      promisedMs: MEMBER_WITHIN_MS,
+    });
     expect(ended.code, screen.text()).toBe(0);
     const phrase = await fingerprintOf(pi);
     expect(screen.text()).toContain(phrase);
     expect(screen.text()).not.toContain(labPasswords.pi);
-    const listed = (await waitForMembers(laptop, ['laptop', 'pi'], lan.evidence)).value.find((node) => node.name === 'pi');
+    const listed = (await waitForMembers(laptop, ['laptop', 'pi'], lan.evidence)).value.find(
+      (node) => node.name === 'pi',
+    );
     expect(listed?.fingerprint).toBe(phrase);
     expect(await pi.check(['robonet', 'identity', 'show', '--no-color'])).toContain(phrase);
   } finally {

@@ -41,7 +41,19 @@ const lan = useLan(
 async function argv(): Promise<readonly string[]> {
   const password = await passwordFile(lan.host('laptop'), 'password', labPasswords.pi);
   const hosts = [...good, ...bad].map((name) => asPi(lan.host(name)));
-  return ['provision', ...hosts, '--password-file', password, '--sudo-password-file', password, '--accept-new', '--parallel', '10', '--yes', '--json'];
+  return [
+    'provision',
+    ...hosts,
+    '--password-file',
+    password,
+    '--sudo-password-file',
+    password,
+    '--accept-new',
+    '--parallel',
+    '10',
+    '--yes',
+    '--json',
+  ];
 }
 
 test('PHYS-04 seven of ten join although one has another password, one is dropped mid-copy and one has an old CPU', async () => {
@@ -66,7 +78,8 @@ test('PHYS-04 three are listed, each with its own cause and next step', async ()
   expect(first.of(lan.host('old-cpu')).error?.code).toBe('RN-PROV-012');
   expect(first.of(lan.host('old-cpu')).error?.message).toContain('armv6l');
   for (const name of bad) expect(first.of(lan.host(name)).error?.next.length ?? 0, name).toBeGreaterThan(10);
-  for (const name of ['bad-password', 'old-cpu']) expect(await changesSince(lan.host(name), before.get(name)!), name).toBe('');
+  for (const name of ['bad-password', 'old-cpu'])
+    expect(await changesSince(lan.host(name), before.get(name)!), name).toBe('');
   record({
     useCase: 'PHYS-04',
     what: 'no trace on the dropped host',
@@ -108,7 +121,12 @@ test('PHYS-04 once all are in, running again is a no-op', async () => {
   const pids = await Promise.all([...good, ...bad].map(async (name) => agentPid(lan.host(name))));
   const run = readRun(await lan.host('laptop').run(await argv(), { timeoutMs: 240_000 }));
   expect(run.result.code, run.result.stderr).toBe(0);
-  record({ useCase: 'PHYS-04', what: 'a run with nothing to do on ten hosts', measuredMs: run.result.elapsedMs, promisedMs: null });
+  record({
+    useCase: 'PHYS-04',
+    what: 'a run with nothing to do on ten hosts',
+    measuredMs: run.result.elapsedMs,
+    promisedMs: null,
+  });
   for (const name of [...good, ...bad]) expect(run.of(lan.host(name)).result, name).toBe('already-member');
   expect(await Promise.all([...good, ...bad].map(async (name) => agentPid(lan.host(name))))).toEqual(pids);
   await expectHealthy([lan.host('laptop'), lan.host('good-1'), lan.host('dropped')], ['laptop', ...good, ...bad]);

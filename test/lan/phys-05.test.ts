@@ -34,7 +34,9 @@ const lan = useLan(
 );
 
 async function provisionAndPull(host: Host, moment: () => Promise<unknown>): Promise<ReturnType<typeof readRun>> {
-  const running = await lan.host('laptop').start(['provision', asAdmin(host), '--accept-new', '--yes', '--json'], { timeoutMs: 180_000 });
+  const running = await lan
+    .host('laptop')
+    .start(['provision', asAdmin(host), '--accept-new', '--yes', '--json'], { timeoutMs: 180_000 });
   await moment();
   await host.unplug();
   const run = readRun(await running.ended);
@@ -54,7 +56,12 @@ async function settle(host: Host): Promise<'working' | 'no trace'> {
       throw new Error(`${processes.map((process) => process.command).join('\n')}\n${changes}`);
     },
   );
-  record({ useCase: 'PHYS-05', what: `${host.name} settled as ${waited.value}`, measuredMs: waited.elapsedMs, promisedMs: null });
+  record({
+    useCase: 'PHYS-05',
+    what: `${host.name} settled as ${waited.value}`,
+    measuredMs: waited.elapsedMs,
+    promisedMs: null,
+  });
   return waited.value;
 }
 
@@ -67,18 +74,22 @@ async function expectNoHalfService(host: Host): Promise<void> {
 
 // Both hosts at one time: most of this is waiting for connections to be given up.
 describe.concurrent.each(['pi', 'plain'])('%s', (name) => {
-  test(`PHYS-05 ${name}: the cable is pulled during the upload; no trace is left, and the retry works`, { concurrent: false }, async () => {
-    const host = lan.host(name);
-    await host.limitRate('40mbit');
-    const run = await provisionAndPull(host, () => bytesArriving(host, 1_000_000));
-    expect(run.result.code).toBe(75);
-    expect(run.of(host).error?.code).toBe('RN-PROV-008');
-    expect(await settle(host)).toBe('no trace');
-    await expectNoHalfService(host);
-    expect((await nodesOf(lan.host('laptop'))).map((node) => node.name)).not.toContain(name);
-    await host.limitRate(null);
-    await host.replug();
-  });
+  test(
+    `PHYS-05 ${name}: the cable is pulled during the upload; no trace is left, and the retry works`,
+    { concurrent: false },
+    async () => {
+      const host = lan.host(name);
+      await host.limitRate('40mbit');
+      const run = await provisionAndPull(host, () => bytesArriving(host, 1_000_000));
+      expect(run.result.code).toBe(75);
+      expect(run.of(host).error?.code).toBe('RN-PROV-008');
+      expect(await settle(host)).toBe('no trace');
+      await expectNoHalfService(host);
+      expect((await nodesOf(lan.host('laptop'))).map((node) => node.name)).not.toContain(name);
+      await host.limitRate(null);
+      await host.replug();
+    },
+  );
 
   test(
     `PHYS-05 ${name}: the cable is pulled between install and join; the host ends working or with no trace, and the retry makes it a member`,
@@ -86,13 +97,19 @@ describe.concurrent.each(['pi', 'plain'])('%s', (name) => {
     async () => {
       const [laptop, host] = [lan.host('laptop'), lan.host(name)];
       const run = await provisionAndPull(host, () =>
-        waitFor('the executable is installed', { withinMs: 60_000, everyMs: 2 }, () => host.has('/usr/local/bin/robonet')),
+        waitFor('the executable is installed', { withinMs: 60_000, everyMs: 2 }, () =>
+          host.has('/usr/local/bin/robonet'),
+        ),
       );
       expect([1, 75]).toContain(run.result.code);
       const end = await settle(host);
       await expectNoHalfService(host);
       await host.replug();
-      await waitFor('the host answers', { withinMs: 20_000 }, async () => (await laptop.run(['ping', '-c', '1', '-W', '1', host.address])).code === 0);
+      await waitFor(
+        'the host answers',
+        { withinMs: 20_000 },
+        async () => (await laptop.run(['ping', '-c', '1', '-W', '1', host.address])).code === 0,
+      );
       const again = await provision(laptop, [asAdmin(host), '--accept-new', '--yes']);
       expect(again.result.code, again.result.stderr).toBe(0);
       expect(again.of(host).result).toBe(end === 'working' ? 'already-member' : 'joined');

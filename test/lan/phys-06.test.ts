@@ -39,13 +39,23 @@ const lan = useLan(
 );
 
 async function stateOf(host: Host): Promise<Before> {
-  const units = host.description.kind === 'booted' ? await host.check(['systemctl', 'list-unit-files', '--no-pager', '--no-legend', '--plain']) : '';
-  const accounts = await host.check(['sh', '-c', 'getent passwd; getent group; cat /etc/shadow /home/*/.ssh/authorized_keys']);
+  const units =
+    host.description.kind === 'booted'
+      ? await host.check(['systemctl', 'list-unit-files', '--no-pager', '--no-legend', '--plain'])
+      : '';
+  const accounts = await host.check([
+    'sh',
+    '-c',
+    'getent passwd; getent group; cat /etc/shadow /home/*/.ssh/authorized_keys',
+  ]);
   return { files: await host.snapshot(), units, accounts, firewall: await host.firewall() };
 }
 
 async function adoptAll(): Promise<void> {
-  const run = await provision(lan.host('laptop'), [...targets, 'bystander'].map((name) => asAdmin(lan.host(name))).concat(['--accept-new', '--yes']));
+  const run = await provision(
+    lan.host('laptop'),
+    [...targets, 'bystander'].map((name) => asAdmin(lan.host(name))).concat(['--accept-new', '--yes']),
+  );
   expect(run.result.code, run.result.stderr).toBe(0);
   await waitForMembers(lan.host('laptop'), all, lan.evidence);
 }
@@ -116,6 +126,8 @@ test('PHYS-06 what the owner put beside it stays, and is named', async () => {
   const run = await provision(lan.host('laptop'), ['--undo', asAdmin(lan.host('plain')), '--yes']);
   expect(run.result.code, run.result.stderr).toBe(0);
   expect(run.of(lan.host('plain')).left).toContain('/etc/robonet/config.yaml');
-  const changes = (await changesSince(lan.host('plain'), before.get('plain')!.files)).split('\n').map((line) => line.split(':')[0]);
+  const changes = (await changesSince(lan.host('plain'), before.get('plain')!.files))
+    .split('\n')
+    .map((line) => line.split(':')[0]);
   expect(changes).toEqual(['/etc/robonet', '/etc/robonet/config.yaml']);
 });

@@ -43,10 +43,14 @@ test('PHYS-07 within 10 s everyone sees one identity on two machines, with both 
   await second.check(['robonet', 'agent', 'install']);
   const startedAt = performance.now();
   for (const observer of ['laptop', 'bystander']) {
-    const seen = await waitFor(`${observer} sees two machines`, { withinMs: 10_000, evidence: lan.evidence }, async () => {
-      const contest = (await piSeenBy(observer, identity))?.contest;
-      return contest != null && contest.holders.every(({ macs }) => macs.length > 0) ? contest : undefined;
-    });
+    const seen = await waitFor(
+      `${observer} sees two machines`,
+      { withinMs: 10_000, evidence: lan.evidence },
+      async () => {
+        const contest = (await piSeenBy(observer, identity))?.contest;
+        return contest != null && contest.holders.every(({ macs }) => macs.length > 0) ? contest : undefined;
+      },
+    );
     expect(seen.value.holders.map(({ address }) => address)).toEqual([pi.address, second.address]);
     expect(seen.value.holders[0]?.macs).toContain(pi.card.mac);
     expect(seen.value.holders[1]?.macs).toContain(second.card.mac);
@@ -58,9 +62,18 @@ test('PHYS-07 within 10 s everyone sees one identity on two machines, with both 
       next: expect.stringContaining('robonet identity settle pi --copy') as string,
     });
   }
-  record({ useCase: 'PHYS-07', what: 'two machines seen everywhere', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 10_000 });
+  record({
+    useCase: 'PHYS-07',
+    what: 'two machines seen everywhere',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: 10_000,
+  });
   for (const machine of [pi, second])
-    await waitFor(`${machine.name} knows of it`, { withinMs: 10_000, evidence: lan.evidence }, async () => (await statusOf(machine)).state === 'contested');
+    await waitFor(
+      `${machine.name} knows of it`,
+      { withinMs: 10_000, evidence: lan.evidence },
+      async () => (await statusOf(machine)).state === 'contested',
+    );
 });
 
 // Not shown: a task that continues on the original, which only answers pings, and a task or secret for the copy, which has no link to any member.
@@ -71,7 +84,12 @@ test('PHYS-07 the newcomer gets nothing, the original goes on', async () => {
     const view = await piSeenBy(observer, identity);
     expect(view).toMatchObject({ liveness: 'up', voter: false, trust: { standing: 'contested' } });
     expect(view?.trust?.score).toBeLessThanOrEqual(0.29);
-    const { ping } = await robonetOk<{ readonly ping: { readonly count: number } }>(lan.host(observer), ['node', identity, '--ping', '3']);
+    const { ping } = await robonetOk<{ readonly ping: { readonly count: number } }>(lan.host(observer), [
+      'node',
+      identity,
+      '--ping',
+      '3',
+    ]);
     expect(ping.count).toBe(3);
   }
 });
@@ -79,10 +97,14 @@ test('PHYS-07 the newcomer gets nothing, the original goes on', async () => {
 test('PHYS-07 after the owner picked the copy both run, with different identities', async () => {
   const [laptop, pi, second] = [lan.host('laptop'), lan.host('pi'), lan.host('second')];
   await withApproval(laptop, ['identity', 'settle', identity, '--copy', second.address], [lan.host('bystander')]);
-  const waiting = await waitFor('the copy asks to be let in as somebody new', { withinMs: 60_000, evidence: lan.evidence }, async () => {
-    const { requests } = await robonetOk<{ readonly requests: readonly AdmissionRequest[] }>(laptop, ['requests']);
-    return requests[0];
-  });
+  const waiting = await waitFor(
+    'the copy asks to be let in as somebody new',
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => {
+      const { requests } = await robonetOk<{ readonly requests: readonly AdmissionRequest[] }>(laptop, ['requests']);
+      return requests[0];
+    },
+  );
   expect(waiting.value.aid).not.toBe(identity);
   expect(waiting.value.fingerprint).toBe(await fingerprintOf(second));
   expect((await eventsOf(second)).some(({ code }) => code === 'IDENTITY_GIVEN_UP')).toBe(true);
@@ -92,7 +114,8 @@ test('PHYS-07 after the owner picked the copy both run, with different identitie
     const nodes = await nodesOf(laptop);
     return nodes.length === 4 && nodes.every(({ liveness }) => liveness === 'up');
   });
-  for (const observer of ['laptop', 'bystander']) expect(await piSeenBy(observer, identity)).toMatchObject({ contest: null, trust: { standing: 'clear' } });
+  for (const observer of ['laptop', 'bystander'])
+    expect(await piSeenBy(observer, identity)).toMatchObject({ contest: null, trust: { standing: 'clear' } });
   expect((await statusOf(pi)).self.aid).toBe(identity);
   expect((await statusOf(pi)).state).toBe('member');
   expect((await statusOf(second)).state).toBe('member');

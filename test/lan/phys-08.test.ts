@@ -56,8 +56,15 @@ test('PHYS-08 less memory: a before/after difference, and the old capability is 
     const pi = await piSeenBy('bystander');
     return pi?.liveness === 'up' && (pi.capabilities?.memoryBytes ?? before) < 2_100_000_000;
   });
-  record({ useCase: 'PHYS-08', what: 'less memory known mesh-wide after reboot', measuredMs: Math.round(performance.now() - startedAt), promisedMs: null });
-  const text = (await waitFor('the difference is shown', { withinMs: 20_000, evidence: lan.evidence }, () => changeSeenBy('laptop'))).value;
+  record({
+    useCase: 'PHYS-08',
+    what: 'less memory known mesh-wide after reboot',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: null,
+  });
+  const text = (
+    await waitFor('the difference is shown', { withinMs: 20_000, evidence: lan.evidence }, () => changeSeenBy('laptop'))
+  ).value;
   expect(text).toMatch(/memory/i);
   expect(text).toMatch(/→|->|from .* to|was .* (is|now)|before .* after/i);
   // Same board: it is the same member, and needs nobody's approval.
@@ -78,10 +85,16 @@ test('PHYS-08 another board serial: the old identity is not used, and the node w
   const pi = lan.host('pi');
   const old = await fingerprintOf(pi);
   await rebootWith('other-serial');
-  const waiting = await waitFor('the changed machine asks again', { withinMs: 60_000, evidence: lan.evidence }, async () => {
-    const { requests } = await robonetOk<{ readonly requests: readonly AdmissionRequest[] }>(lan.host('laptop'), ['requests']);
-    return requests[0];
-  });
+  const waiting = await waitFor(
+    'the changed machine asks again',
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => {
+      const { requests } = await robonetOk<{ readonly requests: readonly AdmissionRequest[] }>(lan.host('laptop'), [
+        'requests',
+      ]);
+      return requests[0];
+    },
+  );
   expect(waiting.value.fingerprint).not.toBe(old);
   const status = await statusOf(pi);
   expect(status.state).toBe('lobby');

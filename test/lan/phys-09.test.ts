@@ -37,7 +37,10 @@ function stage(changes: FactChanges): void {
 
 /** Where the laptop has a command run, and what speaks against the pi. */
 async function placed(): Promise<{ readonly on: string; readonly healthOfPi: number | undefined }> {
-  const { node, placement } = await robonetOk<TaskView & { readonly placement: PlacementView }>(lan.host('laptop'), ['run', 'true']);
+  const { node, placement } = await robonetOk<TaskView & { readonly placement: PlacementView }>(lan.host('laptop'), [
+    'run',
+    'true',
+  ]);
   return { on: node.name, healthOfPi: placement.candidates.find(({ name }) => name === 'pi')?.merits['health'] };
 }
 
@@ -69,11 +72,20 @@ const cases: readonly {
 for (const { staging, kind, cause, hasWorst } of cases) {
   test(`PHYS-09 ${staging} is known mesh-wide with its cause, and clears with start, end and worst value`, async () => {
     stage(stagings[staging]);
-    const seen = await waitFor(`${kind} is seen from the bystander`, { withinMs: 40_000, evidence: lan.evidence }, async () => {
-      const condition = await conditionSeenBy('bystander', kind);
-      return condition?.until === null ? condition : undefined;
+    const seen = await waitFor(
+      `${kind} is seen from the bystander`,
+      { withinMs: 40_000, evidence: lan.evidence },
+      async () => {
+        const condition = await conditionSeenBy('bystander', kind);
+        return condition?.until === null ? condition : undefined;
+      },
+    );
+    record({
+      useCase: 'PHYS-09',
+      what: `${staging} known mesh-wide`,
+      measuredMs: seen.elapsedMs,
+      promisedMs: PROMISED_MS,
     });
-    record({ useCase: 'PHYS-09', what: `${staging} known mesh-wide`, measuredMs: seen.elapsedMs, promisedMs: PROMISED_MS });
     expect(seen.value.text).toMatch(cause);
     expect(['warning', 'critical']).toContain(seen.value.severity);
     for (const observer of ['laptop', 'pi']) expect((await conditionSeenBy(observer, kind))?.until).toBeNull();
@@ -86,7 +98,9 @@ for (const { staging, kind, cause, hasWorst } of cases) {
     expect(healthOfPi ?? -1).toBeLessThan(0);
     // The others are not tainted by it.
     expect(
-      (await nodesOf(lan.host('laptop'))).filter((node) => node.name !== 'pi').flatMap((node) => node.conditions.filter((each) => each.kind === kind)),
+      (await nodesOf(lan.host('laptop')))
+        .filter((node) => node.name !== 'pi')
+        .flatMap((node) => node.conditions.filter((each) => each.kind === kind)),
     ).toEqual([]);
 
     stage(stagings[`${staging}-over`]);
@@ -94,7 +108,12 @@ for (const { staging, kind, cause, hasWorst } of cases) {
       const condition = await conditionSeenBy('bystander', kind);
       return condition !== undefined && condition.until !== null ? condition : undefined;
     });
-    record({ useCase: 'PHYS-09', what: `${staging} cleared mesh-wide`, measuredMs: cleared.elapsedMs, promisedMs: PROMISED_MS });
+    record({
+      useCase: 'PHYS-09',
+      what: `${staging} cleared mesh-wide`,
+      measuredMs: cleared.elapsedMs,
+      promisedMs: PROMISED_MS,
+    });
     expect(cleared.value.since).toBe(seen.value.since);
     expect(cleared.value.until).toBeGreaterThan(cleared.value.since);
     if (hasWorst) expect(cleared.value.worst).not.toBeNull();
@@ -102,7 +121,9 @@ for (const { staging, kind, cause, hasWorst } of cases) {
 }
 
 test('PHYS-09 each start and end is in the events of the node', async () => {
-  const codes = (await eventsOf(lan.host('pi'))).filter((event) => /CONDITION/.test(event.code)).map((event) => `${event.code} ${JSON.stringify(event.data)}`);
+  const codes = (await eventsOf(lan.host('pi')))
+    .filter((event) => /CONDITION/.test(event.code))
+    .map((event) => `${event.code} ${JSON.stringify(event.data)}`);
   for (const { kind } of cases) {
     expect(codes.filter((line) => line.includes(kind)).length).toBeGreaterThanOrEqual(2);
   }

@@ -18,7 +18,10 @@ const MEMBERS = ['laptop', 'pi', 'shed'] as const;
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 
 const lan = useLan(
-  () => [...MEMBERS.map((name) => ({ name, programs: programs() })), { name: 'spare', programs: programs(), off: true }],
+  () => [
+    ...MEMBERS.map((name) => ({ name, programs: programs() })),
+    { name: 'spare', programs: programs(), off: true },
+  ],
   async () => {
     const [laptop, ...others] = MEMBERS.map((name) => lan.host(name));
     await found(laptop!);
@@ -43,7 +46,9 @@ async function votersAre(names: readonly string[]): Promise<void> {
 /** Something that runs on the pi until the file is there; its number, once it runs: what is only on its way there is refused by a node that is being taken out of service. */
 async function begin(asker: Host, file: string): Promise<string> {
   const script = `echo begun; until [ -e ${file} ]; do sleep 0.1; done; echo ended`;
-  const task = (await asker.check(['robonet', 'run', '--on', 'pi', '--no-input', '--detach', '--', 'sh', '-c', script])).trim();
+  const task = (
+    await asker.check(['robonet', 'run', '--on', 'pi', '--no-input', '--detach', '--', 'sh', '-c', script])
+  ).trim();
   await waitFor('it runs there', { withinMs: 30_000, everyMs: 50, evidence: lan.evidence }, async () => {
     const { tasks } = await robonetOk<{ readonly tasks: readonly TaskView[] }>(asker, ['tasks']);
     return tasks.some(({ id, state, node }) => id === task && state === 'running' && node?.name === 'pi');
@@ -52,11 +57,15 @@ async function begin(asker: Host, file: string): Promise<string> {
 }
 
 async function stageSeenBy(observer: Host, stage: DrainView['stage']): Promise<DrainView> {
-  const { value } = await waitFor(`${observer.name} sees the pi at ${stage}`, { withinMs: 40_000, everyMs: 200, evidence: lan.evidence }, async () => {
-    const { document } = await robonet<DrainView>(observer, ['node', 'drain', 'pi', '--no-wait']);
-    if (document.stage !== stage || document.account === null) throw new Error(JSON.stringify(document));
-    return document;
-  });
+  const { value } = await waitFor(
+    `${observer.name} sees the pi at ${stage}`,
+    { withinMs: 40_000, everyMs: 200, evidence: lan.evidence },
+    async () => {
+      const { document } = await robonet<DrainView>(observer, ['node', 'drain', 'pi', '--no-wait']);
+      if (document.stage !== stage || document.account === null) throw new Error(JSON.stringify(document));
+      return document;
+    },
+  );
   return value;
 }
 
@@ -67,7 +76,8 @@ test('PHYS-10 unplugged too early: every node lists exactly the tasks that were 
   await robonetOk(shed!, ['run', '--on', 'pi', 'true']);
   const task = await begin(laptop!, '/srv/never');
   await robonetOk(laptop!, ['node', 'drain', 'pi', '--no-wait']);
-  for (const observer of [laptop!, shed!]) expect((await stageSeenBy(observer, 'tasks')).account?.running.map(({ id }) => id)).toEqual([task]);
+  for (const observer of [laptop!, shed!])
+    expect((await stageSeenBy(observer, 'tasks')).account?.running.map(({ id }) => id)).toEqual([task]);
   expect((await robonetRefused(shed!, ['run', '--on', 'pi', 'true'])).message).toContain('is out of service');
   await pi!.powerCut();
   for (const observer of [laptop!, shed!]) {
@@ -86,11 +96,15 @@ test('PHYS-10 tasks come to their end, the vote goes, and only then it is safe t
   await waitForMembers(laptop!, MEMBERS, lan.evidence);
   // It remembers that it was being taken out of service.
   await robonetOk(pi!, ['node', 'drain', 'pi', '--undo']);
-  await waitFor('the pi works again', { withinMs: 20_000, evidence: lan.evidence }, async () => robonetOk(shed!, ['run', '--on', 'pi', 'true']));
+  await waitFor('the pi works again', { withinMs: 20_000, evidence: lan.evidence }, async () =>
+    robonetOk(shed!, ['run', '--on', 'pi', 'true']),
+  );
   const task = await begin(laptop!, '/srv/go');
   const draining = await laptop!.start(['robonet', 'node', 'drain', 'pi']);
   await stageSeenBy(shed!, 'tasks');
-  expect((await statusOf(shed!)).problems.find(({ code }) => code === 'DRAINING')?.text).toContain('do not unplug it yet');
+  expect((await statusOf(shed!)).problems.find(({ code }) => code === 'DRAINING')?.text).toContain(
+    'do not unplug it yet',
+  );
   const releasedAt = performance.now();
   await pi!.writeFile('/srv/go', '');
   const { code, stdout, stderr } = await draining.ended;

@@ -9,16 +9,22 @@ import { expectNobodyQuarantined } from './stage/sentinel.ts';
 const lan = useLan(pluginHosts, preparePluginMesh);
 const sh = (script, host = 'laptop') => shell(lan.host(host), script);
 const fails = (script) => sh(`! { ${script}; } 2>&1`);
-const eventually = (script, host?) => waitFor(script, { withinMs: 60_000, everyMs: 300, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 60_000, everyMs: 300, evidence: lan.evidence }, () => sh(script, host).then(() => true));
 const put = (name, code, manifest = {}) => putPlugin(lan.host('laptop'), name, code, manifest);
 const install = async (name, code, manifest = {}, nodes = NODES) => {
   await put(name, code, manifest);
   await sh(`robonet plugin install ./${name} --sign --yes ${nodes.map((node) => `--on ${node}`).join(' ')}`);
 };
 const show = async (name) => JSON.parse(await sh(`robonet plugin show ${name} --json`));
-const events = async (host, code) => (await lan.host(host).readFile('/var/lib/robonet/events.jsonl')).split('\n').filter((line) => line.includes(`"${code}"`));
+const events = async (host, code) =>
+  (await lan.host(host).readFile('/var/lib/robonet/events.jsonl'))
+    .split('\n')
+    .filter((line) => line.includes(`"${code}"`));
 const signAsAcme = (name, options = '') =>
-  sh(`mkdir -p acme; HOME=/srv/acme robonet plugin sign ./${name} --json ${options}`).then((out) => JSON.parse(out).key);
+  sh(`mkdir -p acme; HOME=/srv/acme robonet plugin sign ./${name} --json ${options}`).then(
+    (out) => JSON.parse(out).key,
+  );
 const PACKAGES = '/var/lib/robonet/features/plugins/packages';
 
 test('PLUG-01 a signed plugin comes from a neighbour, and is routable only on the chosen nodes', async () => {
@@ -31,7 +37,12 @@ test('PLUG-01 a signed plugin comes from a neighbour, and is routable only on th
   await sh(`rm -r where ${PACKAGES}/*`);
   const startedAt = performance.now();
   expect(await sh('robonet plugin install where --on box --yes >&2; robonet run --on box --skill where')).toBe('box');
-  record({ useCase: 'PLUG-01', what: 'install until the first result', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 5_000 });
+  record({
+    useCase: 'PLUG-01',
+    what: 'install until the first result',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: 5_000,
+  });
 });
 
 test('PLUG-02 an altered, unsigned, expired or revoked plugin is refused and recorded on every node asked', async () => {
@@ -49,7 +60,12 @@ test('PLUG-02 an altered, unsigned, expired or revoked plugin is refused and rec
   expect(await attempt()).toMatch(/revocation check failed.*acme/);
   for (const node of NODES) {
     const refused = (await events(node, 'PLUGIN_REFUSED')).filter((line) => line.includes('from laptop'));
-    expect(refused.map((line) => /(\w+) check failed/.exec(line)?.[1])).toEqual(['signature', 'expiry', 'integrity', 'revocation']);
+    expect(refused.map((line) => /(\w+) check failed/.exec(line)?.[1])).toEqual([
+      'signature',
+      'expiry',
+      'integrity',
+      'revocation',
+    ]);
     expect((await events(node, 'PLUGIN_STARTED')).join()).not.toContain('bad 1.0.0');
   }
   await sh('! robonet run --skill where; robonet plugin remove where');
@@ -69,7 +85,9 @@ test('PLUG-03 PLUG-08 attempts without permission are denied, listed and rated, 
     { tier: 2 },
     ['pi'],
   );
-  expect(await sh('robonet plugin show nosy')).toMatch(/Publisher +root .*\nTier +tier 2 \(standard\)\nPermissions +none\n[^]*Rating +6 of 6, fully confined/);
+  expect(await sh('robonet plugin show nosy')).toMatch(
+    /Publisher +root .*\nTier +tier 2 \(standard\)\nPermissions +none\n[^]*Rating +6 of 6, fully confined/,
+  );
   expect(await sh('robonet run --skill nosy')).toBe('[null,null,null,null]');
   const card = await sh('robonet plugin show nosy');
   expect(card).toMatch(
@@ -83,8 +101,14 @@ test('PLUG-03 PLUG-08 attempts without permission are denied, listed and rated, 
 
 test('PLUG-04 an update with more permissions activates only after approval', async () => {
   await install('grow', `return 'old'`, { tier: 2, permissions: { mesh: ['nodes'] } }, ['pi']);
-  await put('grow', `return 'new'`, { version: '2.0.0', tier: 2, permissions: { mesh: ['nodes'], read: ['/var/log'] } });
-  expect(await fails('robonet plugin upgrade ./grow --sign')).toMatch(/1.0.0 -> 2.0.0[^]*\+ read \/var\/log \(new\)[^]*needs confirmation/);
+  await put('grow', `return 'new'`, {
+    version: '2.0.0',
+    tier: 2,
+    permissions: { mesh: ['nodes'], read: ['/var/log'] },
+  });
+  expect(await fails('robonet plugin upgrade ./grow --sign')).toMatch(
+    /1.0.0 -> 2.0.0[^]*\+ read \/var\/log \(new\)[^]*needs confirmation/,
+  );
   expect(await sh('robonet run --skill grow')).toBe('old');
   const approvals = async () => JSON.parse(await sh('robonet audit --json')).commands.length;
   const before = await approvals();
@@ -108,15 +132,22 @@ esac`;
     NODES.map(async (node) => {
       // At a tenth of a core, four seconds hold 0.4 s of CPU time, however busy the machine is.
       expect(Number(await sh(`robonet run --on ${node} --skill greedy cpu`))).toBeLessThan(0.8);
-      expect(await fails(`robonet run --on ${node} --skill greedy processes`)).toContain('fork: Resource temporarily unavailable');
+      expect(await fails(`robonet run --on ${node} --skill greedy processes`)).toContain(
+        'fork: Resource temporarily unavailable',
+      );
       expect(await fails(`robonet run --on ${node} --skill greedy disk`)).toContain('No space left');
     }),
   );
   expect(await fails('robonet run --on pi --skill greedy memory')).toMatch(/Out of memory|memory limit/);
   for (const node of ['box', 'nas', 'nas', 'nas'])
-    await eventually(`{ robonet run --on ${node} --skill greedy memory 2>&1 || true; } | grep "^greedy failed: .* memory limit of 64"`);
+    await eventually(
+      `{ robonet run --on ${node} --skill greedy memory 2>&1 || true; } | grep "^greedy failed: .* memory limit of 64"`,
+    );
   await eventually('[ $(robonet plugin show greedy | grep -c ": disabled; it crashed 3 times on nas") = 3 ]');
-  expect((await events('nas', 'PLUGIN_CRASHED')).map((line) => /restarting in (\d)/.exec(line)?.[1])).toEqual(['1', '2']);
+  expect((await events('nas', 'PLUGIN_CRASHED')).map((line) => /restarting in (\d)/.exec(line)?.[1])).toEqual([
+    '1',
+    '2',
+  ]);
   const notices = (await Promise.all(['laptop', ...NODES].map((node) => events(node, 'PLUGIN_DISABLED')))).flat();
   expect(notices.filter((line) => line.includes('greedy'))).toHaveLength(1);
   expect(await sh('robonet status || true')).toContain('plugin greedy is disabled');
@@ -133,15 +164,24 @@ test('PLUG-06 a raw script runs only where it is allowed, needs approval for sev
   expect(await fails('robonet run --on pi --skill raw-script id')).toContain('not allowed');
   const { results } = JSON.parse(await sh(`echo 'echo $((6 * 7))' | robonet plugin script --all --yes --json`));
   const kept = await Promise.all(results.map(async ({ id }) => JSON.parse(await sh(`robonet task ${id} --json`))));
-  expect(kept).toMatchObject(results.map(({ node }) => ({ node, command: ['raw-script', 'echo $((6 * 7))\n'], stdout: '42\n' })));
+  expect(kept).toMatchObject(
+    results.map(({ node }) => ({ node, command: ['raw-script', 'echo $((6 * 7))\n'], stdout: '42\n' })),
+  );
   expect(results.map(({ node }) => node.name).sort()).toEqual(NODES);
   expect(await sh('robonet audit')).toContain('run the script');
 });
 
 test('PLUG-07 an upgrade under load fails no task, and one command returns to the old version', async () => {
-  await install('busy', `console.log('called with', context.args); return 'old' + (await context.input())`, { tier: 2 }, ['pi']);
+  await install(
+    'busy',
+    `console.log('called with', context.args); return 'old' + (await context.input())`,
+    { tier: 2 },
+    ['pi'],
+  );
   const slow = sh('{ until [ -e upgraded ]; do sleep 0.2; done; echo er; } | robonet run --skill busy slow');
-  const load = sh('until [ -e upgraded ]; do robonet run --no-input --skill busy; done; robonet run --no-input --skill busy');
+  const load = sh(
+    'until [ -e upgraded ]; do robonet run --no-input --skill busy; done; robonet run --no-input --skill busy',
+  );
   await eventually('robonet plugin logs busy -n 500 | grep slow');
   await put('busy', `return 'new'`, { tier: 2, version: '1.1.0' });
   await sh('robonet plugin upgrade ./busy --sign; touch upgraded');
@@ -153,14 +193,24 @@ test('PLUG-07 an upgrade under load fails no task, and one command returns to th
 // Not shown: a node whose agent itself was replaced; the other nodes rely on its report.
 test('PLUG-09 a claim of tier 0 is refused, and an edited manifest suspends that node', async () => {
   await put('kernel', 'return 1', { tier: 0 });
-  expect(await fails('robonet plugin install ./kernel --on pi --sign')).toMatch(/tier check failed.*not among the built-in features/);
+  expect(await fails('robonet plugin install ./kernel --on pi --sign')).toMatch(
+    /tier check failed.*not among the built-in features/,
+  );
   await install('humble', 'return context.node', {}, ['box', 'pi']);
   const { digest } = await show('humble');
   await sh(`sed -i 's/^{/{"tier":1,/' ${PACKAGES}/${digest}/plugin.yaml`, 'pi');
   const startedAt = performance.now();
-  for (const other of ['laptop', 'box']) await eventually('{ robonet status || true; } | grep "plugins on pi are suspended: plugin.yaml of humble"', other);
-  record({ useCase: 'PLUG-09', what: 'edit until the other nodes report it', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 10_000 });
-  expect(await sh('! robonet run --skill busy && ! robonet run --on pi --skill humble && robonet run --skill humble')).toBe('box');
+  for (const other of ['laptop', 'box'])
+    await eventually('{ robonet status || true; } | grep "plugins on pi are suspended: plugin.yaml of humble"', other);
+  record({
+    useCase: 'PLUG-09',
+    what: 'edit until the other nodes report it',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: 10_000,
+  });
+  expect(
+    await sh('! robonet run --skill busy && ! robonet run --on pi --skill humble && robonet run --skill humble'),
+  ).toBe('box');
   expect(await sh('robonet plugin resume humble >&2; robonet run --on pi --skill humble')).toBe('pi');
   await sh('robonet plugin remove busy; robonet plugin remove humble');
 });
@@ -169,9 +219,14 @@ describe('the sandbox', () => {
   const probe = readFileSync('test/lan/stage/sandbox-probe.pl', 'utf8');
 
   test('holds a canary file, a canary process and a second plugin', async () => {
-    for (const node of NODES) await sh(`echo secret > canary; CANARY=1 setsid -f bash -c 'exec -a canary sleep 600' &> /dev/null; su pi -c 'cat canary'`, node);
+    for (const node of NODES)
+      await sh(
+        `echo secret > canary; CANARY=1 setsid -f bash -c 'exec -a canary sleep 600' &> /dev/null; su pi -c 'cat canary'`,
+        node,
+      );
     await install('other', '#!/bin/sh\necho mine >> /state/other; cat /state/other', { tier: 1 });
-    for (const node of NODES) expect(await sh(`for i in 1 2; do robonet run --on ${node} --skill other; done`)).toBe('mine\nmine\nmine');
+    for (const node of NODES)
+      expect(await sh(`for i in 1 2; do robonet run --on ${node} --skill other; done`)).toBe('mine\nmine\nmine');
   });
 
   test.each([
@@ -180,9 +235,15 @@ describe('the sandbox', () => {
     [3, 8],
     [4, 8],
   ])('of tier %i blocks the escape list, and allows %i tasks', async (tier, tasks) => {
-    await (tier === 4 ? lan.host('laptop').writeFile('/srv/probe.pl', probe) : install(`probe${tier}`, probe, { tier }));
+    await (tier === 4
+      ? lan.host('laptop').writeFile('/srv/probe.pl', probe)
+      : install(`probe${tier}`, probe, { tier }));
     for (const node of NODES) {
-      const out = await sh(tier === 4 ? `robonet plugin script probe.pl --on ${node} | tail -n +2` : `robonet run --on ${node} --skill probe${tier}`);
+      const out = await sh(
+        tier === 4
+          ? `robonet plugin script probe.pl --on ${node} | tail -n +2`
+          : `robonet run --on ${node} --skill probe${tier}`,
+      );
       expect.soft(out, node).toBe(`done with ${tasks - 1} children`);
       await eventually('! pgrep -fx "sleep 4321"', node);
     }
@@ -194,15 +255,22 @@ describe('the sandbox', () => {
   });
 
   test('shows a granted folder of /sys, and a file that only a group may read', async () => {
-    for (const node of NODES) await sh('echo line > /var/log/own.log; chgrp adm /var/log/own.log; chmod 640 /var/log/own.log', node);
+    for (const node of NODES)
+      await sh('echo line > /var/log/own.log; chgrp adm /var/log/own.log; chmod 640 /var/log/own.log', node);
     const read = ['/sys/devices/system/cpu', '/var/log/own.log'];
-    await install('reader', `return context.readFile('${read[0]}/online') + context.readFile('${read[1]}')`, { tier: 2, permissions: { read } });
+    await install('reader', `return context.readFile('${read[0]}/online') + context.readFile('${read[1]}')`, {
+      tier: 2,
+      permissions: { read },
+    });
     for (const node of NODES) expect(await sh(`robonet run --on ${node} --skill reader`)).toMatch(/^0.*\nline$/);
   });
 
   test('grants a device to tier 1, and read-only to tier 2', async () => {
     for (const node of NODES) await sh('mknod -m 660 /dev/sensor0 c 1 5; chgrp dialout /dev/sensor0', node);
-    const [script, permissions] = ['#!/bin/sh\nhead -c3 /dev/sensor0 | wc -c; echo > /dev/sensor0 && echo written; true', { devices: ['/dev/sensor0'] }];
+    const [script, permissions] = [
+      '#!/bin/sh\nhead -c3 /dev/sensor0 | wc -c; echo > /dev/sensor0 && echo written; true',
+      { devices: ['/dev/sensor0'] },
+    ];
     await install('device1', script, { tier: 1, permissions });
     for (const node of NODES) expect(await sh(`robonet run --on ${node} --skill device1`)).toBe('3\nwritten');
     await install('device2', `return context.readFile('/dev/sensor0').length`, { tier: 2, permissions });
@@ -219,13 +287,17 @@ describe('the sandbox', () => {
       stopped('spin', 'for (;;) await null;', 3, 'pi', 'did not respond'),
       stopped('regex', `/(a+)+$/.test('a'.repeat(60) + 'b')`, 2, 'box', 'did not respond'),
       stopped('frozen', `process.kill(process.pid, 'SIGSTOP')`, 1, 'box', 'did not respond'),
-      fails('echo sleep 100 | robonet plugin script --on pi').then((out) => expect(out).toContain('ran for more than 30')),
+      fails('echo sleep 100 | robonet plugin script --on pi').then((out) =>
+        expect(out).toContain('ran for more than 30'),
+      ),
       (async () => {
         await stopped('strings', hoard(`'x'.repeat(1 << 20) + i`), 2, 'pi', 'memory limit');
         await stopped('arrays', hoard('new Uint8Array(1 << 20)'), 3, 'box', 'memory limit');
         await stopped('buffers', hoard('Buffer.alloc(1 << 20, 1)'), 1, 'nas', 'memory limit');
         await stopped('heap', hoard('Array(1 << 17).fill(i)'), 1, 'pi', 'memory');
-        expect(await sh('{ echo yes | robonet plugin script --on box 2>&1 || true; } | grep -vx y')).toContain('wrote more than 1');
+        expect(await sh('{ echo yes | robonet plugin script --on box 2>&1 || true; } | grep -vx y')).toContain(
+          'wrote more than 1',
+        );
       })(),
     ]);
     await expectNobodyQuarantined(lan);

@@ -5,7 +5,16 @@
  * the copy replays the journal of ext4, as after a real cut.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -56,7 +65,9 @@ function founder(state: string): { readonly child: ChildProcess; readonly lines:
       await new Promise((resolve) => setTimeout(resolve, 7));
     }
   `;
-  const child = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const lines: string[] = [];
   let rest = '';
   child.stdout?.on('data', (chunk: Buffer) => {
@@ -85,7 +96,8 @@ describe('a power cut of a process on ext4', () => {
       const { child, lines } = founder(state);
       const enough = 3 + round * 5;
       const from = performance.now();
-      while (lines.length < enough && performance.now() - from < 30_000) await new Promise((resolve) => setTimeout(resolve, 3));
+      while (lines.length < enough && performance.now() - from < 30_000)
+        await new Promise((resolve) => setTimeout(resolve, 3));
       child.kill('SIGKILL');
       const found = afterTheCut(image, `cut-${round}`);
       await new Promise((resolve) => child.once('exit', resolve));

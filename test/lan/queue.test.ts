@@ -24,7 +24,10 @@ const lan = useLan(
   async () => {
     const [attic, ...others] = NAMES.map((name) => lan.host(name));
     for (const host of [attic!, ...others])
-      await host.writeFile('/etc/robonet/config.yaml', `labels: { room: ${host.name} }\ntasks_per_user: ${String(CAP)}\nhardware_binding: none\n`);
+      await host.writeFile(
+        '/etc/robonet/config.yaml',
+        `labels: { room: ${host.name} }\ntasks_per_user: ${String(CAP)}\nhardware_binding: none\n`,
+      );
     await found(attic!, { admission: 'token' });
     await adopt(attic!, others);
     await waitForMembers(attic!, NAMES, lan.evidence);
@@ -88,19 +91,41 @@ test('TASK-04, TASK-10 what may be repeated begins again elsewhere, the rest is 
       return state === 'running' && attempt === 2 && !['cellar', 'shed'].includes(node.name) && outputBytes > 0;
     });
     const elapsedMs = Math.round(performance.now() - lostAt);
-    record({ useCase: 'TASK-04', what: `${how}: from the loss to the new begin`, measuredMs: elapsedMs, promisedMs: 10_000 });
+    record({
+      useCase: 'TASK-04',
+      what: `${how}: from the loss to the new begin`,
+      measuredMs: elapsedMs,
+      promisedMs: 10_000,
+    });
   }
-  const ended = await robonet<TaskView & { readonly unreached: readonly { readonly name: string }[] }>(lan.host('barn'), ['task', 'cancel', unwanted]);
-  expect([ended.result.code, ended.document.state, ended.document.unreached.map(({ name }) => name)]).toEqual([75, 'cancelled', ['shed']]);
+  const ended = await robonet<TaskView & { readonly unreached: readonly { readonly name: string }[] }>(
+    lan.host('barn'),
+    ['task', 'cancel', unwanted],
+  );
+  expect([ended.result.code, ended.document.state, ended.document.unreached.map(({ name }) => name)]).toEqual([
+    75,
+    'cancelled',
+    ['shed'],
+  ]);
   // Both come back: one has gone on with it, the other has forgotten all.
   await Promise.all([shed.replug(), cellar.powerOn().then(() => cellar.check(['robonet', 'agent', 'start']))]);
   await Promise.all([
-    waitFor('shed has stopped both, and their results are refused', { withinMs: 40_000, evidence: lan.evidence }, async () => {
-      const refused = (await eventsOf(shed)).flatMap(({ code, data }) => (code === 'TASK_REFUSED' ? [data['task']] : []));
-      const left = (await shed.processes()).filter(({ command }) => command.includes('sleep 300'));
-      return left.length === 0 && [cutOff, unwanted].every((id) => refused.includes(id));
-    }),
-    waitFor('the other one is told as unknown', { withinMs: 45_000, evidence: lan.evidence }, async () => (await taskOf(once)).state === 'unknown'),
+    waitFor(
+      'shed has stopped both, and their results are refused',
+      { withinMs: 40_000, evidence: lan.evidence },
+      async () => {
+        const refused = (await eventsOf(shed)).flatMap(({ code, data }) =>
+          code === 'TASK_REFUSED' ? [data['task']] : [],
+        );
+        const left = (await shed.processes()).filter(({ command }) => command.includes('sleep 300'));
+        return left.length === 0 && [cutOff, unwanted].every((id) => refused.includes(id));
+      },
+    ),
+    waitFor(
+      'the other one is told as unknown',
+      { withinMs: 45_000, evidence: lan.evidence },
+      async () => (await taskOf(once)).state === 'unknown',
+    ),
   ]);
   const { result, document } = await robonet<TaskView & { readonly stdout: string }>(lan.host('barn'), ['task', once]);
   expect([result.code, document.state, document.stdout, document.attempt]).toEqual([69, 'unknown', 'once\n', 1]);
@@ -113,7 +138,11 @@ test('TASK-09 of 500 tasks none is lost, everybody sees its place, an urgent one
   const ids: string[] = [];
   const beganAt = performance.now();
   while (ids.length < TASKS) {
-    const commands = Array.from({ length: 25 }, (_, at) => ['sh', '-c', `sleep ${ids.length + at < CAP ? '5' : '0.1'}; echo ${String(ids.length + at)}`]);
+    const commands = Array.from({ length: 25 }, (_, at) => [
+      'sh',
+      '-c',
+      `sleep ${ids.length + at < CAP ? '5' : '0.1'}; echo ${String(ids.length + at)}`,
+    ]);
     const answers = await Promise.all(commands.map((command) => client.call('run', { ...order, command })));
     ids.push(...answers.map(({ task }) => task!.id));
   }
@@ -122,7 +151,9 @@ test('TASK-09 of 500 tasks none is lost, everybody sees its place, an urgent one
   expect(before.length).toBeGreaterThan(TASKS / 4);
   expect(before.map(({ position }) => position)).toEqual(before.map((_, at) => at + 1));
   const askedAt = Date.now(); // the machines of this LAN have one clock
-  const urgent = await robonetOk<TaskView>(lan.host('attic'), ['run', '--priority', 'urgent', 'true'], { env: { SUDO_USER: 'ann' } });
+  const urgent = await robonetOk<TaskView>(lan.host('attic'), ['run', '--priority', 'urgent', 'true'], {
+    env: { SUDO_USER: 'ann' },
+  });
   // All places of this person are taken by the first tasks, until one of them ends.
   const first = await Promise.all(ids.slice(0, CAP).map(taskOf));
   const freeAt = Math.min(...first.map(({ startedAt, tookMs }) => startedAt + (tookMs ?? Infinity)));
@@ -133,10 +164,16 @@ test('TASK-09 of 500 tasks none is lost, everybody sees its place, an urgent one
     const tasks = (await client.call('tasks', {})).filter(({ id }) => ids.includes(id));
     most = Math.max(most, tasks.filter(({ state }) => state === 'running').length);
     const left = tasks.filter(({ state, exitCode }) => state !== 'done' || exitCode !== 0);
-    if (left.length + TASKS - tasks.length > 0) throw new Error(`${String(tasks.length)} are known; not done: ${JSON.stringify(left.slice(0, 5))}`);
+    if (left.length + TASKS - tasks.length > 0)
+      throw new Error(`${String(tasks.length)} are known; not done: ${JSON.stringify(left.slice(0, 5))}`);
     return true;
   });
-  record({ useCase: 'TASK-09', what: `${String(TASKS)} tasks asked for`, measuredMs: Math.round(askedMs), promisedMs: null });
+  record({
+    useCase: 'TASK-09',
+    what: `${String(TASKS)} tasks asked for`,
+    measuredMs: Math.round(askedMs),
+    promisedMs: null,
+  });
   record({
     useCase: 'TASK-09',
     what: `${String(TASKS)} tasks done, ${String(CAP)} at one time`,
@@ -153,7 +190,9 @@ test('TASK-09 of 500 tasks none is lost, everybody sees its place, an urgent one
   expect(most).toBeGreaterThan(1);
   expect(most).toBeLessThanOrEqual(CAP);
   const written = await Promise.all(
-    ids.map(async (id) => Buffer.from((await client.call('task-read', { task: id, offset: 0, waitMs: 0 })).output, 'base64').subarray(5)),
+    ids.map(async (id) =>
+      Buffer.from((await client.call('task-read', { task: id, offset: 0, waitMs: 0 })).output, 'base64').subarray(5),
+    ),
   );
   expect(written.map((text) => text.toString())).toEqual(ids.map((_, at) => `${String(at)}\n`));
 });
@@ -163,11 +202,15 @@ test('TASK-09 a full queue says when to try again, and what waits survives a res
   const places = async (): Promise<readonly string[]> => waiting(await client.call('tasks', {})).map(({ id }) => id);
   await Promise.all(Array.from({ length: CAP }, () => client.call('run', { ...order, command: ['sleep', '600'] })));
   // Large orders: it is full when they take as much as the queue may keep.
-  const environment = Object.fromEntries(Array.from({ length: 12 }, (_, at) => [`PART${String(at)}`, 'x'.repeat(8_000)]));
+  const environment = Object.fromEntries(
+    Array.from({ length: 12 }, (_, at) => [`PART${String(at)}`, 'x'.repeat(8_000)]),
+  );
   const refusals: string[] = [];
   let accepted = 0;
   while (refusals.length === 0 && accepted < TASKS) {
-    const answers = await Promise.allSettled(Array.from({ length: 10 }, () => client.call('run', { ...order, environment })));
+    const answers = await Promise.allSettled(
+      Array.from({ length: 10 }, () => client.call('run', { ...order, environment })),
+    );
     for (const answer of answers) {
       if (answer.status === 'fulfilled') accepted += 1;
       else if (isFault(answer.reason, 'RN-TASK-009')) refusals.push(answer.reason.message);
@@ -176,13 +219,24 @@ test('TASK-09 a full queue says when to try again, and what waits survives a res
   }
   expect(refusals[0]).toMatch(/retry after \d/);
   const variables = Object.entries(environment).flatMap(([name, value]) => ['--env', `${name}=${value}`]);
-  const refused = await robonetRefused(lan.host('attic'), ['run', '--detach', ...variables, 'true'], { env: { SUDO_USER: 'ann' } });
+  const refused = await robonetRefused(lan.host('attic'), ['run', '--detach', ...variables, 'true'], {
+    env: { SUDO_USER: 'ann' },
+  });
   expect(refused.code).toBe('RN-TASK-009');
   const before = await places();
   expect(before).toHaveLength(accepted);
   process.kill((await agentPid(lan.host('attic')))!, 'SIGKILL');
-  const { elapsedMs } = await waitFor('the queue is there again', { withinMs: 60_000, evidence: lan.evidence }, async () => (await places()).length > 0);
-  record({ useCase: 'TASK-09', what: 'the queue is there again after the agent was killed', measuredMs: elapsedMs, promisedMs: null });
+  const { elapsedMs } = await waitFor(
+    'the queue is there again',
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => (await places()).length > 0,
+  );
+  record({
+    useCase: 'TASK-09',
+    what: 'the queue is there again after the agent was killed',
+    measuredMs: elapsedMs,
+    promisedMs: null,
+  });
   const after = await places();
   expect(after).toEqual(before.slice(-after.length));
   expect(before.length - after.length, 'begun meanwhile').toBeLessThanOrEqual(CAP);

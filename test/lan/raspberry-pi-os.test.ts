@@ -35,7 +35,12 @@ const lan = useLan(
   },
 );
 
-async function boot(name: string, card: Record<string, string>, options: string[], system: Record<string, string> = {}): Promise<Host> {
+async function boot(
+  name: string,
+  card: Record<string, string>,
+  options: string[],
+  system: Record<string, string> = {},
+): Promise<Host> {
   const laptop = lan.host('laptop');
   const folder = writeBootFolder(laptop.path(`/media/${name}`), card);
   await laptop.check(['provision', 'image', '--personalise', `/media/${name}`, '--agents', '/root', ...options]);
@@ -47,12 +52,19 @@ async function boot(name: string, card: Record<string, string>, options: string[
       await writeFile(join(root, path), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
     }
   };
-  const board = await lan.lab.addHost({ name: `${name}-board`, kind: 'booted', base: await cloudInitTree(), alterations: [insertCard] });
+  const board = await lan.lab.addHost({
+    name: `${name}-board`,
+    kind: 'booted',
+    base: await cloudInitTree(),
+    alterations: [insertCard],
+  });
   const evidence = () => board.check(['journalctl', '-u', 'robonet-setup', '-u', 'cloud-*', '-n', '50']);
   await waitFor(
     `${name} has joined`,
     { withinMs: 60_000, everyMs: 500, evidence },
-    async () => !board.has('/boot/firmware/robonet-setup.sh') && (await statusOf(laptop)).nodes.some((node) => node.name === name),
+    async () =>
+      !board.has('/boot/firmware/robonet-setup.sh') &&
+      (await statusOf(laptop)).nodes.some((node) => node.name === name),
   );
   expect(await board.readFile('/boot/firmware/robonet.yaml')).not.toContain('rnj1');
   return board;
@@ -60,7 +72,9 @@ async function boot(name: string, card: Record<string, string>, options: string[
 
 /** The card's network-config, as cloud-init hands it to netplan and netplan to wpa_supplicant. */
 async function wifiOf(board: Host): Promise<string> {
-  await board.check('cloud-init devel net-convert -p /boot/firmware/network-config -k yaml -D debian -O netplan -d /'.split(' '));
+  await board.check(
+    'cloud-init devel net-convert -p /boot/firmware/network-config -k yaml -D debian -O netplan -d /'.split(' '),
+  );
   // cloud-init 25 writes to /etc/netplan, whatever the target folder is.
   await board.check(['sh', '-ec', 'mkdir -p /root/net/etc; cp -a /etc/netplan /root/net/etc']);
   await board.check(['netplan', 'generate', '--root-dir', '/root/net']);
@@ -73,7 +87,9 @@ test('personalising a card again revokes its earlier invitation, unless other ca
   const command = ['provision', 'image', '--personalise', '/media/twice', '--agents', '/root'];
   const personalise = async () => JSON.parse(await laptop.check([...command, '--json'])).cards[0].tokenId;
   const open = async () =>
-    (await robonetOk(laptop, ['invite', 'list'])).invitations.filter(({ standing }) => standing === 'open').map(({ tokenId }) => tokenId);
+    (await robonetOk(laptop, ['invite', 'list'])).invitations
+      .filter(({ standing }) => standing === 'open')
+      .map(({ tokenId }) => tokenId);
   const first = await personalise();
   expect(await laptop.check([...command, '--dry-run'])).toContain(`revoke the card's earlier invitation ${first}`);
   expect(await open()).toEqual([first]);
@@ -88,7 +104,9 @@ test('personalising a card again revokes its earlier invitation, unless other ca
 
 test('a card that Imager customised joins and keeps its settings', async () => {
   const board = await boot('kitchen', IMAGER_CARD, ['--ssh-key', '/root/key.pub', ...WIFI]);
-  await waitFor("the owner's commands ran", { withinMs: 60_000, everyMs: 500 }, () => board.has('/root/own-command-ran'));
+  await waitFor("the owner's commands ran", { withinMs: 60_000, everyMs: 500 }, () =>
+    board.has('/root/own-command-ran'),
+  );
   expect(await board.readFile('/etc/shadow')).toContain('owner:$5$salt$hash:');
   expect(await board.check(['sh', '-c', 'cat ~owner/.ssh/authorized_keys'])).toContain(KEY);
   expect(await board.check(['readlink', '/etc/localtime'])).toContain('Europe/London');
@@ -133,7 +151,8 @@ test('a schedule takes the zone set since the agent started, and keeps it', asyn
 test('a stock card joins while the first-user dialog waits, and after a failed attempt', async () => {
   const board = await boot('shed', STOCK_CARD, ['--name', 'shed', ...WIFI], {
     'etc/systemd/system/userconfig.service': '[Service]\nType=oneshot\nExecStart=/bin/sleep infinity\n',
-    'etc/systemd/system/multi-user.target.d/dialog.conf': '[Unit]\nWants=userconfig.service\nAfter=userconfig.service\n',
+    'etc/systemd/system/multi-user.target.d/dialog.conf':
+      '[Unit]\nWants=userconfig.service\nAfter=userconfig.service\n',
     'usr/local/bin/gzip': '#!/bin/sh\nrm "$0"; exit 1\n',
     'usr/local/bin/raspi-config': '#!/bin/sh\necho "$@" >> /root/raspi-config\n',
   });

@@ -57,6 +57,8 @@ test('the voter is lost: the other machine repairs the quorum, and the voter tha
   for (const host of [one, two]) {
     expect((await statusOf(host)).mesh).toMatchObject({ id, leader: 'two', voters: 1 });
     const { commands } = await robonetOk<{ readonly commands: readonly CommandView[] }>(host, ['audit']);
-    expect(commands.filter(({ operation }) => operation === 'quorum-repair')).toMatchObject([{ id: repair, by: { name: 'two' }, reason: 'flood' }]);
+    expect(commands.filter(({ operation }) => operation === 'quorum-repair')).toMatchObject([
+      { id: repair, by: { name: 'two' }, reason: 'flood' },
+    ]);
   }
 });

@@ -61,12 +61,17 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
   const publisher = await Publisher.at(() => laptop.path('/var/tmp/releases'));
   await publisher.publish('robonet', []);
   for (const host of [attic, shed]) await host.copyFolderFrom(laptop, '/var/tmp/releases');
-  const update = async (host: Host, words = ['--file', '/var/tmp/releases/robonet', '--key', '/var/tmp/releases/release.pub']): Promise<void> => {
+  const update = async (
+    host: Host,
+    words = ['--file', '/var/tmp/releases/robonet', '--key', '/var/tmp/releases/release.pub'],
+  ): Promise<void> => {
     expect(await robonetOk(host, ['update', ...words], { timeoutMs: 180_000 })).toMatchObject({ changed: true });
     await expectHealthy(members());
   };
   const [data, trustBefore] = [await storedData(laptop), await trust()];
-  const task = (await attic.check(['robonet', 'run', '--detach', '--repeatable', '--on', 'attic', '--', ...LONG_TASK])).trim();
+  const task = (
+    await attic.check(['robonet', 'run', '--detach', '--repeatable', '--on', 'attic', '--', ...LONG_TASK])
+  ).trim();
   const firstPid = await runningTask(task, 1);
 
   await update(laptop);
@@ -92,7 +97,8 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
     expect(after).toMatchObject({ standing: 'clear', debt: 0 });
     expect(after.score).toBeGreaterThanOrEqual(trustBefore[at].score);
   }
-  for (const host of members()) expect((await eventsOf(host)).filter(({ severity }) => severity === 'critical')).toEqual([]);
+  for (const host of members())
+    expect((await eventsOf(host)).filter(({ severity }) => severity === 'critical')).toEqual([]);
   await robonetOk(attic, ['task', 'cancel', task]);
 });
 
@@ -124,12 +130,18 @@ async function takeSnapshot(): Promise<void> {
   const leader = lan.host((await meshAt(lan.host('laptop'))).leader!);
   await fillLogToSnapshot(leader);
   const { commitIndex } = await meshAt(leader);
-  for (const host of members()) await expect.poll(async () => (await meshAt(host)).commitIndex, PATIENT).toBeGreaterThanOrEqual(commitIndex);
+  for (const host of members())
+    await expect.poll(async () => (await meshAt(host)).commitIndex, PATIENT).toBeGreaterThanOrEqual(commitIndex);
 }
 
 async function recordFixtures(): Promise<void> {
   const laptop = lan.host('laptop');
-  await expect.poll(async () => (await trust()).every(({ timeCreditMs }) => timeCreditMs > 0), { timeout: 150_000, interval: 5_000 }).toBe(true);
+  await expect
+    .poll(async () => (await trust()).every(({ timeCreditMs }) => timeCreditMs > 0), {
+      timeout: 150_000,
+      interval: 5_000,
+    })
+    .toBe(true);
   const timeCreditMs = (await nodesOf(laptop)).find(({ name }) => name === 'attic')!.trust!.timeCreditMs;
   const expected = { recordedAt: Date.now(), timeCreditMs, data: await storedData(laptop) };
   await writeFile(join(RELEASED_STATE, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`);

@@ -19,11 +19,19 @@ const nightly = 'every night copy the shed camera clips to the attic and tell me
 const often = nightly.replace('night', '2 minutes');
 
 const lan = useLan(
-  () => NAMES.map((name) => ({ name, kind: name === 'attic' ? 'booted' : 'light', programs: { robonet: robonetProgram() } })),
+  () =>
+    NAMES.map((name) => ({
+      name,
+      kind: name === 'attic' ? 'booted' : 'light',
+      programs: { robonet: robonetProgram() },
+    })),
   async () => {
     const [attic, shed] = [lan.host('attic'), lan.host('shed')];
     for (const host of [attic, shed]) {
-      await host.writeFile('/etc/robonet/config.yaml', `folders: { camera-clips: ${CLIPS} }\nclock_rate: ${String(RATE)}\nhardware_binding: none\n`);
+      await host.writeFile(
+        '/etc/robonet/config.yaml',
+        `folders: { camera-clips: ${CLIPS} }\nclock_rate: ${String(RATE)}\nhardware_binding: none\n`,
+      );
       await host.check(['mkdir', '-p', CLIPS]);
     }
     // As a service, the agent has given up the rights that it takes to put a file anywhere.
@@ -35,14 +43,18 @@ const lan = useLan(
   },
 );
 
-const problems = async (): Promise<readonly Problem[]> => (await statusOf(lan.host('attic'))).problems.filter(({ code }) => code === 'SCHEDULE_TELLS');
+const problems = async (): Promise<readonly Problem[]> =>
+  (await statusOf(lan.host('attic'))).problems.filter(({ code }) => code === 'SCHEDULE_TELLS');
 /** A fast clock starts from the real time again after a power cut, and must first catch up. */
 const within = { withinMs: 90_000, evidence: () => lan.evidence() };
 
 // Not shown: speech, and a night. The sentence is typed, and the confirmed schedule runs every two minutes.
 test('WFL-09 a sentence becomes a draft, a schedule, copies, and a message when a copy fails', async () => {
   const [attic, shed] = [lan.host('attic'), lan.host('shed')];
-  const { draft, steps } = await robonetOk<{ readonly draft: Draft; readonly steps: readonly { readonly kind: string }[] }>(attic, ['do', '--plan', nightly]);
+  const { draft, steps } = await robonetOk<{
+    readonly draft: Draft;
+    readonly steps: readonly { readonly kind: string }[];
+  }>(attic, ['do', '--plan', nightly]);
   expect([draft.targets, draft.risk, new Date(draft.nextAt).getMinutes(), steps.map(({ kind }) => kind)]).toEqual([
     ['attic'],
     'none',

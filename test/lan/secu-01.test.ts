@@ -58,7 +58,9 @@ test('SECU-01 an approval with a phrase that nobody shows is refused and recorde
   const kitchen = lan.host('kitchen');
   const refused = await robonetRefused(kitchen, ['approve', WRONG_PHRASE]);
   expect(refused.exit).toBe(77);
-  const event = (await eventsOf(kitchen)).find((each) => /APPROV|FINGERPRINT|PHRASE|NOT_PERMITTED/.test(each.code) && each.severity !== 'info');
+  const event = (await eventsOf(kitchen)).find(
+    (each) => /APPROV|FINGERPRINT|PHRASE|NOT_PERMITTED/.test(each.code) && each.severity !== 'info',
+  );
   expect(event?.text).toContain(WRONG_PHRASE);
   expect((await nodesOf(kitchen)).map((node) => node.name)).toEqual(['kitchen']);
   expect(await requestsOn('kitchen')).toHaveLength(1);
@@ -70,7 +72,12 @@ test('SECU-01 after the phrase was compared they are peers with trust 0', async 
   await robonetOk(kitchen, ['approve', await fingerprintOf(attic)]);
   await waitForMembers(attic, ['kitchen', 'attic'], lan.evidence);
   await waitForMembers(kitchen, ['kitchen', 'attic'], lan.evidence);
-  record({ useCase: 'SECU-01', what: 'from approval to members', measuredMs: Math.round(performance.now() - startedAt), promisedMs: null });
+  record({
+    useCase: 'SECU-01',
+    what: 'from approval to members',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: null,
+  });
   for (const [observer, peer] of [
     [kitchen, 'attic'],
     [attic, 'kitchen'],
@@ -123,7 +130,9 @@ test('SECU-01 a joiner that expects another phrase ends the handshake and record
   // Whichever member it met: its own fingerprint is named beside the expected one.
   const shown = await Promise.all(['kitchen', 'attic'].map((name) => fingerprintOf(lan.host(name))));
   expect(shown.some((fingerprint) => answer.document.error?.message.includes(fingerprint))).toBe(true);
-  expect((await eventsOf(shed)).some((event) => event.severity !== 'info' && event.text.includes(WRONG_PHRASE))).toBe(true);
+  expect((await eventsOf(shed)).some((event) => event.severity !== 'info' && event.text.includes(WRONG_PHRASE))).toBe(
+    true,
+  );
   expect((await statusOf(shed)).state).toBe('unjoined');
   expect(await requestsOn('kitchen')).toHaveLength(0);
 });

@@ -30,7 +30,8 @@ const lan = useLan(
     { name: 'auditor', programs: programs() },
   ],
   async () => {
-    for (const name of ['owner', 'worker']) await lan.host(name).writeFile('/etc/robonet/config.yaml', `clock_rate: ${CLOCK_RATE}\n`);
+    for (const name of ['owner', 'worker'])
+      await lan.host(name).writeFile('/etc/robonet/config.yaml', `clock_rate: ${CLOCK_RATE}\n`);
     await found(lan.host('owner'), { trustProfile: 'lab' });
     await adopt(lan.host('owner'), [lan.host('worker')]);
     await waitForMembers(lan.host('owner'), ['owner', 'worker'], lan.evidence);
@@ -38,7 +39,10 @@ const lan = useLan(
 );
 
 function published(lengthCredit: number, timeCreditMs: number, debt: number): number {
-  return Math.exp(-debt) * Math.sqrt((1 - Math.exp(-lengthCredit / LENGTH_SCALE)) * (1 - Math.exp(-timeCreditMs / TIME_SCALE_MS)));
+  return (
+    Math.exp(-debt) *
+    Math.sqrt((1 - Math.exp(-lengthCredit / LENGTH_SCALE)) * (1 - Math.exp(-timeCreditMs / TIME_SCALE_MS)))
+  );
 }
 
 async function trustOf(peer: string): Promise<TrustView> {
@@ -51,10 +55,14 @@ test('SECU-02 trust grows from 0 along the published formula and never jumps', a
   const samples: TrustView[] = [await trustOf('worker')];
   expect(samples[0]?.level).toBe(0);
   const startedAt = performance.now();
-  await waitFor('the worker has earned level 2', { withinMs: 120_000, everyMs: 300, evidence: lan.evidence }, async () => {
-    samples.push(await trustOf('worker'));
-    return samples.at(-1)!.level >= 2;
-  });
+  await waitFor(
+    'the worker has earned level 2',
+    { withinMs: 120_000, everyMs: 300, evidence: lan.evidence },
+    async () => {
+      samples.push(await trustOf('worker'));
+      return samples.at(-1)!.level >= 2;
+    },
+  );
   record({
     useCase: 'SECU-02',
     what: `level 2 at ${CLOCK_RATE} times the speed of time`,
@@ -64,13 +72,19 @@ test('SECU-02 trust grows from 0 along the published formula and never jumps', a
   const scores = new Set(samples.map((sample) => sample.score));
   expect(scores.size).toBeGreaterThan(5);
   samples.forEach((sample, index) => {
-    expect(Math.abs(sample.score - published(sample.lengthCredit, sample.timeCreditMs, sample.debt))).toBeLessThan(PRINT_ERROR);
+    expect(Math.abs(sample.score - published(sample.lengthCredit, sample.timeCreditMs, sample.debt))).toBeLessThan(
+      PRINT_ERROR,
+    );
     const before = samples[index - 1];
     if (before === undefined) return;
     expect(sample.score).toBeGreaterThanOrEqual(before.score);
     // What one credited slot can add is the most a step may be, times the slots that passed between two looks.
     const slots = Math.max(1, Math.ceil((sample.timeCreditMs - before.timeCreditMs) / 60_000));
-    const reachable = published(before.lengthCredit + slots * SLOT_FRAMES_MAX, before.timeCreditMs + slots * SLOT_MS_MAX, before.debt);
+    const reachable = published(
+      before.lengthCredit + slots * SLOT_FRAMES_MAX,
+      before.timeCreditMs + slots * SLOT_MS_MAX,
+      before.debt,
+    );
     expect(sample.score).toBeLessThanOrEqual(reachable + PRINT_ERROR);
   });
 });
@@ -80,7 +94,10 @@ test('SECU-02 trust explain lists the events, and an offline tool recomputes the
   const auditor = lan.host('auditor');
   const explained = await owner.check(['robonet', 'trust', 'worker', '--explain', '--no-color']);
   // Equal slots in a row are one sentence; together they are the whole time credit.
-  const slots = [...explained.matchAll(/(\d+) slots? of 1 min with a fresh signed checkpoint/g)].reduce((sum, [, count]) => sum + Number(count), 0);
+  const slots = [...explained.matchAll(/(\d+) slots? of 1 min with a fresh signed checkpoint/g)].reduce(
+    (sum, [, count]) => sum + Number(count),
+    0,
+  );
   expect(slots).toBeGreaterThan(3);
   expect(Math.abs(slots - (await trustOf('worker')).timeCreditMs / 60_000)).toBeLessThanOrEqual(2);
   await owner.check(['robonet', 'trust', 'worker', '--export', '/tmp/worker-trust.json']);
@@ -102,7 +119,9 @@ test('SECU-02 trust explain lists the events, and an offline tool recomputes the
 test('SECU-02 a history that was touched no longer yields its number', async () => {
   const auditor = lan.host('auditor');
   const exported = JSON.parse(await auditor.readFile('/tmp/worker-trust.json')) as Record<string, unknown>;
-  const generous = JSON.stringify(exported, (key, value: unknown) => (key === 'score' && typeof value === 'number' ? Math.min(1, value + 0.2) : value));
+  const generous = JSON.stringify(exported, (key, value: unknown) =>
+    key === 'score' && typeof value === 'number' ? Math.min(1, value + 0.2) : value,
+  );
   expect(generous).not.toBe(JSON.stringify(exported));
   await auditor.writeFile('/tmp/generous.json', generous);
   const refused = await robonetRefused(auditor, ['trust', '--verify', '/tmp/generous.json']);
@@ -122,7 +141,11 @@ test('SECU-02 the number survives a restart of the observer and is not raised by
   await worker.check(['robonet', 'agent', 'start']);
   await waitForMembers(owner, ['owner', 'worker'], lan.evidence);
   const again = await trustOf('worker');
-  const reachable = published(stopped.lengthCredit + 20 * SLOT_FRAMES_MAX, stopped.timeCreditMs + 20 * SLOT_MS_MAX, stopped.debt);
+  const reachable = published(
+    stopped.lengthCredit + 20 * SLOT_FRAMES_MAX,
+    stopped.timeCreditMs + 20 * SLOT_MS_MAX,
+    stopped.debt,
+  );
   expect(again.score).toBeLessThanOrEqual(reachable);
   await expectHealthy([owner, worker]);
 });

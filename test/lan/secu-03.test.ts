@@ -34,15 +34,30 @@ const MEDDLINGS: Readonly<
     }
   >
 > = {
-  edited: { kind: 'edited', class: 'B3', debt: 0.7, do: (host, records, at) => writeRecords(host, LOG, records.with(at, edited(records[at]!))) },
-  dropped: { kind: 'dropped', class: 'B3', debt: 0.7, do: (host, records, at) => writeRecords(host, LOG, records.toSpliced(at, 1)) },
+  edited: {
+    kind: 'edited',
+    class: 'B3',
+    debt: 0.7,
+    do: (host, records, at) => writeRecords(host, LOG, records.with(at, edited(records[at]!))),
+  },
+  dropped: {
+    kind: 'dropped',
+    class: 'B3',
+    debt: 0.7,
+    do: (host, records, at) => writeRecords(host, LOG, records.toSpliced(at, 1)),
+  },
   reordered: {
     kind: 'reordered',
     class: 'B3',
     debt: 0.7,
     do: (host, records, at) => writeRecords(host, LOG, records.with(at, records[at + 1]!).with(at + 1, records[at]!)),
   },
-  worn: { kind: 'unreadable', class: 'B2', debt: 0.35, do: (host, records, at) => writeDamaged(host, LOG, records, at) },
+  worn: {
+    kind: 'unreadable',
+    class: 'B2',
+    debt: 0.35,
+    do: (host, records, at) => writeDamaged(host, LOG, records, at),
+  },
 };
 const workers = Object.keys(MEDDLINGS);
 const members = ['owner', ...workers];
@@ -50,7 +65,8 @@ const members = ['owner', ...workers];
 const lan = useLan(
   () => members.map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
-    for (const name of members) await lan.host(name).writeFile('/etc/robonet/config.yaml', `clock_rate: ${CLOCK_RATE}\n`);
+    for (const name of members)
+      await lan.host(name).writeFile('/etc/robonet/config.yaml', `clock_rate: ${CLOCK_RATE}\n`);
     await found(lan.host('owner'), { trustProfile: 'lab' });
     await adopt(
       lan.host('owner'),
@@ -95,10 +111,14 @@ async function damageOn(host: Host, aid: string): Promise<EventRecord | undefine
 
 test('SECU-03 four machines have earned the right to work', async () => {
   for (const name of workers)
-    await waitFor(`${name} has earned level 2`, { withinMs: 120_000, everyMs: 500, evidence: lan.evidence }, async () => {
-      const { trust } = await seenByOwner(name);
-      return trust !== null && trust.level >= 2 && trust.may.includes('receive-workloads');
-    });
+    await waitFor(
+      `${name} has earned level 2`,
+      { withinMs: 120_000, everyMs: 500, evidence: lan.evidence },
+      async () => {
+        const { trust } = await seenByOwner(name);
+        return trust !== null && trust.level >= 2 && trust.may.includes('receive-workloads');
+      },
+    );
 });
 
 // Not shown: running work that leaves the node. The test shows that the node loses its rights to work.
@@ -119,8 +139,12 @@ test('SECU-03 an entry that was edited, dropped, moved or became unreadable is n
   for (const name of workers) {
     const meddling = MEDDLINGS[name]!;
     const { index, before } = expected.get(name)!;
-    const told = await waitFor(`the owner hears of ${name}`, { withinMs: 60_000, evidence: lan.evidence }, async () => damageOn(owner, before.aid));
-    const own = await waitFor(`${name} says it, too`, { withinMs: 20_000, evidence: lan.evidence }, async () => damageOn(lan.host(name), before.aid));
+    const told = await waitFor(`the owner hears of ${name}`, { withinMs: 60_000, evidence: lan.evidence }, async () =>
+      damageOn(owner, before.aid),
+    );
+    const own = await waitFor(`${name} says it, too`, { withinMs: 20_000, evidence: lan.evidence }, async () =>
+      damageOn(lan.host(name), before.aid),
+    );
     expect(told.value.data, name).toMatchObject({ kind: meddling.kind, class: meddling.class, index });
     const { level: _, evidence, ...place } = told.value.data;
     expect(own.value.data, name).toEqual(place);
@@ -132,7 +156,9 @@ test('SECU-03 an entry that was edited, dropped, moved or became unreadable is n
     expect(trust!.debt - before.trust!.debt, name).toBeCloseTo(meddling.debt, 2);
     expect(trust!.standing, name).toBe(meddling.class === 'B3' ? 'frozen' : 'clear');
     // What was earned meanwhile is less than two slots; who is frozen has earned nothing.
-    expect(trust!.score, name).toBeLessThanOrEqual(before.trust!.score * Math.exp(-meddling.debt) + (meddling.class === 'B3' ? 0.001 : 0.05));
+    expect(trust!.score, name).toBeLessThanOrEqual(
+      before.trust!.score * Math.exp(-meddling.debt) + (meddling.class === 'B3' ? 0.001 : 0.05),
+    );
     if (meddling.class === 'B3') expect(told.value.data['level'], name).toBe(trust!.level);
     // Only the serious break suspends the rights from admission.
     if (meddling.class === 'B3') expect([...trust!.may], name).toEqual([...LEVEL_PERMISSIONS[trust!.level].actions]);
@@ -140,7 +166,8 @@ test('SECU-03 an entry that was edited, dropped, moved or became unreadable is n
     // From below T4 the graver class takes all work away that a newcomer may not have.
     expect(before.trust!.level, name).toBeLessThan(4);
     if (meddling.class === 'B3')
-      for (const action of ['receive-workloads', 'receive-secrets', 'call-standard', 'voter'] as const) expect(trust!.may, name).not.toContain(action);
+      for (const action of ['receive-workloads', 'receive-secrets', 'call-standard', 'voter'] as const)
+        expect(trust!.may, name).not.toContain(action);
     // Both halves: what the machine found on its disk, and what the owner has of it.
     expect(lan.host(name).has(`${LOG}.corrupt-1`), name).toBe(true);
     expect(owner.has(`${STATE}/evidence/${String(evidence)}`), name).toBe(true);
@@ -177,7 +204,9 @@ test('SECU-03 the next start is sound again, and the owner may settle it', async
   for (const name of workers) {
     const { aid, trust } = await seenByOwner(name);
     expect(trust!.breaks, name).toMatchObject({ [MEDDLINGS[name]!.class]: 1 });
-    expect((await eventsOf(lan.host(name), 1_000)).filter((event) => event.code === 'PAST_DAMAGED' && event.aid === aid)).toHaveLength(1);
+    expect(
+      (await eventsOf(lan.host(name), 1_000)).filter((event) => event.code === 'PAST_DAMAGED' && event.aid === aid),
+    ).toHaveLength(1);
     if (MEDDLINGS[name]!.class === 'B3')
       await withApproval(
         owner,

@@ -60,14 +60,21 @@ async function expectTwoMachines(observer: string, withinMs: number): Promise<Co
   const addresses = [lan.host('pi').address, lan.host('second').address];
   const seen = await waitFor(`${observer} tells of two machines`, { withinMs, evidence: lan.evidence }, async () => {
     const contest = (await piSeenBy(observer))?.contest ?? undefined;
-    return contest?.holders.every(({ address }) => addresses.some((one) => address?.startsWith(one) === true)) === true ? contest : undefined;
+    return contest?.holders.every(({ address }) => addresses.some((one) => address?.startsWith(one) === true)) === true
+      ? contest
+      : undefined;
   });
   expect(new Set(seen.value.holders.map(({ boot }) => boot)).size).toBe(2);
   return seen.value;
 }
 
 test('SECU-04 two signed continuations of one identity are never made into one, and are told as a clone', async () => {
-  const [laptop, pi, bystander, second] = [lan.host('laptop'), lan.host('pi'), lan.host('bystander'), lan.host('second')];
+  const [laptop, pi, bystander, second] = [
+    lan.host('laptop'),
+    lan.host('pi'),
+    lan.host('bystander'),
+    lan.host('second'),
+  ];
   await copyOffline();
   const split = [];
   for (const one of [laptop, pi]) for (const other of [bystander, second]) split.push(await lan.lab.cut(one, other));
@@ -75,10 +82,14 @@ test('SECU-04 two signed continuations of one identity are never made into one, 
   // The same number, as each counted on from the same disk; another beginning under it.
   expect(copy).toBe(original);
   for (const observer of ['laptop', 'bystander'])
-    await waitFor(`${observer} has taken one of them for the pi`, { withinMs: 30_000, evidence: lan.evidence }, async () => {
-      const view = await piSeenBy(observer);
-      return view?.liveness === 'up' && view.incarnation === original && view.contest === null;
-    });
+    await waitFor(
+      `${observer} has taken one of them for the pi`,
+      { withinMs: 30_000, evidence: lan.evidence },
+      async () => {
+        const view = await piSeenBy(observer);
+        return view?.liveness === 'up' && view.incarnation === original && view.contest === null;
+      },
+    );
   const eaten = await Promise.all(split.map((fault) => fault.count()));
   expect(Math.max(...eaten)).toBeGreaterThan(0);
   await lan.lab.healAll();
@@ -90,9 +101,15 @@ test('SECU-04 two signed continuations of one identity are never made into one, 
     measuredMs: Math.round(performance.now() - healedAt),
     promisedMs: null,
   });
-  expect(contests[0]?.holders.map(({ boot }) => boot).toSorted()).toEqual(contests[1]?.holders.map(({ boot }) => boot).toSorted());
+  expect(contests[0]?.holders.map(({ boot }) => boot).toSorted()).toEqual(
+    contests[1]?.holders.map(({ boot }) => boot).toSorted(),
+  );
   for (const machine of [pi, second])
-    await waitFor(`${machine.name} knows of it`, { withinMs: 10_000, evidence: lan.evidence }, async () => (await statusOf(machine)).state === 'contested');
+    await waitFor(
+      `${machine.name} knows of it`,
+      { withinMs: 10_000, evidence: lan.evidence },
+      async () => (await statusOf(machine)).state === 'contested',
+    );
   await delay(RECONCILED_MS);
   for (const machine of [pi, second]) {
     const { self, state } = await statusOf(machine);
@@ -118,10 +135,23 @@ async function settleOnTheOriginal(): Promise<void> {
   for (const observer of ['laptop', 'bystander'])
     await waitFor(`${observer} has the original`, { withinMs: 60_000, evidence: lan.evidence }, async () => {
       const view = await piSeenBy(observer);
-      return view?.liveness === 'up' && view.contest === null && view.trust?.standing === 'clear' && view.address?.startsWith(pi.address) === true;
+      return (
+        view?.liveness === 'up' &&
+        view.contest === null &&
+        view.trust?.standing === 'clear' &&
+        view.address?.startsWith(pi.address) === true
+      );
     });
-  await waitFor('the pi is a member', { withinMs: 30_000, evidence: lan.evidence }, async () => (await statusOf(pi)).state === 'member');
-  await waitFor('the copy is somebody else', { withinMs: 60_000, evidence: lan.evidence }, async () => (await statusOf(second)).self.aid !== identity);
+  await waitFor(
+    'the pi is a member',
+    { withinMs: 30_000, evidence: lan.evidence },
+    async () => (await statusOf(pi)).state === 'member',
+  );
+  await waitFor(
+    'the copy is somebody else',
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => (await statusOf(second)).self.aid !== identity,
+  );
   expect((await statusOf(pi)).self.aid).toBe(identity);
 }
 
@@ -152,6 +182,10 @@ test('PHYS-07 a copy that is booted before its original is found when the origin
     promisedMs: 10_000,
   });
   for (const machine of [pi, second])
-    await waitFor(`${machine.name} knows of it`, { withinMs: 10_000, evidence: lan.evidence }, async () => (await statusOf(machine)).state === 'contested');
+    await waitFor(
+      `${machine.name} knows of it`,
+      { withinMs: 10_000, evidence: lan.evidence },
+      async () => (await statusOf(machine)).state === 'contested',
+    );
   await settleOnTheOriginal();
 });

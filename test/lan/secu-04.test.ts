@@ -58,10 +58,17 @@ test('SECU-04 a power cut that takes the last entries with it: both sides go on 
   await powerCycle(async () => {
     await pi.copyFolderFrom(pi, STATE, EARLIER);
   });
-  const told = await waitFor('the laptop tells of a benign rollback', { withinMs: 60_000, evidence: lan.evidence }, async () =>
-    (await eventsOf(lan.host('laptop'))).find(({ code }) => code === 'ROLLED_BACK'),
+  const told = await waitFor(
+    'the laptop tells of a benign rollback',
+    { withinMs: 60_000, evidence: lan.evidence },
+    async () => (await eventsOf(lan.host('laptop'))).find(({ code }) => code === 'ROLLED_BACK'),
   );
-  record({ useCase: 'SECU-04', what: 'rolled back and on again', measuredMs: Math.round(performance.now() - startedAt), promisedMs: null });
+  record({
+    useCase: 'SECU-04',
+    what: 'rolled back and on again',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: null,
+  });
   expect(told.value.text).toMatch(/benign rollback; it continued as incarnation \d+ from/);
   await waitForMembers(lan.host('laptop'), members, lan.evidence);
   const own = await waitFor('the pi tells the same of itself', { withinMs: 20_000, evidence: lan.evidence }, async () =>

@@ -56,19 +56,30 @@ async function identityOf(name: string): Promise<{
   return robonetOk(lan.host(name), ['identity', 'show']);
 }
 
-async function escrowOf(name: string): Promise<{ readonly nextKey: string; readonly rotation: number; readonly path: string }> {
-  return JSON.parse(await lan.host('laptop').check(['provision', 'escrow', 'show', name, '--json'])) as { nextKey: string; rotation: number; path: string };
+async function escrowOf(
+  name: string,
+): Promise<{ readonly nextKey: string; readonly rotation: number; readonly path: string }> {
+  return JSON.parse(await lan.host('laptop').check(['provision', 'escrow', 'show', name, '--json'])) as {
+    nextKey: string;
+    rotation: number;
+    path: string;
+  };
 }
 
 /** A copy of a host's state on this machine, and its way onto the thief's card. */
 async function copyState(from: Host, to: Host): Promise<void> {
   await rm(to.path(STATE), { recursive: true, force: true });
-  await cp(from.path(STATE), to.path(STATE), { recursive: true, filter: (path) => !path.endsWith('.lock') && !path.endsWith('events.jsonl') });
+  await cp(from.path(STATE), to.path(STATE), {
+    recursive: true,
+    filter: (path) => !path.endsWith('.lock') && !path.endsWith('events.jsonl'),
+  });
 }
 
 async function eventOn(observer: string, what: string, fits: (event: EventRecord) => boolean): Promise<EventRecord> {
-  const waited = await waitFor(`${observer} records ${what}`, { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
-    (await eventsOf(lan.host(observer))).find(fits),
+  const waited = await waitFor(
+    `${observer} records ${what}`,
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () => (await eventsOf(lan.host(observer))).find(fits),
   );
   return waited.value;
 }
@@ -99,7 +110,9 @@ test('SECU-05 without the next key, or with another one, nothing is rotated', as
   const attic = lan.host('attic');
   const without = await robonetRefused(attic, ['identity', 'rotate']);
   expect([without.code, without.exit]).toEqual(['RN-MESH-061', 65]);
-  const other = await robonetRefused(attic, ['identity', 'rotate', '--next-key', '-'], { stdin: `${(await escrowOf('cellar')).nextKey}\n` });
+  const other = await robonetRefused(attic, ['identity', 'rotate', '--next-key', '-'], {
+    stdin: `${(await escrowOf('cellar')).nextKey}\n`,
+  });
   expect(other.code).toBe('RN-MESH-060');
   expect(other.message).toContain((await identityOf('cellar')).fingerprint);
   expect((await identityOf('attic')).rotation).toBe(0);
@@ -109,17 +122,26 @@ test('SECU-05 the owner rotates the key of the attic: every peer accepts the suc
   const [laptop, attic] = [lan.host('laptop'), lan.host('attic')];
   await quickTime(hosts(members), () =>
     waitFor('the attic has earned credit everywhere', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
-      (await Promise.all(['laptop', 'kitchen', 'cellar'].map(async (name) => (await viewOf(name, 'attic')).trust?.lengthCredit ?? 0))).every(
-        (credit) => credit > 0,
-      ),
+      (
+        await Promise.all(
+          ['laptop', 'kitchen', 'cellar'].map(async (name) => (await viewOf(name, 'attic')).trust?.lengthCredit ?? 0),
+        )
+      ).every((credit) => credit > 0),
     ),
   );
   const before = await Promise.all(['laptop', 'kitchen', 'cellar'].map((name) => viewOf(name, 'attic')));
   await copyState(attic, lan.host('thief'));
   const startedAt = performance.now();
-  await robonetOk(attic, ['identity', 'rotate', '--next-key', '-'], { stdin: `${await laptop.check(['provision', 'escrow', 'show', 'attic'])}` });
-  await waitFor('every peer has the new key and the attic is up', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
-    (await Promise.all(['laptop', 'kitchen', 'cellar'].map((name) => viewOf(name, 'attic')))).every((view) => view.rotation === 1 && view.liveness === 'up'),
+  await robonetOk(attic, ['identity', 'rotate', '--next-key', '-'], {
+    stdin: `${await laptop.check(['provision', 'escrow', 'show', 'attic'])}`,
+  });
+  await waitFor(
+    'every peer has the new key and the attic is up',
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () =>
+      (await Promise.all(['laptop', 'kitchen', 'cellar'].map((name) => viewOf(name, 'attic')))).every(
+        (view) => view.rotation === 1 && view.liveness === 'up',
+      ),
   );
   record({
     useCase: 'SECU-05',
@@ -129,7 +151,11 @@ test('SECU-05 the owner rotates the key of the attic: every peer accepts the suc
   });
   const after = await Promise.all(['laptop', 'kitchen', 'cellar'].map((name) => viewOf(name, 'attic')));
   for (const [index, view] of after.entries()) {
-    expect(view).toMatchObject({ aid: before[index]!.aid, role: before[index]!.role, joinedAt: before[index]!.joinedAt });
+    expect(view).toMatchObject({
+      aid: before[index]!.aid,
+      role: before[index]!.role,
+      joinedAt: before[index]!.joinedAt,
+    });
     expect(view.trust!.score).toBeGreaterThanOrEqual(before[index]!.trust!.score);
     expect(view.trust!.breaks).toEqual(before[index]!.trust!.breaks);
   }
@@ -141,7 +167,9 @@ test('SECU-05 the owner rotates the key of the attic: every peer accepts the suc
 test('SECU-05 the next key of the next rotation is collected again', async () => {
   const laptop = lan.host('laptop');
   expect((await identityOf('attic')).nextKey.where).toBe('device');
-  expect(await lan.host('attic').check(['robonet', 'identity', 'show', '--no-color'])).toMatch(/next key +on this device/);
+  expect(await lan.host('attic').check(['robonet', 'identity', 'show', '--no-color'])).toMatch(
+    /next key +on this device/,
+  );
   const former = (await escrowOf('attic')).nextKey;
   await laptop.check(['provision', 'escrow', 'pull', asAdmin(lan.host('attic'))]);
   expect((await identityOf('attic')).nextKey).toMatchObject({ where: 'away' });
@@ -151,12 +179,20 @@ test('SECU-05 the next key of the next rotation is collected again', async () =>
 test('SECU-05 an attacker with a copy of the card from before is refused by everybody, and named', async () => {
   const thief = lan.host('thief');
   await thief.check(['robonet', 'agent', 'install']);
-  await waitFor('the copy knows that it was refused', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () => (await statusOf(thief)).state === 'refused');
+  await waitFor(
+    'the copy knows that it was refused',
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () => (await statusOf(thief)).state === 'refused',
+  );
   expect((await statusOf(thief)).stateReason).toContain('rotation 1 of this identity was made elsewhere');
   const seen = await eventOn('kitchen', 'the old key', (event) => event.code === 'OLD_KEY_REFUSED');
   expect(seen).toMatchObject({ severity: 'critical', source: thief.address, aid: (await identityOf('attic')).aid });
   expect(seen.text).toContain('attic');
-  expect((await eventsOf(lan.host('kitchen'))).some((event) => event.code === 'IDENTITY_STALE' && event.source === thief.address)).toBe(true);
+  expect(
+    (await eventsOf(lan.host('kitchen'))).some(
+      (event) => event.code === 'IDENTITY_STALE' && event.source === thief.address,
+    ),
+  ).toBe(true);
   // The attic itself is not blamed and stays where it is.
   await expectHealthy(hosts(members), members);
   expect((await viewOf('kitchen', 'attic')).trust!.breaks).not.toHaveProperty('B4');
@@ -165,8 +201,17 @@ test('SECU-05 an attacker with a copy of the card from before is refused by ever
 
 test('SECU-05 the same attacker signs a rotation of its own with the old key: nobody accepts a key that was not committed to', async () => {
   const [thief, kitchen] = [lan.host('thief'), lan.host('kitchen')];
-  const forger = thief.startOnNetwork([process.execPath, join(STRANGER_SCRIPTS, 'forger.ts'), thief.path(STATE), `${kitchen.address}:7411`]);
-  const refused = await eventOn('kitchen', 'the forged rotation', (event) => event.code === 'IDENTITY_BAD' && event.source === thief.address);
+  const forger = thief.startOnNetwork([
+    process.execPath,
+    join(STRANGER_SCRIPTS, 'forger.ts'),
+    thief.path(STATE),
+    `${kitchen.address}:7411`,
+  ]);
+  const refused = await eventOn(
+    'kitchen',
+    'the forged rotation',
+    (event) => event.code === 'IDENTITY_BAD' && event.source === thief.address,
+  );
   expect(refused.text).toContain('reveals a key that was not committed to');
   forger.child.kill();
   const result = await forger.ended;
@@ -188,21 +233,34 @@ test('SECU-05 a card that was copied is taken back with the next key alone: the 
   );
   await cellar.check(['robonet', 'agent', 'start']);
   // Whichever member it meets first sees both; the cellar then stops pressing the matter.
-  await waitFor('a member sees two machines with one identity', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
-    (await Promise.all(['laptop', 'kitchen', 'attic'].map((name) => eventsOf(lan.host(name)))))
-      .flat()
-      .some((event) => event.code === 'IDENTITY_CONTESTED' && event.text.includes('cellar')),
+  await waitFor(
+    'a member sees two machines with one identity',
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () =>
+      (await Promise.all(['laptop', 'kitchen', 'attic'].map((name) => eventsOf(lan.host(name)))))
+        .flat()
+        .some((event) => event.code === 'IDENTITY_CONTESTED' && event.text.includes('cellar')),
   );
-  await robonetOk(cellar, ['identity', 'recover', '--next-key', '-'], { stdin: await lan.host('laptop').check(['provision', 'escrow', 'show', 'cellar']) });
+  await robonetOk(cellar, ['identity', 'recover', '--next-key', '-'], {
+    stdin: await lan.host('laptop').check(['provision', 'escrow', 'show', 'cellar']),
+  });
   await waitForMembers(cellar, members, lan.evidence);
   for (const name of ['laptop', 'kitchen', 'attic'])
     await waitFor(`${name} has the cellar back`, { withinMs: WITHIN_MS, evidence: lan.evidence }, async () => {
       const view = await viewOf(name, 'cellar');
       return view.rotation === 1 && view.liveness === 'up';
     });
-  const event = await eventOn('kitchen', 'the recovery', (each) => each.code === 'KEY_ROTATED' && each.text.includes('cellar'));
+  const event = await eventOn(
+    'kitchen',
+    'the recovery',
+    (each) => each.code === 'KEY_ROTATED' && each.text.includes('cellar'),
+  );
   expect(event.data).toMatchObject({ rotation: 1, cause: 'recovery' });
-  await waitFor('the copy is out', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () => (await statusOf(thief)).state === 'refused');
+  await waitFor(
+    'the copy is out',
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () => (await statusOf(thief)).state === 'refused',
+  );
   await eventOn('kitchen', 'the old key', (each) => each.code === 'OLD_KEY_REFUSED' && each.text.includes('cellar'));
   const after = await viewOf('kitchen', 'cellar');
   expect(after).toMatchObject({ aid: before.aid, role: before.role, joinedAt: before.joinedAt });
@@ -258,9 +316,17 @@ test('SECU-05 a node that lost all keys re-enters as new with trust 0, and its o
 test('SECU-05 whoever still has the closed identity, with its current key, is refused for good', async () => {
   const thief = lan.host('thief');
   await thief.check(['robonet', 'agent', 'start']);
-  const refused = await eventOn('kitchen', 'the closed identity', (event) => event.code === 'IDENTITY_BARRED' && event.source === thief.address);
+  const refused = await eventOn(
+    'kitchen',
+    'the closed identity',
+    (event) => event.code === 'IDENTITY_BARRED' && event.source === thief.address,
+  );
   expect(refused.text).toMatch(/is closed; .* has taken its place/);
-  await waitFor('it knows that it was refused', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () => (await statusOf(thief)).state === 'refused');
+  await waitFor(
+    'it knows that it was refused',
+    { withinMs: WITHIN_MS, evidence: lan.evidence },
+    async () => (await statusOf(thief)).state === 'refused',
+  );
   expect((await nodesOf(lan.host('kitchen'))).map((node) => node.name).sort()).toEqual([...members].sort());
   await expectHealthy(hosts(members), members);
 });

@@ -55,7 +55,9 @@ async function reported(by: Host, what: string, matches: (event: EventRecord) =>
 }
 
 async function listening(command: RunningCommand): Promise<void> {
-  await waitFor('the stranger listens', { withinMs: 10_000, evidence: () => command.stderr() }, () => command.stdout().includes('listening'));
+  await waitFor('the stranger listens', { withinMs: 10_000, evidence: () => command.stderr() }, () =>
+    command.stdout().includes('listening'),
+  );
 }
 
 /** The friend is led to the stranger, and the way to the victim is cut. */
@@ -97,9 +99,22 @@ test('SECU-06 a capture of joining, working and restarting shows no payload and 
     expect(pcap.includes(secret), `a part of the invitation: ${secret.slice(0, 6)}…`).toBe(false);
     if (/^[0-9a-f]+$/.test(secret)) expect(pcap.includes(Buffer.from(secret, 'hex')), 'the same in bytes').toBe(false);
   }
-  const plain = [LABEL, 'secretlab', 'victim', 'friend', 'third', 'member', 'agentVersion', 'kernel', 'code-execution', 'virtual-machine'];
+  const plain = [
+    LABEL,
+    'secretlab',
+    'victim',
+    'friend',
+    'third',
+    'member',
+    'agentVersion',
+    'kernel',
+    'code-execution',
+    'virtual-machine',
+  ];
   for (const word of plain) expect(stream.includes(word), word).toBe(false);
-  [handshake] = handshakesIn(pcap).filter(({ initiator, responder }) => [initiator, responder].every((end) => [victim.address, friend.address].includes(end)));
+  [handshake] = handshakesIn(pcap).filter(({ initiator, responder }) =>
+    [initiator, responder].every((end) => [victim.address, friend.address].includes(end)),
+  );
   expect(handshake).toBeDefined();
 });
 
@@ -116,13 +131,22 @@ function secretsOf(token: string): readonly string[] {
 test('SECU-06 the recorded handshake, replayed, fails at the responder, which says that it is a replay', async () => {
   const responder = handshake?.responder === lan.host('victim').address ? lan.host('victim') : lan.host('friend');
   const stranger = lan.host('stranger');
-  const send = (handshake?.asked ?? []).map((hex, index) => ({ hex, ...(index === 0 ? {} : { afterBytes: 30 * index }) }));
+  const send = (handshake?.asked ?? []).map((hex, index) => ({
+    hex,
+    ...(index === 0 ? {} : { afterBytes: 30 * index }),
+  }));
   const visit: Visit = { host: responder.address, port: PORT, from: stranger.address, send, patienceMs: 15_000 };
-  const command = stranger.startOnNetwork([process.execPath, join(SCRIPTS, 'raw-client.ts')], { stdin: JSON.stringify([visit]) });
+  const command = stranger.startOnNetwork([process.execPath, join(SCRIPTS, 'raw-client.ts')], {
+    stdin: JSON.stringify([visit]),
+  });
   const result = await command.ended;
   const [reception]: readonly Reception[] = JSON.parse(result.stdout);
   expect(reception?.ending).toMatch(/closed by the peer|reset by the peer/);
-  const event = await reported(responder, 'a replay', ({ code, source }) => code === 'HANDSHAKE_REPLAYED' && source === stranger.address);
+  const event = await reported(
+    responder,
+    'a replay',
+    ({ code, source }) => code === 'HANDSHAKE_REPLAYED' && source === stranger.address,
+  );
   expect(event.text).toMatch(/refused a replayed handshake from/);
   expect(event.data['firstSource']).toBe(handshake?.initiator);
   expect(event.aid).toBeNull();
@@ -131,9 +155,12 @@ test('SECU-06 the recorded handshake, replayed, fails at the responder, which sa
 
 test('SECU-06 the recorded answers, played back to the one that dials, fail, and it says so', async () => {
   const [friend, stranger] = [lan.host('friend'), lan.host('stranger')];
-  const player = stranger.startOnNetwork([process.execPath, join(SCRIPTS, 'player.ts'), stranger.address, String(PORT)], {
-    stdin: (handshake?.answered ?? []).join('\n'),
-  });
+  const player = stranger.startOnNetwork(
+    [process.execPath, join(SCRIPTS, 'player.ts'), stranger.address, String(PORT)],
+    {
+      stdin: (handshake?.answered ?? []).join('\n'),
+    },
+  );
   try {
     await listening(player);
     await ledAstray(async () => {
@@ -142,7 +169,9 @@ test('SECU-06 the recorded answers, played back to the one that dials, fail, and
         friend,
         'a handshake that was not made for it',
         ({ code, text }) =>
-          code === 'HS_FAIL' && text.includes(stranger.address) && text.includes('was not made for this handshake, as when a recorded one is replayed'),
+          code === 'HS_FAIL' &&
+          text.includes(stranger.address) &&
+          text.includes('was not made for this handshake, as when a recorded one is replayed'),
       );
       expect(event.aid).toBeNull();
       expect(player.stdout()).toContain('played back');
@@ -155,7 +184,13 @@ test('SECU-06 the recorded answers, played back to the one that dials, fail, and
 
 test('SECU-06 a handshake relayed between two nodes fails, and both report it', async () => {
   const [victim, friend, stranger] = [lan.host('victim'), lan.host('friend'), lan.host('stranger')];
-  const relay = stranger.startOnNetwork([process.execPath, join(SCRIPTS, 'relay.ts'), stranger.address, String(PORT), victim.address]);
+  const relay = stranger.startOnNetwork([
+    process.execPath,
+    join(SCRIPTS, 'relay.ts'),
+    stranger.address,
+    String(PORT),
+    victim.address,
+  ]);
   try {
     await listening(relay);
     await ledAstray(async () => {
@@ -179,7 +214,13 @@ test('SECU-06 a dial passed on to a third node is refused by both ends, too', as
   const [friend, third, stranger] = [lan.host('friend'), lan.host('third'), lan.host('stranger')];
   const before = (await eventsOf(friend, 500)).length;
   const thirdCut = await lan.lab.cut(friend, third);
-  const relay = stranger.startOnNetwork([process.execPath, join(SCRIPTS, 'relay.ts'), stranger.address, String(PORT), third.address]);
+  const relay = stranger.startOnNetwork([
+    process.execPath,
+    join(SCRIPTS, 'relay.ts'),
+    stranger.address,
+    String(PORT),
+    third.address,
+  ]);
   try {
     await listening(relay);
     await ledAstray(async () => {

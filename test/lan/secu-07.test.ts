@@ -40,12 +40,24 @@ function decisive(status: StatusView): unknown {
   const { mesh, nodes } = status;
   return {
     mesh: { ...mesh, commitIndex: 0 },
-    nodes: nodes.map(({ aid, voter, leader, trust }) => ({ aid, voter, leader, level: trust?.level, debt: trust?.debt, breaks: trust?.breaks })),
+    nodes: nodes.map(({ aid, voter, leader, trust }) => ({
+      aid,
+      voter,
+      leader,
+      level: trust?.level,
+      debt: trust?.debt,
+      breaks: trust?.breaks,
+    })),
   };
 }
 
 test('SECU-07 fifty identities of one host change nothing, are held back, and are one alert with its MAC', async () => {
-  const [owner, member, stranger, newcomer] = [lan.host('owner'), lan.host('member'), lan.host('stranger'), lan.host('newcomer')];
+  const [owner, member, stranger, newcomer] = [
+    lan.host('owner'),
+    lan.host('member'),
+    lan.host('stranger'),
+    lan.host('newcomer'),
+  ];
   const before = [decisive(await statusOf(owner)), decisive(await statusOf(member))];
   const crowd = stranger.startOnNetwork(
     [
@@ -62,9 +74,13 @@ test('SECU-07 fifty identities of one host change nothing, are held back, and ar
     { timeoutMs: 170_000 },
   );
   try {
-    await waitFor('all of them have asked', { withinMs: 90_000, evidence: () => crowd.stderr() }, () => crowd.stdout().includes(`asked ${IDENTITIES}`));
-    const alert = await waitFor('the alert', { withinMs: 30_000, evidence: async () => JSON.stringify(await eventsOf(owner, 60), null, 1) }, async () =>
-      (await eventsOf(owner, 1_000)).find(({ code }) => code === 'SYBIL_SUSPECTED'),
+    await waitFor('all of them have asked', { withinMs: 90_000, evidence: () => crowd.stderr() }, () =>
+      crowd.stdout().includes(`asked ${IDENTITIES}`),
+    );
+    const alert = await waitFor(
+      'the alert',
+      { withinMs: 30_000, evidence: async () => JSON.stringify(await eventsOf(owner, 60), null, 1) },
+      async () => (await eventsOf(owner, 1_000)).find(({ code }) => code === 'SYBIL_SUSPECTED'),
     );
     expect(alert.value.data['mac']).toBe(stranger.card.mac);
     expect(alert.value.text).toContain(stranger.card.mac);
@@ -73,8 +89,10 @@ test('SECU-07 fifty identities of one host change nothing, are held back, and ar
     expect(requests.length).toBeGreaterThan(0);
     expect(requests.length).toBeLessThanOrEqual(WAITING_PER_MACHINE);
     await robonetOk(newcomer, ['join', '--request', '--peer', `${owner.address}:${PORT}`]);
-    const listed = await waitFor('the honest machine is listed', { withinMs: 20_000, evidence: lan.evidence }, async () =>
-      (await statusOf(owner)).requests.find(({ name }) => name === 'newcomer'),
+    const listed = await waitFor(
+      'the honest machine is listed',
+      { withinMs: 20_000, evidence: lan.evidence },
+      async () => (await statusOf(owner)).requests.find(({ name }) => name === 'newcomer'),
     );
     expect(listed.value.fingerprint).toBe(await fingerprintOf(newcomer));
     // One alert for all, in the events and in status; it counts on.
@@ -86,11 +104,21 @@ test('SECU-07 fifty identities of one host change nothing, are held back, and ar
     expect(new Set(group?.addresses).size).toBeGreaterThan(1);
     expect((group?.identities ?? 0) + (group?.turnedAway ?? 0)).toBeGreaterThanOrEqual(IDENTITIES);
     expect(group?.turnedAway).toBeGreaterThan(0);
-    record({ useCase: 'SECU-07', what: 'identities that proved themselves (count)', measuredMs: group?.identities ?? 0, promisedMs: null });
-    record({ useCase: 'SECU-07', what: 'attempts turned away (count)', measuredMs: group?.turnedAway ?? 0, promisedMs: null });
-    const shown = (await robonet<{ readonly problems: readonly Problem[] }>(owner, ['status'])).document.problems.filter(
-      ({ code }) => code === 'SYBIL_SUSPECTED',
-    );
+    record({
+      useCase: 'SECU-07',
+      what: 'identities that proved themselves (count)',
+      measuredMs: group?.identities ?? 0,
+      promisedMs: null,
+    });
+    record({
+      useCase: 'SECU-07',
+      what: 'attempts turned away (count)',
+      measuredMs: group?.turnedAway ?? 0,
+      promisedMs: null,
+    });
+    const shown = (
+      await robonet<{ readonly problems: readonly Problem[] }>(owner, ['status'])
+    ).document.problems.filter(({ code }) => code === 'SYBIL_SUSPECTED');
     expect(shown).toHaveLength(1);
     expect(shown[0]?.text).toContain(stranger.card.mac);
     const events = await eventsOf(owner, 1_000);

@@ -14,17 +14,24 @@ vi.setConfig({ testTimeout: 400_000 });
 const lan = useLan(() => []);
 const FAULTY = '--socket /tmp/faulty/agent.sock';
 const BASELINES = '/var/lib/robonet/features/sentinel/peers.json';
-const sh = async (host: Host, script) => (await host.check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
-const until = (what, check: () => Promise<unknown>) => waitFor(what, { withinMs: 200_000, everyMs: 1_000 }, () => check().then(() => true));
+const sh = async (host: Host, script) =>
+  (await host.check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const until = (what, check: () => Promise<unknown>) =>
+  waitFor(what, { withinMs: 200_000, everyMs: 1_000 }, () => check().then(() => true));
 const eventually = (host: Host, script) => until(`${host.name}: ${script}`, () => sh(host, script));
 const explain = async (host: Host, node) => JSON.parse(await sh(host, `robonet sentinel explain ${node} --json`));
-const shows = (host: Host, node, expected) => until(`${host.name} on ${node}`, async () => expect(await explain(host, node)).toMatchObject(expected));
+const shows = (host: Host, node, expected) =>
+  until(`${host.name} on ${node}`, async () => expect(await explain(host, node)).toMatchObject(expected));
 const events = async (host: Host, code: RegExp) =>
-  (await host.readFile('/var/lib/robonet/events.jsonl')).split('\n').flatMap((line) => (code.test(line) ? JSON.parse(line).text : []));
+  (await host.readFile('/var/lib/robonet/events.jsonl'))
+    .split('\n')
+    .flatMap((line) => (code.test(line) ? JSON.parse(line).text : []));
 const RESTRICTIONS = /"SENTINEL_(QUARANTINE|DISCONNECT)"/;
 
 async function meshOf(...names: string[]) {
-  const [founder, ...others] = await lan.lab.addHosts(names.map((name) => ({ name, programs: { robonet: robonetProgram(), busybox: '/bin/busybox' } })));
+  const [founder, ...others] = await lan.lab.addHosts(
+    names.map((name) => ({ name, programs: { robonet: robonetProgram(), busybox: '/bin/busybox' } })),
+  );
   await found(founder!, { name: founder!.name });
   await adopt(founder!, others);
   await waitForMembers(founder!, names);
@@ -35,9 +42,15 @@ async function addFaultyMember(founder: Host, name: string) {
   const host = await lan.lab.addHost({ name, programs: { robonet: robonetProgram() } });
   await sh(host, 'mkdir /tmp/faulty');
   const script = join(import.meta.dirname, 'stage/stranger/faulty-member.ts');
-  const { child } = host.startOnNetwork([process.execPath, script, host.path('/tmp/faulty'), name], { keepInputOpen: true, timeoutMs: 400_000 });
+  const { child } = host.startOnNetwork([process.execPath, script, host.path('/tmp/faulty'), name], {
+    keepInputOpen: true,
+    timeoutMs: 400_000,
+  });
   await eventually(host, '[ -S /tmp/faulty/agent.sock ]');
-  await sh(host, `echo ${await invite(founder)} | robonet ${FAULTY} join --token-file - --peer ${founder.address} --no-start --wait 60`);
+  await sh(
+    host,
+    `echo ${await invite(founder)} | robonet ${FAULTY} join --token-file - --peer ${founder.address} --no-start --wait 60`,
+  );
   await sh(founder, `robonet node verify ${name}`);
   return { host, behave: (line: string) => void child.stdin!.write(`${line}\n`), end: () => void child.kill() };
 }
@@ -50,10 +63,15 @@ describe.concurrent('Sentinel', () => {
     const chatty = await addFaultyMember(desk, 'chatty');
     await eventually(desk, 'robonet node chatty --ping 1');
     chatty.behave('accuse porch');
-    await shows(desk, 'porch', { stage: 'normal', reports: [{ observer: 'chatty', stage: 'disconnect', signed: expect.anything() }] });
+    await shows(desk, 'porch', {
+      stage: 'normal',
+      reports: [{ observer: 'chatty', stage: 'disconnect', signed: expect.anything() }],
+    });
     await shows(desk, 'chatty', { weight: expect.closeTo(1 / 3) });
     chatty.behave('stop');
-    expect(await events(desk, /SENTINEL_REFUTED/)).toEqual([expect.stringContaining('chatty accused porch, but no quorum agrees')]);
+    expect(await events(desk, /SENTINEL_REFUTED/)).toEqual([
+      expect.stringContaining('chatty accused porch, but no quorum agrees'),
+    ]);
     expect(await sh(desk, 'robonet run --on porch -- echo works')).toBe('works');
 
     let usual = 0;
@@ -73,8 +91,15 @@ describe.concurrent('Sentinel', () => {
     chatty.behave(`chatter ${Math.max(25, 10 * usual)}`);
     const finding = { measure: 'messages', rule: 'statistical' };
     const { elapsedMs } = await shows(desk, 'chatty', { stage: 'alert', reports: [{ finding }, { finding }] });
-    record({ useCase: 'SECU-08', what: 'ten times the usual messages: two observers agree', measuredMs: Math.round(elapsedMs), promisedMs: 10_000 });
-    expect(await sh(desk, 'robonet sentinel explain chatty')).toMatch(/porch: alert, \d+ control messages in 5 s \(usual: 0 to \d+\)/);
+    record({
+      useCase: 'SECU-08',
+      what: 'ten times the usual messages: two observers agree',
+      measuredMs: Math.round(elapsedMs),
+      promisedMs: 10_000,
+    });
+    expect(await sh(desk, 'robonet sentinel explain chatty')).toMatch(
+      /porch: alert, \d+ control messages in 5 s \(usual: 0 to \d+\)/,
+    );
     expect(await events(desk, RESTRICTIONS)).toEqual([]);
     chatty.end();
   });
@@ -83,12 +108,22 @@ describe.concurrent('Sentinel', () => {
     const [study, hall, scanner] = await meshOf('study', 'hall', 'scanner');
     expect(await sh(study, 'robonet run --on scanner -- head -c 100000000 /dev/zero | wc -c')).toBe('100000000');
     await shows(study, 'scanner', { messages: { learningMinutesLeft: 60 }, stage: 'normal', history: [] });
-    const scan = [study, hall].map(({ address }) => `for port in {7000..7500}; do : 2> /dev/null > /dev/tcp/${address}/$port || true; done`);
+    const scan = [study, hall].map(
+      ({ address }) => `for port in {7000..7500}; do : 2> /dev/null > /dev/tcp/${address}/$port || true; done`,
+    );
     await sh(scanner!, `for round in 1 2; do ${scan.join('; ')}; done`);
     const finding = { measure: 'ports' };
     const { elapsedMs } = await shows(study, 'scanner', { stage: 'alert', reports: [{ finding }, { finding }] });
-    record({ useCase: 'SECU-08', what: 'port scan: two observers agree', measuredMs: Math.round(elapsedMs), promisedMs: 10_000 });
-    await shows(study, 'scanner', { stage: 'normal', history: [{ text: expect.stringContaining('closed ports') }, { text: 'scanner is back to normal' }] });
+    record({
+      useCase: 'SECU-08',
+      what: 'port scan: two observers agree',
+      measuredMs: Math.round(elapsedMs),
+      promisedMs: 10_000,
+    });
+    await shows(study, 'scanner', {
+      stage: 'normal',
+      history: [{ text: expect.stringContaining('closed ports') }, { text: 'scanner is back to normal' }],
+    });
   });
 
   // Not shown of SECU-09: the 30 quiet minutes that end a quarantine, and that a quarantined node approves nothing. The other tests show both.
@@ -102,9 +137,18 @@ describe.concurrent('Sentinel', () => {
     await eventually(laptop, `${placement} | grep shed`);
     await sh(shed.host, `robonet ${FAULTY} run --no-input --on laptop -- true`);
     shed.behave('methods');
-    const { elapsedMs } = await until('two reports', async () => expect((await explain(laptop, 'shed')).reports.length).toBeGreaterThan(1));
-    record({ useCase: 'SECU-08', what: 'unknown methods: two observers agree', measuredMs: Math.round(elapsedMs), promisedMs: 10_000 });
-    expect(await sh(laptop, 'robonet sentinel explain shed')).toContain('30 unknown methods in a minute (usual: 0 to 20)');
+    const { elapsedMs } = await until('two reports', async () =>
+      expect((await explain(laptop, 'shed')).reports.length).toBeGreaterThan(1),
+    );
+    record({
+      useCase: 'SECU-08',
+      what: 'unknown methods: two observers agree',
+      measuredMs: Math.round(elapsedMs),
+      promisedMs: 10_000,
+    });
+    expect(await sh(laptop, 'robonet sentinel explain shed')).toContain(
+      '30 unknown methods in a minute (usual: 0 to 20)',
+    );
 
     await shows(laptop, 'shed', { stage: 'quarantine' });
     shed.behave('stop');
@@ -116,16 +160,24 @@ describe.concurrent('Sentinel', () => {
     for (const host of [laptop, attic, cellar!]) await shows(host, 'shed', { stage: 'disconnect' });
     shed.behave('stop');
     await eventually(laptop, '! robonet ask memory --on shed');
-    expect(await sh(laptop, '! robonet run --no-input --on shed -- true 2>&1')).toContain('robonet sentinel explain shed');
+    expect(await sh(laptop, '! robonet run --no-input --on shed -- true 2>&1')).toContain(
+      'robonet sentinel explain shed',
+    );
     const steps = await events(attic, /"SENTINEL_(ALERT|QUARANTINE|DISCONNECT)"/);
-    expect(steps.map((text) => /Next: (\w+) in \d.*Undo: `robonet sentinel release shed`/.exec(text)?.[1])).toEqual(['quarantine', 'disconnect', 'reconnect']);
+    expect(steps.map((text) => /Next: (\w+) in \d.*Undo: `robonet sentinel release shed`/.exec(text)?.[1])).toEqual([
+      'quarantine',
+      'disconnect',
+      'reconnect',
+    ]);
     await sh(loft!, 'robonet agent start');
     await shows(loft!, 'shed', { stage: 'disconnect' });
 
     await sh(laptop, 'robonet sentinel release shed');
     for (const host of [laptop, attic, loft!]) await shows(host, 'shed', { stage: 'normal' });
     await eventually(laptop, `robonet ask memory --on shed && ${placement} | grep shed`);
-    expect(await sh(attic, 'robonet sentinel explain shed')).toMatch(/is quarantined[^]*is disconnected[^]*back to normal/);
+    expect(await sh(attic, 'robonet sentinel explain shed')).toMatch(
+      /is quarantined[^]*is disconnected[^]*back to normal/,
+    );
     shed.end();
   });
 
@@ -136,10 +188,18 @@ describe.concurrent('Sentinel', () => {
     needed.behave('methods');
     await shows(office, 'needed', { stage: 'alert', withheld: 'observe' });
     await sh(office, 'robonet voters add needed');
-    await until('the vote', async () => expect(JSON.parse(await sh(office, 'robonet status --json || true')).mesh.voters).toBe(2));
+    await until('the vote', async () =>
+      expect(JSON.parse(await sh(office, 'robonet status --json || true')).mesh.voters).toBe(2),
+    );
     await sh(office, 'robonet sentinel mode enforce');
-    await shows(office, 'needed', { stage: 'alert', withheld: 'quorum', next: expect.stringContaining('below quorum') });
-    expect(await sh(office, 'robonet kv put still works >&2; robonet status || true')).toContain('will not quarantine it');
+    await shows(office, 'needed', {
+      stage: 'alert',
+      withheld: 'quorum',
+      next: expect.stringContaining('below quorum'),
+    });
+    expect(await sh(office, 'robonet kv put still works >&2; robonet status || true')).toContain(
+      'will not quarantine it',
+    );
     needed.end();
   });
 
@@ -148,7 +208,9 @@ describe.concurrent('Sentinel', () => {
     const faults: Fault[] = [];
     for (const host of hosts) faults.push(await lan.lab.lose(host, 45));
     await until('doubt', async () =>
-      expect((await Promise.all(hosts.map((host) => events(host, /SENTINEL_DOUBT/)))).join()).toContain('network or me, not them'),
+      expect((await Promise.all(hosts.map((host) => events(host, /SENTINEL_DOUBT/)))).join()).toContain(
+        'network or me, not them',
+      ),
     );
     await new Promise((resolve) => setTimeout(resolve, 45_000));
     for (const fault of faults) expect(await fault.count()).toBeGreaterThan(0);

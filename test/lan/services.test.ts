@@ -6,8 +6,12 @@ import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const programs = () => ({ robonet: robonetProgram(), busybox: '/bin/busybox' });
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
-const eventually = (script, host?) => waitFor(script, { withinMs: 90_000, everyMs: 1_000, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 90_000, everyMs: 1_000, evidence: lan.evidence }, () =>
+    sh(script, host).then(() => true),
+  );
 const serviceOf = async (name) => JSON.parse(await sh(`robonet service list ${name} --json`)).services[0];
 const problems = () => sh('robonet status || true');
 
@@ -28,8 +32,13 @@ const lan = useLan(
 test('a health command, an environment file and a stop timeout take effect', async () => {
   await sh(`printf 'WORD="two words"\\r\\n' > /tmp/app.env`);
   const options = `--on pi --env-file /tmp/app.env --stop-timeout 15s --health-cmd 'test "$(cat ready)" = "$WORD"'`;
-  await sh(`robonet service run app ${options} -- sh -c 'trap "sleep 12; echo flushed; exit" TERM; sleep 3; echo "$WORD" > ready; while :; do sleep 1; done'`);
-  expect((await serviceOf('app')).replicas[0]).toMatchObject({ cpuPercent: expect.any(Number), memoryBytes: expect.any(Number) });
+  await sh(
+    `robonet service run app ${options} -- sh -c 'trap "sleep 12; echo flushed; exit" TERM; sleep 3; echo "$WORD" > ready; while :; do sleep 1; done'`,
+  );
+  expect((await serviceOf('app')).replicas[0]).toMatchObject({
+    cpuPercent: expect.any(Number),
+    memoryBytes: expect.any(Number),
+  });
   const log = await sh('robonet service stop app; robonet service logs app --on pi');
   expect(log).toMatch(/\d\d:\d\d:\d\d.* pi \| flushed$/);
   expect(log).not.toContain('robonet-service-app');
@@ -38,8 +47,12 @@ test('a health command, an environment file and a stop timeout take effect', asy
 test("a port has one user, and another program's port makes nothing healthy", async () => {
   await sh('robonet service run web --on pi --port 8080 -- busybox httpd -f -p 8080');
   await sh('busybox httpd -p 8081', 'pi');
-  expect(await sh('! robonet service run wiki --on pi --port 8080 -- sleep 600 2>&1')).toContain('service web uses port 8080');
-  expect(await sh('! robonet service run wiki --on pi --port 8081 --start-period 5s -- sleep 600 2>&1')).toContain('another program listens on port 8081');
+  expect(await sh('! robonet service run wiki --on pi --port 8080 -- sleep 600 2>&1')).toContain(
+    'service web uses port 8080',
+  );
+  expect(await sh('! robonet service run wiki --on pi --port 8081 --start-period 5s -- sleep 600 2>&1')).toContain(
+    'another program listens on port 8081',
+  );
   await eventually('(robonet status || true) | grep "service wiki is failing"');
   await sh('robonet service stop wiki; robonet service stop web');
 });
@@ -62,7 +75,9 @@ test('a rollback after a restart undoes the update before it', async () => {
 
 test('a drain does not end while a service that it moved is failing', async () => {
   // It starts on pi with no earlier version, to which a failure would roll it back.
-  await sh(`robonet node drain box; robonet service run fussy --on pi --on box -- sh -c 'test "$(uname -n)" = pi && exec sleep 600'`);
+  await sh(
+    `robonet node drain box; robonet service run fussy --on pi --on box -- sh -c 'test "$(uname -n)" = pi && exec sleep 600'`,
+  );
   await sh('robonet node drain box --undo');
   await eventually('robonet service list fussy --check');
   await sh('robonet node drain pi --no-wait');
@@ -76,7 +91,9 @@ test('data that a drain leaves behind is named until it is dismissed', async () 
   await sh(`robonet service run ledger --on pi --on box -- sh -c 'date > data; exec sleep 600'`);
   const [{ node }] = (await serviceOf('ledger')).replicas;
   const folder = /service ledger has data in \/\S+ledger/;
-  expect(await sh(`robonet node forget ${node} --dry-run 2>&1`)).toMatch(/data of service ledger behind in \/\S+ledger/);
+  expect(await sh(`robonet node forget ${node} --dry-run 2>&1`)).toMatch(
+    /data of service ledger behind in \/\S+ledger/,
+  );
   expect(await sh(`robonet node drain ${node} --dry-run 2>&1`)).toMatch(/service ledger .* in \/\S+ledger/);
   expect(await sh(`robonet node drain ${node} 2>&1`)).toMatch(folder);
   await eventually(`(robonet status || true) | grep "service dismiss ledger --on ${node}"`);
@@ -89,7 +106,9 @@ test('data that a drain leaves behind is named until it is dismissed', async () 
 
 test('after a power cut of all nodes, a service waits for the node that has its data', async () => {
   await sh('robonet node drain pi --undo; robonet node drain box --undo');
-  await sh(`robonet service run diary --on pi -- sh -c 'date >> data; exec sleep 600'; robonet service update diary --on pi --on box`);
+  await sh(
+    `robonet service run diary --on pi -- sh -c 'date >> data; exec sleep 600'; robonet service update diary --on pi --on box`,
+  );
   await eventually('robonet node forget pi --dry-run 2>&1 | grep diary');
   for (const host of ['laptop', 'box']) await sh('robonet agent stop', host);
   await lan.host('pi').powerCut();

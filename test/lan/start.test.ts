@@ -8,35 +8,66 @@ import { waitFor } from './lab/wait-for.ts';
 
 const SCRIPTS = join(import.meta.dirname, '../../scripts');
 /** In a throw-away namespace of its own inside ours, as `npm start` runs it: its machines end with it. */
-const DEMONSTRATION = [process.execPath, join(SCRIPTS, 'lab-shell.ts'), '--', process.execPath, join(SCRIPTS, 'start/demonstration.ts')];
+const DEMONSTRATION = [
+  process.execPath,
+  join(SCRIPTS, 'lab-shell.ts'),
+  '--',
+  process.execPath,
+  join(SCRIPTS, 'start/demonstration.ts'),
+];
 
-test('START at a terminal the screens are live, the shell of --keep is on the laptop, and leaving it ends the rest', { timeout: 600_000 }, async () => {
-  const page = await forwardPage();
-  onTestFinished(page.close);
-  const shell = startCommand(
-    ['script', '-q', '-f', '-e', '-c', `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --keep ${page.flags.join(' ')}`, '/dev/null'],
-    {
-      keepInputOpen: true,
-      timeoutMs: 580_000,
-    },
-  );
-  const text = (): string => stripVTControlCharacters(shell.stdout());
-  await waitFor('the progress of an upload is drawn', { withinMs: 100_000, everyMs: 20, evidence: text }, () => /sending .*MiB of .*MiB/.test(text()));
-  await waitFor('the shell is there', { withinMs: 480_000, evidence: text }, () => text().includes('admin@laptop:~$'));
-  shell.child.stdin?.write('robonet nodes --json | grep -o pi-shed; echo "on $(hostname)"\r');
-  await waitFor('the shell answers', { withinMs: 20_000, evidence: text }, () => /on laptop\r?\n/.test(text()));
-  const [, origin, token] = /(http:\S+)\/#token=(\S+)/.exec(text())!;
-  const overview = await fetch(`${origin}/api/page`, { method: 'POST', headers: { authorization: `Bearer ${token}` }, body: '{"panel":"nodes"}' });
-  expect(await overview.text()).toContain('pi-shed');
-  shell.child.stdin?.write('exit\r');
-  expect((await shell.ended).code).toBe(0);
-});
+test(
+  'START at a terminal the screens are live, the shell of --keep is on the laptop, and leaving it ends the rest',
+  { timeout: 600_000 },
+  async () => {
+    const page = await forwardPage();
+    onTestFinished(page.close);
+    const shell = startCommand(
+      [
+        'script',
+        '-q',
+        '-f',
+        '-e',
+        '-c',
+        `stty cols 140 rows 50; exec ${DEMONSTRATION.join(' ')} --keep ${page.flags.join(' ')}`,
+        '/dev/null',
+      ],
+      {
+        keepInputOpen: true,
+        timeoutMs: 580_000,
+      },
+    );
+    const text = (): string => stripVTControlCharacters(shell.stdout());
+    await waitFor('the progress of an upload is drawn', { withinMs: 100_000, everyMs: 20, evidence: text }, () =>
+      /sending .*MiB of .*MiB/.test(text()),
+    );
+    await waitFor('the shell is there', { withinMs: 480_000, evidence: text }, () =>
+      text().includes('admin@laptop:~$'),
+    );
+    shell.child.stdin?.write('robonet nodes --json | grep -o pi-shed; echo "on $(hostname)"\r');
+    await waitFor('the shell answers', { withinMs: 20_000, evidence: text }, () => /on laptop\r?\n/.test(text()));
+    const [, origin, token] = /(http:\S+)\/#token=(\S+)/.exec(text())!;
+    const overview = await fetch(`${origin}/api/page`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${token}` },
+      body: '{"panel":"nodes"}',
+    });
+    expect(await overview.text()).toContain('pi-shed');
+    shell.child.stdin?.write('exit\r');
+    expect((await shell.ended).code).toBe(0);
+  },
+);
 
 test('START Ctrl-C ends it at once, with the exit code of an interruption', async () => {
-  const running = startCommand(['script', '-q', '-f', '-e', '-c', `exec ${DEMONSTRATION.join(' ')}`, '/dev/null'], { keepInputOpen: true, timeoutMs: 120_000 });
+  const running = startCommand(['script', '-q', '-f', '-e', '-c', `exec ${DEMONSTRATION.join(' ')}`, '/dev/null'], {
+    keepInputOpen: true,
+    timeoutMs: 120_000,
+  });
   const text = (): string => stripVTControlCharacters(running.stdout());
   // With the prompt: `init` also prints this command, while sudo still holds the terminal and would swallow the key.
-  await waitFor('the scan has started', { withinMs: 100_000, evidence: text }, () => text().includes('$ provision --scan'));
+  await waitFor('the scan has started', { withinMs: 100_000, evidence: text }, () =>
+    text().includes('$ provision --scan'),
+  );
   running.child.stdin?.write('\u0003');
   const ended = await running.ended;
   expect(ended.code).toBe(130);

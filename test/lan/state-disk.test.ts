@@ -17,7 +17,12 @@ const KEPT = '/srv/kept';
 const members = ['box', 'friend'];
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 interface Doctor {
-  readonly findings: readonly { readonly check: string; readonly level: string; readonly text: string; readonly next: string | null }[];
+  readonly findings: readonly {
+    readonly check: string;
+    readonly level: string;
+    readonly text: string;
+    readonly next: string | null;
+  }[];
 }
 /** Every incarnation that the box was seen in, by itself or by its friend. */
 let newest = 0;
@@ -53,32 +58,41 @@ async function expectBack(): Promise<void> {
     return view?.liveness === 'up' && view.incarnation === newest ? view : undefined;
   });
   expect(seen.value.trust).toMatchObject({ standing: 'clear' });
-  for (const repeated of ['B2', 'B3', 'B4', 'B5', 'PV']) expect(seen.value.trust?.breaks[repeated] ?? 0, repeated).toBe(0);
+  for (const repeated of ['B2', 'B3', 'B4', 'B5', 'PV'])
+    expect(seen.value.trust?.breaks[repeated] ?? 0, repeated).toBe(0);
 }
 
 /** `status` and `doctor` of a box whose agent has ended: the cause, and what helps. */
 async function expectTold(code: string, cause: RegExp): Promise<void> {
   const box = lan.host('box');
-  const { value } = await waitFor('the agent has ended', { withinMs: 10_000, evidence: lan.evidence }, async () => robonetRefused(box, ['status']));
+  const { value } = await waitFor('the agent has ended', { withinMs: 10_000, evidence: lan.evidence }, async () =>
+    robonetRefused(box, ['status']),
+  );
   expect(value).toMatchObject({ code: 'RN-AGENT-001', exit: 69 });
   expect(value.message).toContain(code);
   expect(value.message).toMatch(cause);
   expect(value.next).not.toContain('robonet agent start');
   const { document, result } = await robonet<Doctor>(box, ['doctor']);
   expect(result.code).toBe(1);
-  const told = document.findings.filter(({ level }) => level === 'critical').map(({ check, text, next }) => `${check}: ${text} ${next ?? ''}`);
+  const told = document.findings
+    .filter(({ level }) => level === 'critical')
+    .map(({ check, text, next }) => `${check}: ${text} ${next ?? ''}`);
   expect(told.some((line) => line.startsWith('mesh:') && line.includes(code) && cause.test(line))).toBe(true);
 }
 
 async function expectProblem(host: string, code: string, text: RegExp): Promise<void> {
   await waitFor(`${host} reports ${code}`, { withinMs: 30_000, evidence: lan.evidence }, async () => {
-    const { document } = await robonet<{ readonly problems: readonly { readonly code: string; readonly text: string }[] }>(lan.host(host), ['status']);
+    const { document } = await robonet<{
+      readonly problems: readonly { readonly code: string; readonly text: string }[];
+    }>(lan.host(host), ['status']);
     return document.problems.find((problem) => problem.code === code && text.test(problem.text));
   });
 }
 
-const put = (key: string): Promise<string> => lan.host('box').check(['sh', '-c', 'head -c 60000 /dev/zero | robonet kv put "$1"', 'put', key]);
-const bytesOf = async (key: string): Promise<number> => Number(await lan.host('box').check(['sh', '-c', 'robonet kv get --local "$1" | wc -c', 'get', key]));
+const put = (key: string): Promise<string> =>
+  lan.host('box').check(['sh', '-c', 'head -c 60000 /dev/zero | robonet kv put "$1"', 'put', key]);
+const bytesOf = async (key: string): Promise<number> =>
+  Number(await lan.host('box').check(['sh', '-c', 'robonet kv get --local "$1" | wc -c', 'get', key]));
 
 test('P-14 on a full disk the agent uses its reserve, then only reads; it resumes by itself when there is room', async () => {
   const box = lan.host('box');
@@ -102,7 +116,12 @@ test('P-14 on a full disk the agent uses its reserve, then only reads; it resume
   const freedAt = performance.now();
   await waitFor('it takes writes', { withinMs: 60_000, evidence: lan.evidence }, () => put('third'));
   await expectBack();
-  record({ useCase: 'P-14', what: 'a full disk was freed: a member again', measuredMs: Math.round(performance.now() - freedAt), promisedMs: 60_000 });
+  record({
+    useCase: 'P-14',
+    what: 'a full disk was freed: a member again',
+    measuredMs: Math.round(performance.now() - freedAt),
+    promisedMs: 60_000,
+  });
   await invite(box);
   await expectHealthy([box, lan.host('friend')]);
 });
@@ -140,7 +159,11 @@ test('P-8 a folder or a link in the place of a state file: not started, exit 78,
     await place(name, `[ -e "$1" ] || mkdir "$1"; mv "$1" ${KEPT}/; ${stand}`);
     const before = await box.check(['sh', '-c', `cd ${KEPT}; find . -type f | sort | xargs -r sha256sum`]);
     const refused = await robonetRefused(box, ['agent']);
-    expect(refused, `${name}: ${stand}`).toMatchObject({ code: 'RN-MESH-101', exit: 78, effect: 'Nothing was read or written there.' });
+    expect(refused, `${name}: ${stand}`).toMatchObject({
+      code: 'RN-MESH-101',
+      exit: 78,
+      effect: 'Nothing was read or written there.',
+    });
     expect(refused.message).toContain(`${STATE}/${name} is not a`);
     expect(await box.check(['sh', '-c', `cd ${KEPT}; find . -type f | sort | xargs -r sha256sum`])).toBe(before);
     await place(name, `rm -r "$1"; mv "${KEPT}/$1" .`);
@@ -151,7 +174,12 @@ test('P-8 a folder or a link in the place of a state file: not started, exit 78,
   expect(refused).toMatchObject({ code: 'RN-AGENT-017', exit: 69 });
   expect(refused.message).toContain('RN-MESH-101');
   expect(refused.message, 'it does not wait for the timeout').toContain('did not start');
-  record({ useCase: 'STATE-DISK', what: 'a failed start is reported', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 12_000 });
+  record({
+    useCase: 'STATE-DISK',
+    what: 'a failed start is reported',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: 12_000,
+  });
   await expectTold('RN-MESH-101', /ledger\.journal is not a file/);
   await place('ledger.journal', `rmdir "$1"; mv "${KEPT}/$1" .`);
   await box.check(['robonet', 'agent', 'start']);
@@ -163,7 +191,13 @@ test('P-7 zeros in the place of contents: itself with what is gone said, or refu
   const zero = async (...names: readonly string[]): Promise<void> => {
     await box.check(['robonet', 'agent', 'stop']);
     for (const name of names)
-      await box.check(['sh', '-c', 'n=$(stat -c %s "$1"); head -c "$n" /dev/zero | dd of="$1" conv=notrunc status=none', 'zero', `${STATE}/${name}`]);
+      await box.check([
+        'sh',
+        '-c',
+        'n=$(stat -c %s "$1"); head -c "$n" /dev/zero | dd of="$1" conv=notrunc status=none',
+        'zero',
+        `${STATE}/${name}`,
+      ]);
   };
   await box.check(['cp', `${STATE}/identity`, KEPT]);
   await zero('identity');
@@ -184,13 +218,20 @@ test('P-7 zeros in the place of contents: itself with what is gone said, or refu
     await zero(...names);
     await box.check(['robonet', 'agent', 'start']);
     await expectBack();
-    const { document, result } = await robonet<{ readonly problems: readonly { readonly code: string; readonly text: string }[] }>(box, ['status']);
+    const { document, result } = await robonet<{
+      readonly problems: readonly { readonly code: string; readonly text: string }[];
+    }>(box, ['status']);
     expect(result.code).toBe(1);
     const degraded = document.problems.filter(({ code }) => code === 'STATE_DEGRADED').map(({ text }) => text);
     expect(degraded.join('\n')).toMatch(said);
   }
   const { findings } = (await robonet<Doctor>(box, ['doctor'])).document;
-  expect(findings.some(({ check, level, text }) => check === 'identity' && level === 'critical' && text.includes('degraded'))).toBe(true);
+  expect(
+    findings.some(
+      ({ check, level, text }) => check === 'identity' && level === 'critical' && text.includes('degraded'),
+    ),
+  ).toBe(true);
   const events = (await eventsOf(lan.host('friend'))).map(({ code }) => code);
-  for (const accusation of ['IDENTITY_CONTESTED', 'EQUIVOCATION', 'ROLLED_BACK']) expect(events).not.toContain(accusation);
+  for (const accusation of ['IDENTITY_CONTESTED', 'EQUIVOCATION', 'ROLLED_BACK'])
+    expect(events).not.toContain(accusation);
 });

@@ -51,13 +51,20 @@ async function buildOf(host: Host = lan.host('server')): Promise<string> {
 }
 
 const KEY = ['--key', '/var/tmp/releases/release.pub'];
-const update = (name: string, ...words: readonly string[]): readonly string[] => ['update', '--file', `/var/tmp/releases/${name}`, ...words];
+const update = (name: string, ...words: readonly string[]): readonly string[] => [
+  'update',
+  '--file',
+  `/var/tmp/releases/${name}`,
+  ...words,
+];
 
 test('a release that is not what was signed, or not for this machine, changes nothing', async () => {
   const server = lan.host('server');
   const pid = await agentPid(server);
   expect((await robonetRefused(server, update('next.gz'))).code).toBe('RN-AGENT-026');
-  expect((await robonetRefused(server, update('next.gz', '--key', '/var/tmp/releases/stranger.pub'))).message).toContain('made with the key');
+  expect(
+    (await robonetRefused(server, update('next.gz', '--key', '/var/tmp/releases/stranger.pub'))).message,
+  ).toContain('made with the key');
   for (const name of ['short', 'altered']) {
     await copyFile(join(publisher.folder, 'next.gz'), join(publisher.folder, name));
     await copyFile(join(publisher.folder, 'next.gz.minisig'), join(publisher.folder, `${name}.minisig`));
@@ -67,16 +74,26 @@ test('a release that is not what was signed, or not for this machine, changes no
   await file.write(Buffer.of(0), 0, 1, 15_000_000);
   await file.write(Buffer.of(1), 0, 1, 15_000_001);
   await file.close();
-  for (const name of ['short', 'altered']) expect((await robonetRefused(server, update(name, ...KEY))).message).toContain('truncated, corrupted or modified');
+  for (const name of ['short', 'altered'])
+    expect((await robonetRefused(server, update(name, ...KEY))).message).toContain('truncated, corrupted or modified');
   // The mark of ARM in the head of an executable.
   await publisher.publish('foreign', [], (bytes) => bytes.writeUInt16LE(process.arch === 'x64' ? 183 : 62, 18));
-  expect((await robonetRefused(server, update('foreign', ...KEY))).message).toContain(`and this machine is ${process.arch}`);
+  expect((await robonetRefused(server, update('foreign', ...KEY))).message).toContain(
+    `and this machine is ${process.arch}`,
+  );
   for (const host of [server, lan.host('laptop')])
     await waitFor(`${host.name} has heard of it`, { withinMs: 30_000, evidence: lan.evidence }, async () =>
-      (await eventsOf(host)).some(({ code, text }) => code === 'UPDATE_REFUSED' && /^server reports: .*foreign is for \w+, and this machine is/.test(text)),
+      (await eventsOf(host)).some(
+        ({ code, text }) =>
+          code === 'UPDATE_REFUSED' && /^server reports: .*foreign is for \w+, and this machine is/.test(text),
+      ),
     );
   expect(await server.check(['ls', '-A', '/usr/local/bin'])).toBe('robonet\n');
-  expect([await agentPid(server), await buildOf(), server.has('/etc/robonet/release.pub')]).toEqual([pid, build, false]);
+  expect([await agentPid(server), await buildOf(), server.has('/etc/robonet/release.pub')]).toEqual([
+    pid,
+    build,
+    false,
+  ]);
 });
 
 test('CONF-08 the power fails in the middle of an update: the machine comes back with the new release, as itself', async () => {
@@ -114,7 +131,9 @@ test('CONF-08 neighbours pass a release on, and an interrupted copy goes on wher
   const incoming = laptop.path('/var/lib/robonet/release');
   await waitFor('some of it is here', { withinMs: 30_000, everyMs: 20 }, async () => {
     const [name] = await readdir(incoming);
-    return (name !== undefined && (await stat(join(incoming, name))).size > 0) || Promise.reject(new Error('nothing yet'));
+    return (
+      (name !== undefined && (await stat(join(incoming, name))).size > 0) || Promise.reject(new Error('nothing yet'))
+    );
   });
   interrupted.child.kill('SIGINT');
   expect((await interrupted.ended).code).not.toBe(0);
@@ -135,16 +154,23 @@ test('CONF-08 one node has the others follow when a person at another voter agre
   const [laptop, server] = [lan.host('laptop'), lan.host('server')];
   // As minisign dates what it signs.
   await publisher.publish('last.gz', [[build, LAST]], undefined, 'timestamp:1800000000\tfile:last.gz');
-  expect(await robonetOk(server, update('last.gz'), { timeoutMs: 60_000 })).toMatchObject({ changed: true, to: { build: LAST } });
+  expect(await robonetOk(server, update('last.gz'), { timeoutMs: 60_000 })).toMatchObject({
+    changed: true,
+    to: { build: LAST },
+  });
   expect((await robonetRefused(server, update('next.gz'))).code).toBe('RN-AGENT-029');
   await expectHealthy([laptop, server]);
   const spreadTo = async (name: string): Promise<void> => {
     const everywhere = robonet(server, ['update', '--everywhere'], { timeoutMs: 120_000 });
-    const { value: request } = await waitFor('the laptop sees what is asked', { withinMs: 20_000, evidence: lan.evidence }, async () => {
-      const [found] = (await statusOf(laptop)).approvals;
-      if (found === undefined) throw new Error('nothing waits');
-      return found;
-    });
+    const { value: request } = await waitFor(
+      'the laptop sees what is asked',
+      { withinMs: 20_000, evidence: lan.evidence },
+      async () => {
+        const [found] = (await statusOf(laptop)).approvals;
+        if (found === undefined) throw new Error('nothing waits');
+        return found;
+      },
+    );
     expect(request.what).toContain(LAST);
     await robonetOk(laptop, ['approve', request.id.slice(0, 8), '--yes']);
     const { document, result } = await everywhere;
@@ -153,15 +179,21 @@ test('CONF-08 one node has the others follow when a person at another voter agre
     expect(await buildOf(lan.host(name))).toBe(LAST);
   };
   const rollBack = async (): Promise<void> => {
-    expect(await robonetOk(server, ['update', '--rollback'], { timeoutMs: 60_000 })).toMatchObject({ changed: true, to: { build: NEXT } });
+    expect(await robonetOk(server, ['update', '--rollback'], { timeoutMs: 60_000 })).toMatchObject({
+      changed: true,
+      to: { build: NEXT },
+    });
     await expectHealthy([laptop, server]);
   };
   await spreadTo('laptop');
-  for (const host of [laptop, server]) expect(await host.check(['stat', '-c', '%a', '/usr/local/bin/robonet'])).toBe('755\n');
+  for (const host of [laptop, server])
+    expect(await host.check(['stat', '-c', '%a', '/usr/local/bin/robonet'])).toBe('755\n');
   expect(await robonetOk(server, ['update', '--everywhere'])).toMatchObject({ nodes: [], skipped: [] });
   await rollBack();
   // The node that runs the command is now the outdated one.
-  expect(await robonetOk(laptop, ['update', '--everywhere', '--dry-run'])).toMatchObject({ would: [expect.stringContaining('update server to')] });
+  expect(await robonetOk(laptop, ['update', '--everywhere', '--dry-run'])).toMatchObject({
+    would: [expect.stringContaining('update server to')],
+  });
   await spreadTo('server');
   await rollBack();
 });
@@ -174,8 +206,16 @@ test('CONF-08 a release that does not find its mesh again is taken back by itsel
   ]);
   await server.writeFile('/etc/robonet/config.yaml', `clock_rate: ${CLOCK_RATE}\n`);
   const startedAt = performance.now();
-  const updating = robonet<{ readonly error: { readonly code: string; readonly message: string } }>(server, update('mute'), { timeoutMs: 90_000 });
-  await waitFor('it runs', { withinMs: 60_000, everyMs: 100 }, async () => (await buildOf()) === MUTE || Promise.reject(new Error('not yet')));
+  const updating = robonet<{ readonly error: { readonly code: string; readonly message: string } }>(
+    server,
+    update('mute'),
+    { timeoutMs: 90_000 },
+  );
+  await waitFor(
+    'it runs',
+    { withinMs: 60_000, everyMs: 100 },
+    async () => (await buildOf()) === MUTE || Promise.reject(new Error('not yet')),
+  );
   // Whatever comes after it has a voter's clock again.
   await server.writeFile('/etc/robonet/config.yaml', '');
   const { document, result } = await updating;

@@ -20,10 +20,13 @@ import { ask, furnish, VoiceTerminal } from './stage/voice.ts';
 // The laptop has the admin's key. The kitchen is only a microphone and a speaker. The office and the shed have engines and no sound card.
 const NAMES = ['laptop', 'kitchen', 'office', 'shed'];
 const base = await speechTree();
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
-const eventually = (script, host?) => waitFor(script, { withinMs: 90_000, everyMs: 500 }, () => sh(script, host).then(() => true));
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 90_000, everyMs: 500 }, () => sh(script, host).then(() => true));
 const askAt = (host, ...rest) => ask(lan.host(host), ...rest);
-const attempts = async () => JSON.parse(await sh('robonet voice audit --json')).records.map(({ user, outcome }) => `${user} ${outcome}`);
+const attempts = async () =>
+  JSON.parse(await sh('robonet voice audit --json')).records.map(({ user, outcome }) => `${user} ${outcome}`);
 const requests = async () => JSON.parse(await sh('robonet requests --json')).approvals;
 const rooms = {};
 const terminals = [];
@@ -71,7 +74,10 @@ test('VOIC-13 audio stays in the mesh, is not stored, and reaches no node withou
   const text = 'what have you heard';
   const turn = await askAt('kitchen', text, [], { gapMs: 400 });
   const [toOffice, toOthers] = await Promise.all(captures.map((capture) => capture.stop()));
-  expect(turn).toMatchObject({ recognizedBy: 'office', answer: expect.stringContaining('I store no audio and no transcripts. Speech goes only to office.') });
+  expect(turn).toMatchObject({
+    recognizedBy: 'office',
+    answer: expect.stringContaining('I store no audio and no transcripts. Speech goes only to office.'),
+  });
 
   const audio = Buffer.from(toBytes(utterancesOf(speak(text, { voice: 'flite:rms', gapMs: 400 }), 2_000)[0].samples));
   const excerpt = audio.subarray(8_000, 8_032);
@@ -157,16 +163,27 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
   await delay(500);
   expect(terminal.lines.flatMap(({ transcript }) => transcript ?? [])).toEqual(['what can i say']);
   await terminal.say('repeat');
-  for (const [words, answer] of [['speak slower', /^I now speak at 80 percent\. Say status/], ['repeat', /^Say status/], ['stop']]) {
+  for (const [words, answer] of [
+    ['speak slower', /^I now speak at 80 percent\. Say status/],
+    ['repeat', /^Say status/],
+    ['stop'],
+  ]) {
     await terminal.sees('speaking');
     await delay(700);
     const startedAt = performance.now();
     await terminal.say(words);
     const { at } = await terminal.sees('silent');
-    record({ useCase: 'VOIC-07', what: `start of "${words}" to silence`, measuredMs: Math.round(at - startedAt), promisedMs: 500 });
+    record({
+      useCase: 'VOIC-07',
+      what: `start of "${words}" to silence`,
+      measuredMs: Math.round(at - startedAt),
+      promisedMs: 500,
+    });
     if (answer !== undefined) await terminal.sees(answer);
   }
-  await expect.poll(() => terminal.lines.findLast((line) => 'transcript' in line), { timeout: 30_000 }).toMatchObject({ transcript: 'stop', answer: null });
+  await expect
+    .poll(() => terminal.lines.findLast((line) => 'transcript' in line), { timeout: 30_000 })
+    .toMatchObject({ transcript: 'stop', answer: null });
   await eventually('robonet voice settings --user ana | grep "80 %"; robonet voice settings | grep "100 %"', 'kitchen');
 });
 
@@ -174,7 +191,11 @@ test('VOIC-07 speech is interrupted by "slower", "repeat" and "stop", but not by
 test('VOIC-10 a transcriber recovers names and numbers from the spoken answer', async () => {
   const { answer } = await askAt('laptop', 'reboot kitchen', ['--out', '/tmp/out.wav']);
   await askAt('laptop', 'cancel');
-  const lists = { number: Array.from({ length: 60 }, (_, index) => String(index)), node: NAMES, word: answer.match(/(\w+) (\w+)\.$/).slice(1) };
+  const lists = {
+    number: Array.from({ length: 60 }, (_, index) => String(index)),
+    node: NAMES,
+    word: answer.match(/(\w+) (\w+)\.$/).slice(1),
+  };
   const audio = decodeWav(readFileSync(lan.host('laptop').path('/tmp/out.wav'))).value;
   const { text } = await recognize(
     audio,
@@ -192,7 +213,9 @@ test('VOIC-11 two users speak two languages, and a missing phrase is announced',
   expect((await luis('estado de la red')).answer).toContain('Los 4 nodos están bien.');
   expect((await askAt('laptop', 'mesh status')).answer).toContain('All 4 nodes are fine.');
   expect((await luis('memoria de todos los nodos')).answer).toMatch(/^Una parte solo está disponible en inglés\. /);
-  expect((await luis('reiniciar todos los nodos')).answer).toMatch(/^Reiniciar: 4 nodos, .* Para confirmar, di: \w+ \w+\.$/);
+  expect((await luis('reiniciar todos los nodos')).answer).toMatch(
+    /^Reiniciar: 4 nodos, .* Para confirmar, di: \w+ \w+\.$/,
+  );
   expect((await luis('cancelar')).answer).toBe('Cancelado. No se ha cambiado nada.');
 });
 
@@ -204,7 +227,12 @@ test('VOIC-06 a renamed node can be spoken at once, and similar names lead to a 
   await rename('shed', 'attic-pi');
   const startedAt = performance.now();
   expect((await askAt('laptop', 'address of attic pie')).answer).toContain(lan.host('shed').address);
-  record({ useCase: 'VOIC-06', what: 'new name to its spoken answer', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 10_000 });
+  record({
+    useCase: 'VOIC-06',
+    what: 'new name to its spoken answer',
+    measuredMs: Math.round(performance.now() - startedAt),
+    promisedMs: 10_000,
+  });
   await rename('office', 'attic-pie');
   const { answer, choices } = await askAt('laptop', 'address of attic pie');
   expect(answer).toMatch(/^Did you mean 1: address attic-pie? or 2: address attic-pie?\?/);
@@ -240,9 +268,12 @@ test('VOIC-09 one switch handles an incident: hear, inspect, confirm and approve
 test('VOIC-08 an alert is spoken once where chosen, waits in quiet hours, is acknowledged elsewhere, and moves to another speaker', async () => {
   await allowAudio('office');
   const hour = new Date().getUTCHours();
-  await sh(`robonet config set voice.alertNodes kitchen; robonet config set voice.quietHours ${hour}:00-${(hour + 2) % 24}:00`);
+  await sh(
+    `robonet config set voice.alertNodes kitchen; robonet config set voice.quietHours ${hour}:00-${(hour + 2) % 24}:00`,
+  );
   const [kitchen, laptop] = await Promise.all([start('kitchen', 'listen'), start('laptop', 'listen')]);
-  const spoken = (terminal) => terminal.lines.filter(({ kind }) => kind === 'critical' || kind === 'warning').map(({ answer }) => answer);
+  const spoken = (terminal) =>
+    terminal.lines.filter(({ kind }) => kind === 'critical' || kind === 'warning').map(({ answer }) => answer);
   rooms.kitchen.takePlayed();
   await raiseAlert('dust', 'warning');
   await raiseAlert('flood', 'critical');
@@ -289,7 +320,12 @@ test('VOIC-12 another node takes over from a recogniser that dies, and with none
   const cutAt = performance.now();
   const turn = await terminal.sees(/^Say status/);
   expect(turn.recognizedBy).toBe(second);
-  record({ useCase: 'VOIC-12', what: 'power cut to the answer from another node', measuredMs: Math.round(turn.at - cutAt), promisedMs: 5_000 });
+  record({
+    useCase: 'VOIC-12',
+    what: 'power cut to the answer from another node',
+    measuredMs: Math.round(turn.at - cutAt),
+    promisedMs: 5_000,
+  });
 
   await lan.host(second).powerCut();
   await terminal.press();

@@ -10,25 +10,45 @@ import { expectNobodyQuarantined } from './stage/sentinel.ts';
 const COPY = '/run/robonet-volumes/pool/db.*';
 const DATA = `$(echo ${COPY}/live-*/data)`;
 
-const sh = async (script, host = 'keeper') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
-const eventually = (script, host?) => waitFor(script, { withinMs: 150_000, everyMs: 2_000, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const sh = async (script, host = 'keeper') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 150_000, everyMs: 2_000, evidence: lan.evidence }, () =>
+    sh(script, host).then(() => true),
+  );
 const reported = (pattern) => eventually(`{ robonet status || true; } | grep -E '${pattern}'`);
-const holderAndStandby = async () => ((await sh('robonet volume list')).match(/db\/data +a /) ? ['a', 'b'] : ['b', 'a']);
-const replicated = (standby, check) => eventually(`cd "$(ls -dv ${COPY}/snapshots/*[0-9] | tail -1)/data"; ${check}`, standby);
+const holderAndStandby = async () =>
+  (await sh('robonet volume list')).match(/db\/data +a /) ? ['a', 'b'] : ['b', 'a'];
+const replicated = (standby, check) =>
+  eventually(`cd "$(ls -dv ${COPY}/snapshots/*[0-9] | tail -1)/data"; ${check}`, standby);
 
 const lan = useLan(
   () => [
-    ...['keeper', 'fresh'].map((name) => ({ name, kind: name === 'fresh' ? 'full' : 'booted', programs: { robonet: robonetProgram() } })),
-    ...['a', 'b'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram() }, ext4: { path: '/mnt/usb', bytes: 256 * 2 ** 20 } })),
+    ...['keeper', 'fresh'].map((name) => ({
+      name,
+      kind: name === 'fresh' ? 'full' : 'booted',
+      programs: { robonet: robonetProgram() },
+    })),
+    ...['a', 'b'].map((name) => ({
+      name,
+      kind: 'full',
+      programs: { robonet: robonetProgram() },
+      ext4: { path: '/mnt/usb', bytes: 256 * 2 ** 20 },
+    })),
   ],
   async () => {
     await found(lan.host('keeper'));
     await adopt(lan.host('keeper'), ['a', 'b'].map(lan.host));
     await waitForMembers(lan.host('keeper'), ['keeper', 'a', 'b']);
     await Promise.all(['a', 'b'].map((host) => eventually('robonet store disk /mnt/usb', host)));
-    await eventually(`robonet service run db --on a --on b --volume data -- sh -c 'echo "starts with: $(ls data | xargs)"; exec sleep 3600'`);
+    await eventually(
+      `robonet service run db --on a --on b --volume data -- sh -c 'echo "starts with: $(ls data | xargs)"; exec sleep 3600'`,
+    );
     const [holder, standby] = await holderAndStandby();
-    await sh(`cd ${DATA}; head -c 12M /dev/urandom >large; ln -s large link; echo one >note; chown 7:8 note; truncate -s 1G holes`, holder);
+    await sh(
+      `cd ${DATA}; head -c 12M /dev/urandom >large; ln -s large link; echo one >note; chown 7:8 note; truncate -s 1G holes`,
+      holder,
+    );
     await replicated(standby, 'test -e holes');
   },
 );
@@ -36,7 +56,11 @@ const lan = useLan(
 test('an idle volume is not written, and any kind of change ends that', async () => {
   const [holder, standby] = await holderAndStandby();
   const written = () =>
-    Promise.all([holder, standby].map((host) => sh(`awk '{print $7}' /sys/block/$(basename $(findmnt -no SOURCE /run/robonet-volumes/pool))/stat`, host)));
+    Promise.all(
+      [holder, standby].map((host) =>
+        sh(`awk '{print $7}' /sys/block/$(basename $(findmnt -no SOURCE /run/robonet-volumes/pool))/stat`, host),
+      ),
+    );
   await waitFor('ten seconds without a write', { withinMs: 120_000 }, async () => {
     const before = await written();
     await sleep(10_000);
@@ -51,20 +75,31 @@ test('an idle volume is not written, and any kind of change ends that', async ()
 
 test('a scheduled backup holds the volume, copies only changes, and restores it here and on a new mesh', async () => {
   const [holder] = await holderAndStandby();
-  await sh('mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet store backup /srv/usb/backup --on keeper --every 1d; robonet store key >/srv/usb/key');
+  await sh(
+    'mkdir /srv/usb; mount -t tmpfs usb /srv/usb; robonet store backup /srv/usb/backup --on keeper --every 1d; robonet store key >/srv/usb/key',
+  );
   await sh(`echo three >${DATA}/note`, holder);
-  expect(await sh('robonet store backup /srv/usb/backup')).toMatch(/1 volume \(12.*; ([\d.]+ KiB|[1-8](\.\d+)? MiB) copied/);
+  expect(await sh('robonet store backup /srv/usb/backup')).toMatch(
+    /1 volume \(12.*; ([\d.]+ KiB|[1-8](\.\d+)? MiB) copied/,
+  );
   expect(await sh('robonet store backups /srv/usb/backup')).toMatch(/^2 .* complete +db\/data$/m);
-  expect(await sh('robonet store restore --from /srv/usb/backup 2>&1')).toContain('volume db/data exists and was not restored');
+  expect(await sh('robonet store restore --from /srv/usb/backup 2>&1')).toContain(
+    'volume db/data exists and was not restored',
+  );
   await sh('robonet store restore --from /srv/usb/backup --volume db --generation 1');
   expect(await sh(`cat ${DATA}/note`, holder)).toBe('two');
 
   await found(lan.host('fresh'), { name: 'new' });
   await lan.host('fresh').copyFolderFrom(lan.host('keeper'), '/srv/usb');
   await sh('robonet store restore --from /srv/usb/backup --key-file /srv/usb/key', 'fresh');
-  expect(await sh(`cd ${DATA}; cat note; stat -c '%u:%g %a' note; stat -c '%s %b' holes; readlink link`, 'fresh')).toBe('three\n7:8 604\n1073741824 0\nlarge');
+  expect(await sh(`cd ${DATA}; cat note; stat -c '%u:%g %a' note; stat -c '%s %b' holes; readlink link`, 'fresh')).toBe(
+    'three\n7:8 604\n1073741824 0\nlarge',
+  );
   expect(await sh(`sha256sum <${DATA}/large`, 'fresh')).toBe(await sh(`sha256sum <${DATA}/large`, holder));
-  await sh('robonet service run db --volume data -- sh -c "cat data/note; exec sleep 600"; robonet service logs db | grep three', 'fresh');
+  await sh(
+    'robonet service run db --volume data -- sh -c "cat data/note; exec sleep 600"; robonet service logs db | grep three',
+    'fresh',
+  );
   await lan.host('fresh').powerCut();
 }, 400_000);
 
@@ -93,7 +128,10 @@ test('a damaged standby of an idle volume keeps its snapshot until the replaceme
   );
   await eventually(`test -L ${newest.replace('/snapshots/', '/partial/')}`, standby);
   await sh('systemctl stop robonet', holder);
-  await eventually(`test -z "$(ls ${COPY}/partial)"; grep two ${newest}/data/note; test $(stat -c %s ${newest}/data/large) = ${12 * 2 ** 20}`, standby);
+  await eventually(
+    `test -z "$(ls ${COPY}/partial)"; grep two ${newest}/data/note; test $(stat -c %s ${newest}/data/large) = ${12 * 2 ** 20}`,
+    standby,
+  );
   await lan.host(standby).limitRate(null);
   await sh('systemctl start robonet', holder);
   await replicated(standby, 'dd if=spoilt iflag=nocache count=0; grep -c standby-damage spoilt');

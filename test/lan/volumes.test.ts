@@ -7,8 +7,12 @@ import { robonetProgram } from './stage/programs.ts';
 import { expectNobodyQuarantined } from './stage/sentinel.ts';
 
 const programs = () => ({ robonet: robonetProgram() });
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
-const eventually = (script, host?) => waitFor(script, { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence }, () =>
+    sh(script, host).then(() => true),
+  );
 const volume = async () => JSON.parse(await sh('robonet volume show db --json')).volumes[0];
 const other = (name) => (name === 'a' ? 'b' : 'a');
 
@@ -16,12 +20,15 @@ const other = (name) => (name === 'a' ? 'b' : 'a');
 const CLIENT = `sqlite3 data/db 'pragma journal_mode=wal; create table if not exists commits(at integer primary key)'
 while :; do at=$(date +%s%3N); sqlite3 -cmd '.timeout 5000' data/db "pragma synchronous=full; insert into commits values($at)" && echo $at >>acknowledged; sleep 0.2; done`;
 
-const acknowledged = async (host) => (await sh('cat /var/lib/robonet-services/db/acknowledged', host)).split('\n').map(Number);
+const acknowledged = async (host) =>
+  (await sh('cat /var/lib/robonet-services/db/acknowledged', host)).split('\n').map(Number);
 
 async function exported(options = '') {
   // The oldest snapshot can be from before the client made its table.
   const query = `sqlite3 db 'pragma integrity_check; create table if not exists commits(at); select at from commits'`;
-  const [integrity, ...rows] = (await sh(`cd $(mktemp -d); robonet volume export db/data - ${options} | tar x; ${query}`, 'keeper')).split('\n');
+  const [integrity, ...rows] = (
+    await sh(`cd $(mktemp -d); robonet volume export db/data - ${options} | tar x; ${query}`, 'keeper')
+  ).split('\n');
   expect(integrity).toBe('ok');
   return new Set(rows.map(Number));
 }
@@ -53,7 +60,9 @@ async function expectFailover(from, start) {
   if (lost.length > 0) {
     await eventually(`robonet volume snapshots db | grep -E -- '-unreplicated .* ${from} '`);
     const { snapshots } = JSON.parse(await sh('robonet volume snapshots db --json'));
-    const kept = await exported(`--snapshot ${snapshots.findLast(({ label, nodes }) => label === 'unreplicated' && nodes.includes(from)).id}`);
+    const kept = await exported(
+      `--snapshot ${snapshots.findLast(({ label, nodes }) => label === 'unreplicated' && nodes.includes(from)).id}`,
+    );
     expect(lost.filter((at) => !kept.has(at))).toEqual([]);
   }
   await sh('robonet volume dismiss db');
@@ -61,7 +70,10 @@ async function expectFailover(from, start) {
 
 // `laptop` has neither systemd nor btrfs. `keeper` is the only voter.
 const lan = useLan(
-  () => [{ name: 'laptop', programs: programs() }, ...['keeper', 'a', 'b'].map((name) => ({ name, kind: 'full', programs: programs() }))],
+  () => [
+    { name: 'laptop', programs: programs() },
+    ...['keeper', 'a', 'b'].map((name) => ({ name, kind: 'full', programs: programs() })),
+  ],
   async () => {
     await found(lan.host('keeper'));
     await adopt(lan.host('keeper'), ['laptop', 'a', 'b'].map(lan.host));
@@ -108,7 +120,9 @@ test('the service of a frozen agent is killed before the standby starts', async 
 
 test('a restore can be undone', async () => {
   const { holder } = await volume();
-  const first = JSON.parse(await sh('robonet volume snapshots db --json')).snapshots.find(({ nodes }) => nodes.includes(holder));
+  const first = JSON.parse(await sh('robonet volume snapshots db --json')).snapshots.find(({ nodes }) =>
+    nodes.includes(holder),
+  );
   const before = await exported();
   const { undo } = JSON.parse(await sh(`robonet volume restore db --snapshot ${first.id} --json`));
   expect((await exported()).isSupersetOf(before)).toBe(false);
@@ -121,7 +135,9 @@ test("a container's volume follows a drain, and the fence kills the container", 
   await lan.host('keeper').writeFile('/tmp/image.tar', await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }));
   await sh('robonet image push - localhost/tiny:1 </tmp/image.tar', 'keeper');
   const command = `sh -c 'echo start >>/data/starts; echo "starts: $(wc -l </data/starts)"; exec sleep 600'`;
-  await eventually(`robonet service run app --on a --on b --image localhost/tiny:1 --stop-timeout 1s --volume state:/data -- ${command}`);
+  await eventually(
+    `robonet service run app --on a --on b --image localhost/tiny:1 --stop-timeout 1s --volume state:/data -- ${command}`,
+  );
   const { holder } = JSON.parse(await sh('robonet volume show app --json')).volumes[0];
   await sh(`robonet node drain ${holder}`);
   await eventually(`robonet service logs app | grep '${other(holder)} .*starts: 2'`);
@@ -133,11 +149,15 @@ test("a container's volume follows a drain, and the fence kills the container", 
 }, 400_000);
 
 test('without btrfs an imported volume is local and pins its service, until it is removed', async () => {
-  await sh('mkdir /tmp/in; echo kept >/tmp/in/file; ln -s file /tmp/in/link; robonet volume import notes/files /tmp/in');
-  await sh('! echo junk | robonet volume import notes/files -');
-  expect(await sh(`robonet service run notes --volume files -- sh -c 'cat files/link && touch files/new && exec sleep 600' 2>&1`)).toContain(
-    'notes is pinned there',
+  await sh(
+    'mkdir /tmp/in; echo kept >/tmp/in/file; ln -s file /tmp/in/link; robonet volume import notes/files /tmp/in',
   );
+  await sh('! echo junk | robonet volume import notes/files -');
+  expect(
+    await sh(
+      `robonet service run notes --volume files -- sh -c 'cat files/link && touch files/new && exec sleep 600' 2>&1`,
+    ),
+  ).toContain('notes is pinned there');
   expect(await sh('robonet service logs notes')).toContain('laptop | kept');
   expect(await sh('! robonet volume remove notes --yes 2>&1')).toContain('robonet service stop notes');
   await sh('robonet service stop notes; robonet volume remove notes --yes', 'keeper');

@@ -8,13 +8,23 @@ import { startVpn } from './stage/wireguard.ts';
 
 const NODES = ['a', 'b', 'four', 'six'];
 const [V4, V6] = ['100.101.102.', 'fd7a:115c:a1e0::'];
-const sh = async (host, script) => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`])).trim();
+const sh = async (host, script) =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`])).trim();
 const eventually = (host, script) =>
-  waitFor(script, { withinMs: 60_000, everyMs: 1_000 }, async () => (await sh(host, script)) || true).then(({ value }) => value);
+  waitFor(script, { withinMs: 60_000, everyMs: 1_000 }, async () => (await sh(host, script)) || true).then(
+    ({ value }) => value,
+  );
 
 // a leads. `four` and `six` are elsewhere, each with one address family on the VPN, and are told only of b.
 const lan = useLan(
-  () => [...NODES.map((name) => ({ name, kind: 'booted', programs: { robonet: robonetProgram(), busybox: '/bin/busybox' } })), { name: 'hub' }],
+  () => [
+    ...NODES.map((name) => ({
+      name,
+      kind: 'booted',
+      programs: { robonet: robonetProgram(), busybox: '/bin/busybox' },
+    })),
+    { name: 'hub' },
+  ],
   async () => {
     const peers = [
       { host: lan.host('a'), addresses: [`${V4}1`, `${V6}1`] },
@@ -30,7 +40,9 @@ const lan = useLan(
 );
 
 test('the VPN has its MTU and delay, and is the only way', async () => {
-  expect(Number(/= (\d+)\./.exec(await eventually('four', `ping -c 1 -M do -s 1252 ${V4}1`))[1])).toBeGreaterThanOrEqual(195);
+  expect(
+    Number(/= (\d+)\./.exec(await eventually('four', `ping -c 1 -M do -s 1252 ${V4}1`))[1]),
+  ).toBeGreaterThanOrEqual(195);
   await sh('four', `! ping -c 1 -W 1 -M do -s 1253 ${V4}1 && ! ping -c 1 -W 1 ${lan.host('a').address}`);
 });
 
@@ -48,17 +60,32 @@ test.each([
 });
 
 test('the proxy and the DNS server work across it', async () => {
-  await sh('a', `robonet service run far --on six --port 8080 --publish -- sh -c 'hostname >index.html; exec busybox httpd -f -p 8080'`);
-  await sh('a', `robonet service run near --on b --port 8081 --publish -- sh -c 'hostname >index.html; exec busybox httpd -f -p 8081'`);
+  await sh(
+    'a',
+    `robonet service run far --on six --port 8080 --publish -- sh -c 'hostname >index.html; exec busybox httpd -f -p 8080'`,
+  );
+  await sh(
+    'a',
+    `robonet service run near --on b --port 8081 --publish -- sh -c 'hostname >index.html; exec busybox httpd -f -p 8081'`,
+  );
   expect(
-    await eventually('hub', 'exec 3<>/dev/tcp/far.local/80; printf "GET / HTTP/1.0\\r\\nHost: far.local\\r\\n\\r\\n" >&3; tail -n 1 <&3 | grep -x six'),
+    await eventually(
+      'hub',
+      'exec 3<>/dev/tcp/far.local/80; printf "GET / HTTP/1.0\\r\\nHost: far.local\\r\\n\\r\\n" >&3; tail -n 1 <&3 | grep -x six',
+    ),
   ).toBe('six');
   await sh('a', 'robonet config set ingress.dns true');
-  const address = await eventually('four', `busybox nslookup -type=a near.internal ${V4}1 | grep -A1 Name: | grep -o '100.101.*'`);
+  const address = await eventually(
+    'four',
+    `busybox nslookup -type=a near.internal ${V4}1 | grep -A1 Name: | grep -o '100.101.*'`,
+  );
   expect(await eventually('four', `busybox wget -qO- --header 'Host: near.internal' http://${address}`)).toBe('b');
 });
 
 test('doctor names the pair that shares no address family', async () => {
-  await eventually('a', '{ robonet doctor || true; } | grep "four and six: they are online, but cannot reach each other"');
+  await eventually(
+    'a',
+    '{ robonet doctor || true; } | grep "four and six: they are online, but cannot reach each other"',
+  );
   await expectNobodyQuarantined(lan);
 });

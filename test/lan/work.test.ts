@@ -37,7 +37,12 @@ const FACTS = '/srv/facts';
 const NAMES = ['attic', 'cellar', 'shed'] as const;
 
 const lan = useLan(
-  () => NAMES.map((name) => ({ name, kind: name === 'cellar' ? 'booted' : 'light', programs: { robonet: robonetProgram() } })),
+  () =>
+    NAMES.map((name) => ({
+      name,
+      kind: name === 'cellar' ? 'booted' : 'light',
+      programs: { robonet: robonetProgram() },
+    })),
   async () => {
     const [attic, ...others] = NAMES.map((name) => lan.host(name));
     for (const host of [attic!, ...others]) {
@@ -59,7 +64,12 @@ const lan = useLan(
 );
 
 /** `robonet run OPTIONS --json -- COMMAND`. */
-async function run(host: Host, options: readonly string[], command: readonly string[], stdin = ''): Promise<TaskDocument & { readonly code: number }> {
+async function run(
+  host: Host,
+  options: readonly string[],
+  command: readonly string[],
+  stdin = '',
+): Promise<TaskDocument & { readonly code: number }> {
   const result = await host.run(['robonet', 'run', ...options, '--json', '--', ...command], { stdin });
   const document = parseDocument<TaskDocument & { readonly type: string }>(result);
   const fault = documentFault(document);
@@ -94,37 +104,53 @@ async function running(host: Host, word: string): Promise<number> {
 describe('a command', () => {
   // Not shown: a run that requires resources, a skill and trust together. The test shows the refusal, for a label and trust.
   test('TASK-02 goes only where all is met that was asked for; else it is said what each node lacks', async () => {
-    const { code, message } = await robonetRefused(lan.host('attic'), ['run', '--needs', 'room=cellar,trust=0.6', 'true']);
+    const { code, message } = await robonetRefused(lan.host('attic'), [
+      'run',
+      '--needs',
+      'room=cellar,trust=0.6',
+      'true',
+    ]);
     expect(code).toBe('RN-TASK-001');
-    for (const words of ['cellar: trust 0.00 < 0.60', 'shed: no room=cellar, trust 0.', 'attic: no room=cellar']) expect(message).toContain(words);
+    for (const words of ['cellar: trust 0.00 < 0.60', 'shed: no room=cellar, trust 0.', 'attic: no room=cellar'])
+      expect(message).toContain(words);
   });
 
   // Not shown: the candidates' scores.
   test('TASK-03 says why there, and goes there again', async () => {
     const choices = [];
-    for (let round = 0; round < 3; round += 1) choices.push(await run(lan.host('attic'), ['--prefer', 'room=shed'], ['true']));
+    for (let round = 0; round < 3; round += 1)
+      choices.push(await run(lan.host('attic'), ['--prefer', 'room=shed'], ['true']));
     expect(choices.map(({ node }) => node.name)).toEqual(['shed', 'shed', 'shed']);
     expect(choices[0]?.placement).toMatchObject({ fitting: 3, deciding: 'matches the preference' });
     expect(choices[0]?.placement.candidates.map(({ name }) => name)).toHaveLength(3);
   });
 
-  test.each(['cellar', 'shed'] as const)('TASK-10 is ended on %s from another node with all that it started, and what it wrote is kept', async (name) => {
-    const [attic, executor] = [lan.host('attic'), lan.host(name)];
-    const other = lan.host(name === 'shed' ? 'attic' : 'shed');
-    const script = 'setsid sleep 4242 & (trap "" TERM; sleep 4242) & echo began; wait';
-    const id = (await attic.check(['robonet', 'run', '--on', name, '--no-input', '--detach', '--', 'sh', '-c', script])).trim();
-    await waitFor('it runs', { withinMs: 10_000, evidence: lan.evidence }, async () => {
-      if ((await running(executor, 'sleep 4242')) < 2) throw new Error('not yet');
-      return true;
-    });
-    const askedAt = performance.now();
-    await robonetOk(other, ['task', 'cancel', id]);
-    const tookMs = Math.round(performance.now() - askedAt);
-    expect(await running(executor, 'sleep 4242')).toBe(0);
-    record({ useCase: 'TASK-10', what: `everything is gone on ${name}`, measuredMs: tookMs, promisedMs: 3_000 });
-    const { document } = await robonet<TaskDocument>(attic, ['task', id]);
-    expect([document.state, document.stdout, document.reason]).toEqual(['cancelled', 'began\n', `cancelled by ${other.name}`]);
-  });
+  test.each(['cellar', 'shed'] as const)(
+    'TASK-10 is ended on %s from another node with all that it started, and what it wrote is kept',
+    async (name) => {
+      const [attic, executor] = [lan.host('attic'), lan.host(name)];
+      const other = lan.host(name === 'shed' ? 'attic' : 'shed');
+      const script = 'setsid sleep 4242 & (trap "" TERM; sleep 4242) & echo began; wait';
+      const id = (
+        await attic.check(['robonet', 'run', '--on', name, '--no-input', '--detach', '--', 'sh', '-c', script])
+      ).trim();
+      await waitFor('it runs', { withinMs: 10_000, evidence: lan.evidence }, async () => {
+        if ((await running(executor, 'sleep 4242')) < 2) throw new Error('not yet');
+        return true;
+      });
+      const askedAt = performance.now();
+      await robonetOk(other, ['task', 'cancel', id]);
+      const tookMs = Math.round(performance.now() - askedAt);
+      expect(await running(executor, 'sleep 4242')).toBe(0);
+      record({ useCase: 'TASK-10', what: `everything is gone on ${name}`, measuredMs: tookMs, promisedMs: 3_000 });
+      const { document } = await robonet<TaskDocument>(attic, ['task', id]);
+      expect([document.state, document.stdout, document.reason]).toEqual([
+        'cancelled',
+        'began\n',
+        `cancelled by ${other.name}`,
+      ]);
+    },
+  );
 
   test('TASK-01 a registered skill runs where it is registered, without rights; also on the best two, each result as it comes', async () => {
     const attic = lan.host('attic');
@@ -138,12 +164,16 @@ describe('a command', () => {
 
   test('TASK-07 a confirmed sentence runs a skill that only a configuration knows, runs a script, and fetches files', async () => {
     const attic = lan.host('attic');
-    const say = async (sentence: string): Promise<string> => attic.check(['env', '-C', '/srv', 'robonet', ...(await confirmed(attic, sentence))]);
+    const say = async (sentence: string): Promise<string> =>
+      attic.check(['env', '-C', '/srv', 'robonet', ...(await confirmed(attic, sentence))]);
     expect(await say('run the skill greet on shed')).toMatch(/^--- shed: exit code 0.*\nSHED\n$/);
     await attic.writeFile('/srv/check.sh', 'grep -q robonet-task- /proc/self/cgroup && echo in a group of its own\n');
-    expect(await say('run the script ./check.sh on cellar')).toMatch(/^--- cellar: exit code 0.*\nin a group of its own\n$/);
+    expect(await say('run the script ./check.sh on cellar')).toMatch(
+      /^--- cellar: exit code 0.*\nin a group of its own\n$/,
+    );
     await say('fetch /etc/robonet/config.yaml from cellar and shed');
-    for (const name of ['cellar', 'shed']) expect(await attic.readFile(`/srv/${name}-config.yaml`)).toContain(`room: ${name}`);
+    for (const name of ['cellar', 'shed'])
+      expect(await attic.readFile(`/srv/${name}-config.yaml`)).toContain(`room: ${name}`);
   });
 
   test('TASK-05 on all nodes that are meant: equal results together, what sets one apart by name', async () => {
@@ -169,9 +199,15 @@ describe('a command', () => {
     expect(room.answers.map(({ name }) => name)).toEqual(['shed']);
     // A way to root that only one machine has.
     await lan.host('shed').check(['install', '-m', '4755', '/bin/true', '/usr/local/bin/helper']);
-    const scan = await robonetOk<SentenceDocument>(attic, ['do', 'Run a security scan on all nodes with AI capability and report anomalies']);
+    const scan = await robonetOk<SentenceDocument>(attic, [
+      'do',
+      'Run a security scan on all nodes with AI capability and report anomalies',
+    ]);
     expect(scan.steps[0]).toMatchObject({ kind: 'query', needs: ['ai-inference'] });
-    expect(scan.anomalies).toContainEqual({ name: 'shed', text: 'setuid file /usr/local/bin/helper: 2 others have none' });
+    expect(scan.anomalies).toContainEqual({
+      name: 'shed',
+      text: 'setuid file /usr/local/bin/helper: 2 others have none',
+    });
   });
 
   test('TASK-05 says which ports of a machine others really reach, whatever it lists, and what its log complains of', async () => {
@@ -181,7 +217,10 @@ describe('a command', () => {
 table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2222 drop\n }\n}\n`;
     await shed!.check(['nft', '-f', '-'], { stdin: rules });
     await shed!.check(['/usr/sbin/sshd', '-p', '2222', '-o', 'PidFile=none']);
-    const { anomalies } = await robonetOk<SentenceDocument>(attic!, ['do', 'scan the ports of the mesh and report anomalies']);
+    const { anomalies } = await robonetOk<SentenceDocument>(attic!, [
+      'do',
+      'scan the ports of the mesh and report anomalies',
+    ]);
     expect(anomalies).toEqual([
       { name: 'shed', text: 'tcp 2222: a process listens, but other nodes cannot connect' },
       { name: 'shed', text: 'tcp 4444: open, but no local listener is known' },
@@ -205,7 +244,8 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     });
     // To knock is no attack, neither for the agents nor for the SSH servers.
     expect(rows.answers[0]?.rows.filter(({ program }) => program === 'sshd')).toEqual([]);
-    for (const host of [attic!, cellar!, shed!]) expect((await eventsOf(host)).filter(({ code }) => /^(RATE_LIMIT|HS_|SLOW)/.test(code))).toEqual([]);
+    for (const host of [attic!, cellar!, shed!])
+      expect((await eventsOf(host)).filter(({ code }) => /^(RATE_LIMIT|HS_|SLOW)/.test(code))).toEqual([]);
   });
 
   test('TASK-06 a sentence becomes a plan that is the same everywhere, and its answer names the values', async () => {
@@ -214,15 +254,19 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     stageFacts(lan.host('shed').path(FACTS), { ...stagings.heat, ...stagings['storage-full'] });
     const answer = await robonetOk<SentenceDocument>(lan.host('attic'), ['do', sentence]);
     expect(answer.nodes).toMatchObject([{ name: 'shed', values: ['temperature 83.2 °C', 'disk / used 98 %'] }]);
-    for (const name of ['cellar', 'shed'] as const) expect((await robonetOk<SentenceDocument>(lan.host(name), ['do', '--plan', sentence])).id).toBe(answer.id);
+    for (const name of ['cellar', 'shed'] as const)
+      expect((await robonetOk<SentenceDocument>(lan.host(name), ['do', '--plan', sentence])).id).toBe(answer.id);
     expect((await robonetRefused(lan.host('attic'), ['do', 'wipe the hot ones'])).code).toBe('RN-TASK-008');
   });
 
   test('TASK-07, TASK-08 restarts a service when a sentence is confirmed, installs an update, puts a file and reboots where the mesh approves it, and calls nothing done that is not', async () => {
     const [attic, cellar] = [lan.host('attic'), lan.host('cellar')];
     const act = async (words: readonly string[]): Promise<readonly string[]> =>
-      (await robonetOk<{ readonly command: CommandView }>(attic, words)).command.outcomes.map(({ name, why }) => `${name}: ${why}`);
-    const serviceOf = async (name: string): Promise<string> => cellar.check(['systemctl', 'show', '--property=MainPID', name]);
+      (await robonetOk<{ readonly command: CommandView }>(attic, words)).command.outcomes.map(
+        ({ name, why }) => `${name}: ${why}`,
+      );
+    const serviceOf = async (name: string): Promise<string> =>
+      cellar.check(['systemctl', 'show', '--property=MainPID', name]);
     const before = await serviceOf('ssh');
     const sentence = 'restart ssh on all nodes in the cellar';
     expect((await robonetRefused(attic, ['do', sentence])).code).toBe('RN-ACT-005');
@@ -230,7 +274,9 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     const { id } = await robonetOk<SentenceDocument>(attic, ['do', '--plan', sentence]);
     expect(await act(['do', sentence, '--confirm', id])).toEqual(['cellar: ssh.service restarted']);
     expect(await serviceOf('ssh')).not.toBe(before);
-    expect((await robonetRefused(attic, ['restart-service', 'nginx', '--on', 'cellar'])).message).toBe('cellar: nginx.service is not installed');
+    expect((await robonetRefused(attic, ['restart-service', 'nginx', '--on', 'cellar'])).message).toBe(
+      'cellar: nginx.service is not installed',
+    );
     await offerUpdate(cellar);
     expect(await act(['update-packages', 'lamp', '--on', 'cellar'])).toEqual(['cellar: 1 package updated']);
     expect(await cellar.check(['dpkg-query', '-W', 'lamp'])).toBe('lamp\t2\n');
@@ -258,31 +304,52 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
     // systemd would tell it what others run here.
     const onBus = `[ -w /run/dbus/system_bus_socket ] && echo others; ${script}`;
     const shed = await run(lan.host('attic'), ['--on', 'shed', ...file], ['sh', '-c', script], 'over there\n');
-    const cellar = await run(lan.host('attic'), ['--needs', 'room=cellar,cores=1', ...file], ['sh', '-c', onBus], 'over there\n');
+    const cellar = await run(
+      lan.host('attic'),
+      ['--needs', 'room=cellar,cores=1', ...file],
+      ['sh', '-c', onBus],
+      'over there\n',
+    );
     for (const { code, exitCode, stdout, stderr } of [shed, cellar]) {
       expect([code, exitCode, stdout], stderr).toEqual([7, 7, expect.stringMatching(/^6\d{4}\nattic\nover there\n$/)]);
       expect(stderr.match(/ermission denied|No such file/g), stderr).toHaveLength(2);
     }
     expect([shed.node.name, cellar.node.name]).toEqual(['shed', 'cellar']);
-    record({ useCase: 'TASK-01', what: 'a short command on a machine with systemd', measuredMs: cellar.tookMs ?? -1, promisedMs: 10_000 });
+    record({
+      useCase: 'TASK-01',
+      what: 'a short command on a machine with systemd',
+      measuredMs: cellar.tookMs ?? -1,
+      promisedMs: 10_000,
+    });
     await lan.host('cellar').powerCut();
     const { document } = await robonet<TaskDocument>(lan.host('shed'), ['task', cellar.id]);
     const askedAt = performance.now();
     const left = await robonet<AnswersDocument>(lan.host('attic'), ['ask', 'load', '--timeout', '3s']);
-    expect([left.result.code, left.document.answers.length, left.document.silent.map(({ name }) => name)]).toEqual([75, 2, ['cellar']]);
+    expect([left.result.code, left.document.answers.length, left.document.silent.map(({ name }) => name)]).toEqual([
+      75,
+      2,
+      ['cellar'],
+    ]);
     record({
       useCase: 'TASK-05',
       what: 'everybody has answered, or is named as silent',
       measuredMs: Math.round(performance.now() - askedAt),
       promisedMs: 4_000,
     });
-    const followed = await lan.host('attic').run(['robonet', 'ask', 'inventory', '--timeout', '3s', '--follow', '--json']);
+    const followed = await lan
+      .host('attic')
+      .run(['robonet', 'ask', 'inventory', '--timeout', '3s', '--follow', '--json']);
     const lines = followed.stdout.trim().split('\n');
     const one = { type: 'node-answer', rows: [{ agent: expect.any(String) }] };
     expect([followed.code, lines.map((line): unknown => JSON.parse(line))]).toMatchObject([
       75,
       [one, one, { type: 'answers', answers: [{ name: 'attic' }, { name: 'shed' }], silent: [{ name: 'cellar' }] }],
     ]);
-    expect([document.exitCode, document.stdout, document.node, document.tookMs]).toEqual([7, cellar.stdout, cellar.node, cellar.tookMs]);
+    expect([document.exitCode, document.stdout, document.node, document.tookMs]).toEqual([
+      7,
+      cellar.stdout,
+      cellar.node,
+      cellar.tookMs,
+    ]);
   });
 });

@@ -26,16 +26,21 @@ const lan = useLan(
       // Tasks that run at once have different accounts.
       await host.check(['sh', '-ec', 'mkdir -m 777 /srv/marks /srv/clips; install -m 666 /dev/null /srv/marks/log']);
     }
-    await foundWithVoters(voters(), () => robonetOk(lan.host('attic'), ['task', 'grant', 'mark', '--write', '/srv/marks', '--yes']));
+    await foundWithVoters(voters(), () =>
+      robonetOk(lan.host('attic'), ['task', 'grant', 'mark', '--write', '/srv/marks', '--yes']),
+    );
   },
 );
 
 const voters = () => NAMES.map(lan.host);
 const others = (name) => voters().filter((host) => host.name !== name);
-const until = async (what, look) => (await waitFor(what, { withinMs: 90_000, everyMs: 200, evidence: lan.evidence }, look)).value;
+const until = async (what, look) =>
+  (await waitFor(what, { withinMs: 90_000, everyMs: 200, evidence: lan.evidence }, look)).value;
 const show = (host, run) => apiOf(host).call('workflows.show', { run });
-const finished = async (host, run) => (await robonet(host, ['workflow', 'show', run, '--watch'], { timeoutMs: 120_000 })).document;
-const stepIs = (host, run, step, state) => until(`${step} is ${state}`, async () => stepsOf(await show(host, run))[step].state === state);
+const finished = async (host, run) =>
+  (await robonet(host, ['workflow', 'show', run, '--watch'], { timeoutMs: 120_000 })).document;
+const stepIs = (host, run, step, state) =>
+  until(`${step} is ${state}`, async () => stepsOf(await show(host, run))[step].state === state);
 
 async function marks(prefix) {
   const logs = await Promise.all(voters().map((host) => host.readFile('/srv/marks/log')));
@@ -60,7 +65,10 @@ async function powerOn(...hosts) {
   for (const host of voters())
     await until(`${host.name} sees all voters`, async () => {
       const { mesh, nodes } = await statusOf(host);
-      return mesh.leader !== null && nodes.filter(({ voter, self, liveness }) => voter && (self || liveness === 'up')).length === 3;
+      return (
+        mesh.leader !== null &&
+        nodes.filter(({ voter, self, liveness }) => voter && (self || liveness === 'up')).length === 3
+      );
     });
 }
 
@@ -107,7 +115,9 @@ test('WFL-03 retries back off, the fallback or compensation runs, and the report
   expect(third.startedAt - second.endedAt).toBeGreaterThan(1_990);
   const { stdout } = await attic.run(['robonet', 'workflow', 'show', id]);
   for (const number of [1, 2, 3]) expect(stdout).toContain(`fetch, attempt ${number} on shed: exit code 7: no route\n`);
-  expect(stdout).toMatch(/attempt 4 \(fallback\) on \w+: succeeded\npublish, attempt 1 on \w+: exit code 1\nundone: fetch\n/);
+  expect(stdout).toMatch(
+    /attempt 4 \(fallback\) on \w+: succeeded\npublish, attempt 1 on \w+: exit code 1\nundone: fetch\n/,
+  );
   expect(await marks('flaky')).toEqual(['flaky-cached', 'flaky-undo']);
 });
 
@@ -115,10 +125,24 @@ test('WFL-03 retries back off, the fallback or compensation runs, and the report
 test('WFL-04 an approval survives a restart of every node, is given by command or sentence, or takes its default', async () => {
   const [attic, shed] = voters();
   const asking = (name, more = '') =>
-    submit(attic, 'run', name, `steps:\n  ask: { approval: Go ahead?${more} }\n  go: { skill: mark, args: [gate-${name}], after: ask }`);
-  const runs = [await asking('typed'), await asking('spoken'), await asking('expired', ', timeout: 8s, default: approve')];
+    submit(
+      attic,
+      'run',
+      name,
+      `steps:\n  ask: { approval: Go ahead?${more} }\n  go: { skill: mark, args: [gate-${name}], after: ask }`,
+    );
+  const runs = [
+    await asking('typed'),
+    await asking('spoken'),
+    await asking('expired', ', timeout: 8s, default: approve'),
+  ];
   await stepIs(attic, runs[1].id, 'ask', 'waiting');
-  await submit(attic, 'apply', 'missed', `triggers: [{ at: "${new Date(Date.now() + 4_000).toISOString()}" }]\nsteps: { a: { skill: mark, args: [missed] } }`);
+  await submit(
+    attic,
+    'apply',
+    'missed',
+    `triggers: [{ at: "${new Date(Date.now() + 4_000).toISOString()}" }]\nsteps: { a: { skill: mark, args: [missed] } }`,
+  );
   await Promise.all(voters().map((host) => host.powerCut()));
   await delay(4_000);
   await powerOn(...voters());
@@ -133,7 +157,10 @@ test('WFL-04 an approval survives a restart of every node, is given by command o
 
 // Not shown: `catch_up: none`, which needs 15 minutes; the unit tests show it with a moved clock.
 test('WFL-05 each trigger fires once while the coordinator changes, and a missed time is made up for', async () => {
-  await until('the time that passed during the power cut is made up for', async () => (await marks('missed')).length > 0);
+  await until(
+    'the time that passed during the power cut is made up for',
+    async () => (await marks('missed')).length > 0,
+  );
   const lost = await coordinator();
   const [host, other] = others(lost.name);
   await robonetOk(host, ['store', 'put', '/etc/hostname', 'clips/before']);
@@ -143,10 +170,14 @@ test('WFL-05 each trigger fires once while the coordinator changes, and a missed
   await submit(host, 'apply', 'triggered', `triggers: ${triggers}\nsteps: { a: ${step} }`);
   await delay(at.getTime() - Date.now());
   await lost.powerCut();
-  await until('the store takes a file', async () => (await host.run(['robonet', 'store', 'put', '/etc/hostname', 'clips/one'])).code === 0);
+  await until(
+    'the store takes a file',
+    async () => (await host.run(['robonet', 'store', 'put', '/etc/hostname', 'clips/one'])).code === 0,
+  );
   await until('a leader serves', async () => ![null, lost.name].includes((await statusOf(host)).mesh.leader));
   await adopt(host, [lan.host('porch')]);
-  const fired = async () => (await other.readFile('/srv/marks/log')).split('\n').filter((line) => line.startsWith('fired-'));
+  const fired = async () =>
+    (await other.readFile('/srv/marks/log')).split('\n').filter((line) => line.startsWith('fired-'));
   await until('four triggers have fired', async () => (await fired()).length >= 4);
   await powerOn(lost);
   await waitForMembers(host, [...NAMES, 'porch']);
@@ -159,7 +190,12 @@ test('WFL-05 each trigger fires once while the coordinator changes, and a missed
   await robonetOk(others(second.name)[0], ['workflow', 'remove', 'triggered']);
   await second.check(['robonet', 'agent', 'start']);
   await powerOn();
-  expect((await fired()).sort()).toEqual([`fired-alert-${lost.name}`, 'fired-file_stored-clips/one', 'fired-node_joined-porch', 'fired-time-']);
+  expect((await fired()).sort()).toEqual([
+    `fired-alert-${lost.name}`,
+    'fired-file_stored-clips/one',
+    'fired-node_joined-porch',
+    'fired-time-',
+  ]);
   expect(await marks('missed')).toEqual(['missed']);
 }, 300_000);
 
@@ -180,7 +216,9 @@ test('WFL-06 cancelling stops steps, compensates in reverse and reports what is 
   await until('the slow step runs', isSleeping);
   const { code, stdout } = await lan.host('cellar').run(['robonet', 'workflow', 'cancel', id]);
   expect([code, await isSleeping(), await marks('undo')]).toEqual([2, false, ['undo-two', 'undo-one']]);
-  expect(stdout).toContain('undone: two, one\nnot undone: mail (it has no compensation), stuck (its compensation failed), slow (it did not finish)');
+  expect(stdout).toContain(
+    'undone: two, one\nnot undone: mail (it has no compensation), stuck (its compensation failed), slow (it did not finish)',
+  );
 });
 
 test('WFL-07 a run keeps its version, and a retry reuses unchanged results', async () => {
@@ -195,7 +233,10 @@ test('WFL-07 a run keeps its version, and a retry reuses unchanged results', asy
   await submit(attic, 'apply', 'edit', version('new'));
   await attic.writeFile('/srv/marks/gate-edit', '');
   expect(stepsOf(await finished(attic, id)).say.output).toBe('old');
-  expect(stepsOf(await robonetOk(attic, ['workflow', 'retry', id, '--from', 'check']))).toMatchObject({ build: { reused: true }, say: { output: 'new' } });
+  expect(stepsOf(await robonetOk(attic, ['workflow', 'retry', id, '--from', 'check']))).toMatchObject({
+    build: { reused: true },
+    say: { output: 'new' },
+  });
   expect((await marks('edit')).sort()).toEqual(['edit-build', 'edit-check', 'edit-check']);
   expect(stepsOf(await robonetOk(attic, ['workflow', 'run', 'edit'])).say.output).toBe('new');
 });
@@ -226,7 +267,13 @@ test('WFL-08 in a split only the branches that need the far side wait, and none 
   for (const step of ['far', 'far-next']) expect(stdout).toContain(`\n${step}: ${far.name} is unreachable`);
   await lan.lab.healAll();
   expect((await finished(near, id)).state).toBe('succeeded');
-  expect((await marks('split')).sort()).toEqual(['split-far', 'split-far-next', 'split-join', 'split-near', 'split-near-next']);
+  expect((await marks('split')).sort()).toEqual([
+    'split-far',
+    'split-far-next',
+    'split-join',
+    'split-near',
+    'split-near-next',
+  ]);
 });
 
 test('a scheduled action outlives its node, and high-risk steps keep their quorum', async () => {
@@ -237,14 +284,20 @@ test('a scheduled action outlives its node, and high-risk steps keep their quoru
   await robonetOk(attic, ['do', sentence, '--confirm', id]);
 
   const run = await submit(attic, 'run', 'off', 'steps: { off: { action: shutdown, on: cellar } }');
-  const request = await until('the voters are asked', async () => stepsOf(await show(attic, run.id)).off.attempts[0]?.request);
+  const request = await until(
+    'the voters are asked',
+    async () => stepsOf(await show(attic, run.id)).off.attempts[0]?.request,
+  );
   expect(await apiOf(attic).call('request', { request })).toMatchObject({ phase: 'open', needed: 2, given: 1 });
   await robonetOk(attic, ['workflow', 'cancel', run.id]);
   expect((await apiOf(attic).call('request', { request })).phase).toBe('vetoed');
 
   await attic.powerCut();
   await shed.writeFile('/srv/clips/one.mp4', 'one');
-  await until('attic is down', async () => (await statusOf(shed)).nodes.find(({ name }) => name === 'attic').liveness === 'down');
+  await until(
+    'attic is down',
+    async () => (await statusOf(shed)).nodes.find(({ name }) => name === 'attic').liveness === 'down',
+  );
   const { last } = (await robonet(shed, ['schedule', 'run', id], { timeoutMs: 120_000 })).document;
   expect(last.state, last.text).toBe('well');
   expect(await cellar.readFile('/srv/clips/one.mp4')).toBe('one');

@@ -149,7 +149,8 @@ function weatheredChange(contents: Uint8Array, change: ContentChange, rng: Rng):
   if (draw < 0.55 || change.kind === 'truncate') return contents;
   const end = change.at + change.bytes.length;
   if (draw < 0.65) return resized(contents, Math.max(contents.length, end));
-  if (draw < 0.85) return written(contents, change.at, change.bytes.subarray(0, Math.floor(rng.next() * (change.bytes.length + 1))));
+  if (draw < 0.85)
+    return written(contents, change.at, change.bytes.subarray(0, Math.floor(rng.next() * (change.bytes.length + 1))));
   let torn = resized(contents, Math.max(contents.length, end));
   for (let from = change.at; from < end;) {
     const to = Math.min(end, (Math.floor(from / SECTOR_BYTES) + 1) * SECTOR_BYTES);

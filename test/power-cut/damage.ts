@@ -2,7 +2,16 @@
  * What else happens to files than power cuts: cut short, flipped, zeroed, gone, something else in their place. Each kind is
  * a change to a sound state folder; the judge says whether the node then starts as itself, or refuses with a code.
  */
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { Owed } from '#test/power-cut/judge.ts';
 import { startOnce } from '#test/power-cut/judge.ts';
@@ -22,7 +31,8 @@ export function readFolder(folder: string, inside = ''): Folder {
   const files = new Map<string, Uint8Array>();
   for (const name of readdirSync(join(folder, inside))) {
     const path = join(inside, name);
-    if (statSync(join(folder, path)).isDirectory()) for (const [below, bytes] of readFolder(folder, path)) files.set(below, bytes);
+    if (statSync(join(folder, path)).isDirectory())
+      for (const [below, bytes] of readFolder(folder, path)) files.set(below, bytes);
     else files.set(path, new Uint8Array(readFileSync(join(folder, path))));
   }
   return files;
@@ -58,7 +68,11 @@ export function flipBit(file: string, bit: number): Damage {
 
 /** A block of zeros, as a card returns that has lost a page. */
 export function zeroBlock(file: string, from: number, length: number): Damage {
-  return { file, what: `zeros from ${from}`, apply: (path, bytes) => writeFileSync(path, bytes.slice().fill(0, from, from + length)) };
+  return {
+    file,
+    what: `zeros from ${from}`,
+    apply: (path, bytes) => writeFileSync(path, bytes.slice().fill(0, from, from + length)),
+  };
 }
 
 /** It is not there. */
@@ -67,7 +81,11 @@ export function missing(file: string): Damage {
 }
 
 /** Somebody put something else there. `foreign` is a file outside of the folder that must stay as it is. */
-export function replacedBy(file: string, what: 'a folder' | 'a link to nowhere' | 'a link to a foreign file', foreign: string): Damage {
+export function replacedBy(
+  file: string,
+  what: 'a folder' | 'a link to nowhere' | 'a link to a foreign file',
+  foreign: string,
+): Damage {
   return {
     file,
     what: `replaced by ${what}`,
@@ -99,7 +117,8 @@ export async function judgeDamage(folder: string, sound: Folder, damage: Damage,
   const first = await startOnce(folder);
   if ('refused' in first) {
     const wrong = REFUSALS.has(first.refused) ? [] : [`refused with ${first.refused}, which explains nothing`];
-    if (damage.file !== 'lock' && before.get(damage.file) !== readFolderLoosely(folder).get(damage.file)) wrong.push('refused, yet changed the damaged file');
+    if (damage.file !== 'lock' && before.get(damage.file) !== readFolderLoosely(folder).get(damage.file))
+      wrong.push('refused, yet changed the damaged file');
     return { outcome: 'refused', code: first.refused, wrong };
   }
   const wrong: string[] = [];
@@ -108,7 +127,8 @@ export async function judgeDamage(folder: string, sound: Folder, damage: Damage,
   const used = owed.signed.get(first.aid) ?? 0;
   if (first.incarnation <= used) wrong.push(`incarnation ${first.incarnation} had signed before (${used})`);
   if (first.aid !== owed.aid && !said) wrong.push('silently somebody else');
-  if (first.aid !== owed.aid && damage.what !== 'missing') wrong.push('damage passes for other hardware: the identity was given up');
+  if (first.aid !== owed.aid && damage.what !== 'missing')
+    wrong.push('damage passes for other hardware: the identity was given up');
   if (first.mesh !== owed.mesh && !said) wrong.push('silently no member any more');
   if (first.commitIndex < owed.committed && !said) wrong.push(`silently without ledger entry ${owed.committed}`);
   const second = await startOnce(folder);
@@ -119,7 +139,9 @@ export async function judgeDamage(folder: string, sound: Folder, damage: Damage,
     // Entries that only a member can give back are still missed, and said to be, where none was reached: a node that has asked
     // nobody signs no farewell over its shorter ledger (H-54).
     const stillMissed = first.commitIndex < owed.committed && second.commitIndex === first.commitIndex;
-    for (const code of second.events.filter((event) => WORDS.includes(event) && !(stillMissed && event === 'STATE_DEGRADED')))
+    for (const code of second.events.filter(
+      (event) => WORDS.includes(event) && !(stillMissed && event === 'STATE_DEGRADED'),
+    ))
       wrong.push(`the second start still says ${code}`);
   }
   return { outcome: said ? 'with a word' : 'as before', code: words[0] ?? null, wrong };
@@ -129,6 +151,9 @@ export async function judgeDamage(folder: string, sound: Folder, damage: Damage,
 function readFolderLoosely(folder: string): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const entry of readdirSync(folder, { withFileTypes: true }))
-    found.set(entry.name, entry.isFile() ? readFileSync(join(folder, entry.name), 'latin1') : entry.isDirectory() ? 'a folder' : 'a link');
+    found.set(
+      entry.name,
+      entry.isFile() ? readFileSync(join(folder, entry.name), 'latin1') : entry.isDirectory() ? 'a folder' : 'a link',
+    );
   return found;
 }

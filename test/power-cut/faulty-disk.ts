@@ -6,7 +6,15 @@ import type { DiskCalls } from '#core/node/disk.ts';
 
 /** Which call fails, and how. */
 export interface DiskFault {
-  readonly call: 'writeSync' | 'fsyncSync' | 'fdatasyncSync' | 'renameSync' | 'openSync' | 'linkSync' | 'unlinkSync' | 'mkdirSync';
+  readonly call:
+    | 'writeSync'
+    | 'fsyncSync'
+    | 'fdatasyncSync'
+    | 'renameSync'
+    | 'openSync'
+    | 'linkSync'
+    | 'unlinkSync'
+    | 'mkdirSync';
   readonly code: 'ENOSPC' | 'EIO' | 'EROFS' | 'EACCES';
   /** The first one is 1. */
   readonly nth: number;
@@ -25,7 +33,10 @@ export class FaultyDisk {
 
   constructor(real: DiskCalls, fault: DiskFault) {
     this.#left = fault.nth;
-    const guard = <Args extends unknown[], Result>(name: DiskFault['call'], call: (...args: Args) => Result): ((...args: Args) => Result) => {
+    const guard = <Args extends unknown[], Result>(
+      name: DiskFault['call'],
+      call: (...args: Args) => Result,
+    ): ((...args: Args) => Result) => {
       return (...args) => {
         const path = typeof args[0] === 'string' ? args[0] : (this.#state.get(args[0] as number) ?? '');
         const counts = isState(path);
@@ -35,7 +46,9 @@ export class FaultyDisk {
           if (this.#left === 0) {
             this.happened = true;
             if (fault.half === true && name === 'writeSync') {
-              const [descriptor, buffer, offset, length, position] = args as unknown as Parameters<DiskCalls['writeSync']>;
+              const [descriptor, buffer, offset, length, position] = args as unknown as Parameters<
+                DiskCalls['writeSync']
+              >;
               real.writeSync(descriptor, buffer, offset, length >> 1, position);
             }
             throw Object.assign(new Error(`${fault.code}: ${name}`), { code: fault.code });

@@ -120,13 +120,17 @@ export async function judgeRestart(folder: string, owed: Owed): Promise<readonly
   for (const start of [first, second]) {
     const used = owed.signed.get(start.aid) ?? 0;
     if (start.incarnation <= used) wrong.push(`incarnation ${start.incarnation} had signed before (${used})`);
-    if (start.rotation < owed.rotation) wrong.push(`rotation ${owed.rotation}, of which others know, was forgotten (${start.rotation} is left)`);
-    if (owed.keyAway > 0 && start.keyHere === owed.keyAway) wrong.push(`the key for rotation ${owed.keyAway} is on the device again`);
+    if (start.rotation < owed.rotation)
+      wrong.push(`rotation ${owed.rotation}, of which others know, was forgotten (${start.rotation} is left)`);
+    if (owed.keyAway > 0 && start.keyHere === owed.keyAway)
+      wrong.push(`the key for rotation ${owed.keyAway} is on the device again`);
     if (owed.left.has(start.aid)) wrong.push('an identity that has left speaks again');
   }
-  if (owed.aid === null && !owed.leaving && owed.signed.size > 0 && !owed.signed.has(first.aid)) wrong.push('an identity that had signed was forgotten');
+  if (owed.aid === null && !owed.leaving && owed.signed.size > 0 && !owed.signed.has(first.aid))
+    wrong.push('an identity that had signed was forgotten');
   if (owed.mesh !== null && first.mesh !== owed.mesh) wrong.push(`the membership in ${owed.mesh} was forgotten`);
-  if (first.commitIndex < owed.committed && first.mesh !== null) wrong.push(`ledger entry ${owed.committed} was forgotten (${first.commitIndex} are left)`);
+  if (first.commitIndex < owed.committed && first.mesh !== null)
+    wrong.push(`ledger entry ${owed.committed} was forgotten (${first.commitIndex} are left)`);
   if (first.events.includes('STATE_DEGRADED')) wrong.push('a power cut passes for a damaged disk');
   if (first.why === 'unreadable') wrong.push('the incarnation was lost');
   for (const code of ['STATE_DEGRADED', 'STATE_TAIL_REPAIRED', 'HW_MISMATCH'])
@@ -147,7 +151,9 @@ export function judgeRecords(folder: string, pledges: readonly Pledge[]): readon
   state.close();
   const mixed = state.peers.some((record) => record.length !== 160_000 || record.some((byte) => byte !== record[0]));
   if (mixed) wrong.push('a record is made of parts of several');
-  for (const [key, round] of rounds) if (!found.some((newest) => newest >= round)) wrong.push(`round ${round} of ${key} was forgotten (${found.join(' ')})`);
+  for (const [key, round] of rounds)
+    if (!found.some((newest) => newest >= round))
+      wrong.push(`round ${round} of ${key} was forgotten (${found.join(' ')})`);
   if (found.length < rounds.size) wrong.push(`${rounds.size} peers had been written, ${found.length} are left`);
   return wrong;
 }

@@ -25,7 +25,10 @@ export class RecordingDisk {
   readonly operations: DiskOperation[] = [];
   readonly calls: DiskCalls;
   readonly #files = new Map<string, number>();
-  readonly #open = new Map<number, { readonly file: number; readonly append: boolean; offset: number } | { readonly folder: string }>();
+  readonly #open = new Map<
+    number,
+    { readonly file: number; readonly append: boolean; offset: number } | { readonly folder: string }
+  >();
   #next = 1;
 
   constructor() {
@@ -35,8 +38,10 @@ export class RecordingDisk {
         fs.closeSync(descriptor);
         this.#open.delete(descriptor);
       },
-      readSync: (descriptor, buffer, offset, length, position) => fs.readSync(descriptor, buffer, offset, length, position),
-      writeSync: (descriptor, buffer, offset, length, position) => this.#writeSync(descriptor, buffer, offset, length, position),
+      readSync: (descriptor, buffer, offset, length, position) =>
+        fs.readSync(descriptor, buffer, offset, length, position),
+      writeSync: (descriptor, buffer, offset, length, position) =>
+        this.#writeSync(descriptor, buffer, offset, length, position),
       fstatSync: (descriptor) => fs.fstatSync(descriptor),
       lstatSync: (path, options) => fs.lstatSync(path, options),
       fsyncSync: (descriptor) => {
@@ -97,14 +102,21 @@ export class RecordingDisk {
     const at = open.append ? fs.fstatSync(descriptor).size : (position ?? open.offset);
     const count = fs.writeSync(descriptor, buffer, offset, length, position);
     if (position === null) open.offset = at + count;
-    this.operations.push({ kind: 'write', file: open.file, at, bytes: ofAnEarlierBoot(buffer.slice(offset, offset + count)) });
+    this.operations.push({
+      kind: 'write',
+      file: open.file,
+      at,
+      bytes: ofAnEarlierBoot(buffer.slice(offset, offset + count)),
+    });
     return count;
   }
 
   #synced(descriptor: number): void {
     const open = this.#open.get(descriptor);
     if (open === undefined) throw new Error(`descriptor ${descriptor} was not opened here`);
-    this.operations.push('folder' in open ? { kind: 'sync-folder', path: open.folder } : { kind: 'sync', file: open.file });
+    this.operations.push(
+      'folder' in open ? { kind: 'sync-folder', path: open.folder } : { kind: 'sync', file: open.file },
+    );
   }
 
   #fileOf(descriptor: number): { readonly file: number; readonly append: boolean; offset: number } {

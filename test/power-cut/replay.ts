@@ -55,9 +55,16 @@ export async function replay(recording: Recording, effort: Effort): Promise<Repo
       seen.add(key);
       noteTorn(torn, recording.folder, whole, state);
       materialise(state, recording.folder);
-      const wrong = recording.name === 'compaction' ? judgeRecords(recording.folder, pledges) : await judgeRestart(recording.folder, owedAfter(pledges));
-      for (const what of wrong) failures.push(`${recording.name}, cut after operation ${cut} (${describe(operation)}), weather ${name}: ${what}`);
-      if (failures.length >= FAILURES_MAX) return { operations: operations.length, cuts, states: seen.size, failures, torn };
+      const wrong =
+        recording.name === 'compaction'
+          ? judgeRecords(recording.folder, pledges)
+          : await judgeRestart(recording.folder, owedAfter(pledges));
+      for (const what of wrong)
+        failures.push(
+          `${recording.name}, cut after operation ${cut} (${describe(operation)}), weather ${name}: ${what}`,
+        );
+      if (failures.length >= FAILURES_MAX)
+        return { operations: operations.length, cuts, states: seen.size, failures, torn };
     }
   }
   return { operations: operations.length, cuts, states: seen.size, failures, torn };
@@ -65,12 +72,17 @@ export async function replay(recording: Recording, effort: Effort): Promise<Repo
 
 function weathers(effort: Effort, seed: string, isSettled: boolean): readonly (readonly [string, Weather])[] {
   if (isSettled) return [['all', 'all']];
-  const diced = Array.from({ length: effort.dice }, (_, index) => [`${seed}/${index}`, createRng(`${seed}/${index}`)] as const);
+  const diced = Array.from(
+    { length: effort.dice },
+    (_, index) => [`${seed}/${index}`, createRng(`${seed}/${index}`)] as const,
+  );
   return [...PLAIN_WEATHERS.map((name) => [name, name] as const), ...diced];
 }
 
 function fingerprint(state: DiskState, pledges: number): string {
-  const parts = [...state.files].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([path, bytes]) => [utf8(`${path} ${bytes.length} `), bytes]);
+  const parts = [...state.files]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([path, bytes]) => [utf8(`${path} ${bytes.length} `), bytes]);
   return `${hex(crypto.sha256(...parts))} ${state.folders.length} ${pledges}`;
 }
 
@@ -85,5 +97,7 @@ function noteTorn(torn: Map<string, number>, folder: string, whole: DiskState, s
 
 function describe(operation: Recording['disk']['operations'][number] | undefined): string {
   if (operation === undefined) return 'nothing yet';
-  return 'path' in operation ? `${operation.kind} ${operation.path.split('/').at(-1) ?? ''}` : `${operation.kind} file ${operation.file}`;
+  return 'path' in operation
+    ? `${operation.kind} ${operation.path.split('/').at(-1) ?? ''}`
+    : `${operation.kind} file ${operation.file}`;
 }

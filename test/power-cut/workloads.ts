@@ -92,7 +92,12 @@ export async function recordRotations(folder: string): Promise<Recording> {
     device.pledge({ kind: 'key-away', rotation: 1 });
     for (const key of [read.key, null]) {
       await bob.rotate({ nextKey: key, recovery: false, document: null, dryRun: false });
-      await until(() => linked(ada) && linked(bob) && ada.status().nodes.find((node) => !node.self)?.rotation === bob.identity().rotation);
+      await until(
+        () =>
+          linked(ada) &&
+          linked(bob) &&
+          ada.status().nodes.find((node) => !node.self)?.rotation === bob.identity().rotation,
+      );
     }
   } finally {
     for (const node of running) await node.stop();
@@ -141,14 +146,17 @@ async function invite(node: MeshNode, recording: Recording): Promise<string> {
 
 function pledgeCommitted(node: MeshNode, recording: Recording): void {
   const index = node.status().mesh?.commitIndex ?? 0;
-  const known = recording.pledges.findLast(({ pledge }) => pledge.kind === 'committed' || pledge.kind === 'leaving')?.pledge;
+  const known = recording.pledges.findLast(
+    ({ pledge }) => pledge.kind === 'committed' || pledge.kind === 'leaving',
+  )?.pledge;
   if (index > 0 && (known?.kind !== 'committed' || known.index < index)) recording.pledge({ kind: 'committed', index });
 }
 
 function pledgeRotation(node: MeshNode, recording: Recording): void {
   const { rotation } = node.identity();
   const known = recording.pledges.findLast(({ pledge }) => pledge.kind === 'rotation')?.pledge;
-  if (rotation > 0 && (known?.kind !== 'rotation' || known.number < rotation)) recording.pledge({ kind: 'rotation', number: rotation });
+  if (rotation > 0 && (known?.kind !== 'rotation' || known.number < rotation))
+    recording.pledge({ kind: 'rotation', number: rotation });
 }
 
 /** Record a node that writes more into its diary than the file holds, so that it is rotated. */
@@ -157,7 +165,8 @@ export async function recordDiary(folder: string): Promise<Recording> {
   const running: MeshNode[] = [];
   const node = await start(recording, running);
   try {
-    for (let page = 0; page < 12; page += 1) node.record({ code: 'NOTE', severity: 'info', text: `page ${page} `.padEnd(100_000, 'x') });
+    for (let page = 0; page < 12; page += 1)
+      node.record({ code: 'NOTE', severity: 'info', text: `page ${page} `.padEnd(100_000, 'x') });
   } finally {
     await node.stop();
   }
@@ -199,7 +208,11 @@ function noting(transport: Transport, sent: () => void): Transport {
     });
   return {
     listen: (address, accept) => transport.listen(address, (connection) => accept(noted(connection))),
-    dial: (address, events) => transport.dial(address, { connected: (connection) => events.connected(noted(connection)), failed: events.failed }),
+    dial: (address, events) =>
+      transport.dial(address, {
+        connected: (connection) => events.connected(noted(connection)),
+        failed: events.failed,
+      }),
   };
 }
 
@@ -207,7 +220,8 @@ function noting(transport: Transport, sent: () => void): Transport {
 export async function until(condition: () => boolean, limitMs = 20_000): Promise<void> {
   const from = performance.now();
   while (!condition()) {
-    if (performance.now() - from > limitMs) throw new Error(`did not happen within ${limitMs} ms: ${condition.toString()}`);
+    if (performance.now() - from > limitMs)
+      throw new Error(`did not happen within ${limitMs} ms: ${condition.toString()}`);
     await pause(5);
   }
 }

@@ -42,7 +42,8 @@ export async function loadBroken(entry: string, folder: string, changes: readonl
               let contents = readFileSync(path, 'utf8');
               for (const { file, from, to } of changes) {
                 if (path !== join(ROOT, file)) continue;
-                if (contents.split(from).length !== 2) throw new Error(`${file}: the place to break is not there exactly once: ${from}`);
+                if (contents.split(from).length !== 2)
+                  throw new Error(`${file}: the place to break is not there exactly once: ${from}`);
                 contents = contents.replace(from, () => to);
                 met += 1;
               }
@@ -52,7 +53,10 @@ export async function loadBroken(entry: string, folder: string, changes: readonl
         },
       ],
     });
-    if (met !== changes.length) throw new Error(`a place to break is not part of the simulated machine: ${changes.map(({ file }) => file).join(', ')}`);
+    if (met !== changes.length)
+      throw new Error(
+        `a place to break is not part of the simulated machine: ${changes.map(({ file }) => file).join(', ')}`,
+      );
     return await import(pathToFileURL(outfile).href);
   } finally {
     rmSync(place, { recursive: true, force: true });

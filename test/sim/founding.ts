@@ -26,13 +26,22 @@ export function found(world: World, count: number, voters = 1): Founded {
     world.start(machine);
     const founder = machines[0];
     if (founder === undefined) {
-      world.command(machine, { kind: 'found', options: { name: 'attic', admission: 'approve', trustProfile: voters > 1 ? 'home' : 'lab' } });
+      world.command(machine, {
+        kind: 'found',
+        options: { name: 'attic', admission: 'approve', trustProfile: voters > 1 ? 'home' : 'lab' },
+      });
       tag = machine.run?.view.mesh?.tag ?? '';
     } else {
-      const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+      const id = world.command(founder, {
+        kind: 'invite',
+        options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+      });
       const reply = founder.replies.get(id);
       assert(reply?.kind === 'done', `${founder.name} gives an invitation`);
-      world.command(machine, { kind: 'join', options: { mode: 'token', token: (reply.value as Invitation).token, peers: [] } });
+      world.command(machine, {
+        kind: 'join',
+        options: { mode: 'token', token: (reply.value as Invitation).token, peers: [] },
+      });
       world.input(machine, { kind: 'hint', address: founder.address, meshTag: tag, origin: 'mdns' });
     }
     machines.push(machine);
@@ -50,6 +59,7 @@ export function found(world: World, count: number, voters = 1): Founded {
     // It votes once it has kept up for ten seconds (C-17).
     world.run(13_000);
   }
-  for (const machine of machines) assert(machine.run?.view.mesh?.voters === voters, `${machine.name} knows ${voters} voters`);
+  for (const machine of machines)
+    assert(machine.run?.view.mesh?.voters === voters, `${machine.name} knows ${voters} voters`);
   return { tag, machines };
 }

@@ -41,7 +41,13 @@ export const LIES = [
 export type Lie = (typeof LIES)[number];
 
 /** Codes of refusals after which a node looks at itself. */
-const DOUBTS: readonly RefusalCode[] = ['IDENTITY_CONTESTED', 'IDENTITY_STALE', 'CHAIN_MISMATCH', 'EQUIVOCATION', 'IDENTITY_BARRED'];
+const DOUBTS: readonly RefusalCode[] = [
+  'IDENTITY_CONTESTED',
+  'IDENTITY_STALE',
+  'CHAIN_MISMATCH',
+  'EQUIVOCATION',
+  'IDENTITY_BARRED',
+];
 /** Objects remembered of each member. */
 const KEPT_MAX = 8;
 
@@ -61,7 +67,10 @@ export class Liar implements OutlawStage<Machine> {
   readonly #tag: Uint8Array;
   readonly #rng: Rng;
   readonly #known = new Map<string, Known>();
-  readonly #lines = new Map<number, { readonly received: Uint8Array[]; readonly waiting: Uint8Array[]; state: 'dialling' | 'open' | 'closed' }>();
+  readonly #lines = new Map<
+    number,
+    { readonly received: Uint8Array[]; readonly waiting: Uint8Array[]; state: 'dialling' | 'open' | 'closed' }
+  >();
   readonly #visits = new Map<number, Outlaw<Machine>>();
   readonly #silent = new Set<Outlaw<Machine>>();
   #incarnation: number;
@@ -80,7 +89,11 @@ export class Liar implements OutlawStage<Machine> {
       const peer = storedPeer(record);
       if (peer === undefined) continue;
       const { establishment, boot, peerCheckpoints } = peer;
-      this.#known.set(aidText(peer.aid), { establishment, boots: boot === null ? [] : [boot], checkpoints: [...peerCheckpoints] });
+      this.#known.set(aidText(peer.aid), {
+        establishment,
+        boots: boot === null ? [] : [boot],
+        checkpoints: [...peerCheckpoints],
+      });
     }
     if (machine.run !== null) world.crash(machine);
     machine.powered = true;
@@ -109,7 +122,11 @@ export class Liar implements OutlawStage<Machine> {
   stranger(to: Machine): OutlawLine {
     const connection = this.#connection;
     this.#connection -= 1;
-    const line = { received: [] as Uint8Array[], waiting: [] as Uint8Array[], state: 'dialling' as 'dialling' | 'open' | 'closed' };
+    const line = {
+      received: [] as Uint8Array[],
+      waiting: [] as Uint8Array[],
+      state: 'dialling' as 'dialling' | 'open' | 'closed',
+    };
     this.#lines.set(connection, line);
     this.#world.network.dial(this.#machine, connection, to.address);
     return {
@@ -138,7 +155,9 @@ export class Liar implements OutlawStage<Machine> {
     if (lie === 'lie-refusal') {
       const code = this.#one(DOUBTS) ?? 'CHAIN_MISMATCH';
       const shown = this.#knownOf(to);
-      const evidence = [this.#one(shown.boots), this.#one(shown.checkpoints)].filter((object) => object !== undefined && this.#rng.next() < 0.7);
+      const evidence = [this.#one(shown.boots), this.#one(shown.checkpoints)].filter(
+        (object) => object !== undefined && this.#rng.next() < 0.7,
+      );
       this.visit(to, {
         refusal: (peer) => ({
           kind: 'refuse',
@@ -160,7 +179,12 @@ export class Liar implements OutlawStage<Machine> {
     return `${to.name}${about === undefined ? '' : ` about ${about.name}`}`;
   }
 
-  #messages(lie: Exclude<Lie, 'lie-refusal'>, visit: Outlaw<Machine>, to: Machine, about: Machine | undefined): readonly SessionMessage[] | null {
+  #messages(
+    lie: Exclude<Lie, 'lie-refusal'>,
+    visit: Outlaw<Machine>,
+    to: Machine,
+    about: Machine | undefined,
+  ): readonly SessionMessage[] | null {
     const { crypto, entropy } = this;
     const { self, session } = visit;
     const shown = this.#knownOf(to);
@@ -172,7 +196,10 @@ export class Liar implements OutlawStage<Machine> {
         return [
           {
             kind: 'evidence',
-            items: [...shown.boots.map((object) => ({ of: 'boot' as const, object })), ...shown.checkpoints.map((object) => ({ of: 'ck' as const, object }))],
+            items: [
+              ...shown.boots.map((object) => ({ of: 'boot' as const, object })),
+              ...shown.checkpoints.map((object) => ({ of: 'ck' as const, object })),
+            ],
           },
         ];
       case 'lie-slander': {
@@ -184,7 +211,12 @@ export class Liar implements OutlawStage<Machine> {
         const news: SessionMessage[] = [];
         if (first !== undefined && second !== undefined && first !== second) {
           const holders = [first, second].map((boot) => ({ boot, address: '10.0.0.66', macs: [] }));
-          const body = encodeNotice({ aid, establishment: victim.establishment, holders: [holders[0]!, holders[1]!], at: 1 });
+          const body = encodeNotice({
+            aid,
+            establishment: victim.establishment,
+            holders: [holders[0]!, holders[1]!],
+            at: 1,
+          });
           news.push({ kind: 'gossip', topic: GOSSIP_TOPIC.CONTEST, origin: self.aid, serial: 0, body });
         }
         if (a !== undefined && b !== undefined && a !== b) {
@@ -207,7 +239,12 @@ export class Liar implements OutlawStage<Machine> {
         });
         const meaning = decodeCheckpoint(true_.body);
         if (meaning === undefined || meaning.sequence === 0) return null;
-        const other = signObject(crypto, self.signKey, LABELS.checkpoint, encodeCheckpoint({ ...meaning, head: entropy(32) }));
+        const other = signObject(
+          crypto,
+          self.signKey,
+          LABELS.checkpoint,
+          encodeCheckpoint({ ...meaning, head: entropy(32) }),
+        );
         return [
           { kind: 'ckpt', checkpoint: true_ },
           { kind: 'ckpt', checkpoint: other },
@@ -220,7 +257,13 @@ export class Liar implements OutlawStage<Machine> {
             kind: 'accuse',
             body: Uint8Array.of(byte),
           });
-          return { kind: 'gossip', topic: GOSSIP_TOPIC.STATEMENT, origin: self.aid, serial: 1, body: packStatement(object) };
+          return {
+            kind: 'gossip',
+            topic: GOSSIP_TOPIC.STATEMENT,
+            origin: self.aid,
+            serial: 1,
+            body: packStatement(object),
+          };
         });
       }
       case 'lie-ledger': {
@@ -237,7 +280,10 @@ export class Liar implements OutlawStage<Machine> {
           voter,
         });
         return [
-          { kind: 'raft', body: encodeLogMessage({ kind: 'committed', term, commit: index, digest: entropy(32), leader: self.text }) },
+          {
+            kind: 'raft',
+            body: encodeLogMessage({ kind: 'committed', term, commit: index, digest: entropy(32), leader: self.text }),
+          },
           { kind: 'raft', body: encodeLogMessage({ kind: 'append', term, commit: index, entries: [entry] }) },
         ];
       }
@@ -261,7 +307,14 @@ export class Liar implements OutlawStage<Machine> {
     const { checkpoints, boots } = this.#knownOf(to);
     const boot = boots.length === 0 ? undefined : decodeBoot(boots.at(-1)!.body);
     const received =
-      boot === undefined ? null : { incarnation: boot.incarnation, nonce: boot.nonce, sequence: 1 + Math.floor(this.#rng.next() * 99), head: this.entropy(32) };
+      boot === undefined
+        ? null
+        : {
+            incarnation: boot.incarnation,
+            nonce: boot.nonce,
+            sequence: 1 + Math.floor(this.#rng.next() * 99),
+            head: this.entropy(32),
+          };
     return {
       ownCheckpoint: null,
       peerCheckpoint: this.#rng.next() < 0.5 ? (this.#one(checkpoints) ?? null) : null,
@@ -274,14 +327,21 @@ export class Liar implements OutlawStage<Machine> {
   visit(to: Machine, more: Partial<OutlawOptions> = {}): Outlaw<Machine> {
     this.#incarnation += 1;
     const connection = this.#connection;
-    const visit = new Outlaw<Machine>(this, to, { identity: this.#machine.identity, meshTag: this.#tag, incarnation: this.#incarnation, ...more });
+    const visit = new Outlaw<Machine>(this, to, {
+      identity: this.#machine.identity,
+      meshTag: this.#tag,
+      incarnation: this.#incarnation,
+      ...more,
+    });
     this.#visits.set(connection, visit);
     visit.run(50 + 12 * this.#world.network.latencyMs);
     const { peer } = visit.session;
     if (peer !== null) {
       const known = this.#knownOf(to);
-      if (!known.boots.some(({ sig }) => hex(sig) === hex(peer.bootObject.sig))) known.boots = [...known.boots, peer.bootObject].slice(-KEPT_MAX);
-      for (const message of visit.messages) if (message.kind === 'ckpt') known.checkpoints = [...known.checkpoints, message.checkpoint].slice(-KEPT_MAX);
+      if (!known.boots.some(({ sig }) => hex(sig) === hex(peer.bootObject.sig)))
+        known.boots = [...known.boots, peer.bootObject].slice(-KEPT_MAX);
+      for (const message of visit.messages)
+        if (message.kind === 'ckpt') known.checkpoints = [...known.checkpoints, message.checkpoint].slice(-KEPT_MAX);
     }
     return visit;
   }

@@ -303,7 +303,15 @@ export class Machine {
     const start: RunStart = {
       seed,
       image: this.disk.image(),
-      identity: { aid: established.aid, text: aidText(established.aid), signKey, staticKey, established, bootObject, boot },
+      identity: {
+        aid: established.aid,
+        text: aidText(established.aid),
+        signKey,
+        staticKey,
+        established,
+        bootObject,
+        boot,
+      },
       why: decision.why,
       name: this.lineage.name,
       at: this.clock.at(now),

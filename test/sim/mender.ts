@@ -58,13 +58,16 @@ export class Mender {
   /** Of histories that nobody can weigh, that of the voter counts. */
   mendForks(voter: Machine): void {
     for (const machine of this.#saying('forked'))
-      if (adviceAt(machine, 'forked')?.nodes.includes(voter.run?.view.self.name ?? '') === true) this.#follow(machine, voter);
+      if (adviceAt(machine, 'forked')?.nodes.includes(voter.run?.view.self.name ?? '') === true)
+        this.#follow(machine, voter);
   }
 
   /** Where the only voter is convicted any of them will do: that of the first machine that a screen names. */
   mendForksWithoutVoter(): void {
     const named = this.#saying('forked').flatMap((machine) => adviceAt(machine, 'forked')?.nodes ?? []);
-    const first = this.#world.machines.find(({ run }) => run?.view.state === 'member' && named.includes(run.view.self.name));
+    const first = this.#world.machines.find(
+      ({ run }) => run?.view.state === 'member' && named.includes(run.view.self.name),
+    );
     if (first !== undefined) this.mendForks(first);
   }
 
@@ -99,7 +102,10 @@ export class Mender {
 }
 
 function lacksQuorum({ run }: Machine): boolean {
-  return run?.view.state === 'member' && run.view.nodes.filter(({ voter, liveness }) => voter && liveness === 'up').length < (run.view.mesh?.quorum ?? 0);
+  return (
+    run?.view.state === 'member' &&
+    run.view.nodes.filter(({ voter, liveness }) => voter && liveness === 'up').length < (run.view.mesh?.quorum ?? 0)
+  );
 }
 
 function adviceAt({ run }: Machine, kind: RepairAdvice['kind']): RepairAdvice | undefined {

@@ -93,13 +93,26 @@ export class Network {
       const target = this.#host.machineAt(addressText(address));
       if (target === undefined || !target.powered || this.isBlocked(machine, target) || this.isBlocked(target, machine))
         return this.#later(DIAL_MS, () => this.#dialFailed(machine, run, connection, 'ETIMEDOUT'));
-      if (target.run === null && target.hand === null) return this.#later(this.#delayMs(), () => this.#dialFailed(machine, run, connection, 'ECONNREFUSED'));
+      if (target.run === null && target.hand === null)
+        return this.#later(this.#delayMs(), () => this.#dialFailed(machine, run, connection, 'ECONNREFUSED'));
       const mine: End = { machine, connection, other: null, open: false, paused: false, inbox: [], scheduled: false };
-      const theirs: End = { machine: target, connection: target.nextAccepted, other: mine, open: true, paused: false, inbox: [], scheduled: false };
+      const theirs: End = {
+        machine: target,
+        connection: target.nextAccepted,
+        other: mine,
+        open: true,
+        paused: false,
+        inbox: [],
+        scheduled: false,
+      };
       target.nextAccepted += 1;
       mine.other = theirs;
       target.ends.set(theirs.connection, theirs);
-      this.#host.input(target, { kind: 'accepted', connection: theirs.connection, remote: { host: machine.address.host, port: 40_000 + theirs.connection } });
+      this.#host.input(target, {
+        kind: 'accepted',
+        connection: theirs.connection,
+        remote: { host: machine.address.host, port: 40_000 + theirs.connection },
+      });
       this.#later(this.#delayMs(), () => {
         if (machine.run !== run || !machine.dials.delete(connection)) return this.#put(theirs, 'rst');
         mine.open = true;

@@ -75,16 +75,22 @@ export class Owner {
     const view = statusOf(machine);
     if (view === undefined) return;
     if (view.state === 'refused') return this.#say(machine, { kind: 'leave' });
-    if (view.state === 'unjoined') return this.#say(machine, { kind: 'join', options: { mode: 'request', mesh: this.#tag, expect: null, peers: [] } });
+    if (view.state === 'unjoined')
+      return this.#say(machine, {
+        kind: 'join',
+        options: { mode: 'request', mesh: this.#tag, expect: null, peers: [] },
+      });
     if (view.state === 'contested') {
       const known = seen.nodes.find(({ aid }) => aid === machine.lineage.text);
-      if (known !== undefined && (known.contest !== null || (this.#patience -= 1) < 0)) return this.#settle(voter, known, known.contest);
+      if (known !== undefined && (known.contest !== null || (this.#patience -= 1) < 0))
+        return this.#settle(voter, known, known.contest);
     }
     for (const node of view.nodes) {
       const standing = node.trust?.standing;
       const known = seen.nodes.find(({ aid }) => aid === node.aid);
       if (known === undefined || standing === undefined || standing === 'clear' || standing === 'convicted') continue;
-      if (standing === 'frozen') return this.#say(this.#witnessTo(known.aid) ?? voter, { kind: 'settle', who: known.name, copy: null });
+      if (standing === 'frozen')
+        return this.#say(this.#witnessTo(known.aid) ?? voter, { kind: 'settle', who: known.name, copy: null });
       // What one machine has seen is on its way to the others.
       if (known.contest !== null || (this.#patience -= 1) < 0) return this.#settle(voter, known, known.contest);
     }
@@ -123,12 +129,16 @@ export class Owner {
   #votersBeside(aid: string): readonly Machine[] {
     return this.#world.machines.filter((machine) => {
       const view = statusOf(machine);
-      return view?.state === 'member' && machine.lineage.text !== aid && (view.mesh?.voters ?? 0) > 1 && view.self.voter;
+      return (
+        view?.state === 'member' && machine.lineage.text !== aid && (view.mesh?.voters ?? 0) > 1 && view.self.voter
+      );
     });
   }
 
   #isFrozen({ lineage }: Machine, judges: readonly Machine[]): boolean {
-    return judges.flatMap((judge) => statusOf(judge)?.nodes ?? []).some(({ aid, trust }) => aid === lineage.text && trust?.standing === 'frozen');
+    return judges
+      .flatMap((judge) => statusOf(judge)?.nodes ?? [])
+      .some(({ aid, trust }) => aid === lineage.text && trust?.standing === 'frozen');
   }
 
   #rotate(keeper: Machine): void {

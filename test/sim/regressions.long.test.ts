@@ -12,7 +12,10 @@ describe('seeds that failed once', () => {
     if (line === '' || line.startsWith('#')) continue;
     it(`${name} ${seed}: ${story}`, () => {
       expect(profile).toBeDefined();
-      expect(runTrace(drawOptions(seed ?? '', short === undefined ? { profile } : { profile, steps: 10, jitter: true })).violations).toEqual([]);
+      expect(
+        runTrace(drawOptions(seed ?? '', short === undefined ? { profile } : { profile, steps: 10, jitter: true }))
+          .violations,
+      ).toEqual([]);
     });
   }
 
@@ -29,7 +32,9 @@ describe('the real cryptography in the place of the simulated', () => {
       expect(real.violations).toEqual([]);
       expect(Object.keys(real.steps).length).toBeGreaterThan(5);
       expect(real.outcomes.equivocations > 0).toBe(simulated.outcomes.equivocations > 0);
-      expect(Object.keys(real.outcomes.clonePairs).length > 0).toBe(Object.keys(simulated.outcomes.clonePairs).length > 0);
+      expect(Object.keys(real.outcomes.clonePairs).length > 0).toBe(
+        Object.keys(simulated.outcomes.clonePairs).length > 0,
+      );
       expect('B5' in real.outcomes.breaks).toBe('B5' in simulated.outcomes.breaks);
     });
   }

@@ -42,7 +42,10 @@ export class Report {
   readonly failures: Failure[];
 
   /** Empty, or what an earlier run had written. */
-  constructor(stored?: { readonly classes: Partial<Record<Profile, ClassReport>>; readonly failures: readonly Failure[] }) {
+  constructor(stored?: {
+    readonly classes: Partial<Record<Profile, ClassReport>>;
+    readonly failures: readonly Failure[];
+  }) {
     this.classes = stored?.classes ?? {};
     this.failures = [...(stored?.failures ?? [])];
   }
@@ -63,7 +66,8 @@ export class Report {
     const [first] = result.violations;
     if (first === undefined) return;
     sum.violating += 1;
-    if (this.failures.length < FAILURES_MAX) this.failures.push({ seed, profile, checker: first.checker, text: first.text.split('\n')[0] ?? '' });
+    if (this.failures.length < FAILURES_MAX)
+      this.failures.push({ seed, profile, checker: first.checker, text: first.text.split('\n')[0] ?? '' });
   }
 
   /** Add what another run has counted. */
@@ -107,8 +111,12 @@ export class Report {
       }),
     ];
     const rowsOf = (title: string, part: 'steps' | 'breaks' | 'clonePairs' | 'sums'): string[][] => {
-      const names = [...new Set(profiles.flatMap((profile) => Object.keys(this.classes[profile]?.[part] ?? {})))].sort();
-      return names.length === 0 ? [] : [[title], ...names.map((name) => row(`  ${words(name)}`, (sum) => sum[part][name] ?? 0))];
+      const names = [
+        ...new Set(profiles.flatMap((profile) => Object.keys(this.classes[profile]?.[part] ?? {}))),
+      ].sort();
+      return names.length === 0
+        ? []
+        : [[title], ...names.map((name) => row(`  ${words(name)}`, (sum) => sum[part][name] ?? 0))];
     };
     return renderTable(head, [
       row('traces', (sum) => sum.traces),
@@ -129,17 +137,34 @@ export class Report {
 }
 
 /** The line that repeats one trace. */
-export function commandFor(failure: Pick<Failure, 'seed' | 'profile'>, { nodes, steps, jitter = false }: Chosen): string {
-  const chosen = Object.entries({ nodes, steps }).map(([flag, value]) => (value === undefined ? '' : ` --${flag} ${value}`));
+export function commandFor(
+  failure: Pick<Failure, 'seed' | 'profile'>,
+  { nodes, steps, jitter = false }: Chosen,
+): string {
+  const chosen = Object.entries({ nodes, steps }).map(([flag, value]) =>
+    value === undefined ? '' : ` --${flag} ${value}`,
+  );
   return `npm run sim -- --seed ${failure.seed} --profile ${failure.profile}${chosen.join('')}${jitter ? ' --jitter' : ''} --verbose`;
 }
 
 function emptyClass(): ClassReport {
-  return { traces: 0, violating: 0, virtualMs: 0, machineSteps: 0, frames: 0, settleMsMax: 0, steps: {}, breaks: {}, clonePairs: {}, sums: {} };
+  return {
+    traces: 0,
+    violating: 0,
+    virtualMs: 0,
+    machineSteps: 0,
+    frames: 0,
+    settleMsMax: 0,
+    steps: {},
+    breaks: {},
+    clonePairs: {},
+    sums: {},
+  };
 }
 
 function addAll(into: Counts, counts: Readonly<Partial<Record<string, number>>> | Partial<Outcomes>): void {
-  for (const [name, count] of Object.entries(counts)) if (typeof count === 'number') into[name] = (into[name] ?? 0) + count;
+  for (const [name, count] of Object.entries(counts))
+    if (typeof count === 'number') into[name] = (into[name] ?? 0) + count;
 }
 
 function words(name: string): string {

@@ -70,7 +70,10 @@ export interface TraceWish {
 }
 
 /** Run one trace. */
-export function runTrace(options: TraceOptions, { crypto = new KeyRegistry().port(), events = false }: TraceWish = {}): TraceResult {
+export function runTrace(
+  options: TraceOptions,
+  { crypto = new KeyRegistry().port(), events = false }: TraceWish = {},
+): TraceResult {
   const truth = new Truth();
   const memories = wantsMemories(options.profile);
   const world = new World({
@@ -111,7 +114,11 @@ export function runTrace(options: TraceOptions, { crypto = new KeyRegistry().por
     if (violations.length === 0) ownerMs = putInOrder(world, workload, owner, violations);
     watch.lookAtAll();
   } catch (error) {
-    violations.push({ checker: 'no-exception', text: error instanceof Error ? (error.stack ?? error.message) : String(error), at: world.now });
+    violations.push({
+      checker: 'no-exception',
+      text: error instanceof Error ? (error.stack ?? error.message) : String(error),
+      at: world.now,
+    });
   }
   return {
     options,
@@ -134,7 +141,8 @@ export function teller(world: World, story: string[]): Onlooker {
   return {
     onStep(machine, _input, effects) {
       for (const { severity, code, text } of effects.events)
-        if (severity !== 'info') story.push(`${(world.now / 1_000).toFixed(3)} s      ${machine.name}: ${code}  ${text}`);
+        if (severity !== 'info')
+          story.push(`${(world.now / 1_000).toFixed(3)} s      ${machine.name}: ${code}  ${text}`);
     },
   };
 }
@@ -178,7 +186,8 @@ function outcomesOf(scene: Scene): Outcomes {
   for (const machine of world.machines) {
     if (machine.tampered) continue;
     for (const node of machine.run?.view.nodes ?? [])
-      for (const [breakClass, count] of Object.entries(node.trust?.breaks ?? {})) breaks[breakClass] = (breaks[breakClass] ?? 0) + count;
+      for (const [breakClass, count] of Object.entries(node.trust?.breaks ?? {}))
+        breaks[breakClass] = (breaks[breakClass] ?? 0) + count;
   }
   const pairs: Partial<Record<CloneOutcome, number>> = {};
   for (const { outcome } of clonePairs(scene)) pairs[outcome] = (pairs[outcome] ?? 0) + 1;

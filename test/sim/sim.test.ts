@@ -27,7 +27,10 @@ for (const profile of PROFILES) {
 
 it('there were faults of every kind, and consequences of every kind that should have any', () => {
   const sum = (part: 'steps' | 'breaks' | 'clonePairs' | 'sums', name: string, profile?: Profile): number =>
-    Object.entries(total.classes).reduce((count, [of, report]) => count + (profile === undefined || of === profile ? (report[part][name] ?? 0) : 0), 0);
+    Object.entries(total.classes).reduce(
+      (count, [of, report]) => count + (profile === undefined || of === profile ? (report[part][name] ?? 0) : 0),
+      0,
+    );
   expect(STEPS.filter((kind) => sum('steps', kind) === 0)).toEqual([]);
   expect(sum('sums', 'writesLost')).toBeGreaterThan(0);
   expect(sum('sums', 'framesHeld', 'partition')).toBeGreaterThan(0);

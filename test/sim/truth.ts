@@ -119,7 +119,12 @@ export class Truth {
   #onBindingVerified(judge: Machine, signature: Uint8Array): void {
     const proof = this.#bindings.get(keyOf(signature));
     if (proof === undefined) return;
-    this.#meetings.set(judge.index * 256 + proof.machine.index, { copy: proof.machine, run: proof.run, judge, at: this.#world?.now ?? 0 });
+    this.#meetings.set(judge.index * 256 + proof.machine.index, {
+      copy: proof.machine,
+      run: proof.run,
+      judge,
+      at: this.#world?.now ?? 0,
+    });
   }
 
   #onCheckpointSigned(body: Uint8Array, signature: Uint8Array): void {
@@ -127,7 +132,13 @@ export class Truth {
     const checkpoint = decodeCheckpoint(body);
     // The genesis depends on what both ends agree on later: two heads of frame 0 say nothing.
     if (checkpoint === undefined || checkpoint.sequence === 0) return;
-    this.#say(placeOf(checkpoint), aidText(checkpoint.from), `frame ${checkpoint.sequence}`, checkpoint.head, signature);
+    this.#say(
+      placeOf(checkpoint),
+      aidText(checkpoint.from),
+      `frame ${checkpoint.sequence}`,
+      checkpoint.head,
+      signature,
+    );
   }
 
   /** Two rotations with one number are two things in one place as well (H-7). What the old key signs is no event. */
@@ -144,7 +155,13 @@ export class Truth {
     if (statement === undefined) return;
     const aid = aidText(statement.aid);
     const place = `statement ${statement.number} of incarnation ${statement.incarnation}`;
-    this.#say(`statement/${aid}/${keyOf(statement.nonce)}/${statement.incarnation}/${statement.number}`, aid, place, body.slice(), signature);
+    this.#say(
+      `statement/${aid}/${keyOf(statement.nonce)}/${statement.incarnation}/${statement.number}`,
+      aid,
+      place,
+      body.slice(),
+      signature,
+    );
   }
 
   #say(key: string, aid: string, name: string, head: Uint8Array, signature: Uint8Array): void {
@@ -172,7 +189,8 @@ export class Truth {
     place.seenBy.set(judge, seen);
     const places = this.#seenBy.get(judge) ?? new Set();
     this.#seenBy.set(judge, places.add(place.seenBy));
-    if ((seen & (seen - 1)) !== 0 && place.equivocation?.caughtBy.has(judge) === false) place.equivocation.caughtBy.set(judge, this.#world?.now ?? 0);
+    if ((seen & (seen - 1)) !== 0 && place.equivocation?.caughtBy.has(judge) === false)
+      place.equivocation.caughtBy.set(judge, this.#world?.now ?? 0);
   }
 }
 

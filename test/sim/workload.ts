@@ -48,7 +48,14 @@ export type StepKind = (typeof STEPS)[number];
 
 type Weights = Partial<Record<StepKind, number>>;
 
-const ORDINARY: Weights = { wait: 10, 'wait-slot': 1.2, call: 3, latency: 0.5, 'reset-connection': 1, 'network-changed': 0.5 };
+const ORDINARY: Weights = {
+  wait: 10,
+  'wait-slot': 1.2,
+  call: 3,
+  latency: 0.5,
+  'reset-connection': 1,
+  'network-changed': 0.5,
+};
 const POWER: Weights = { 'power-cut': 4, crash: 1.5, stop: 1.5, start: 7 };
 const CABLES: Weights = { partition: 3, 'partition-one-way': 2, flap: 1, heal: 4 };
 
@@ -56,7 +63,17 @@ const CABLES: Weights = { partition: 3, 'partition-one-way': 2, flap: 1, heal: 4
 const WEIGHTS: Readonly<Record<Profile, Weights>> = {
   'power-cut': { ...ORDINARY, ...POWER, invite: 0.5 },
   restore: { ...ORDINARY, 'power-cut': 1.5, stop: 0.7, start: 5, 'back-up': 3, restore: 3, partition: 0.5, heal: 2 },
-  clone: { ...ORDINARY, 'power-cut': 1, stop: 0.5, start: 4, 'back-up': 1.5, clone: 2, 'clone-of-back-up': 1, partition: 0.7, heal: 2 },
+  clone: {
+    ...ORDINARY,
+    'power-cut': 1,
+    stop: 0.5,
+    start: 4,
+    'back-up': 1.5,
+    clone: 2,
+    'clone-of-back-up': 1,
+    partition: 0.7,
+    heal: 2,
+  },
   'ram-fork': {
     ...ORDINARY,
     'power-cut': 0.5,
@@ -97,7 +114,14 @@ const WEIGHTS: Readonly<Record<Profile, Weights>> = {
     'rotate-untold': 0.7,
     recover: 1,
   },
-  liar: { ...ORDINARY, 'power-cut': 0.7, start: 2, partition: 0.4, heal: 1, ...Object.fromEntries(LIES.map((lie) => [lie, 1.2])) },
+  liar: {
+    ...ORDINARY,
+    'power-cut': 0.7,
+    start: 2,
+    partition: 0.4,
+    heal: 1,
+    ...Object.fromEntries(LIES.map((lie) => [lie, 1.2])),
+  },
   voters: {
     ...ORDINARY,
     ...POWER,
@@ -110,7 +134,17 @@ const WEIGHTS: Readonly<Record<Profile, Weights>> = {
     heal: 3,
     rotate: 0.4,
   },
-  drift: { ...ORDINARY, ...POWER, 'back-up': 0.5, restore: 0.4, partition: 0.7, heal: 2, 'wait-slot': 4, 'set-clock': 2, rotate: 0.2 },
+  drift: {
+    ...ORDINARY,
+    ...POWER,
+    'back-up': 0.5,
+    restore: 0.4,
+    partition: 0.7,
+    heal: 2,
+    'wait-slot': 4,
+    'set-clock': 2,
+    rotate: 0.2,
+  },
 };
 
 /** Whether memories of machines are taken in traces of this class. */
@@ -201,13 +235,17 @@ export class Workload {
         const [from, to] = [this.#pick((machine) => machine.run !== null), this.#pick(() => true)];
         if (from === null || to === null || from.lineage === to.lineage) return null;
         const count = 1 + Math.floor(this.#rng.next() * 12);
-        for (let index = 0; index < count; index += 1) world.request(from, to.lineage.name, new Uint8Array(1 + Math.floor(this.#rng.next() * 60)).fill(index));
+        for (let index = 0; index < count; index += 1)
+          world.request(from, to.lineage.name, new Uint8Array(1 + Math.floor(this.#rng.next() * 60)).fill(index));
         return `${from.name} calls ${to.lineage.name} ${count} times`;
       }
       case 'invite': {
         const at = this.#options.voters > 1 ? this.#pick((machine) => machine.run !== null) : world.machines[0];
         if (at?.run == null) return null;
-        world.command(at, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+        world.command(at, {
+          kind: 'invite',
+          options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+        });
         return '';
       }
       case 'latency':
@@ -271,7 +309,9 @@ export class Workload {
         return machine.name;
       }
       case 'fork': {
-        const machine = this.#victim((candidate) => candidate.run !== null && candidate.lineage.machines.length < COPIES_MAX);
+        const machine = this.#victim(
+          (candidate) => candidate.run !== null && candidate.lineage.machines.length < COPIES_MAX,
+        );
         return machine === null ? null : this.#fork(machine, world.remember(machine), false);
       }
       case 'fork-late':
@@ -324,7 +364,8 @@ export class Workload {
       case 'set-clock': {
         const machine = this.#pick(() => true);
         if (machine === null) return null;
-        machine.clock.wallAhead = [0, -400 * DAY, 400 * DAY, -1 * HOUR, 5 * MINUTE][Math.floor(this.#rng.next() * 5)] ?? 0;
+        machine.clock.wallAhead =
+          [0, -400 * DAY, 400 * DAY, -1 * HOUR, 5 * MINUTE][Math.floor(this.#rng.next() * 5)] ?? 0;
         return `${machine.name} is ${machine.clock.wallAhead / HOUR} h ahead`;
       }
       case 'lie-place':
@@ -354,7 +395,12 @@ export class Workload {
       if (machine === null) return null;
       machine.lineage.lying = true;
       machine.tampered = true;
-      this.#liar = new Liar(world, machine, fromHex(this.#tag) ?? new Uint8Array(8), createRng(`liar/${this.#options.seed}`));
+      this.#liar = new Liar(
+        world,
+        machine,
+        fromHex(this.#tag) ?? new Uint8Array(8),
+        createRng(`liar/${this.#options.seed}`),
+      );
     }
     const to = this.#pick((candidate) => candidate.run !== null);
     return to === null ? null : this.#liar.tell(lie, to);
@@ -394,7 +440,8 @@ export class Workload {
 
   /** The owner asks for it where he may: the program refuses while it cannot know whether the key is still the newest. */
   #rotate(how: { readonly recovery: boolean; readonly untold: boolean }): string | null {
-    const may = (machine: Machine): boolean => machine.run?.swarm.rotationFault() === undefined && machine.identity.established.rotations < ROTATIONS_MAX;
+    const may = (machine: Machine): boolean =>
+      machine.run?.swarm.rotationFault() === undefined && machine.identity.established.rotations < ROTATIONS_MAX;
     const machine = this.#pick((candidate) => candidate.run !== null && may(candidate));
     if (machine === null) return null;
     this.#world.rotate(machine, how);

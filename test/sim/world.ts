@@ -216,7 +216,8 @@ export class World {
     machine.run = run;
     machine.nextAccepted = 10_000 * (machine.runs + 1);
     for (const onlooker of this.onlookers) onlooker.onRun?.(machine, 'remembered');
-    for (const connection of snapshot.connections) this.input(machine, { kind: 'closed', connection, why: 'the connection was reset' });
+    for (const connection of snapshot.connections)
+      this.input(machine, { kind: 'closed', connection, why: 'the connection was reset' });
     for (const connection of snapshot.dials) this.input(machine, { kind: 'dial-failed', connection, why: 'ETIMEDOUT' });
     this.input(machine, { kind: 'listening', addresses: [machine.address] });
   }
@@ -237,8 +238,10 @@ export class World {
     this.#perform(machine, effects);
     for (const onlooker of this.onlookers) onlooker.onStep?.(machine, input, effects);
     if (machine.run !== run) return;
-    for (const { call, record, start, end } of effects.calls) this.input(machine, { kind: 'answer', call, shape: BYTES, answer: record.slice(start, end) });
-    for (const key of effects.recheck) this.input(machine, { kind: 'stored-record', key, record: machine.disk.image().peers.get(key) ?? null });
+    for (const { call, record, start, end } of effects.calls)
+      this.input(machine, { kind: 'answer', call, shape: BYTES, answer: record.slice(start, end) });
+    for (const key of effects.recheck)
+      this.input(machine, { kind: 'stored-record', key, record: machine.disk.image().peers.get(key) ?? null });
     if (effects.persist.some(({ kind }) => kind === 'forget-mesh')) return this.#renew(machine);
     if (effects.reincarnate !== null) return this.#reincarnate(machine, effects.reincarnate.atLeast);
     if (effects.flushWanted && input.kind !== 'flush') return this.input(machine, FLUSH);
@@ -275,7 +278,8 @@ export class World {
     for (const { connection, paused } of effects.pause) this.network.pause(machine, connection, paused);
     if (effects.events.length > 0) machine.events.push(...effects.events);
     for (const reply of effects.replies) machine.replies.set(reply.id, reply);
-    for (const { id, record, start, end } of effects.answers) machine.replies.set(id, { id, kind: 'done', value: record.slice(start, end) });
+    for (const { id, record, start, end } of effects.answers)
+      machine.replies.set(id, { id, kind: 'done', value: record.slice(start, end) });
   }
 
   /** The identity of a machine is used up: it goes on with a new one, as the driver makes it. */
@@ -334,7 +338,17 @@ export class World {
 }
 
 function newLineage(name: string, identity: Identity): Lineage {
-  return { name, text: aidText(identity.established.aid), identity, rotations: 0, machines: [], restored: false, cloned: false, forked: false, lying: false };
+  return {
+    name,
+    text: aidText(identity.established.aid),
+    identity,
+    rotations: 0,
+    machines: [],
+    restored: false,
+    cloned: false,
+    forked: false,
+    lying: false,
+  };
 }
 
 const FLUSH: SwarmInput = { kind: 'flush' };

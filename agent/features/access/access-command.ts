@@ -22,11 +22,13 @@ export async function verify(invocation: Invocation, context: VerbContext): Prom
     throw new Fault('RN-MESH-030', `${status.self.name} is not verified itself`, {
       next: `Run \`robonet node verify ${name}\` on a verified member or a voter.`,
     });
-  if (access?.suspended != null) throw new Fault('RN-MESH-030', `${name} cannot be verified: ${access.remedy ?? access.suspended}`);
+  if (access?.suspended != null)
+    throw new Fault('RN-MESH-030', `${name} cannot be verified: ${access.remedy ?? access.suspended}`);
   if (invocation.flag('dryRun')) return sayWould(context, `verify ${printable(name)} (${fingerprint})`);
   output.document('node-verified', { node: await client.call('access.verify', { node: aid }, { signal }) });
   output.line(`${printable(name)} (${fingerprint}) is verified.`);
-  if ((await client.call('policy', {}, { signal })).rights === 'strict') output.note('the strict policy still ties its rights to its trust level');
+  if ((await client.call('policy', {}, { signal })).rights === 'strict')
+    output.note('the strict policy still ties its rights to its trust level');
   return undefined;
 }
 
@@ -40,7 +42,9 @@ export async function allow(invocation: Invocation, context: VerbContext): Promi
   requireRightsEntries(status);
   const { aid, name, fingerprint } = findNode(status, invocation.argument(0) ?? '');
   if (grants.length > 0 && (await client.call('policy', {}, { signal })).rights === 'strict')
-    throw new Fault('RN-MESH-030', 'the strict policy ties all rights to trust', { next: 'First run `robonet policy rights admission`.' });
+    throw new Fault('RN-MESH-030', 'the strict policy ties all rights to trust', {
+      next: 'First run `robonet policy rights admission`.',
+    });
   const outcome = `${printable(name)} ${grants.length === 0 ? 'receives sensitive data only by earned trust' : `may receive ${grants.join(', ')} regardless of its trust`}`;
   if (invocation.flag('dryRun')) return sayWould(context, `request approval that ${outcome}`);
   await approved(client, await client.call('access.allow', { node: aid, grants }, { signal }), context);
@@ -55,7 +59,10 @@ export async function setPolicy(invocation: Invocation, context: VerbContext): P
   const rights = oneOf(invocation.argument(0) ?? '', RIGHTS_POLICIES);
   const client = clientFor(invocation);
   requireRightsEntries(await client.call('status', {}, { signal }));
-  const outcome = rights === 'strict' ? 'all rights follow the trust level' : 'verified and invited members have their rights at once';
+  const outcome =
+    rights === 'strict'
+      ? 'all rights follow the trust level'
+      : 'verified and invited members have their rights at once';
   if (invocation.flag('dryRun')) return sayWould(context, `request approval that ${outcome}`);
   await approved(client, await client.call('access.policy', { rights }, { signal }), context);
   output.document('rights-policy', { rights });
@@ -73,5 +80,8 @@ function oneOf<Word extends string>(typed: string, words: readonly Word[]): Word
   const word = words.find((candidate) => candidate === typed);
   if (word !== undefined) return word;
   const suggestion = nearest(typed, words);
-  throw new Fault('RN-CLI-001', `'${printable(typed)}' is not one of ${words.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
+  throw new Fault(
+    'RN-CLI-001',
+    `'${printable(typed)}' is not one of ${words.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+  );
 }

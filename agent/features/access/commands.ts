@@ -25,7 +25,8 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'allow',
         summary: 'let a member receive sensitive data before it has earned the trust',
-        description: 'The list replaces the previous one. A member at trust level T2 needs none. This is a high-risk command.',
+        description:
+          'The list replaces the previous one. A member at trust level T2 needs none. This is a high-risk command.',
         arguments: [nodeArgument, { form: '<data>', text: `comma-separated: ${GRANTS.join(', ')}; or "nothing"` }],
         options: [dryRunOption],
         examples: [

@@ -11,4 +11,8 @@ export const documents = {
   'rights-policy': documentOf('rights-policy', { rights: z.enum(RIGHTS_POLICIES) }).describe('`policy rights`'),
 } as const;
 
-export const outputs = defineOutputs({ 'access.verify': namedIdentity, 'access.allow': requested(z.null()), 'access.policy': requested(z.null()) });
+export const outputs = defineOutputs({
+  'access.verify': namedIdentity,
+  'access.allow': requested(z.null()),
+  'access.policy': requested(z.null()),
+});

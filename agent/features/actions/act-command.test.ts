@@ -21,7 +21,10 @@ const plan = (request: ActRequest): ActAnswer => ({
   person: false,
   request: request.dryRun ? null : commandOf().id,
 });
-const done = commandOf({ phase: 'done', outcomes: targets.map((one) => ({ ...one, result: 'done', why: 'rebooted' })) });
+const done = commandOf({
+  phase: 'done',
+  outcomes: targets.map((one) => ({ ...one, result: 'done', why: 'rebooted' })),
+});
 
 let agent: FakeAgent;
 afterEach(() => agent.stop());
@@ -45,17 +48,24 @@ async function robonet(...words: readonly string[]): Promise<Printed> {
     status: () => ({ nodes, self: nodes[0] }) as unknown as StatusAnswer, // as much as is looked at
     act: plan,
     request: () => outcome,
-    ask: () => targets.map((one, at): Outcome => ({ kind: 'answered', ...one, left: 0, rows: [{ temperature: HEAT[at]! }] })),
+    ask: () =>
+      targets.map((one, at): Outcome => ({ kind: 'answered', ...one, left: 0, rows: [{ temperature: HEAT[at]! }] })),
   });
   return agent.robonet(words);
 }
-const asked = (): readonly unknown[] => agent.calls.flatMap(([method, request]) => (method === 'act' && !(request as ActRequest).dryRun ? [request] : []));
+const asked = (): readonly unknown[] =>
+  agent.calls.flatMap(([method, request]) => (method === 'act' && !(request as ActRequest).dryRun ? [request] : []));
 
 describe('a verb that changes machines', () => {
   it('wants to be told which, and shows what it would mean on each', async () => {
-    expect(await robonet('reboot')).toMatchObject({ code: 64, err: expect.stringContaining('--on NODE, --needs LIST or --all') });
+    expect(await robonet('reboot')).toMatchObject({
+      code: 64,
+      err: expect.stringContaining('--on NODE, --needs LIST or --all'),
+    });
     const dry = await agent.robonet(['reboot', '--needs', 'camera', '--dry-run']);
-    expect(dry.out).toBe('Would reboot attic, cellar, shed. No further approval is needed.\n  attic: up for 3 d\n  cellar: up for 3 d\n  shed: up for 3 d\n');
+    expect(dry.out).toBe(
+      'Would reboot attic, cellar, shed. No further approval is needed.\n  attic: up for 3 d\n  cellar: up for 3 d\n  shed: up for 3 d\n',
+    );
     expect(dry.err).toContain('skipped garage: offline');
     expect(asked()).toEqual([]);
   });
@@ -64,7 +74,16 @@ describe('a verb that changes machines', () => {
     const { code, out, err } = await robonet('reboot', '--all', '--reason', 'new kernel');
     expect([code, out]).toEqual([0, 'attic: rebooted\ncellar: rebooted\nshed: rebooted\n']);
     expect(err).toMatch(/1 +attic +voter +up for 3 d/);
-    expect(asked()).toEqual([{ action: 'reboot', words: [], needs: '', on: targets.map(({ aid }) => aid), reason: 'new kernel', dryRun: false }]);
+    expect(asked()).toEqual([
+      {
+        action: 'reboot',
+        words: [],
+        needs: '',
+        on: targets.map(({ aid }) => aid),
+        reason: 'new kernel',
+        dryRun: false,
+      },
+    ]);
   });
 
   it('tells a machine that failed from a request that was denied', async () => {
@@ -88,11 +107,18 @@ describe('a verb that changes machines', () => {
     const { approved } = await import('#agent/features/approvals/approval.ts');
     const { createClient } = await import('#agent/api/client.ts');
     await agent.stop();
-    agent = await startFakeAgent({ request: () => commandOf({ phase: 'certified', outcomes: [{ aid: 'rn1aaaa', name: 'attic', result: 'done', why: '' }] }) });
-    const context = { output: { note: () => undefined }, env: { HOME: agent.folder }, signal: new AbortController().signal } as never;
-    await expect(approved(createClient(`${agent.folder}/agent.sock`), { request: 'x', value: null }, context, 300)).rejects.toThrow(
-      /^gave up after .* waiting for cellar to finish/,
-    );
+    agent = await startFakeAgent({
+      request: () =>
+        commandOf({ phase: 'certified', outcomes: [{ aid: 'rn1aaaa', name: 'attic', result: 'done', why: '' }] }),
+    });
+    const context = {
+      output: { note: () => undefined },
+      env: { HOME: agent.folder },
+      signal: new AbortController().signal,
+    } as never;
+    await expect(
+      approved(createClient(`${agent.folder}/agent.sock`), { request: 'x', value: null }, context, 300),
+    ).rejects.toThrow(/^gave up after .* waiting for cellar to finish/);
   });
 });
 
@@ -105,12 +131,18 @@ describe('a sentence that orders something', () => {
     expect((await agent.robonet(['do', 'reboot the 2 hottest nodes', '--confirm', '0'.repeat(16)])).code).toBe(77);
     expect(asked()).toEqual([]);
     expect((await agent.robonet(['do', 'reboot the 2 hottest nodes', '--confirm', id, '--json'])).code).toBe(0);
-    expect(asked()).toMatchObject([{ action: 'reboot', on: ['rn1cellar', 'rn1shed'], reason: 'reboot the 2 hottest nodes' }]);
+    expect(asked()).toMatchObject([
+      { action: 'reboot', on: ['rn1cellar', 'rn1shed'], reason: 'reboot the 2 hottest nodes' },
+    ]);
   });
 
   it('shows with --dry-run whom it means, and asks nobody to confirm anything', async () => {
     const { code, out } = await robonet('do', '--dry-run', 'reboot the 2 hottest nodes');
-    expect([code, out, asked()]).toEqual([0, 'Would reboot cellar, shed. No further approval is needed.\n  cellar: up for 3 d\n  shed: up for 3 d\n', []]);
+    expect([code, out, asked()]).toEqual([
+      0,
+      'Would reboot cellar, shed. No further approval is needed.\n  cellar: up for 3 d\n  shed: up for 3 d\n',
+      [],
+    ]);
   });
 
   it('does nothing where no node is as it says', async () => {

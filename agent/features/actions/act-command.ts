@@ -39,16 +39,26 @@ export async function actOnNodes(action: ActionName, invocation: Invocation, con
 
 /** `--dry-run`: prints the request and each node's preview. */
 export function sayPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): ExitCode {
-  output.line(printable(`Would ${plan.summary}. ${plan.outlook}`), ...plan.targets.map(({ name, text }) => printable(`  ${name}: ${text}`)));
-  output.document('dry-run', { would: [plan.summary, ...plan.targets.map(({ name, text }) => `run on ${name}: ${text}`)] });
+  output.line(
+    printable(`Would ${plan.summary}. ${plan.outlook}`),
+    ...plan.targets.map(({ name, text }) => printable(`  ${name}: ${text}`)),
+  );
+  output.document('dry-run', {
+    would: [plan.summary, ...plan.targets.map(({ name, text }) => `run on ${name}: ${text}`)],
+  });
   return EXIT.ok;
 }
 
 /** Runs the checks of the targets and of the mesh, for both a dry run and the real command. */
-export async function preview(client: AgentClient, request: Omit<ActRequest, 'dryRun'>, context: VerbContext): Promise<Plan> {
+export async function preview(
+  client: AgentClient,
+  request: Omit<ActRequest, 'dryRun'>,
+  context: VerbContext,
+): Promise<Plan> {
   const { output, signal } = context;
   const plan = await client.call('act', { ...request, dryRun: true }, { signal, timeoutMs: 2 * LIMITS.lookMsMax });
-  for (const { name, why } of plan.left) output.note(`${output.notePalette.warn('skipped')} ${printable(`${name}: ${why}`)}`);
+  for (const { name, why } of plan.left)
+    output.note(`${output.notePalette.warn('skipped')} ${printable(`${name}: ${why}`)}`);
   const operation = actionOf(plan.action)?.operation;
   assert(operation !== undefined, 'the agent plans only known actions');
   const verb = operation === 'reboot' ? 'reboot' : operation === 'shutdown' ? 'shut down' : `${plan.what} on`;
@@ -57,7 +67,12 @@ export async function preview(client: AgentClient, request: Omit<ActRequest, 'dr
     summary: `${verb} ${plan.targets.map(({ name }) => name).join(', ')}`,
     outlook: await outlook(
       client,
-      { kind: 'act', operation, words: plan.wholeMesh === true ? [WHOLE_MESH] : request.words, targets: plan.targets.map(({ aid }) => aid) },
+      {
+        kind: 'act',
+        operation,
+        words: plan.wholeMesh === true ? [WHOLE_MESH] : request.words,
+        targets: plan.targets.map(({ aid }) => aid),
+      },
       context,
     ),
   };
@@ -65,7 +80,12 @@ export async function preview(client: AgentClient, request: Omit<ActRequest, 'dr
 
 /** Lists the targets in execution order. */
 export function showPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): void {
-  const rows = plan.targets.map(({ name, voter, text }, place) => [String(place + 1), printable(name), voter ? 'voter' : '', printable(text)]);
+  const rows = plan.targets.map(({ name, voter, text }, place) => [
+    String(place + 1),
+    printable(name),
+    voter ? 'voter' : '',
+    printable(text),
+  ]);
   const table = renderTable(
     ['STEP', 'NODE', '', 'NOW'].map((heading) => ({ heading })),
     rows,
@@ -75,12 +95,21 @@ export function showPlan(plan: Plan, { output }: Pick<VerbContext, 'output'>): v
 }
 
 /** Requests exactly the plan that was shown, and waits until it finishes. */
-export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'dryRun'>, plan: ActAnswer, context: VerbContext): Promise<ExitCode> {
+export async function carryOut(
+  client: AgentClient,
+  request: Omit<ActRequest, 'dryRun'>,
+  plan: ActAnswer,
+  context: VerbContext,
+): Promise<ExitCode> {
   const { output, signal } = context;
   const on = plan.targets.map(({ aid }) => aid);
   const { self } = await client.call('status', {}, { signal });
   // Not interruptible: Ctrl-C needs the request's id to cancel it.
-  const ordered = await client.call('act', { ...request, on, needs: '', dryRun: false }, { timeoutMs: 2 * LIMITS.lookMsMax });
+  const ordered = await client.call(
+    'act',
+    { ...request, on, needs: '', dryRun: false },
+    { timeoutMs: 2 * LIMITS.lookMsMax },
+  );
   const number = ordered.request ?? '';
   try {
     await approved(client, { request: number, value: null }, context, LIMITS.patienceMs);
@@ -93,7 +122,10 @@ export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'd
     return EXIT.ok;
   }
   const command = await client.call('request', { request: number });
-  const stays = plan.action === 'shutdown' && !(plan.wholeMesh === true && on.includes(self.aid)) ? await stillThere(client, on, context) : [];
+  const stays =
+    plan.action === 'shutdown' && !(plan.wholeMesh === true && on.includes(self.aid))
+      ? await stillThere(client, on, context)
+      : [];
   output.document('action', { action: plan.action, command, stays });
   output.line(...command.outcomes.map(({ name, why }) => printable(`${name}: ${why === '' ? 'done' : why}`)));
   for (const name of stays) output.note(`${output.notePalette.bad('still online')} ${printable(name)}`);
@@ -101,7 +133,11 @@ export async function carryOut(client: AgentClient, request: Omit<ActRequest, 'd
 }
 
 /** The names of nodes that reported a shutdown but are still online. */
-async function stillThere(client: AgentClient, targets: readonly string[], { signal }: VerbContext): Promise<readonly string[]> {
+async function stillThere(
+  client: AgentClient,
+  targets: readonly string[],
+  { signal }: VerbContext,
+): Promise<readonly string[]> {
   const deadline = performance.now() + GONE_MS_MAX;
   for (;;) {
     const { nodes } = await client.call('status', {}, { signal });

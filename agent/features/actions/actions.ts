@@ -40,7 +40,15 @@ export class Actions {
   readonly #performers: Readonly<Record<ActionName, Performer>>;
   readonly #shutDownWithMesh: () => string;
 
-  constructor({ mesh, stateDirectory, runDirectory, staging, transfers, folders, machine = thisMachine() }: ActionsOptions) {
+  constructor({
+    mesh,
+    stateDirectory,
+    runDirectory,
+    staging,
+    transfers,
+    folders,
+    machine = thisMachine(),
+  }: ActionsOptions) {
     const placer = placeFile(machine, staging);
     this.#shutDownWithMesh = () => shutDownWithMesh(machine, mesh);
     this.#performers = {
@@ -59,7 +67,11 @@ export class Actions {
     if (operation === 'shutdown' && stopsMesh({ operation, args })) return utf8(this.#shutDownWithMesh());
     const words = readWords(args);
     const fault =
-      action === undefined ? `this agent does not support ${operation}` : words === undefined ? 'its arguments cannot be decoded' : wordsFault(action, words);
+      action === undefined
+        ? `this agent does not support ${operation}`
+        : words === undefined
+          ? 'its arguments cannot be decoded'
+          : wordsFault(action, words);
     if (action === undefined || words === undefined || fault !== undefined) throw new Fault('RN-ACT-003', fault ?? '');
     const performer = this.#performers[action.name];
     return utf8(isAfter && performer.after !== undefined ? await performer.after() : await performer.act(words, from));

@@ -37,7 +37,11 @@ export async function writeBundle(sources: readonly Source[], to: string, signal
   const entries: Entry[] = [];
   for (const source of sources) await collect(source, [], entries);
   const bytes = entries.reduce((sum, { size }) => sum + (size ?? 0), 0);
-  if (bytes > LIMITS.fileBytesMax) throw new Fault('RN-FILE-004', `the files have ${formatBytes(bytes)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`);
+  if (bytes > LIMITS.fileBytesMax)
+    throw new Fault(
+      'RN-FILE-004',
+      `the files have ${formatBytes(bytes)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`,
+    );
   async function* chunks(): AsyncGenerator<Uint8Array | string> {
     for (const { path, name, mode, size } of entries) {
       if (size === null) {
@@ -55,8 +59,12 @@ export async function writeBundle(sources: readonly Source[], to: string, signal
 
 async function collect({ path, name }: Source, ancestors: readonly string[], entries: Entry[]): Promise<void> {
   if (entries.length >= LIMITS.putEntriesMax)
-    throw new Fault('RN-FILE-004', `more than ${String(LIMITS.putEntriesMax)} files and folders; put an archive instead`);
-  if (/\p{Cc}/u.test(name)) throw new Fault('RN-FILE-004', `${JSON.stringify(path)} has a control character in its name`);
+    throw new Fault(
+      'RN-FILE-004',
+      `more than ${String(LIMITS.putEntriesMax)} files and folders; put an archive instead`,
+    );
+  if (/\p{Cc}/u.test(name))
+    throw new Fault('RN-FILE-004', `${JSON.stringify(path)} has a control character in its name`);
   const stats = await stat(path).catch(unusable);
   if (!stats.isFile() && !stats.isDirectory()) throw new Fault('RN-FILE-004', `${path} is not a regular file`);
   entries.push({ path, name, mode: stats.mode, size: stats.isFile() ? stats.size : null });

@@ -11,30 +11,41 @@ const EXAMPLES: Readonly<Partial<Record<ActionName, NonNullable<VerbSpec['exampl
     ['robonet reboot --on attic-pi', 'returns when the node is back'],
     ['robonet reboot --all --dry-run', 'show the nodes, their order and the approvals needed'],
   ],
-  shutdown: [['robonet shutdown --on shed-pi --reason "moves to the garage"', 'an admin, or a person on another voter, must approve it']],
-  'restart-service': [['robonet restart-service nginx --needs room=kitchen', 'on every node with this label that runs nginx']],
+  shutdown: [
+    [
+      'robonet shutdown --on shed-pi --reason "moves to the garage"',
+      'an admin, or a person on another voter, must approve it',
+    ],
+  ],
+  'restart-service': [
+    ['robonet restart-service nginx --needs room=kitchen', 'on every node with this label that runs nginx'],
+  ],
   'update-packages': [
     ['robonet update-packages --all', 'one node at a time; stops at the first failure'],
     ['robonet update-packages openssl --on attic-pi', 'one package'],
   ],
 };
 
-const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => action.isPart !== true).map(({ name, summary, input, needs, done }) => ({
-  name,
-  summary,
-  description: `Needs approval (see \`robonet policy\`), which each node verifies. A node needs ${needs}. It succeeds when ${done}. A voter is taken down only while the others keep quorum. The rollout stops at the first failure.`,
-  ...(input === null ? {} : { arguments: [{ form: input.form, text: input.text }] }),
-  options: machineOptions,
-  examples: EXAMPLES[name] ?? [],
-  exits: [
-    machineFailed,
-    notApproved,
-    ...(name === 'shutdown' ? [[EXIT.partlyFailed, 'a node accepted the shutdown but is still online'] as const] : []),
-    [EXIT.unavailable, 'a named node cannot run it, or the agent is not running'],
-    [EXIT.tryAgain, 'too few voters are reachable, or a node has not come back'],
-  ],
-  run: async (invocation, context) => (await import('./act-command.ts')).actOnNodes(name, invocation, context),
-}));
+const actionVerbs: readonly VerbSpec[] = ACTIONS.filter((action: Action) => action.isPart !== true).map(
+  ({ name, summary, input, needs, done }) => ({
+    name,
+    summary,
+    description: `Needs approval (see \`robonet policy\`), which each node verifies. A node needs ${needs}. It succeeds when ${done}. A voter is taken down only while the others keep quorum. The rollout stops at the first failure.`,
+    ...(input === null ? {} : { arguments: [{ form: input.form, text: input.text }] }),
+    options: machineOptions,
+    examples: EXAMPLES[name] ?? [],
+    exits: [
+      machineFailed,
+      notApproved,
+      ...(name === 'shutdown'
+        ? [[EXIT.partlyFailed, 'a node accepted the shutdown but is still online'] as const]
+        : []),
+      [EXIT.unavailable, 'a named node cannot run it, or the agent is not running'],
+      [EXIT.tryAgain, 'too few voters are reachable, or a node has not come back'],
+    ],
+    run: async (invocation, context) => (await import('./act-command.ts')).actOnNodes(name, invocation, context),
+  }),
+);
 
 export const commands: readonly CommandGroup[] = [
   { topic: 'Manage machines', commands: actionVerbs },

@@ -1,4 +1,13 @@
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -12,7 +21,13 @@ import { thisMachine } from './machine.ts';
 import type { Performer } from './performer.ts';
 import { placeFile } from './placing.ts';
 
-const [attic, shed] = ['attic', 'shed'].map((name) => ({ name, aid: `rn1${name}`, fingerprint: name, self: name === 'attic', liveness: 'up' }));
+const [attic, shed] = ['attic', 'shed'].map((name) => ({
+  name,
+  aid: `rn1${name}`,
+  fingerprint: name,
+  self: name === 'attic',
+  liveness: 'up',
+}));
 const status = { nodes: [attic, shed], self: attic } as unknown as StatusView; // as much as is looked at
 
 let folder: string;
@@ -30,7 +45,10 @@ beforeEach(() => {
   events = [];
   before = () => undefined;
   const there = new Transfers(
-    { status: () => ({ ...status, self: shed }) as unknown as StatusView, request: () => Promise.reject(new Error('it asks nobody')) },
+    {
+      status: () => ({ ...status, self: shed }) as unknown as StatusView,
+      request: () => Promise.reject(new Error('it asks nobody')),
+    },
     NO_STREAMS,
     new StagingArea(join(folder, 'a')),
     { clips: from },
@@ -42,7 +60,10 @@ beforeEach(() => {
     return answer;
   };
   const staging = new StagingArea(join(folder, 'arrivals'));
-  const mesh = { status: () => status, record: ({ code, text }: { readonly code: string; readonly text: string }) => events.push(`${code} ${text}`) };
+  const mesh = {
+    status: () => status,
+    record: ({ code, text }: { readonly code: string; readonly text: string }) => events.push(`${code} ${text}`),
+  };
   const placer = placeFile({ ...thisMachine(), hasSystemd: false }, staging);
   copying = copyFolder({
     mesh,
@@ -65,14 +86,19 @@ it('Q-29 copies what is new, and leaves what is there', async () => {
   mkdirSync(join(from, 'folder'));
   symlinkSync('/etc/passwd', join(from, 'link'));
   writeFileSync(join(to, 'one.mp4'), 'mine');
-  expect(await copying.look(['clips', 'shed'])).toEqual({ can: true, text: `2 of 3 files are new (9.8 KiB), for ${to}` });
+  expect(await copying.look(['clips', 'shed'])).toEqual({
+    can: true,
+    text: `2 of 3 files are new (9.8 KiB), for ${to}`,
+  });
   expect(await copying.act(['clips', 'shed'], 'rn1attic')).toBe('2 of 2 new files copied, 1 already present');
-  expect([readdirSync(to).sort(), readFileSync(join(to, 'one.mp4'), 'utf8'), readFileSync(join(to, 'two.mp4')).length]).toEqual([
-    ['empty', 'one.mp4', 'two.mp4'],
-    'mine',
-    10_000,
+  expect([
+    readdirSync(to).sort(),
+    readFileSync(join(to, 'one.mp4'), 'utf8'),
+    readFileSync(join(to, 'two.mp4')).length,
+  ]).toEqual([['empty', 'one.mp4', 'two.mp4'], 'mine', 10_000]);
+  expect(events).toEqual([
+    `FILES_COPIED from shed into ${to}: 2 of 2 new files copied, 1 already present (empty, two.mp4)`,
   ]);
-  expect(events).toEqual([`FILES_COPIED from shed into ${to}: 2 of 2 new files copied, 1 already present (empty, two.mp4)`]);
   expect(await copying.act(['clips', 'shed'], 'rn1attic')).toBe('nothing new, 3 already present');
 });
 
@@ -84,7 +110,9 @@ it('lists folders of many files', async () => {
 it('goes on with the others where one fails, and says which', async () => {
   for (const name of ['a', 'b', 'c']) put(name, name);
   chmodSync(join(from, 'b'), 0o600);
-  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/^2 of 3 new files copied, 0 already present; b: shed: \S+ is not world-readable/);
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(
+    /^2 of 3 new files copied, 0 already present; b: shed: \S+ is not world-readable/,
+  );
   expect(readdirSync(to).sort()).toEqual(['a', 'c']);
 });
 
@@ -93,7 +121,9 @@ it('takes no file that is another by then, and replaces none that came meanwhile
   before = (verb) => {
     if (verb === 'file.read') put('a', 'bbbb');
   };
-  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(/a: (the checksum does not match|.* was changed while it was read)/);
+  await expect(copying.act(['clips', 'shed'], 'rn1attic')).rejects.toThrow(
+    /a: (the checksum does not match|.* was changed while it was read)/,
+  );
   before = (verb) => {
     if (verb === 'file.read') writeFileSync(join(to, 'a'), 'mine');
   };
@@ -108,7 +138,10 @@ it('touches only folders that both have named', async () => {
   });
   await expect(copying.act(['photos', 'shed'], 'rn1attic')).rejects.toThrow('it has no folder named photos');
   rmSync(from, { recursive: true });
-  expect(await copying.look(['clips', 'shed'])).toMatchObject({ can: false, text: expect.stringMatching(/^shed: there is no folder/) });
+  expect(await copying.look(['clips', 'shed'])).toMatchObject({
+    can: false,
+    text: expect.stringMatching(/^shed: there is no folder/),
+  });
 });
 
 it('does not call a file copied that was still being written when it was taken', async () => {

@@ -31,7 +31,10 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
   const placeOf = (folder: string): string => {
     const path = folders[folder];
     if (path === undefined)
-      throw new Fault('RN-ACT-003', `it has no folder named ${folder}: add \`folders: { ${folder}: /ABSOLUTE/PATH }\` to its configuration`);
+      throw new Fault(
+        'RN-ACT-003',
+        `it has no folder named ${folder}: add \`folders: { ${folder}: /ABSOLUTE/PATH }\` to its configuration`,
+      );
     return path;
   };
   const compare = async ([folder = '', from = '']: readonly string[]) => {
@@ -39,18 +42,29 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
     const there = new Set(namesIn(to));
     const source = await transfers.list(from, folder);
     // Reports files that were copied while still being written. Otherwise the user might delete the only complete version.
-    const short = source.files.filter(({ name, size }) => there.has(name) && (lstatSync(`${to}/${name}`, { throwIfNoEntry: false })?.size ?? size) < size);
-    return { to, short, source: source.path, all: source.files.length, fresh: source.files.filter(({ name }) => !there.has(name)) };
+    const short = source.files.filter(
+      ({ name, size }) =>
+        there.has(name) && (lstatSync(`${to}/${name}`, { throwIfNoEntry: false })?.size ?? size) < size,
+    );
+    return {
+      to,
+      short,
+      source: source.path,
+      all: source.files.length,
+      fresh: source.files.filter(({ name }) => !there.has(name)),
+    };
   };
   const copyOne = async (from: string, path: string, to: string, { size }: Listed, deadline: number): Promise<void> => {
     const { bavail, blocks, bsize } = statfsSync(dirname(to));
-    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size) throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
+    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size)
+      throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
     const self = mesh.status().self.aid;
     const { digest, version } = await transfers.digest(from, path);
     // Resumes from the bytes an interrupted copy left.
     let offset = staging.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
     for await (const data of transfers.download(from, { path, offset, version })) {
-      if (performance.now() > deadline) throw new Fault('RN-FILE-003', `timed out after ${formatBytes(offset)}; the next copy resumes there`);
+      if (performance.now() > deadline)
+        throw new Fault('RN-FILE-003', `timed out after ${formatBytes(offset)}; the next copy resumes there`);
       offset = staging.take({ digest, size, offset, data }, self);
     }
     if (offset < size) throw new Fault('RN-FILE-003', 'it was truncated during the copy');
@@ -65,7 +79,10 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
       try {
         const { to, all, fresh } = await compare(words);
         const bytes = fresh.reduce((sum, { size }) => sum + size, 0);
-        return { can: true, text: `${String(fresh.length)} of ${String(all)} files are new (${formatBytes(bytes)}), for ${to}` };
+        return {
+          can: true,
+          text: `${String(fresh.length)} of ${String(all)} files are new (${formatBytes(bytes)}), for ${to}`,
+        };
       } catch (error) {
         if (!isFault(error)) throw error;
         return { can: false, text: error.message };
@@ -88,9 +105,13 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
         }
       }
       const left = fresh.length - copied.length - failed.length;
-      for (const { name } of short) failed.push(`${name}: the local file is shorter than on ${from}; delete it to copy it again`);
+      for (const { name } of short)
+        failed.push(`${name}: the local file is shorter than on ${from}; delete it to copy it again`);
       const already = `${String(all - fresh.length)} already present`;
-      const counts = fresh.length === 0 ? `nothing new, ${already}` : `${String(copied.length)} of ${String(fresh.length)} new files copied, ${already}`;
+      const counts =
+        fresh.length === 0
+          ? `nothing new, ${already}`
+          : `${String(copied.length)} of ${String(fresh.length)} new files copied, ${already}`;
       const isWell = failed.length === 0 && left === 0;
       if (fresh.length > 0)
         mesh.record({
@@ -99,7 +120,10 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
           text: `from ${from} into ${to}: ${[`${counts}${copied.length === 0 ? '' : ` (${named(copied)})`}`, ...failed.slice(0, LIMITS.copiesNamedMax)].join('; ')}`,
         });
       if (isWell) return counts;
-      throw new Fault('RN-ACT-003', [counts, ...(left > 0 ? [`${String(left)} not copied before the timeout`] : []), ...failed].join('; '));
+      throw new Fault(
+        'RN-ACT-003',
+        [counts, ...(left > 0 ? [`${String(left)} not copied before the timeout`] : []), ...failed].join('; '),
+      );
     },
   };
 }
@@ -114,6 +138,10 @@ function namesIn(folder: string): readonly string[] {
     return readdirSync(folder);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-    throw new Fault('RN-ACT-003', code === 'ENOENT' ? `there is no folder ${folder}` : `${folder} cannot be read: ${code}`, { cause: error });
+    throw new Fault(
+      'RN-ACT-003',
+      code === 'ENOENT' ? `there is no folder ${folder}` : `${folder} cannot be read: ${code}`,
+      { cause: error },
+    );
   }
 }

@@ -9,7 +9,9 @@ export const documents = {
     action: text.describe('`reboot`, `shutdown`, `restart-service`, `update-packages`, `put-file`'),
     command,
     stays: z.array(text).describe('`shutdown`: nodes that accepted the shutdown but are still online'),
-  }).describe('`reboot`, `shutdown`, `restart-service`, `update-packages`, `file put`, and `do` when it runs an action'),
+  }).describe(
+    '`reboot`, `shutdown`, `restart-service`, `update-packages`, `file put`, and `do` when it runs an action',
+  ),
 } as const;
 
 export const outputs = defineOutputs({
@@ -17,7 +19,9 @@ export const outputs = defineOutputs({
     action: text,
     what: text,
     risk: text,
-    targets: z.array(z.strictObject({ aid, name, voter: flag, text: text.describe("the node's own preview") })).describe('in execution order'),
+    targets: z
+      .array(z.strictObject({ aid, name, voter: flag, text: text.describe("the node's own preview") }))
+      .describe('in execution order'),
     left: z.array(z.strictObject({ name, why: text })).describe('selected nodes that were skipped'),
     needed: count.nullable().describe('approvals needed'),
     voters: count,

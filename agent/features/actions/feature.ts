@@ -6,13 +6,27 @@ import { ACTIONS } from './registry.ts';
 export const actions: Feature = {
   name: 'actions',
   requires: ['approvals', 'files', 'status'],
-  exports: ['act-command.ts', 'bundle.ts', 'errands.ts', 'file-command.ts', 'order.ts', 'orderable.ts', 'placing.ts', 'registry.ts'],
+  exports: [
+    'act-command.ts',
+    'bundle.ts',
+    'errands.ts',
+    'file-command.ts',
+    'order.ts',
+    'orderable.ts',
+    'placing.ts',
+    'registry.ts',
+  ],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   wire: {
     'action.look': 'work',
-    ...Object.fromEntries(ACTIONS.flatMap(({ operation }) => [`turn.${operation}`, `turn.${operation}.after`]).map((name) => [name, 'work'])),
+    ...Object.fromEntries(
+      ACTIONS.flatMap(({ operation }) => [`turn.${operation}`, `turn.${operation}.after`]).map((name) => [
+        name,
+        'work',
+      ]),
+    ),
   },
 };

@@ -20,7 +20,8 @@ const BUFFER_BYTES = 1024 * 1024;
 
 export async function putFile(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { node, path } = placeOf(invocation.arguments.at(-1));
-  if (node !== null && invocation.flag('all')) throw new Fault('RN-CLI-001', `both a node (${node}) and a selection of nodes were given; use one or the other`);
+  if (node !== null && invocation.flag('all'))
+    throw new Fault('RN-CLI-001', `both a node (${node}) and a selection of nodes were given; use one or the other`);
   const on = [...(node === null ? [] : [node]), ...invocation.texts('on')];
   const needs = invocation.texts('needs').join(',');
   if (on.length === 0 && needs === '' && !invocation.flag('all'))
@@ -37,7 +38,10 @@ export async function putFile(invocation: Invocation, context: VerbContext): Pro
   }
   if (!isBundle) return pushFile(client, { ...push, from, path }, context);
   const nameOf = (source: string): string => (['', '.', '..'].includes(basename(source)) ? '' : basename(source));
-  const sources = paths.map((source) => ({ path: source, name: paths.length === 1 || nameOf(source) === '' ? '.' : `./${nameOf(source)}` }));
+  const sources = paths.map((source) => ({
+    path: source,
+    name: paths.length === 1 || nameOf(source) === '' ? '.' : `./${nameOf(source)}`,
+  }));
   const folder = await mkdtemp(join(tmpdir(), 'robonet-put-')).catch(unusable);
   try {
     const bundle = join(folder, 'bundle');
@@ -60,20 +64,37 @@ interface Push extends Omit<ActRequest, 'action' | 'words'> {
 }
 
 /** Previews, uploads, and installs the file once the mesh has approved. */
-export async function pushFile(client: AgentClient, { from, path, needs, on, reason, dryRun, confirm, unpack }: Push, context: VerbContext): Promise<ExitCode> {
+export async function pushFile(
+  client: AgentClient,
+  { from, path, needs, on, reason, dryRun, confirm, unpack }: Push,
+  context: VerbContext,
+): Promise<ExitCode> {
   const file = await open(from, 'r').catch(unusable);
   try {
     const { size, mode, isFile } = await statsOf(file);
     if (!isFile) throw new Fault('RN-FILE-004', `${from} is not a regular file`);
-    if (size > LIMITS.fileBytesMax) throw new Fault('RN-FILE-004', `${from} is ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`);
+    if (size > LIMITS.fileBytesMax)
+      throw new Fault(
+        'RN-FILE-004',
+        `${from} is ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.fileBytesMax)}`,
+      );
     const digest = await digestOf(file.createReadStream({ start: 0, autoClose: false }));
-    const requestFor = (target: string): Omit<ActRequest, 'dryRun'> => ({ action: 'put-file', words: [target, digest, unpack ?? mode], needs, on, reason });
+    const requestFor = (target: string): Omit<ActRequest, 'dryRun'> => ({
+      action: 'put-file',
+      words: [target, digest, unpack ?? mode],
+      needs,
+      on,
+      reason,
+    });
     const inside = posix.join(path, basename(from));
     let request = requestFor(unpack === undefined && path.endsWith('/') ? inside : path);
     const plan = await preview(client, request, context)
       .catch((error: unknown) => {
         if (unpack !== undefined && isFault(error) && error.message.includes('of another form'))
-          throw new Fault('RN-ACT-001', 'an agent is too old to receive folders', { cause: error, next: 'Run `robonet update --everywhere`.' });
+          throw new Fault('RN-ACT-001', 'an agent is too old to receive folders', {
+            cause: error,
+            next: 'Run `robonet update --everywhere`.',
+          });
         // Agents of every version report a folder in these words.
         if (!isFault(error, 'RN-ACT-001') || !error.message.includes(`${path} is no file`)) throw error;
         request = requestFor(inside);
@@ -98,7 +119,8 @@ function rethrowWithNextStep(error: unknown): never {
   if (node !== undefined && folder !== undefined)
     next = `Create it with \`robonet run --on ${node} --user root -- mkdir -p '${folder.replaceAll("'", "'\\''")}'\`.`;
   else if (error.message.includes('the real path is')) next = 'Use the real path in the target.';
-  else if (/ is (?:no file|not a folder|not an absolute path)/.test(error.message)) next = 'Choose another target path.';
+  else if (/ is (?:no file|not a folder|not an absolute path)/.test(error.message))
+    next = 'Choose another target path.';
   throw new Fault('RN-ACT-001', error.message, { next, cause: error });
 }
 
@@ -114,7 +136,10 @@ async function bring(
   const retry = new Retry();
   async function* chunksFrom(start: number): AsyncGenerator<Uint8Array> {
     for (let offset = start; offset < size;) {
-      const { buffer, bytesRead } = await file.read({ buffer: Buffer.allocUnsafe(Math.min(BUFFER_BYTES, size - offset)), position: offset });
+      const { buffer, bytesRead } = await file.read({
+        buffer: Buffer.allocUnsafe(Math.min(BUFFER_BYTES, size - offset)),
+        position: offset,
+      });
       if (bytesRead === 0) throw new Fault('RN-FILE-003', 'the local file was truncated during the upload');
       yield buffer.subarray(0, bytesRead);
       offset += bytesRead;
@@ -124,13 +149,21 @@ async function bring(
   }
   const sendRest = async (): Promise<number> => {
     const target = { node: aid, digest, size };
-    const { there: offset } = await client.call('file-bring', { ...target, offset: 0, data: '' }, { signal, timeoutMs: LIMITS.patienceMs });
-    return offset === size ? size : (await client.call('files.upload', { ...target, offset }, { signal, body: chunksFrom(offset) })).length;
+    const { there: offset } = await client.call(
+      'file-bring',
+      { ...target, offset: 0, data: '' },
+      { signal, timeoutMs: LIMITS.patienceMs },
+    );
+    return offset === size
+      ? size
+      : (await client.call('files.upload', { ...target, offset }, { signal, body: chunksFrom(offset) })).length;
   };
   while ((await retry.run(sendRest, signal)) < size);
 }
 
-async function statsOf(file: FileHandle): Promise<{ readonly size: number; readonly mode: string; readonly isFile: boolean }> {
+async function statsOf(
+  file: FileHandle,
+): Promise<{ readonly size: number; readonly mode: string; readonly isFile: boolean }> {
   const stats = await file.stat();
   return { size: stats.size, mode: modeText(stats.mode), isFile: stats.isFile() };
 }

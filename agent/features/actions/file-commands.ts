@@ -9,11 +9,17 @@ export const putVerb: VerbSpec = {
     'Each file is checked against its SHA-256 and replaced in one step. An existing file keeps its owner and mode. Files are written as root, so an admin must approve.',
   arguments: [
     { form: '<from>', text: 'a local file or folder' },
-    { form: '<node:path...>', text: 'further sources, then the absolute target path; omit NODE: with --on, --needs or --all' },
+    {
+      form: '<node:path...>',
+      text: 'further sources, then the absolute target path; omit NODE: with --on, --needs or --all',
+    },
   ],
   options: [{ flags: '-r, --recursive', text: 'copy folders' }, ...machineOptions],
   examples: [
-    ['robonet file put nginx.conf attic-pi:/etc/nginx/nginx.conf', 'then `robonet restart-service nginx --on attic-pi`'],
+    [
+      'robonet file put nginx.conf attic-pi:/etc/nginx/nginx.conf',
+      'then `robonet restart-service nginx --on attic-pi`',
+    ],
     ['robonet file put -r site attic-pi:/srv', 'creates or updates /srv/site'],
     ['robonet file put motd /etc/motd --all', 'on every node, one at a time'],
   ],
@@ -24,5 +30,6 @@ export const putVerb: VerbSpec = {
     [EXIT.unavailable, 'a named node cannot accept it, or the agent is not running'],
     [EXIT.tryAgain, 'a node is out of disk space or offline'],
   ],
-  run: async (invocation, context) => (await import('#agent/features/actions/file-command.ts')).putFile(invocation, context),
+  run: async (invocation, context) =>
+    (await import('#agent/features/actions/file-command.ts')).putFile(invocation, context),
 };

@@ -25,7 +25,10 @@ export function thisMachine(): Machine {
     boot: `${bootOfMachine()} ${startTimeOf(1) ?? ''}`,
     run: async (command, timeoutMs) => {
       const { code, stdout, stderr } = await outputOf(command, timeoutMs);
-      return { code, text: `${stdout}${stderr}`.trim() || (code === 0 ? '' : `${command[0] ?? ''} exited with code ${String(code)}`) };
+      return {
+        code,
+        text: `${stdout}${stderr}`.trim() || (code === 0 ? '' : `${command[0] ?? ''} exited with code ${String(code)}`),
+      };
     },
   };
 }

@@ -56,27 +56,44 @@ export interface ActAnswer {
 
 type Mesh = Pick<MeshNode, 'status' | 'request' | 'act' | 'policy'>;
 
-export async function order(mesh: Mesh, actions: Actions, { action: typed, words, needs, on, reason, dryRun, unattended }: ActRequest): Promise<ActAnswer> {
+export async function order(
+  mesh: Mesh,
+  actions: Actions,
+  { action: typed, words, needs, on, reason, dryRun, unattended }: ActRequest,
+): Promise<ActAnswer> {
   const action = actionOf(typed) ?? unknownAction(typed);
   const fault = wordsFault(action, words);
   if (fault !== undefined) throw new Fault('RN-TASK-003', fault);
   const status = mesh.status();
   const policy = mesh.policy();
-  const looks = await Promise.all(select(status, { needs, on }).map(async (node) => ({ node, ...(await lookAt(node, mesh, actions, action, words)) })));
+  const looks = await Promise.all(
+    select(status, { needs, on }).map(async (node) => ({
+      node,
+      ...(await lookAt(node, mesh, actions, action, words)),
+    })),
+  );
   const able = looks.filter(({ can }) => can);
   const left = looks.filter(({ can }) => !can).map(({ node, text }) => ({ name: node.name, why: text }));
   // Every named node must be able to run it. With a selector, nodes that cannot are skipped.
-  if (left.length > 0 && (on.length > 0 || able.length === 0)) throw new Fault('RN-ACT-001', left.map(({ name, why }) => `${name}: ${why}`).join('; '));
+  if (left.length > 0 && (on.length > 0 || able.length === 0))
+    throw new Fault('RN-ACT-001', left.map(({ name, why }) => `${name}: ${why}`).join('; '));
   if (able.length > APPROVAL_LIMITS.targetsMax)
-    throw new Fault('RN-ACT-001', `${String(able.length)} nodes are selected; the limit for one request is ${String(APPROVAL_LIMITS.targetsMax)}`, {
-      next: 'Select fewer nodes at a time, for example by label: --needs room=attic.',
-    });
+    throw new Fault(
+      'RN-ACT-001',
+      `${String(able.length)} nodes are selected; the limit for one request is ${String(APPROVAL_LIMITS.targetsMax)}`,
+      {
+        next: 'Select fewer nodes at a time, for example by label: --needs room=attic.',
+      },
+    );
   const targets = able.toSorted((a, b) => turnOf(a.node) - turnOf(b.node) || (a.node.name < b.node.name ? -1 : 1));
   const { needed = null, person = false } = policy.commands.find(({ name }) => name === action.operation) ?? {};
   const { what = action.summary, risk = 'none' } = operationOf(action.operation) ?? {};
   const online = status.nodes.filter(({ voter, self, liveness }) => voter && (self || liveness === 'up'));
   const wholeMesh =
-    action.name === 'shutdown' && (status.mesh?.version ?? 1) >= 2 && online.length > 1 && online.every(({ aid }) => able.some(({ node }) => node.aid === aid));
+    action.name === 'shutdown' &&
+    (status.mesh?.version ?? 1) >= 2 &&
+    online.length > 1 &&
+    online.every(({ aid }) => able.some(({ node }) => node.aid === aid));
   const plan = {
     ...(wholeMesh && { wholeMesh }),
     action: action.name,
@@ -115,7 +132,9 @@ async function lookAt(
   const [obstacle] = eligibility(node, { kind: 'action', on: [], needs: '' }).obstacles;
   if (obstacle !== undefined) return { can: false, text: obstacle };
   try {
-    return lookMessage.answer(await mesh.request(node.aid, LOOK_VERB, lookMessage.question(name, words), LIMITS.lookMsMax));
+    return lookMessage.answer(
+      await mesh.request(node.aid, LOOK_VERB, lookMessage.question(name, words), LIMITS.lookMsMax),
+    );
   } catch (error) {
     if (!isFault(error)) throw error;
     // A node that does not trust this one yet refuses the preview, but still runs an approved action.
@@ -126,5 +145,8 @@ async function lookAt(
 function unknownAction(typed: string): Action & { readonly name: ActionName } {
   const names = ACTIONS.map(({ name }) => name);
   const near = nearest(typed, names);
-  throw new Fault('RN-TASK-003', `unknown action '${typed}'${near === undefined ? `; the actions are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
+  throw new Fault(
+    'RN-TASK-003',
+    `unknown action '${typed}'${near === undefined ? `; the actions are ${names.join(', ')}` : ` (did you mean ${near}?)`}`,
+  );
 }

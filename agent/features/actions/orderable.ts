@@ -39,7 +39,8 @@ export function termsFor({ term }: Orderable, [first = '']: readonly string[]): 
 export function wordsFault({ name, input }: Orderable, words: readonly string[]): string | undefined {
   if (input === null) return words.length === 0 ? undefined : `${name} takes no arguments`;
   if (words.length < input.wordsMin) return `${name} takes ${input.form}`;
-  if (words.length > input.wordsMax) return `${name} takes ${input.wordsMax === 1 ? 'one ' : ''}${input.form}, not ${String(words.length)} arguments`;
+  if (words.length > input.wordsMax)
+    return `${name} takes ${input.wordsMax === 1 ? 'one ' : ''}${input.form}, not ${String(words.length)} arguments`;
   const odd = words.find((word, at) => (input.patterns[at] ?? input.patterns.at(-1))?.test(word) !== true);
   return odd === undefined ? undefined : `'${odd}' is not ${input.text}`;
 }

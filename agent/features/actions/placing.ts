@@ -83,7 +83,10 @@ no "the upload is malformed"`;
 export function placeFile({ run, hasSystemd }: Machine, staging: StagingArea): Performer {
   const withRights = (words: readonly string[], timeoutMs: number): Promise<ProcessResult> => {
     const command = ['/bin/sh', '-c', BUNDLE_MODE.test(words[1] ?? '') ? BUNDLE_SCRIPT : FILE_SCRIPT, 'sh', ...words];
-    return run(hasSystemd ? systemdRun({ description: 'roboNet file put', mode: 'attached', command }) : command, timeoutMs);
+    return run(
+      hasSystemd ? systemdRun({ description: 'roboNet file put', mode: 'attached', command }) : command,
+      timeoutMs,
+    );
   };
   const faultOf = ([path = '', digest = '', mode = '']: readonly string[]): string | undefined =>
     !PATH.test(path) || path.split('/').some((name) => name === '.' || name === '..')

@@ -49,7 +49,10 @@ async function look({ run, hasSystemd }: Machine, program: 'reboot' | 'poweroff'
   const up = formatDuration(Number(readFileSync('/proc/uptime', 'latin1').split(' ')[0]) * SECOND);
   const { nodes } = mesh.status();
   const isOnlyVoter = nodes.some(({ self, voter }) => self && voter) && nodes.filter(({ voter }) => voter).length === 1;
-  return { can: true, text: `up for ${up}${isOnlyVoter ? '; the only voter: the mesh is read-only while it is offline' : ''}` };
+  return {
+    can: true,
+    text: `up for ${up}${isOnlyVoter ? '; the only voter: the mesh is read-only while it is offline' : ''}`,
+  };
 }
 
 /** `note` is a file that survives the reboot. */
@@ -59,18 +62,28 @@ export function reboot(machine: Machine, mesh: Mesh, note: string): Performer {
     act: async () => {
       await quorumStays(mesh);
       replaceFile(note, utf8(machine.boot), 0o600);
-      const { code, text } = await machine.run(machine.hasSystemd ? ['systemctl', 'reboot'] : ['reboot'], COMMAND_MS_MAX);
+      const { code, text } = await machine.run(
+        machine.hasSystemd ? ['systemctl', 'reboot'] : ['reboot'],
+        COMMAND_MS_MAX,
+      );
       // A null exit code means that the reboot itself killed the command.
       const isTold = code === 0 || code === null;
       if (isTold) await pause(LIMITS.downMsMax);
       rmSync(note, { force: true });
-      throw new Fault('RN-ACT-003', isTold ? `it is still running ${formatDuration(LIMITS.downMsMax)} after the reboot was requested` : lastLine(text));
+      throw new Fault(
+        'RN-ACT-003',
+        isTold
+          ? `it is still running ${formatDuration(LIMITS.downMsMax)} after the reboot was requested`
+          : lastLine(text),
+      );
     },
     after: () => {
       const before = existsSync(note) ? readFileSync(note, 'utf8') : null;
       rmSync(note, { force: true });
-      if (before === null) return Promise.reject(new Fault('RN-ACT-003', 'the agent stopped before it could request the reboot'));
-      if (before === machine.boot) return Promise.reject(new Fault('RN-ACT-003', 'the agent restarted, but the machine did not reboot'));
+      if (before === null)
+        return Promise.reject(new Fault('RN-ACT-003', 'the agent stopped before it could request the reboot'));
+      if (before === machine.boot)
+        return Promise.reject(new Fault('RN-ACT-003', 'the agent restarted, but the machine did not reboot'));
       return Promise.resolve('rebooted');
     },
   };
@@ -98,7 +111,8 @@ export function shutDownWithMesh(machine: Machine, mesh: Mesh & Pick<MeshNode, '
   return powerOffAfter(machine, mesh, async () => {
     const deadline = performance.now() + LIMITS.patienceMs;
     while (mesh.highRiskRequest(id).phase === 'certified' && performance.now() < deadline) await pause(POLL_MS);
-    if (mesh.highRiskRequest(id).phase !== 'done') throw new Fault('RN-ACT-003', 'the shutdown was cancelled, or another node did not report');
+    if (mesh.highRiskRequest(id).phase !== 'done')
+      throw new Fault('RN-ACT-003', 'the shutdown was cancelled, or another node did not report');
     await pause(SETTLE_MS);
   });
 }
@@ -108,18 +122,26 @@ function unreportedShutdown(mesh: Mesh): string | undefined {
   const { approvals, self } = mesh.status();
   const isSelf = ({ aid }: { readonly aid: string }): boolean => aid === self.aid;
   return approvals.find(
-    ({ operation, phase, targets, outcomes }) => operation === 'shutdown' && phase === 'certified' && targets.some(isSelf) && !outcomes.some(isSelf),
+    ({ operation, phase, targets, outcomes }) =>
+      operation === 'shutdown' && phase === 'certified' && targets.some(isSelf) && !outcomes.some(isSelf),
   )?.id;
 }
 
 function powerOffAfter(machine: Machine, mesh: Mesh, wait: () => Promise<void>): string {
   const powerOff = async (): Promise<void> => {
     await wait();
-    const { code, text } = await machine.run(machine.hasSystemd ? ['systemctl', 'poweroff'] : ['poweroff'], COMMAND_MS_MAX);
+    const { code, text } = await machine.run(
+      machine.hasSystemd ? ['systemctl', 'poweroff'] : ['poweroff'],
+      COMMAND_MS_MAX,
+    );
     if (code !== 0 && code !== null) throw new Fault('RN-ACT-003', lastLine(text));
   };
   powerOff().catch((error: unknown) => {
-    mesh.record({ code: 'SHUTDOWN_FAILED', severity: 'warning', text: `this machine failed to shut down: ${messageOf(error)}` });
+    mesh.record({
+      code: 'SHUTDOWN_FAILED',
+      severity: 'warning',
+      text: `this machine failed to shut down: ${messageOf(error)}`,
+    });
   });
   return 'shutting down';
 }

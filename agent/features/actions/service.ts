@@ -4,12 +4,27 @@ import { Actions } from './actions.ts';
 import { order } from './order.ts';
 import { ACTIONS } from './registry.ts';
 
-export async function start({ node, settings, stateDirectory, runDirectory, use, workloads }: Platform): Promise<Service<'actions'>> {
-  const actions = new Actions({ mesh: node, stateDirectory, runDirectory, folders: settings.folders, ...(await use('files')) });
+export async function start({
+  node,
+  settings,
+  stateDirectory,
+  runDirectory,
+  use,
+  workloads,
+}: Platform): Promise<Service<'actions'>> {
+  const actions = new Actions({
+    mesh: node,
+    stateDirectory,
+    runDirectory,
+    folders: settings.folders,
+    ...(await use('files')),
+  });
   const wire: Record<string, WireHandler> = { 'action.look': (body) => actions.answer(body) };
   for (const { operation, name } of ACTIONS) {
-    wire[`turn.${operation}`] = (args, from) => workloads.track({ kind: 'action', name }, actions.act(operation, args.slice(), false, from));
-    wire[`turn.${operation}.after`] = (args, from) => workloads.track({ kind: 'action', name }, actions.act(operation, args.slice(), true, from));
+    wire[`turn.${operation}`] = (args, from) =>
+      workloads.track({ kind: 'action', name }, actions.act(operation, args.slice(), false, from));
+    wire[`turn.${operation}.after`] = (args, from) =>
+      workloads.track({ kind: 'action', name }, actions.act(operation, args.slice(), true, from));
   }
   return { api: { act: (request) => order(node, actions, request) }, wire };
 }

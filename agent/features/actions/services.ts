@@ -21,13 +21,21 @@ function unitOf(name = ''): string {
 
 function bySystemd({ run }: Machine): Performer {
   const stateOf = async (unit: string): Promise<ReadonlyMap<string, string>> => {
-    const { text } = await run(['systemctl', 'show', '--property=LoadState,ActiveState,SubState,Result,NRestarts', '--', unit], LOOK_MS_MAX);
-    return new Map(text.split('\n').map((line): readonly [string, string] => [line.split('=')[0] ?? '', line.slice(line.indexOf('=') + 1)]));
+    const { text } = await run(
+      ['systemctl', 'show', '--property=LoadState,ActiveState,SubState,Result,NRestarts', '--', unit],
+      LOOK_MS_MAX,
+    );
+    return new Map(
+      text
+        .split('\n')
+        .map((line): readonly [string, string] => [line.split('=')[0] ?? '', line.slice(line.indexOf('=') + 1)]),
+    );
   };
   const look = async (unit: string): Promise<Ready> => {
     const state = await stateOf(unit);
     const active = state.get('ActiveState') ?? 'unknown';
-    if (unit === OWN) return { can: false, text: 'restart the agent with `robonet agent stop` and `robonet agent start` instead' };
+    if (unit === OWN)
+      return { can: false, text: 'restart the agent with `robonet agent stop` and `robonet agent start` instead' };
     if (state.get('LoadState') !== 'loaded') return { can: false, text: `${unit} is not installed` };
     // Never starts an inactive service: some services power the machine off.
     if (active === 'inactive') return { can: false, text: `${unit} is not running` };
@@ -40,14 +48,20 @@ function bySystemd({ run }: Machine): Performer {
       const { can, text: why } = await look(unit);
       if (!can) throw new Fault('RN-ACT-003', why);
       const { code, text } = await run(['systemctl', 'restart', '--', unit], LIMITS.serviceMsMax);
-      if (code !== 0) throw new Fault('RN-ACT-003', text.split('\n')[0] ?? `systemctl exited with code ${String(code)}`);
+      if (code !== 0)
+        throw new Fault('RN-ACT-003', text.split('\n')[0] ?? `systemctl exited with code ${String(code)}`);
       const restarts = (await stateOf(unit)).get('NRestarts');
       const until = performance.now() + LIMITS.steadyMs;
       for (;;) {
         const state = await stateOf(unit);
-        const isWell = state.get('ActiveState') === 'active' || (state.get('ActiveState') === 'inactive' && state.get('Result') === 'success');
+        const isWell =
+          state.get('ActiveState') === 'active' ||
+          (state.get('ActiveState') === 'inactive' && state.get('Result') === 'success');
         if (!isWell || state.get('NRestarts') !== restarts)
-          throw new Fault('RN-ACT-003', `${unit} started and then stopped: ${state.get('SubState') ?? '-'}, ${state.get('Result') ?? '-'}`);
+          throw new Fault(
+            'RN-ACT-003',
+            `${unit} started and then stopped: ${state.get('SubState') ?? '-'}, ${state.get('Result') ?? '-'}`,
+          );
         if (performance.now() > until) return `${unit} restarted`;
         await pause(POLL_MS);
       }
@@ -61,7 +75,10 @@ function byScript({ run }: Machine): Performer {
   const look = async (script: string): Promise<Ready> => {
     if (!existsSync(script)) return { can: false, text: `${script} is not installed` };
     const { code, text } = await run([script, 'status'], LOOK_MS_MAX);
-    return { can: code === 0, text: code === 0 ? `${script} is running` : `${script} is not running: ${lastLine(text)}` };
+    return {
+      can: code === 0,
+      text: code === 0 ? `${script} is running` : `${script} is not running: ${lastLine(text)}`,
+    };
   };
   return {
     look: ([name]) => look(scriptOf(name)),

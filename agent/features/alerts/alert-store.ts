@@ -1,7 +1,15 @@
 /** Alerts, silences and settings in the replicated store. Changes to alerts stay in memory until the store accepts them. */
 import type { FeatureStore } from '#agent/platform/store.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
-import { type Alert, alertRecord, type AlertSettings, fromStored, type Silence, silenceRecord, storedSettings } from './records.ts';
+import {
+  type Alert,
+  alertRecord,
+  type AlertSettings,
+  fromStored,
+  type Silence,
+  silenceRecord,
+  storedSettings,
+} from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
 interface Unsaved {
@@ -71,7 +79,8 @@ export class AlertStore {
     const stored = [...this.#stored().alerts.values()].map(({ alert }) => alert);
     for (const [id, { alert, revision }] of this.#unsaved) {
       if (revision !== 0 || alert.state === 'notification') continue;
-      if (!alert.wasDelivered || stored.some(({ rule, state }) => rule === alert.rule && state === 'firing')) this.#unsaved.delete(id);
+      if (!alert.wasDelivered || stored.some(({ rule, state }) => rule === alert.rule && state === 'firing'))
+        this.#unsaved.delete(id);
     }
   }
 
@@ -81,7 +90,8 @@ export class AlertStore {
       const { succeeded, revision } = await this.#alertKeys.put(id, entry.alert, { ifRevision: entry.revision });
       this.#cache = undefined;
       const latest = this.#unsaved.get(id);
-      if (succeeded && latest !== undefined && latest !== entry) this.#unsaved.set(id, { alert: latest.alert, revision });
+      if (succeeded && latest !== undefined && latest !== entry)
+        this.#unsaved.set(id, { alert: latest.alert, revision });
       else this.#unsaved.delete(id);
     }
   }
@@ -102,7 +112,9 @@ export class AlertStore {
     return (this.#cache ??= {
       settings: fromStored(this.settingsKeys.local.list('current').entries[0]?.value ?? NO_SETTINGS),
       silences: this.silenceKeys.local.list('').entries.map(({ key: id, value }) => ({ ...value, id })),
-      alerts: new Map(this.#alertKeys.local.list('').entries.map(({ key, value: alert, revision }) => [key, { alert, revision }])),
+      alerts: new Map(
+        this.#alertKeys.local.list('').entries.map(({ key, value: alert, revision }) => [key, { alert, revision }]),
+      ),
     });
   }
 }

@@ -38,14 +38,20 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
   output.line(...silences.map((each) => `Silence ${printable(each.id)}: ${scopeOf(each)}`));
   if (output.json) return undefined;
   const { receivers, suspended } = await client.call('alerts.rules', {}, { signal });
-  if (receivers.length === 0) output.note('Alerts are not sent anywhere yet. To add a receiver, see `robonet alerts apply --help`.');
-  else if (suspended !== undefined) output.note(printable(`Alerts are not sent: ${suspended}. See \`robonet alerts rules\`.`));
+  if (receivers.length === 0)
+    output.note('Alerts are not sent anywhere yet. To add a receiver, see `robonet alerts apply --help`.');
+  else if (suspended !== undefined)
+    output.note(printable(`Alerts are not sent: ${suspended}. See \`robonet alerts rules\`.`));
   return undefined;
 }
 
 export async function acknowledge(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
-  const alert = await clientFor(invocation).call('alerts.acknowledge', { alert: invocation.argument(0) ?? '', dryRun }, { signal });
+  const alert = await clientFor(invocation).call(
+    'alerts.acknowledge',
+    { alert: invocation.argument(0) ?? '', dryRun },
+    { signal },
+  );
   output.document('alert', alert);
   output.line(`${dryRun ? 'Would acknowledge' : 'Acknowledged'} ${alert.id}: ${printable(alert.summary)}`);
   return undefined;
@@ -54,15 +60,27 @@ export async function acknowledge(invocation: Invocation, { output, signal }: Ve
 export async function silence(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [dryRun, forMs] = [invocation.flag('dryRun'), invocation.number('for') ?? HOUR];
   if (forMs < MINUTE || forMs > 365 * DAY) throw new Fault('RN-CLI-001', '--for must be between 1m and 365d');
-  const created = await clientFor(invocation).call('alerts.silence', { rule: invocation.argument(0), node: invocation.text('on'), forMs, dryRun }, { signal });
+  const created = await clientFor(invocation).call(
+    'alerts.silence',
+    { rule: invocation.argument(0), node: invocation.text('on'), forMs, dryRun },
+    { signal },
+  );
   output.document('alert-silence', created);
-  output.line(dryRun ? `Would silence ${scopeOf(created)}.` : `Silenced ${scopeOf(created)}. End it with: robonet alerts unsilence ${created.id}`);
+  output.line(
+    dryRun
+      ? `Would silence ${scopeOf(created)}.`
+      : `Silenced ${scopeOf(created)}. End it with: robonet alerts unsilence ${created.id}`,
+  );
   return undefined;
 }
 
 export async function unsilence(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
-  const ended = await clientFor(invocation).call('alerts.unsilence', { id: invocation.argument(0) ?? '', dryRun }, { signal });
+  const ended = await clientFor(invocation).call(
+    'alerts.unsilence',
+    { id: invocation.argument(0) ?? '', dryRun },
+    { signal },
+  );
   output.document('alert-silence', ended);
   output.line(`${dryRun ? 'Would end' : 'Ended'} the silence of ${scopeOf(ended)}.`);
   return undefined;

@@ -11,7 +11,15 @@ import { Fault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import { errors } from './errors.ts';
-import { type AlertSettings, fromStored, type Receiver, type Silence, silenceRecord, storedSettings, toStored } from './records.ts';
+import {
+  type AlertSettings,
+  fromStored,
+  type Receiver,
+  type Silence,
+  silenceRecord,
+  storedSettings,
+  toStored,
+} from './records.ts';
 import { NO_SETTINGS } from './rules.ts';
 
 const SETTINGS = 'trusted/settings/current';
@@ -35,10 +43,13 @@ interface Stored {
 }
 
 const hasSecret = (receiver: Receiver): boolean => 'secret' in receiver && receiver.secret !== undefined;
-const sendsAnything = ({ receivers, heartbeat }: AlertSettings): boolean => receivers.length > 0 || heartbeat !== undefined;
-const subjectOf = (settings: object): string => `${NAME} ${createHash('sha256').update(JSON.stringify(settings)).digest('hex')}`;
+const sendsAnything = ({ receivers, heartbeat }: AlertSettings): boolean =>
+  receivers.length > 0 || heartbeat !== undefined;
+const subjectOf = (settings: object): string =>
+  `${NAME} ${createHash('sha256').update(JSON.stringify(settings)).digest('hex')}`;
 
-export const silenceSubject = (id: string, { rule, aid, until }: Silence): string => `${SILENCE}${JSON.stringify([id, rule, aid, until])}`;
+export const silenceSubject = (id: string, { rule, aid, until }: Silence): string =>
+  `${SILENCE}${JSON.stringify([id, rule, aid, until])}`;
 const keyOf = (name: string): string => (name === NAME ? SETTINGS : SILENCES + name.slice(SILENCE.length));
 
 function settingsIn(raw: unknown): AlertSettings | undefined {
@@ -53,11 +64,18 @@ function storedOf(entry: { readonly value: unknown; readonly revision: number } 
   if (entry === undefined || settings === undefined) return undefined;
   const raw = entry.value as Stored['raw'];
   const { author, ...signed } = raw;
-  return { raw, settings, author: authorSchema.safeParse(author).data, subject: subjectOf(signed), revision: entry.revision };
+  return {
+    raw,
+    settings,
+    author: authorSchema.safeParse(author).data,
+    subject: subjectOf(signed),
+    revision: entry.revision,
+  };
 }
 
 /** Holds the subject of the settings that were in force when this node first ran an agent that asks for approval. */
-const inheritedIn = ({ state }: Platform): ReturnType<Platform['state']['file']> => state.file({ name: 'inherited-settings.json' });
+const inheritedIn = ({ state }: Platform): ReturnType<Platform['state']['file']> =>
+  state.file({ name: 'inherited-settings.json' });
 
 function mayUseSecrets(platform: Platform, { revision, author, subject }: Stored): boolean {
   if (platform.store.local.get(APPROVAL)?.revision === revision) return true;
@@ -85,11 +103,16 @@ export class Authorship {
       expires: ({ until }) => typeof until === 'number' && until <= platform.clock.now().wall,
       describe: (name, raw) =>
         name === NAME
-          ? { code: 'ALERT_RULES_CHANGED', text: `the alert rules and receivers were ${raw === null ? 'deleted' : 'replaced'}` }
+          ? {
+              code: 'ALERT_RULES_CHANGED',
+              text: `the alert rules and receivers were ${raw === null ? 'deleted' : 'replaced'}`,
+            }
           : { code: 'ALERT_SILENCE', text: `${name} of alerts was ${raw === null ? 'ended' : 'started'}` },
     });
     const loop = platform.health.loop('keeping earlier alert rules');
-    const subscriptions = [SETTINGS, SILENCES].map((prefix) => platform.store.onChange(prefix, () => void loop.run(() => this.#observe())));
+    const subscriptions = [SETTINGS, SILENCES].map((prefix) =>
+      platform.store.onChange(prefix, () => void loop.run(() => this.#observe())),
+    );
     this.close = () => subscriptions.forEach((unsubscribe) => unsubscribe());
     void loop.run(() => this.#inherit().then(() => this.#observe()));
   }
@@ -101,15 +124,21 @@ export class Authorship {
     const value = { ...stored, author: authority.sign(authority.forAdminWork(principal), subjectOf(stored)) };
     const write = { kind: 'put', key: SETTINGS, value } as const;
     const uses = settings.receivers.flatMap((receiver) =>
-      'secret' in receiver && receiver.secret !== undefined ? [`${receiver.secret} to ${URL.parse(receiver.url)?.host ?? ''}`] : [],
+      'secret' in receiver && receiver.secret !== undefined
+        ? [`${receiver.secret} to ${URL.parse(receiver.url)?.host ?? ''}`]
+        : [],
     );
     if (dryRun || uses.length === 0) return store.transact({ writes: [write], dryRun }).then(() => null);
     const reason = `alert receivers send the secret ${uses.join(', ')}`.slice(0, 200);
-    return (await store.requestApproval({ writes: [write, { kind: 'put', key: APPROVAL, value: uses }] }, reason)).request;
+    return (await store.requestApproval({ writes: [write, { kind: 'put', key: APPROVAL, value: uses }] }, reason))
+      .request;
   }
 
   async endSilence(id: string, principal: Principal, dryRun: boolean): Promise<void> {
-    await this.#platform.store.transact({ writes: [{ kind: 'delete', key: SILENCES + id }, attribution(this.#platform, SILENCE + id, principal)], dryRun });
+    await this.#platform.store.transact({
+      writes: [{ kind: 'delete', key: SILENCES + id }, attribution(this.#platform, SILENCE + id, principal)],
+      dryRun,
+    });
   }
 
   /** The settings before the current ones. */
@@ -117,28 +146,50 @@ export class Authorship {
     await this.#platform.store.get(SETTINGS);
     this.#observe();
     const current = storedIn(this.#platform)?.settings;
-    const previous = this.#history.find(NAME, (raw) => JSON.stringify(settingsIn(raw) ?? current) !== JSON.stringify(current));
+    const previous = this.#history.find(
+      NAME,
+      (raw) => JSON.stringify(settingsIn(raw) ?? current) !== JSON.stringify(current),
+    );
     if (previous !== undefined) return fromStored(storedSettings.parse(previous));
     throw new Fault(errors['RN-ALERT-002'], 'this node has no earlier alert rules', {
       next: 'Run the command on a node that was a member when they were applied. An empty file returns to the built-in rules.',
     });
   }
 
-  async revert(request: { readonly node: string; readonly since: number; readonly dryRun: boolean }, principal: Principal): Promise<RevertReport> {
+  async revert(
+    request: { readonly node: string; readonly since: number; readonly dryRun: boolean },
+    principal: Principal,
+  ): Promise<RevertReport> {
     const { store, authority } = this.#platform;
     await store.get(SETTINGS);
     this.#observe();
     const currentOf = (name: string): Stored['raw'] | null =>
-      (name === NAME ? storedIn(this.#platform)?.raw : this.#silences().find(({ key }) => SILENCE + key === name)?.value) ?? null;
+      (name === NAME
+        ? storedIn(this.#platform)?.raw
+        : this.#silences().find(({ key }) => SILENCE + key === name)?.value) ?? null;
     // A revert makes a new revision, which no approval covers.
     const restored = storedOf({ value: this.#history.planRevert(request, currentOf).wanted.get(NAME), revision: -1 });
     const report = await this.#history.revert({ ...request, what: NAME }, currentOf, async (name, raw) => {
-      if (raw !== null) await store.transact({ writes: [{ kind: 'put', key: keyOf(name), value: raw }, attribution(this.#platform, name, principal)] });
-      else await (name === NAME ? this.apply(NO_SETTINGS, principal, false) : this.endSilence(name.slice(SILENCE.length), principal, false));
+      if (raw !== null)
+        await store.transact({
+          writes: [{ kind: 'put', key: keyOf(name), value: raw }, attribution(this.#platform, name, principal)],
+        });
+      else
+        await (name === NAME
+          ? this.apply(NO_SETTINGS, principal, false)
+          : this.endSilence(name.slice(SILENCE.length), principal, false));
       authority.record(principal, { code: 'ALERT_RULES_CHANGED', text: 'a change to the alert rules was reverted' });
     });
-    if (restored === undefined || !restored.settings.receivers.some(hasSecret) || mayUseSecrets(this.#platform, restored)) return report;
-    const skip = { name: 'the approval of alert receivers with a secret', reason: `they get nothing without it. ${ADOPT}` };
+    if (
+      restored === undefined ||
+      !restored.settings.receivers.some(hasSecret) ||
+      mayUseSecrets(this.#platform, restored)
+    )
+      return report;
+    const skip = {
+      name: 'the approval of alert receivers with a secret',
+      reason: `they get nothing without it. ${ADOPT}`,
+    };
     return { ...report, skipped: report.skipped + 1, skips: [skip, ...report.skips] };
   }
 
@@ -151,12 +202,16 @@ export class Authorship {
   /** Why neither alerts nor the heartbeat are sent, or null. */
   get suspension(): string | null {
     const stored = storedIn(this.#platform);
-    return stored === undefined || !sendsAnything(stored.settings) ? null : this.#platform.authority.rightsOf(stored.author, stored.subject).ended;
+    return stored === undefined || !sendsAnything(stored.settings)
+      ? null
+      : this.#platform.authority.rightsOf(stored.author, stored.subject).ended;
   }
 
   problems(): readonly Problem[] {
     const now = this.#platform.clock.now().wall;
-    const long = this.#silences().filter(({ value: { rule, aid, until } }) => rule === null && aid === null && until > now + LONG_SILENCE_MS);
+    const long = this.#silences().filter(
+      ({ value: { rule, aid, until } }) => rule === null && aid === null && until > now + LONG_SILENCE_MS,
+    );
     const silenced = long.map(({ key, value: { by, until } }): Problem => ({
       code: 'ALERT_SILENCE',
       severity: 'notice',
@@ -179,9 +234,17 @@ export class Authorship {
     const suspended = { code: 'ALERT_RECEIVERS_SUSPENDED', severity: 'warning', scope: 'mesh', next: ADOPT } as const;
     if (ended !== null) return [{ ...suspended, text: `no alerts are sent: ${ended}` }];
     if (!stored.settings.receivers.some(hasSecret)) return [];
-    if (!mayUseSecrets(this.#platform, stored)) return [{ ...suspended, text: 'alert receivers with a secret get nothing until that is approved' }];
+    if (!mayUseSecrets(this.#platform, stored))
+      return [{ ...suspended, text: 'alert receivers with a secret get nothing until that is approved' }];
     if (stored.author !== undefined) return [];
-    return [{ ...suspended, code: 'ALERT_RULES_NO_AUTHOR', severity: 'notice', text: 'an alert receiver uses a secret, and has no author' }];
+    return [
+      {
+        ...suspended,
+        code: 'ALERT_RULES_NO_AUTHOR',
+        severity: 'notice',
+        text: 'an alert receiver uses a secret, and has no author',
+      },
+    ];
   }
 
   async #inherit(): Promise<void> {
@@ -189,7 +252,8 @@ export class Authorship {
     const file = inheritedIn(this.#platform);
     if (file.isInUse) return;
     // Without a quorum, this node's copy has to do.
-    if (node.credentials.meshId() !== '' && storedIn(this.#platform) === undefined) await store.get(SETTINGS).catch(() => undefined);
+    if (node.credentials.meshId() !== '' && storedIn(this.#platform) === undefined)
+      await store.get(SETTINGS).catch(() => undefined);
     file.writeJson(storedIn(this.#platform)?.subject ?? '');
   }
 
@@ -197,7 +261,13 @@ export class Authorship {
     const stored = storedIn(this.#platform);
     if (stored !== undefined) this.#history.observe({ ...stored, name: NAME, value: stored.raw });
     for (const { key, revision, value } of this.#silences())
-      this.#history.observe({ name: SILENCE + key, revision, value, author: value.author, subject: silenceSubject(key, value) });
+      this.#history.observe({
+        name: SILENCE + key,
+        revision,
+        value,
+        author: value.author,
+        subject: silenceSubject(key, value),
+      });
     this.#history.observeDeletions();
   }
 }

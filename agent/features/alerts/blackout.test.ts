@@ -4,19 +4,29 @@ import { findBlackout } from './blackout.ts';
 
 const NOW = Date.UTC(2026, 5, 1, 12);
 const node = (name, rest = {}) => ({ aid: name, name, liveness: 'up', capabilities: {}, conditions: [], ...rest });
-const run = (uptimeMs, rest = {}) => ({ report: { wall: NOW, uptimeMs, meshUptimeMs: uptimeMs, previousRun: { isClean: false, at: NOW - HOUR }, ...rest } });
+const run = (uptimeMs, rest = {}) => ({
+  report: { wall: NOW, uptimeMs, meshUptimeMs: uptimeMs, previousRun: { isClean: false, at: NOW - HOUR }, ...rest },
+});
 const find = (members, checks) => findBlackout(members, new Map(Object.entries(checks)))?.summary;
 const pis = [node('a'), node('b')];
 
 test('a power cut of all nodes that stay on is a blackout, also if a laptop ran through it', () => {
-  expect(find([...pis, node('laptop', { capabilities: { sleeps: true } })], { a: run(MINUTE), b: run(2 * MINUTE), laptop: run(9 * HOUR) })).toBe(
+  expect(
+    find([...pis, node('laptop', { capabilities: { sleeps: true } })], {
+      a: run(MINUTE),
+      b: run(2 * MINUTE),
+      laptop: run(9 * HOUR),
+    }),
+  ).toBe(
     'The whole mesh was down (blackout): the nodes lost power or crashed after 2026-06-01 11:00:00Z, and b came back at 2026-06-01 11:58:00Z.',
   );
 });
 
 test('crashes one after the other, a restart and a first start are none', () => {
   expect(find(pis, { a: run(MINUTE), b: run(2 * MINUTE, { meshUptimeMs: 9 * HOUR }) })).toBeUndefined();
-  expect(find([node('a')], { a: run(MINUTE, { previousRun: { isClean: true, at: NOW - 2 * MINUTE } }) })).toBeUndefined();
+  expect(
+    find([node('a')], { a: run(MINUTE, { previousRun: { isClean: true, at: NOW - 2 * MINUTE } }) }),
+  ).toBeUndefined();
   expect(find([node('a')], { a: run(MINUTE, { previousRun: null }) })).toBeUndefined();
 });
 

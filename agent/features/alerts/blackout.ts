@@ -18,18 +18,29 @@ export function findBlackout(
   members: readonly NodeView[],
   checks: ReadonlyMap<string, Check>,
 ): { readonly keys: readonly string[]; readonly summary: string } | undefined {
-  const alwaysOn = members.filter(({ capabilities }) => capabilities?.sleeps !== true && capabilities?.drain !== 'done');
+  const alwaysOn = members.filter(
+    ({ capabilities }) => capabilities?.sleeps !== true && capabilities?.drain !== 'done',
+  );
   const reports = alwaysOn.flatMap((node) => {
     const { aid, name } = node;
     const check = checks.get(aid);
     return check !== undefined && 'report' in check ? [{ node, aid, name, ...check.report }] : [];
   });
   const [first] = reports.toSorted((a, b) => b.uptimeMs - a.uptimeMs);
-  if (first?.previousRun == null || first.uptimeMs > HOUR || reports.some(({ meshUptimeMs }) => meshUptimeMs > first.uptimeMs + SLACK_MS)) return undefined;
+  if (
+    first?.previousRun == null ||
+    first.uptimeMs > HOUR ||
+    reports.some(({ meshUptimeMs }) => meshUptimeMs > first.uptimeMs + SLACK_MS)
+  )
+    return undefined;
   const missing = alwaysOn.filter(({ aid }) => !reports.some((report) => report.aid === aid));
   if (missing.some(({ liveness }) => liveness === 'up' || first.uptimeMs < STRAGGLER_MS)) return undefined;
-  const misdated = new Set(clockProblems(reports.flatMap(({ node, wall }) => (wall === null ? [] : [{ node, wall }]))).map(([{ aid }]) => aid));
-  const runs = reports.flatMap(({ previousRun, ...report }) => (previousRun === null ? [] : [{ ...report, ...previousRun }]));
+  const misdated = new Set(
+    clockProblems(reports.flatMap(({ node, wall }) => (wall === null ? [] : [{ node, wall }]))).map(([{ aid }]) => aid),
+  );
+  const runs = reports.flatMap(({ previousRun, ...report }) =>
+    previousRun === null ? [] : [{ ...report, ...previousRun }],
+  );
   const dated = runs.filter(({ aid }) => !misdated.has(aid));
   const lastAt = Math.max(...dated.map(({ at }) => at));
   const now = reports.find(({ aid }) => !misdated.has(aid))?.wall ?? null;
@@ -37,9 +48,15 @@ export function findBlackout(
   const crashed = runs.filter(({ isClean }) => !isClean);
   const isOrderly = 2 * crashed.length <= runs.length;
   // Each by its own clock, so an offset has no effect.
-  const downtimes = (dated.length > 0 ? dated : runs).map(({ wall, uptimeMs, at }) => (wall === null ? 0 : wall - uptimeMs - at));
+  const downtimes = (dated.length > 0 ? dated : runs).map(({ wall, uptimeMs, at }) =>
+    wall === null ? 0 : wall - uptimeMs - at,
+  );
   if (isOrderly && Math.min(...downtimes) < RESTART_MS) return undefined;
-  const cause = !isOrderly ? 'the nodes lost power or crashed' : crashed.length === 0 ? 'all nodes were shut down' : 'the nodes were shut down or crashed';
+  const cause = !isOrderly
+    ? 'the nodes lost power or crashed'
+    : crashed.length === 0
+      ? 'all nodes were shut down'
+      : 'the nodes were shut down or crashed';
   const absent =
     missing.length === 0
       ? ''
@@ -51,7 +68,9 @@ export function findBlackout(
   const after = dated.length === 0 ? '' : ` after ${formatTimestamp(lastAt)}`;
   return {
     // This node's is last: if it restarts, the next leader no longer sees that key.
-    keys: runs.toSorted((a, b) => Number(a.node.self) - Number(b.node.self)).map(({ aid, at }) => `${aid} ${String(at)}`),
+    keys: runs
+      .toSorted((a, b) => Number(a.node.self) - Number(b.node.self))
+      .map(({ aid, at }) => `${aid} ${String(at)}`),
     summary: `The whole mesh was down (blackout): ${cause}${after}, and ${first.name} came back ${back}.${absent}`,
   };
 }

@@ -26,12 +26,23 @@ const alertView = z.object({
   silenced: z.boolean(),
 });
 
-const silenceView = z.object({ id: z.string(), rule: z.string().nullable(), node: z.string().nullable(), until: z.number(), by: z.string() });
+const silenceView = z.object({
+  id: z.string(),
+  rule: z.string().nullable(),
+  node: z.string().nullable(),
+  until: z.number(),
+  by: z.string(),
+});
 
 export type AlertView = z.output<typeof alertView>;
 export type SilenceView = z.output<typeof silenceView>;
 
-const notification = { source: ruleName, summary: z.string().min(1).max(1_000), severity: severity.default('notice'), key: z.string().max(200).optional() };
+const notification = {
+  source: ruleName,
+  summary: z.string().min(1).max(1_000),
+  severity: severity.default('notice'),
+  key: z.string().max(200).optional(),
+};
 const published = z.object({ id: z.string(), receivers: z.array(z.string()) });
 const inEffect = z.object({
   rules: z.array(rule),
@@ -42,16 +53,23 @@ const inEffect = z.object({
   unsetSecrets: z.array(z.string()).optional().describe('secrets that a receiver names and that are not set'),
 });
 const applied = inEffect.extend({
-  request: z.string().nullable().optional().describe('set if a receiver names a secret: the rules apply once this is approved'),
+  request: z
+    .string()
+    .nullable()
+    .optional()
+    .describe('set if a receiver names a secret: the rules apply once this is approved'),
 });
 
 export const contract = {
   errors,
   events: {
     ALERT_SILENCE: 'a silence began or was ended; `robonet alerts` lists those in force',
-    ALERT_RULES_CHANGED: 'the alert rules and receivers were replaced; `robonet alerts restore` brings back the ones before',
-    ALERT_RECEIVERS_SUSPENDED: "alerts are not sent, because the rules' author has lost their rights or a receiver's secret was not approved",
-    ALERT_RULES_NO_AUTHOR: 'an older agent saved a receiver with a secret, so no revocation ends it; run `robonet alerts adopt`',
+    ALERT_RULES_CHANGED:
+      'the alert rules and receivers were replaced; `robonet alerts restore` brings back the ones before',
+    ALERT_RECEIVERS_SUSPENDED:
+      "alerts are not sent, because the rules' author has lost their rights or a receiver's secret was not approved",
+    ALERT_RULES_NO_AUTHOR:
+      'an older agent saved a receiver with a secret, so no revocation ends it; run `robonet alerts adopt`',
 
     ALERT_FIRING: 'an alert rule fires; see `robonet alerts`',
     MESH_BLACKOUT: 'all nodes that stay on were down at the same time',
@@ -69,11 +87,33 @@ export const contract = {
       summary: 'Send an alert to a receiver that the coordinator cannot reach. Null if it was accepted.',
       access: 'work',
       input: z.object({ receiver: z.string().max(64), alert: alertView, reached: z.array(z.string()).optional() }),
-      output: z.object({ reason: z.string().max(200), isRefusal: z.boolean(), retryAfterMs: z.number(), accepted: z.array(z.string()).optional() }).nullable(),
+      output: z
+        .object({
+          reason: z.string().max(200),
+          isRefusal: z.boolean(),
+          retryAfterMs: z.number(),
+          accepted: z.array(z.string()).optional(),
+        })
+        .nullable(),
     },
-    'alerts.unsaved': { summary: 'Alerts that this node could not write to the store.', access: 'read', input: z.object({}), output: z.array(alertRecord) },
-    'alerts.mark': { summary: 'Acknowledge an alert.', access: 'read', input: z.object({ id: ruleName, by: z.string().max(80) }), output: alertRecord },
-    'alerts.publish': { summary: 'Queue a notification.', access: 'work', input: z.object({ ...notification, key: z.string().max(200) }), output: published },
+    'alerts.unsaved': {
+      summary: 'Alerts that this node could not write to the store.',
+      access: 'read',
+      input: z.object({}),
+      output: z.array(alertRecord),
+    },
+    'alerts.mark': {
+      summary: 'Acknowledge an alert.',
+      access: 'read',
+      input: z.object({ id: ruleName, by: z.string().max(80) }),
+      output: alertRecord,
+    },
+    'alerts.publish': {
+      summary: 'Queue a notification.',
+      access: 'work',
+      input: z.object({ ...notification, key: z.string().max(200) }),
+      output: published,
+    },
   },
   api: {
     'alerts.list': {
@@ -121,7 +161,8 @@ export const contract = {
       output: silenceView,
     },
     'alerts.notify': {
-      summary: "Send a one-off notification to the owner's receivers. Calls with the same `source` and `key` send only one.",
+      summary:
+        "Send a one-off notification to the owner's receivers. Calls with the same `source` and `key` send only one.",
       role: 'user',
       risk: 'write',
       input: z.strictObject(notification),
@@ -134,7 +175,13 @@ export const contract = {
       input: z.strictObject({ id: ruleName }),
       output: z.object({ pending: z.array(z.object({ receiver: z.string(), error: z.string().nullable() })) }),
     },
-    'alerts.rules': { summary: 'The rules and receivers in effect.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: inEffect },
+    'alerts.rules': {
+      summary: 'The rules and receivers in effect.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: inEffect,
+    },
     'alerts.source': {
       summary: 'The file that was last applied.',
       role: 'admin',

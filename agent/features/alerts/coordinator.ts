@@ -18,14 +18,18 @@ import { send } from './sender.ts';
 type Notification = ParsedInputOf<Rpc['alerts.publish']>;
 
 const idOf = ({ id, sequence }: Alert): string => `${id} ${String(sequence)}`;
-const notificationId = (source: string, key: string): string => hash('sha256', JSON.stringify([source, key])).slice(0, 12);
+const notificationId = (source: string, key: string): string =>
+  hash('sha256', JSON.stringify([source, key])).slice(0, 12);
 
 export class Coordinator {
   readonly #platform: Platform;
   readonly #store: AlertStore;
   readonly #mesh: MeshWatch;
   /** By receiver. `at` is infinite while an attempt is under way, so a receiver gets one alert at a time. */
-  readonly #nextAttempt = new Map<string, { readonly at: number; readonly failures: number; readonly isThrottled?: boolean }>();
+  readonly #nextAttempt = new Map<
+    string,
+    { readonly at: number; readonly failures: number; readonly isThrottled?: boolean }
+  >();
   /** By alert id and sequence: when this node first tried to deliver it. Monotonic. */
   #firstTried = new Map<string, number>();
   /** By alert id, sequence and receiver: the deliveries that have failed here, with the e-mail recipients who have it already. */
@@ -46,7 +50,8 @@ export class Coordinator {
   run(): Promise<void> {
     this.#waiting ??= this.#running.then(async () => {
       this.#waiting = undefined;
-      if (!this.#platform.signal.aborted) await this.#platform.health.loop('evaluating alerts').run(() => this.#round());
+      if (!this.#platform.signal.aborted)
+        await this.#platform.health.loop('evaluating alerts').run(() => this.#round());
     });
     return (this.#running = this.#waiting);
   }
@@ -54,7 +59,8 @@ export class Coordinator {
   async acknowledge(id: string, by: string): Promise<Alert> {
     await this.#ensureCoordinating();
     const alert = this.#store.get(id);
-    if (alert === undefined || !canAcknowledge(alert)) throw new Fault(errors['RN-ALERT-002'], `alert ${id} is not firing`);
+    if (alert === undefined || !canAcknowledge(alert))
+      throw new Fault(errors['RN-ALERT-002'], `alert ${id} is not firing`);
     const acknowledged = { ...alert, acknowledgedBy: by, hasNews: false };
     this.#store.set(acknowledged);
     await this.run();
@@ -80,12 +86,17 @@ export class Coordinator {
     const alert = queued(fresh, isSilenced(fresh, silences, now) ? [] : settings.receivers, now);
     if (this.#store.get(id) === undefined) {
       if (this.#store.list().filter(({ pending }) => Object.keys(pending).length > 0).length >= LIMITS.historyMax)
-        throw new Fault(errors['RN-ALERT-003'], `${String(LIMITS.historyMax)} notifications are already waiting for delivery`);
+        throw new Fault(
+          errors['RN-ALERT-003'],
+          `${String(LIMITS.historyMax)} notifications are already waiting for delivery`,
+        );
       this.#store.set(alert);
     }
     return {
       id,
-      receivers: settings.receivers.filter((receiver) => receiverKey(receiver) in alert.pending).map((receiver) => receiverName(receiver, settings)),
+      receivers: settings.receivers
+        .filter((receiver) => receiverKey(receiver) in alert.pending)
+        .map((receiver) => receiverName(receiver, settings)),
     };
   }
 
@@ -110,7 +121,8 @@ export class Coordinator {
     // An alert is stored before it is sent, so the next leader continues with the same id.
     if (mesh.hasLeader && !(await this.#save())) return;
     if (role !== 'none') this.#deliver();
-    if (role === 'leader' && store.unsaved.length === 0) await this.#tryStore(() => store.prune(this.#platform.clock.now().wall));
+    if (role === 'leader' && store.unsaved.length === 0)
+      await this.#tryStore(() => store.prune(this.#platform.clock.now().wall));
   }
 
   async #save(): Promise<boolean> {
@@ -131,7 +143,9 @@ export class Coordinator {
     const blackout = findBlackout(this.#platform.members.list(), this.#mesh.problems.checks);
     const [key] = blackout?.keys ?? [];
     if (blackout === undefined || key === undefined) return;
-    const isReported = blackout.keys.some((each) => this.#blackoutKeys.includes(each) || this.#store.get(notificationId(BLACKOUT_RULE, each)) !== undefined);
+    const isReported = blackout.keys.some(
+      (each) => this.#blackoutKeys.includes(each) || this.#store.get(notificationId(BLACKOUT_RULE, each)) !== undefined,
+    );
     if (!isReported) this.#queue({ source: BLACKOUT_RULE, severity: 'critical', key, summary: blackout.summary });
     this.#blackoutKeys = blackout.keys;
   }
@@ -157,15 +171,19 @@ export class Coordinator {
       now: clock.now().wall,
       settings: this.#store.settings,
       silences: this.#store.silences,
-      criticalCodes: problems.problems.flatMap(({ problem: { code, severity } }) => (severity === 'critical' ? [code] : [])),
+      criticalCodes: problems.problems.flatMap(({ problem: { code, severity } }) =>
+        severity === 'critical' ? [code] : [],
+      ),
       observe: (rule) => this.#mesh.observe(rule, this.#store.settings.rules.includes(rule)),
       isUnknown: (rule, aid) => this.#mesh.isUnknown(rule, aid),
       newId: () => randomBytes(6).toString('hex'),
     });
     for (const alert of changed) {
       const data = { alert: alert.id, rule: alert.rule };
-      if (alert.state === 'resolved') node.record({ code: 'ALERT_RESOLVED', severity: 'info', text: alert.summary, data });
-      else if (this.#store.get(alert.id) === undefined) node.record({ code: 'ALERT_FIRING', severity: 'notice', text: alert.summary, data });
+      if (alert.state === 'resolved')
+        node.record({ code: 'ALERT_RESOLVED', severity: 'info', text: alert.summary, data });
+      else if (this.#store.get(alert.id) === undefined)
+        node.record({ code: 'ALERT_FIRING', severity: 'notice', text: alert.summary, data });
       this.#store.set(alert);
     }
   }
@@ -176,9 +194,12 @@ export class Coordinator {
     const unsaved = this.#store.unsaved;
     const deliveries = this.#store
       .list()
-      .flatMap((alert) => Object.keys(alert.pending).map((key) => ({ alert, key, reached: this.#reached.get(`${idOf(alert)} ${key}`) })));
+      .flatMap((alert) =>
+        Object.keys(alert.pending).map((key) => ({ alert, key, reached: this.#reached.get(`${idOf(alert)} ${key}`) })),
+      );
     // New ones go first and partly delivered ones last, so that a rejected message or recipient does not block the others.
-    const rank = (reached: readonly string[] | undefined): number => (reached === undefined ? 0 : reached.length === 0 ? 1 : 2);
+    const rank = (reached: readonly string[] | undefined): number =>
+      reached === undefined ? 0 : reached.length === 0 ? 1 : 2;
     const waiting = new Set(deliveries.map(({ alert, key }) => `${idOf(alert)} ${key}`));
     for (const delivery of this.#reached.keys()) if (!waiting.has(delivery)) this.#reached.delete(delivery);
     this.#firstTried = new Map(deliveries.map(({ alert }) => [idOf(alert), this.#firstTried.get(idOf(alert)) ?? mono]));
@@ -189,9 +210,14 @@ export class Coordinator {
       const attemptAt = this.#nextAttempt.get(key)?.at ?? 0;
       // The wall clock alone would drop the very alert that says it is wrong.
       const triedMs = mono - (this.#firstTried.get(idOf(alert)) ?? mono);
-      const isOverdue = triedMs > LIMITS.retryForMs || (wall - (alert.queuedAt ?? 0) > LIMITS.retryForMs && triedMs > 2 * LIMITS.retryMsMax);
+      const isOverdue =
+        triedMs > LIMITS.retryForMs ||
+        (wall - (alert.queuedAt ?? 0) > LIMITS.retryForMs && triedMs > 2 * LIMITS.retryMsMax);
       if (receiver === undefined || isOverdue) this.#finish(alert, key, false);
-      else if (attemptAt <= mono || (reached === undefined && Number.isFinite(attemptAt) && this.#nextAttempt.get(key)?.isThrottled !== true))
+      else if (
+        attemptAt <= mono ||
+        (reached === undefined && Number.isFinite(attemptAt) && this.#nextAttempt.get(key)?.isThrottled !== true)
+      )
         void this.#attempt(alert, key, receiver);
     }
   }
@@ -213,7 +239,10 @@ export class Coordinator {
       this.#nextAttempt.set(key, { at: clock.now().mono + pauseMs, failures, isThrottled: retryAfterMs > 0 });
       const latest = this.#store.get(alert.id);
       if (latest?.pending[key] !== null || this.#platform.signal.aborted) return;
-      log('warning', `alert ${alert.id} was not delivered to ${receiverName(receiver, this.#store.settings)}: ${reason}`);
+      log(
+        'warning',
+        `alert ${alert.id} was not delivered to ${receiverName(receiver, this.#store.settings)}: ${reason}`,
+      );
       this.#store.set({ ...latest, pending: { ...latest.pending, [key]: reason } });
     }
     await this.run();
@@ -223,7 +252,11 @@ export class Coordinator {
     const latest = this.#store.get(id);
     if (latest === undefined) return;
     const pending = Object.entries(latest.pending).filter(([other]) => other !== key || latest.sequence !== sequence);
-    this.#store.set({ ...latest, pending: Object.fromEntries(pending), wasDelivered: latest.wasDelivered || isDelivered });
+    this.#store.set({
+      ...latest,
+      pending: Object.fromEntries(pending),
+      wasDelivered: latest.wasDelivered || isDelivered,
+    });
   }
 
   #log(error: unknown): void {

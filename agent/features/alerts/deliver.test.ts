@@ -19,7 +19,15 @@ beforeAll(async () => void (hook = await startWebhook()));
 afterAll(() => hook.close());
 
 const SUMMARY = '@everyone <!channel> *disk* & é';
-const alert = { id: 'abc', sequence: 2, rule: 'heat', state: 'firing', severity: 'critical', summary: SUMMARY, nodes: ['attic'] };
+const alert = {
+  id: 'abc',
+  sequence: 2,
+  rule: 'heat',
+  state: 'firing',
+  severity: 'critical',
+  summary: SUMMARY,
+  nodes: ['attic'],
+};
 const platform = {
   use: async () => ({ read: async () => '12:TOKEN\n' }),
   node: { ownStatus: () => ({ mesh: { name: 'home' } }) },
@@ -67,48 +75,70 @@ test('Gotify gets a title and a priority, with the token in a header or in the a
 });
 
 test('Gotify gets the end of a critical alert at a low priority', async () => {
-  expect(await sendHere(platform, receiverOf(`{gotify: "${hook.url}", secret: s}`), { ...alert, state: 'resolved' })).toBeNull();
-  expect(JSON.parse(hook.requests.at(-1).body)).toEqual({ title: 'home: heat resolved', message: SUMMARY, priority: 3 });
+  expect(
+    await sendHere(platform, receiverOf(`{gotify: "${hook.url}", secret: s}`), { ...alert, state: 'resolved' }),
+  ).toBeNull();
+  expect(JSON.parse(hook.requests.at(-1).body)).toEqual({
+    title: 'home: heat resolved',
+    message: SUMMARY,
+    priority: 3,
+  });
 });
 
 test('Telegram gets text without markup, within 4,096 characters', async () => {
   const entry = `{telegram: -1001234567890, secret: s, server: "${hook.url}"}`;
-  expect(await sent(entry)).toMatchObject({ path: '/bot12:TOKEN/sendMessage', body: { chat_id: '-1001234567890', text: `home: heat firing\n${SUMMARY}` } });
+  expect(await sent(entry)).toMatchObject({
+    path: '/bot12:TOKEN/sendMessage',
+    body: { chat_id: '-1001234567890', text: `home: heat firing\n${SUMMARY}` },
+  });
   expect((await sent(entry, 'x'.repeat(5000))).body.text).toHaveLength(4096);
 });
 
 test("a refusal carries the receiver's reason and pause, and not the token", async () => {
-  const body = JSON.stringify({ ok: false, description: 'Too Many Requests for 12:TOKEN', parameters: { retry_after: 7 } });
+  const body = JSON.stringify({
+    ok: false,
+    description: 'Too Many Requests for 12:TOKEN',
+    parameters: { retry_after: 7 },
+  });
   const port = await listening(createServer((_, response) => response.writeHead(429).end(body)));
-  expect(await sendHere(platform, receiverOf(`{telegram: 1, secret: s, server: "http://127.0.0.1:${port}"}`), alert)).toEqual({
+  expect(
+    await sendHere(platform, receiverOf(`{telegram: 1, secret: s, server: "http://127.0.0.1:${port}"}`), alert),
+  ).toEqual({
     reason: 'HTTP 429 Too Many Requests: Too Many Requests for ***',
     isRefusal: true,
     retryAfterMs: 7000,
   });
 });
 
-test.each(['smtp', 'smtps'])('an e-mail over %s is sent after a login, unless the certificate is not trusted', async (protocol) => {
-  const mails = [];
-  const server = new SMTPServer({
-    secure: protocol === 'smtps',
-    allowInsecureAuth: true,
-    disableReverseLookup: true,
-    onAuth: ({ username, password }, _, done) => done(password === '12:TOKEN' ? null : new Error('wrong'), { user: username }),
-    onData: (stream, { user, envelope }, done) => {
-      void text(stream).then((raw) => {
-        mails.push({ user, to: envelope.rcptTo.map(({ address }) => address), raw });
-        done();
-      });
-    },
-  }).on('error', () => undefined);
-  const receiver = receiverOf(`{email: "a@x.test, b@x.test", server: "${protocol}://me@x.test@127.0.0.1:${await listening(server)}", secret: s}`);
-  const failure = await sendHere(platform, receiver, alert);
-  if (protocol === 'smtps') return expect([failure.reason, mails]).toEqual([expect.stringContaining('certificate'), []]);
-  expect([failure, mails]).toMatchObject([
-    null,
-    [{ user: 'me@x.test', to: ['a@x.test', 'b@x.test'], raw: expect.stringContaining('Subject: home: heat firing') }],
-  ]);
-});
+test.each(['smtp', 'smtps'])(
+  'an e-mail over %s is sent after a login, unless the certificate is not trusted',
+  async (protocol) => {
+    const mails = [];
+    const server = new SMTPServer({
+      secure: protocol === 'smtps',
+      allowInsecureAuth: true,
+      disableReverseLookup: true,
+      onAuth: ({ username, password }, _, done) =>
+        done(password === '12:TOKEN' ? null : new Error('wrong'), { user: username }),
+      onData: (stream, { user, envelope }, done) => {
+        void text(stream).then((raw) => {
+          mails.push({ user, to: envelope.rcptTo.map(({ address }) => address), raw });
+          done();
+        });
+      },
+    }).on('error', () => undefined);
+    const receiver = receiverOf(
+      `{email: "a@x.test, b@x.test", server: "${protocol}://me@x.test@127.0.0.1:${await listening(server)}", secret: s}`,
+    );
+    const failure = await sendHere(platform, receiver, alert);
+    if (protocol === 'smtps')
+      return expect([failure.reason, mails]).toEqual([expect.stringContaining('certificate'), []]);
+    expect([failure, mails]).toMatchObject([
+      null,
+      [{ user: 'me@x.test', to: ['a@x.test', 'b@x.test'], raw: expect.stringContaining('Subject: home: heat firing') }],
+    ]);
+  },
+);
 
 test('an e-mail goes again only to the recipient who was rejected', async () => {
   const [got, full] = [[], new Set(['b@x.test'])];
@@ -116,7 +146,8 @@ test('an e-mail goes again only to the recipient who was rejected', async () => 
     authOptional: true,
     disableReverseLookup: true,
     onRcptTo: ({ address }, _, done) => done(full.has(address) ? new Error('mailbox full') : null),
-    onData: (stream, { envelope }, done) => void text(stream).then(() => (got.push(...envelope.rcptTo.map(({ address }) => address)), done())),
+    onData: (stream, { envelope }, done) =>
+      void text(stream).then(() => (got.push(...envelope.rcptTo.map(({ address }) => address)), done())),
   });
   const receiver = receiverOf(`{email: "A@X.test, b@x.test", server: "127.0.0.1:${await listening(server)}"}`);
   const { reason, accepted } = await sendHere(platform, receiver, alert);
@@ -171,14 +202,20 @@ test('a rejected recipient does not hold back the next state of an alert from th
 
 test("a login page is no delivery, unless the receiver is the owner's webhook", async () => {
   const url = `http://127.0.0.1:${await listening(createServer((_, response) => response.end('<!doctype html>Log in')))}`;
-  expect(await sendHere(platform, receiverOf(`{gotify: "${url}", secret: s}`), alert)).toMatchObject({ reason: expect.stringContaining('web page') });
+  expect(await sendHere(platform, receiverOf(`{gotify: "${url}", secret: s}`), alert)).toMatchObject({
+    reason: expect.stringContaining('web page'),
+  });
   expect(await sendHere(platform, receiverOf(`{webhook: "${url}"}`), alert)).toBeNull();
 });
 
 test('two receivers on one host fail as two problems', () => {
   const { settings } = read('{slack: "http://nas/1"}, {slack: "http://nas/2"}');
-  const pending = Object.fromEntries(settings.receivers.map((receiver, index) => [receiverKey(receiver), `HTTP 40${index}`]));
-  expect(problemsOf([{ ...alert, state: 'resolved', pending }], settings, (each) => each).map((problem) => problem.text)).toEqual([
+  const pending = Object.fromEntries(
+    settings.receivers.map((receiver, index) => [receiverKey(receiver), `HTTP 40${index}`]),
+  );
+  expect(
+    problemsOf([{ ...alert, state: 'resolved', pending }], settings, (each) => each).map((problem) => problem.text),
+  ).toEqual([
     'an alert was not delivered to slack nas #1: HTTP 400',
     'an alert was not delivered to slack nas #2: HTTP 401',
   ]);

@@ -14,13 +14,20 @@ function world() {
       settings: { ...NO_SETTINGS, receivers },
       silences: state.silences as Silence[],
       observe: ({ name: rule }) =>
-        rule === 'node-down' ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 })) : [],
+        rule === 'node-down'
+          ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 }))
+          : [],
       isUnknown: () => false,
       newId: () => `id${(state.ids += 1)}`,
     });
     const isSent = (alert) => Object.keys(alert.pending).length > 0;
-    state.alerts = [...state.alerts.filter(({ id }) => !changed.some((alert) => alert.id === id)), ...changed.map((alert) => ({ ...alert, pending: {} }))];
-    return changed.filter(isSent).map(({ id, sequence, state: phase, summary }) => `${id}-${sequence} ${phase} ${summary}`);
+    state.alerts = [
+      ...state.alerts.filter(({ id }) => !changed.some((alert) => alert.id === id)),
+      ...changed.map((alert) => ({ ...alert, pending: {} })),
+    ];
+    return changed
+      .filter(isSent)
+      .map(({ id, sequence, state: phase, summary }) => `${id}-${sequence} ${phase} ${summary}`);
   };
   return { state, step };
 }
@@ -50,19 +57,39 @@ test('a silence holds an alert back until it ends, and only for its node', () =>
 
 test('a threshold must hold without a break, and time without samples does not count', () => {
   const tracker = new ThresholdTracker();
-  const rules = [{ name: 'busy', when: { metric: 'cpu', operator: '>', threshold: 90 }, forMs: MINUTE, severity: 'warning' }] as const;
+  const rules = [
+    { name: 'busy', when: { metric: 'cpu', operator: '>', threshold: 90 }, forMs: MINUTE, severity: 'warning' },
+  ] as const;
   const held = (seconds, cpu) => tracker.update(rules, { at: seconds * 1_000, values: { cpu } }, {})[0]?.forMs;
-  expect([held(100, 95), held(110, 95), held(120, 90), held(130, 95), held(140, 95), held(900, 95)]).toEqual([0, 10_000, undefined, 0, 10_000, 0]);
+  expect([held(100, 95), held(110, 95), held(120, 90), held(130, 95), held(140, 95), held(900, 95)]).toEqual([
+    0,
+    10_000,
+    undefined,
+    0,
+    10_000,
+    0,
+  ]);
 });
 
 test('a second full disk on a node is news once it has been full for the time of the rule', () => {
   const tracker = new ThresholdTracker();
-  const rules = [{ name: 'disk-filling', when: { metric: 'disk', operator: '>', threshold: 90 }, forMs: 20_000, severity: 'warning' }] as const;
+  const rules = [
+    {
+      name: 'disk-filling',
+      when: { metric: 'disk', operator: '>', threshold: 90 },
+      forMs: 20_000,
+      severity: 'warning',
+    },
+  ] as const;
   let alerts: Alert[] = [];
   const step = (second, index) => {
-    const [now, disk] = [(index + 1) * 10_000, Object.entries({ '/mnt/usb': 99, '/': second }).map(([name, value]) => ({ name, value }))];
+    const [now, disk] = [
+      (index + 1) * 10_000,
+      Object.entries({ '/mnt/usb': 99, '/': second }).map(([name, value]) => ({ name, value })),
+    ];
     const breaches = tracker.update(rules, { at: now, values: { disk: 99 } }, {}, { disk });
-    const observe = ({ name }) => breaches.filter(({ rule }) => rule === name).map((breach) => ({ ...breach, aid: 'a', name: 'a', ageMs: MINUTE }));
+    const observe = ({ name }) =>
+      breaches.filter(({ rule }) => rule === name).map((breach) => ({ ...breach, aid: 'a', name: 'a', ageMs: MINUTE }));
     const [changed] = evaluate(alerts, {
       now,
       settings: { ...NO_SETTINGS, rules: [...rules] },
@@ -74,7 +101,10 @@ test('a second full disk on a node is news once it has been full for the time of
     if (changed !== undefined) alerts = [{ ...changed, acknowledgedBy: 'me' }];
     return changed === undefined ? [] : [`${index} ${changed.summary}`];
   };
-  expect([50, 50, 50, 95, 50, 95, 95, 95, 50, 95].flatMap(step)).toEqual(['2 disk > 90: a (99% /mnt/usb)', '7 disk > 90: a (99% /mnt/usb, 95% /)']);
+  expect([50, 50, 50, 95, 50, 95, 95, 95, 50, 95].flatMap(step)).toEqual([
+    '2 disk > 90: a (99% /mnt/usb)',
+    '7 disk > 90: a (99% /mnt/usb, 95% /)',
+  ]);
 });
 
 test('a voltage that drops now and then stays one alert', () => {
@@ -87,8 +117,16 @@ test('a voltage that drops now and then stays one alert', () => {
 
 test('a sleeping laptop and a drained node are not down', () => {
   const node = (name, liveness, capabilities = {}, voter = false) => ({ name, liveness, capabilities, voter }) as never;
-  const nodes = [node('a', 'up', {}, true), node('b', 'down', {}, true), node('laptop', 'down', { sleeps: true }), node('old', 'stopped', { drain: 'done' })];
-  const names = (margin, hasLeader) => [...membershipConditions(nodes, margin, hasLeader).values()].map((affected) => affected.map(({ name }) => name).join());
+  const nodes = [
+    node('a', 'up', {}, true),
+    node('b', 'down', {}, true),
+    node('laptop', 'down', { sleeps: true }),
+    node('old', 'stopped', { drain: 'done' }),
+  ];
+  const names = (margin, hasLeader) =>
+    [...membershipConditions(nodes, margin, hasLeader).values()].map((affected) =>
+      affected.map(({ name }) => name).join(),
+    );
   expect([names(1, true), names(0, true), names(-1, false)]).toEqual([
     ['b', '', ''],
     ['b', 'b', ''],

@@ -3,7 +3,15 @@ import { hash } from 'node:crypto';
 import { BLACKOUT_RULE } from './blackout.ts';
 import type { AlertView } from './contract.ts';
 import { ALERT_LIMITS as LIMITS } from './limits.ts';
-import { type Alert, type AlertSettings, type Receiver, type Rule, severity, type Severity, type Silence } from './records.ts';
+import {
+  type Alert,
+  type AlertSettings,
+  type Receiver,
+  type Rule,
+  severity,
+  type Severity,
+  type Silence,
+} from './records.ts';
 import { conditionText, CRITICAL_PROBLEM, expandedRules } from './rules.ts';
 
 const NODES_NAMED = 10;
@@ -36,29 +44,64 @@ export const receiverKey = (receiver: Receiver): string => hash('sha256', JSON.s
 
 /** Leaves out paths and arguments, which often hold credentials. Receivers that would share a name are numbered in the order of the file. */
 export function receiverName(receiver: Receiver, { receivers }: Pick<AlertSettings, 'receivers'>): string {
-  const plain = (each: Receiver): string => `${each.kind} ${each.kind === 'command' ? (each.command[0] ?? '') : new URL(each.url).host}`;
+  const plain = (each: Receiver): string =>
+    `${each.kind} ${each.kind === 'command' ? (each.command[0] ?? '') : new URL(each.url).host}`;
   const namesakes = receivers.filter((each) => plain(each) === plain(receiver)).map(receiverKey);
-  return namesakes.length < 2 ? plain(receiver) : `${plain(receiver)} #${String(namesakes.indexOf(receiverKey(receiver)) + 1)}`;
+  return namesakes.length < 2
+    ? plain(receiver)
+    : `${plain(receiver)} #${String(namesakes.indexOf(receiverKey(receiver)) + 1)}`;
 }
 
-export function isSilenced({ rule, nodes, problem }: Pick<Alert, 'rule' | 'nodes' | 'problem'>, silences: readonly Silence[], now: number): boolean {
+export function isSilenced(
+  { rule, nodes, problem }: Pick<Alert, 'rule' | 'nodes' | 'problem'>,
+  silences: readonly Silence[],
+  now: number,
+): boolean {
   const active = silences.filter(
-    (silence) => silence.until > now && (silence.rule === null || silence.rule === rule || (problem !== undefined && silence.rule === CRITICAL_PROBLEM)),
+    (silence) =>
+      silence.until > now &&
+      (silence.rule === null || silence.rule === rule || (problem !== undefined && silence.rule === CRITICAL_PROBLEM)),
   );
-  return active.some(({ aid }) => aid === null) || (nodes.length > 0 && nodes.every((node) => active.some(({ aid }) => aid === node.aid)));
+  return (
+    active.some(({ aid }) => aid === null) ||
+    (nodes.length > 0 && nodes.every((node) => active.some(({ aid }) => aid === node.aid)))
+  );
 }
 
 /** A blackout stays in `robonet status` until somebody has seen it. */
-export const canAcknowledge = ({ state, rule, acknowledgedBy }: Alert): boolean => state === 'firing' || (rule === BLACKOUT_RULE && acknowledgedBy === null);
+export const canAcknowledge = ({ state, rule, acknowledgedBy }: Alert): boolean =>
+  state === 'firing' || (rule === BLACKOUT_RULE && acknowledgedBy === null);
 
 export function viewOf(alert: Alert, silences: readonly Silence[], now: number): AlertView {
   const { id, sequence, rule, state, severity: level, summary, nodes, startedAt, endedAt, acknowledgedBy } = alert;
   const names = nodes.map(({ name }) => name);
-  return { id, sequence, rule, state, severity: level, summary, nodes: names, startedAt, endedAt, acknowledgedBy, silenced: isSilenced(alert, silences, now) };
+  return {
+    id,
+    sequence,
+    rule,
+    state,
+    severity: level,
+    summary,
+    nodes: names,
+    startedAt,
+    endedAt,
+    acknowledgedBy,
+    silenced: isSilenced(alert, silences, now),
+  };
 }
 
 export function newAlert(fields: Pick<Alert, 'id' | 'rule' | 'state' | 'severity' | 'summary' | 'startedAt'>): Alert {
-  return { ...fields, sequence: 0, nodes: [], endedAt: null, acknowledgedBy: null, hasNews: false, queuedAt: null, pending: {}, wasDelivered: false };
+  return {
+    ...fields,
+    sequence: 0,
+    nodes: [],
+    endedAt: null,
+    acknowledgedBy: null,
+    hasNews: false,
+    queuedAt: null,
+    pending: {},
+    wasDelivered: false,
+  };
 }
 
 /** Gives the alert its next sequence number and queues it for the receivers of its severity. */
@@ -72,12 +115,22 @@ export function queued(alert: Alert, receivers: readonly Receiver[], now: number
 /** Returns the alerts that are new or have changed. */
 export function evaluate(alerts: readonly Alert[], situation: Situation): readonly Alert[] {
   const firing = alerts.filter(({ state }) => state === 'firing');
-  const rules = expandedRules(situation.settings, [...(situation.criticalCodes ?? []), ...firing.flatMap(({ problem }) => problem ?? [])]);
+  const rules = expandedRules(situation.settings, [
+    ...(situation.criticalCodes ?? []),
+    ...firing.flatMap(({ problem }) => problem ?? []),
+  ]);
   const opened = rules
     .filter(({ name }) => !firing.some(({ rule }) => rule === name))
     .flatMap((rule) => {
       if (joining(rule, situation.observe(rule)).length === 0) return [];
-      const alert = newAlert({ id: situation.newId(), rule: rule.name, state: 'firing', severity: rule.severity, summary: '', startedAt: situation.now });
+      const alert = newAlert({
+        id: situation.newId(),
+        rule: rule.name,
+        state: 'firing',
+        severity: rule.severity,
+        summary: '',
+        startedAt: situation.now,
+      });
       return rule.problem === undefined ? alert : { ...alert, problem: rule.problem };
     });
   return [...firing, ...opened].flatMap((alert) => {
@@ -98,18 +151,29 @@ function advance(alert: Alert, rule: Rule, situation: Situation): Alert {
   const observed = new Map(situation.observe(rule).map((observation) => [observation.aid, observation]));
   const kept = alert.nodes.filter(({ aid }) => observed.has(aid) || situation.isUnknown(rule, aid));
   const isKnown = ({ aid, subjects = [] }: Observation): boolean =>
-    alert.nodes.some((node) => node.aid === aid && subjects.every((subject) => node.subjects?.includes(subject) === true));
+    alert.nodes.some(
+      (node) => node.aid === aid && subjects.every((subject) => node.subjects?.includes(subject) === true),
+    );
   const others = [...observed.values()].filter((observation) => !isKnown(observation));
-  const added = joining(rule, others).map(({ aid, name, subjects }) => ({ aid, name, ...(subjects && { subjects: [...subjects] }) }));
-  const nodes = [...kept.filter(({ aid }) => !added.some((node) => node.aid === aid)), ...added].sort((a, b) => a.name.localeCompare(b.name));
+  const added = joining(rule, others).map(({ aid, name, subjects }) => ({
+    aid,
+    name,
+    ...(subjects && { subjects: [...subjects] }),
+  }));
+  const nodes = [...kept.filter(({ aid }) => !added.some((node) => node.aid === aid)), ...added].sort((a, b) =>
+    a.name.localeCompare(b.name),
+  );
   if (nodes.length === 0) return resolved(alert, situation);
 
   const summary = summaryOf(rule, nodes, observed);
   let next = added.length > 0 || kept.length < alert.nodes.length ? { ...alert, nodes, summary } : alert;
   if (added.length > 0 && (alert.queuedAt === null || !isSilenced({ rule: rule.name, nodes: added }, silences, now)))
     next = { ...next, hasNews: true, acknowledgedBy: null };
-  const isRepeatDue = next.acknowledgedBy === null && next.queuedAt !== null && Math.abs(now - next.queuedAt) >= settings.repeatMs;
-  return (next.hasNews || isRepeatDue) && !isSilenced(next, silences, now) ? queued({ ...next, summary }, settings.receivers, now) : next;
+  const isRepeatDue =
+    next.acknowledgedBy === null && next.queuedAt !== null && Math.abs(now - next.queuedAt) >= settings.repeatMs;
+  return (next.hasNews || isRepeatDue) && !isSilenced(next, silences, now)
+    ? queued({ ...next, summary }, settings.receivers, now)
+    : next;
 }
 
 /** Receivers that were told of an alert also hear of its end, even during a silence. */

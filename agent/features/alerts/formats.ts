@@ -28,7 +28,8 @@ export interface HttpMessage {
 
 export const deliveryIdOf = ({ id, sequence }: AlertView): string => `${id}-${String(sequence)}`;
 
-export const titleOf = ({ mesh, alert }: Message): string => `${mesh}: ${alert.rule}${alert.state === 'notification' ? '' : ` ${alert.state}`}`;
+export const titleOf = ({ mesh, alert }: Message): string =>
+  `${mesh}: ${alert.rule}${alert.state === 'notification' ? '' : ` ${alert.state}`}`;
 
 export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessage {
   const { mesh, alert, token } = message;
@@ -52,7 +53,11 @@ export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessa
       url.searchParams.set('title', title);
       url.searchParams.set('priority', alert.state === 'resolved' ? '3' : NTFY_PRIORITY[alert.severity]);
       url.searchParams.set('tags', `${NTFY_TAG[alert.state]},${deliveryId}`);
-      return { url, headers: { ...common, ...bearer, 'Content-Type': 'text/plain; charset=utf-8' }, body: cut(alert.summary, NTFY_CHARACTERS_MAX) };
+      return {
+        url,
+        headers: { ...common, ...bearer, 'Content-Type': 'text/plain; charset=utf-8' },
+        body: cut(alert.summary, NTFY_CHARACTERS_MAX),
+      };
     case 'discord':
       append(token);
       // Without it Discord reports success before it has saved the message.
@@ -64,16 +69,27 @@ export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessa
       });
     case 'slack':
       append(token);
-      return json({ text: cut(text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'), SLACK_CHARACTERS_MAX), mrkdwn: false });
+      return json({
+        text: cut(text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'), SLACK_CHARACTERS_MAX),
+        mrkdwn: false,
+      });
     case 'gotify':
       if (!url.pathname.endsWith('/message')) append('message');
       return json(
-        { title, message: alert.summary, priority: GOTIFY_PRIORITY[alert.state === 'resolved' ? 'notice' : alert.severity] },
+        {
+          title,
+          message: alert.summary,
+          priority: GOTIFY_PRIORITY[alert.state === 'resolved' ? 'notice' : alert.severity],
+        },
         token === undefined ? {} : { 'X-Gotify-Key': token },
       );
     case 'telegram':
       append(`bot${token ?? ''}/sendMessage`);
-      return json({ chat_id: receiver.chat, text: cut(text, TELEGRAM_CHARACTERS_MAX), link_preview_options: { is_disabled: true } });
+      return json({
+        chat_id: receiver.chat,
+        text: cut(text, TELEGRAM_CHARACTERS_MAX),
+        link_preview_options: { is_disabled: true },
+      });
   }
 }
 

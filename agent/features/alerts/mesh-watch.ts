@@ -37,14 +37,18 @@ export class MeshWatch {
     if (this.hasLeader || nodes.length === 0) this.#ledAt = mono;
     // A laptop that was carried out of the house must not report the mesh as down.
     const staysOn = ({ capabilities }: NodeView): boolean => capabilities?.sleeps !== true;
-    const candidates = online.filter((node) => (staysOn(node) || !nodes.some(staysOn)) && !hasFailedFeature(node, 'alerts'));
+    const candidates = online.filter(
+      (node) => (staysOn(node) || !nodes.some(staysOn)) && !hasFailedFeature(node, 'alerts'),
+    );
     const [deputy] = candidates.sort((a, b) => Number(b.voter) - Number(a.voter) || (a.aid < b.aid ? -1 : 1));
     if (leader === undefined) this.coordinator = mono - this.#ledAt >= LIMITS.leaderlessMs ? deputy : undefined;
     else this.coordinator = hasFailedFeature(leader, 'alerts') ? deputy : leader;
     this.#conditions = new Map(
       [...membershipConditions(nodes, margin, this.hasLeader)].map(([rule, affected]) => [
         rule,
-        new Map(affected.map(({ aid, name }) => [aid, { name, since: this.#conditions.get(rule)?.get(aid)?.since ?? mono }])),
+        new Map(
+          affected.map(({ aid, name }) => [aid, { name, since: this.#conditions.get(rule)?.get(aid)?.since ?? mono }]),
+        ),
       ]),
     );
   }
@@ -55,7 +59,8 @@ export class MeshWatch {
 
   /** A rule that `isCustom` matches its problem at any severity. */
   observe(rule: Rule, isCustom: boolean): readonly Observation[] {
-    if (rule.problem !== undefined) return this.problems.observe(rule.problem, !isCustom).filter(({ aid }) => rule.on?.includes(aid) ?? true);
+    if (rule.problem !== undefined)
+      return this.problems.observe(rule.problem, !isCustom).filter(({ aid }) => rule.on?.includes(aid) ?? true);
     const { mono } = this.#platform.clock.now();
     if (rule.when === undefined)
       return [...(this.#conditions.get(rule.name) ?? [])]

@@ -37,7 +37,9 @@ export class ProblemWatch {
 
   /** Does not wait for the members; their answers count from the next call on. */
   refresh(): void {
-    void this.#health.refresh(({ aid }, last) => (this.#changed.delete(aid) ? 0 : 'report' in last ? LIMITS.recheckMs : LIMITS.reportValidMs));
+    void this.#health.refresh(({ aid }, last) =>
+      this.#changed.delete(aid) ? 0 : 'report' in last ? LIMITS.recheckMs : LIMITS.reportValidMs,
+    );
     ({ checks: this.checks, problems: this.problems } = this.#health.current());
     const { mono } = this.#platform.clock.now();
     const keys = this.problems.map(({ node, problem }) => `${problem.code} ${(node ?? MESH).aid}`);
@@ -52,14 +54,19 @@ export class ProblemWatch {
 
   observe(code: string, isCriticalOnly: boolean): readonly Observation[] {
     const { mono } = this.#platform.clock.now();
-    const matching = this.problems.filter(({ problem }) => problem.code === code && (!isCriticalOnly || problem.severity === 'critical'));
+    const matching = this.problems.filter(
+      ({ problem }) => problem.code === code && (!isCriticalOnly || problem.severity === 'critical'),
+    );
     return [...Map.groupBy(matching, ({ node }) => (node ?? MESH).aid)].map(([aid, group]) => {
       const { name } = group[0]?.node ?? MESH;
-      const causes = group.map(({ problem: { text } }) => (text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text));
+      const causes = group.map(({ problem: { text } }) =>
+        text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text,
+      );
       return {
         aid,
         name,
-        detail: `${causes.join('; ').slice(0, DETAIL_CHARACTERS_MAX)}. ${group[0]?.problem.next.slice(0, DETAIL_CHARACTERS_MAX) ?? ''}`.trim(),
+        detail:
+          `${causes.join('; ').slice(0, DETAIL_CHARACTERS_MAX)}. ${group[0]?.problem.next.slice(0, DETAIL_CHARACTERS_MAX) ?? ''}`.trim(),
         subjects: group.flatMap(({ problem }) => problem.subject?.slice(0, 64) ?? []).slice(0, 10),
         forMs: mono - (this.#since.get(`${code} ${aid}`) ?? mono),
         ageMs: 0,

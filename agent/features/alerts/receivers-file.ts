@@ -40,13 +40,20 @@ export const receiverEntry = z.strictObject({
 
 type Entry = z.output<typeof receiverEntry>;
 
-export function readReceiver(entry: Entry, identityOf: (name: string) => Parsed<string>, check: Check): Receiver | undefined {
+export function readReceiver(
+  entry: Entry,
+  identityOf: (name: string) => Parsed<string>,
+  check: Check,
+): Receiver | undefined {
   const { command = [], on, secret, server, severity: lowest } = entry;
   const [kind, ...others] = KINDS.filter((each) => entry[each] !== undefined);
-  if (kind === undefined || others.length > 0) return check([], problem(`a receiver needs exactly one of ${KINDS.join(', ')}`));
+  if (kind === undefined || others.length > 0)
+    return check([], problem(`a receiver needs exactly one of ${KINDS.join(', ')}`));
   if (kind !== 'command' && on !== undefined) return check(['on'], problem('only a command takes on:'));
-  if (kind !== 'email' && entry.from !== undefined) return check(['from'], problem('only an email receiver takes from:'));
-  if (kind !== 'email' && kind !== 'telegram' && server !== undefined) return check(['server'], problem('only email and telegram take server:'));
+  if (kind !== 'email' && entry.from !== undefined)
+    return check(['from'], problem('only an email receiver takes from:'));
+  if (kind !== 'email' && kind !== 'telegram' && server !== undefined)
+    return check(['server'], problem('only email and telegram take server:'));
   if (kind === 'email') return readEmail(entry, check);
   if (kind === 'telegram') return readTelegram(entry, check);
   if (kind === 'command') {
@@ -57,31 +64,57 @@ export function readReceiver(entry: Entry, identityOf: (name: string) => Parsed<
   }
   const address = entry[kind] ?? '';
   const { pathname, searchParams } = new URL(address);
-  if (kind === 'ntfy' && pathname === '/') return check([kind], problem('the address needs a topic, as in https://ntfy.sh/my-topic'));
+  if (kind === 'ntfy' && pathname === '/')
+    return check([kind], problem('the address needs a topic, as in https://ntfy.sh/my-topic'));
   if (kind === 'gotify' && secret === undefined && !searchParams.has('token'))
     return check([kind], problem('gotify needs an application token: store it as a secret and name it with secret:'));
   return { kind, url: address, secret, severity: lowest };
 }
 
-function readTelegram({ telegram: chat = '', server = TELEGRAM_SERVER, secret, severity: lowest }: Entry, check: Check): Receiver | undefined {
-  if (!/^(?:-?\d+|@\w+)$/.test(chat)) return check(['telegram'], problem('telegram takes a chat id such as -1001234567890, or "@channel"'));
-  if (secret === undefined) return check(['telegram'], problem("telegram needs the bot's token: store it as a secret and name it with secret:"));
-  if (!url.safeParse(server).success) return check(['server'], problem('the server must start with http:// or https://'));
+function readTelegram(
+  { telegram: chat = '', server = TELEGRAM_SERVER, secret, severity: lowest }: Entry,
+  check: Check,
+): Receiver | undefined {
+  if (!/^(?:-?\d+|@\w+)$/.test(chat))
+    return check(['telegram'], problem('telegram takes a chat id such as -1001234567890, or "@channel"'));
+  if (secret === undefined)
+    return check(
+      ['telegram'],
+      problem("telegram needs the bot's token: store it as a secret and name it with secret:"),
+    );
+  if (!url.safeParse(server).success)
+    return check(['server'], problem('the server must start with http:// or https://'));
   return { kind: 'telegram', url: server, chat, secret, severity: lowest };
 }
 
-function readEmail({ email = [], server: typed, from, secret, severity: lowest }: Entry, check: Check): Receiver | undefined {
+function readEmail(
+  { email = [], server: typed, from, secret, severity: lowest }: Entry,
+  check: Check,
+): Receiver | undefined {
   const to = [email].flat().flatMap((text) => text.split(/[\s,;]+/).filter((word) => word !== ''));
   const invalid = to.length === 0 ? '' : to.find((address) => !ADDRESS.test(address));
   if (invalid !== undefined) return check(['email'], problem(`'${invalid}' is not an e-mail address`));
-  if (typed === undefined) return check(['email'], problem('email needs a server, such as server: smtp://me@mail.example.org:587'));
+  if (typed === undefined)
+    return check(['email'], problem('email needs a server, such as server: smtp://me@mail.example.org:587'));
   const server = URL.parse(typed.includes('://') ? typed : `smtp://${typed}`);
-  if (server === null || !/^smtps?:$/.test(server.protocol) || server.hostname === '' || /%(?![\da-f]{2})/i.test(server.href))
+  if (
+    server === null ||
+    !/^smtps?:$/.test(server.protocol) ||
+    server.hostname === '' ||
+    /%(?![\da-f]{2})/i.test(server.href)
+  )
     return check(['server'], problem('write the server as smtp://USER@HOST:587 or smtps://USER@HOST:465'));
-  if (server.password !== '') return check(['server'], problem('every member can read this file: store the password as a secret and name it with secret:'));
+  if (server.password !== '')
+    return check(
+      ['server'],
+      problem('every member can read this file: store the password as a secret and name it with secret:'),
+    );
   const user = decodeURIComponent(server.username);
   if ((user === '') !== (secret === undefined))
-    return check(['server'], problem('a login needs both a user, as in smtp://USER@HOST, and secret: for the password'));
+    return check(
+      ['server'],
+      problem('a login needs both a user, as in smtp://USER@HOST, and secret: for the password'),
+    );
   if (server.port === '465') server.protocol = 'smtps:';
   const sender = from ?? (ADDRESS.test(user) ? user : (to[0] ?? ''));
   if (!ADDRESS.test(sender)) return check(['from'], problem(`'${sender}' is not an e-mail address`));

@@ -55,7 +55,11 @@ export const storedSettings = alertSettings.extend({ laterReceivers: z.array(rec
 export function toStored(settings: AlertSettings): z.output<typeof storedSettings> {
   const isEarly = ({ kind }: Receiver): boolean => kind === 'webhook' || kind === 'ntfy' || kind === 'command';
   if (settings.receivers.every(isEarly)) return settings;
-  return { ...settings, receivers: settings.receivers.filter(isEarly), laterReceivers: settings.receivers.filter((each) => !isEarly(each)) };
+  return {
+    ...settings,
+    receivers: settings.receivers.filter(isEarly),
+    laterReceivers: settings.receivers.filter((each) => !isEarly(each)),
+  };
 }
 
 export function fromStored({ laterReceivers = [], ...settings }: z.output<typeof storedSettings>): AlertSettings {

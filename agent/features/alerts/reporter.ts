@@ -25,7 +25,8 @@ export class Reporter {
   tick(): void {
     this.#subscribe();
     const digest = this.#mesh.problems.ownDigest();
-    if (digest !== this.#reportedDigest) void this.#send(true).then((isSent) => isSent && (this.#reportedDigest = digest));
+    if (digest !== this.#reportedDigest)
+      void this.#send(true).then((isSent) => isSent && (this.#reportedDigest = digest));
   }
 
   /** Alerts must work while the metrics feature does not, to report just that. */
@@ -41,7 +42,9 @@ export class Reporter {
           const rules = rulesOf(this.#store.settings).filter(({ on }) => on?.includes(self) ?? true);
           const hadBreaches = this.#breaches.length > 0;
           this.#breaches = thresholds.update(rules, reading, details, parts);
-          const isNamed = this.#store.list().some(({ state, nodes }) => state === 'firing' && nodes.some(({ aid }) => aid === self));
+          const isNamed = this.#store
+            .list()
+            .some(({ state, nodes }) => state === 'firing' && nodes.some(({ aid }) => aid === self));
           // Without a leader, the coordinator may hold an unsaved alert about this node.
           if (this.#breaches.length > 0 || hadBreaches || isNamed || !this.#mesh.hasLeader) void this.#send(false);
         }),

@@ -39,10 +39,16 @@ export async function applyRules(invocation: Invocation, context: VerbContext): 
   const [client, path, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
   const file = readTextFile(path, LIMITS.fileBytesMax);
   if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
-  const pluginMetrics = file.text.includes('robonet_plugin') ? (await client.call('plugins.metrics', {}, { signal })).filter(isPluginMetric) : [];
+  const pluginMetrics = file.text.includes('robonet_plugin')
+    ? (await client.call('plugins.metrics', {}, { signal })).filter(isPluginMetric)
+    : [];
   const reading = readRulesFile(file.text, (await client.call('status', {}, { signal })).nodes, pluginMetrics);
   if ('problems' in reading) throw new Fault(errors['RN-ALERT-001'], formatProblems(path, reading.problems));
-  const { request = null, ...value } = await client.call('alerts.apply', { settings: reading.settings, dryRun }, { signal });
+  const { request = null, ...value } = await client.call(
+    'alerts.apply',
+    { settings: reading.settings, dryRun },
+    { signal },
+  );
   print(await approved(client, { request, value }, context), output);
   output.note(
     dryRun
@@ -52,17 +58,27 @@ export async function applyRules(invocation: Invocation, context: VerbContext): 
   return undefined;
 }
 
-export async function takeOver(how: 'adopt' | 'restore', invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function takeOver(
+  how: 'adopt' | 'restore',
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
   const [client, dryRun] = [clientFor(invocation), invocation.flag('dryRun')];
   const { request = null, ...value } = await client.call(`alerts.${how}`, { dryRun }, { signal: context.signal });
   print(await approved(client, { request, value }, context), context.output);
-  context.output.note(dryRun ? `Would ${how} these. Nothing was changed.` : 'These are in effect, with you as their author.');
+  context.output.note(
+    dryRun ? `Would ${how} these. Nothing was changed.` : 'These are in effect, with you as their author.',
+  );
   return undefined;
 }
 
 export async function testReceivers(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
-  const { id, receivers } = await client.call('alerts.notify', { source: 'test', summary: 'This is a test notification.', severity: 'critical' }, { signal });
+  const { id, receivers } = await client.call(
+    'alerts.notify',
+    { source: 'test', summary: 'This is a test notification.', severity: 'critical' },
+    { signal },
+  );
   const deadline = performance.now() + 3 * LIMITS.deliveryTimeoutMs;
   let pending: OutputOf<Api['alerts.deliveries']>['pending'];
   do {
@@ -70,9 +86,13 @@ export async function testReceivers(invocation: Invocation, { output, signal }: 
     ({ pending } = await client.call('alerts.deliveries', { id }, { signal }));
   } while (pending.some(({ error }) => error === null) && performance.now() < deadline);
   output.document('alert-test', { id, receivers, pending });
-  if (receivers.length === 0) output.line('There is no receiver, or all alerts are silenced. See `robonet alerts apply --help`.');
-  else output.line(`Delivered to ${String(receivers.length - pending.length)} of ${String(receivers.length)} receivers.`);
-  output.line(...pending.map(({ receiver, error }) => printable(`${receiver}: ${error ?? 'no answer yet'}; it will be retried`)));
+  if (receivers.length === 0)
+    output.line('There is no receiver, or all alerts are silenced. See `robonet alerts apply --help`.');
+  else
+    output.line(`Delivered to ${String(receivers.length - pending.length)} of ${String(receivers.length)} receivers.`);
+  output.line(
+    ...pending.map(({ receiver, error }) => printable(`${receiver}: ${error ?? 'no answer yet'}; it will be retried`)),
+  );
   return receivers.length > 0 && pending.length === 0 ? EXIT.ok : EXIT.failed;
 }
 
@@ -87,12 +107,18 @@ function print(inEffect: OutputOf<Api['alerts.rules']>, output: Output): undefin
   ]);
   const columns = ['RULE', 'WHEN', 'FOR', 'SEVERITY', 'NODES'].map((heading) => ({ heading }));
   output.line(...renderTable(columns, rows, output.palette.dim), '');
-  output.line(`Receivers: ${printable(inEffect.receivers.join(', ')) || 'none'}. Alerts repeat every ${formatDuration(inEffect.repeatMs)}.`);
-  if (inEffect.heartbeat !== undefined) output.line(`Heartbeat: ${printable(inEffect.heartbeat)}, every ${formatDuration(LIMITS.heartbeatMs)}.`);
-  if (inEffect.suspended !== undefined) output.line(printable(`Nothing is sent: ${inEffect.suspended}. Take them over with \`robonet alerts adopt\`.`));
+  output.line(
+    `Receivers: ${printable(inEffect.receivers.join(', ')) || 'none'}. Alerts repeat every ${formatDuration(inEffect.repeatMs)}.`,
+  );
+  if (inEffect.heartbeat !== undefined)
+    output.line(`Heartbeat: ${printable(inEffect.heartbeat)}, every ${formatDuration(LIMITS.heartbeatMs)}.`);
+  if (inEffect.suspended !== undefined)
+    output.line(printable(`Nothing is sent: ${inEffect.suspended}. Take them over with \`robonet alerts adopt\`.`));
   for (const name of output.json ? [] : (inEffect.unsetSecrets ?? []))
     output.complain(
-      printable(`warning: the secret ${name} is not set, so its receivers get no alerts. Run \`robonet secret set ${name} --on NODE\` for the voters.`),
+      printable(
+        `warning: the secret ${name} is not set, so its receivers get no alerts. Run \`robonet secret set ${name} --on NODE\` for the voters.`,
+      ),
     );
   return undefined;
 }

@@ -20,12 +20,18 @@ test('the example in the help is valid', () => {
     'telegram',
     'email',
   ]);
-  expect(rulesOf(settings).at(-1)).toMatchObject({ when: { metric: 'cpu', threshold: 90 }, forMs: 600_000, on: ['rn1attic'] });
+  expect(rulesOf(settings).at(-1)).toMatchObject({
+    when: { metric: 'cpu', threshold: 90 },
+    forMs: 600_000,
+    on: ['rn1attic'],
+  });
   expect(rulesOf(settings).map(({ name }) => name)).not.toContain('heat');
 });
 
 test('a rule with a default name changes only what it sets', () => {
-  const rules = rulesOf(read('rules:\n- name: disk-filling\n  when: disk > 80%').settings).filter(({ name }) => name === 'disk-filling');
+  const rules = rulesOf(read('rules:\n- name: disk-filling\n  when: disk > 80%').settings).filter(
+    ({ name }) => name === 'disk-filling',
+  );
   expect(rules).toMatchObject([{ when: { threshold: 80 }, forMs: 300_000, summary: 'Disk nearly full' }]);
 });
 
@@ -61,6 +67,7 @@ test('conditions read the same with any operator, spacing and unit', () => {
       for (const space of ['', ' ', '\t ']) {
         const text = [metric.toUpperCase(), operator, typed].join(space);
         expect(parseCondition(text), text).toEqual({ kind: 'value', value: { metric, operator, threshold } });
-        for (let length = 0; length <= text.indexOf(operator); length += 1) expect(parseCondition(text.slice(0, length)).kind).toBe('problem');
+        for (let length = 0; length <= text.indexOf(operator); length += 1)
+          expect(parseCondition(text.slice(0, length)).kind).toBe('problem');
       }
 });

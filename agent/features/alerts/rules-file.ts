@@ -67,7 +67,10 @@ export function readRulesFile(
   members: readonly Member[],
   pluginMetrics: readonly PluginMetric[] = [],
 ): { readonly settings: AlertSettings } | { readonly problems: readonly FileProblem[] } {
-  if (source.trim() === '') return { problems: [{ line: 1, column: 1, text: 'the file is empty; to remove all rules and receivers, write rules: []' }] };
+  if (source.trim() === '')
+    return {
+      problems: [{ line: 1, column: 1, text: 'the file is empty; to remove all rules and receivers, write rules: []' }],
+    };
   const reading = readSettings(source, file);
   if (reading.kind === 'problems') return { problems: reading.problems };
   const problems: FileProblem[] = [];
@@ -78,7 +81,8 @@ export function readRulesFile(
   };
   const { rules: entries, receivers, disable, repeat, heartbeat } = reading.settings;
   const rules = entries.map((entry, index) => {
-    if (entries.findIndex(({ name }) => name === entry.name) < index) check(['rules', index, 'name'], problem(`there is already a rule '${entry.name}'`));
+    if (entries.findIndex(({ name }) => name === entry.name) < index)
+      check(['rules', index, 'name'], problem(`there is already a rule '${entry.name}'`));
     return readRule(entry, members, pluginMetrics, (path, result) => check(['rules', index, ...path], result));
   });
   const ruleNames = [...DEFAULT_RULES, ...rules].map(({ name }) => name);
@@ -103,12 +107,19 @@ export function readRulesFile(
 }
 
 /** A rule with the name of a default rule changes only the keys that it has. */
-function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[], pluginMetrics: readonly PluginMetric[], check: Check): Rule {
+function readRule(
+  entry: z.output<typeof ruleEntry>,
+  members: readonly Member[],
+  pluginMetrics: readonly PluginMetric[],
+  check: Check,
+): Rule {
   const base = DEFAULT_RULES.find(({ name }) => name === entry.name);
   if (base === undefined && entry.when === undefined && entry.problem === undefined)
     check(['name'], problem(`rule '${entry.name}' needs a condition, such as when: cpu > 90`));
-  if (base !== undefined && base.when === undefined && entry.when !== undefined) check(['when'], problem(`the condition of ${base.name} is built in`));
-  if (entry.problem !== undefined && (base ?? entry.when) !== undefined) check(['problem'], problem('a rule about a problem has its own name and no when:'));
+  if (base !== undefined && base.when === undefined && entry.when !== undefined)
+    check(['when'], problem(`the condition of ${base.name} is built in`));
+  if (entry.problem !== undefined && (base ?? entry.when) !== undefined)
+    check(['problem'], problem('a rule about a problem has its own name and no when:'));
   const code = entry.problem?.toUpperCase();
   return {
     name: entry.name,
@@ -117,12 +128,18 @@ function readRule(entry: z.output<typeof ruleEntry>, members: readonly Member[],
     forMs: (entry.for === undefined ? base?.forMs : check(['for'], parseDuration(entry.for))) ?? MINUTE,
     keepMs: base?.keepMs,
     severity: entry.severity ?? base?.severity ?? 'warning',
-    on: entry.on === undefined ? undefined : [entry.on].flat().flatMap((name) => check(['on'], identityOf(name, members)) ?? []),
+    on:
+      entry.on === undefined
+        ? undefined
+        : [entry.on].flat().flatMap((name) => check(['on'], identityOf(name, members)) ?? []),
     summary: entry.summary ?? base?.summary,
   };
 }
 
-export function parseCondition(text: string, pluginMetrics: readonly PluginMetric[] = []): Parsed<NonNullable<Rule['when']>> {
+export function parseCondition(
+  text: string,
+  pluginMetrics: readonly PluginMetric[] = [],
+): Parsed<NonNullable<Rule['when']>> {
   const [, name = '', sign, typed = ''] = /^\s*([\w-]+)\s*(>=|<=|!=|==?|>|<)\s*(\S.*)$/.exec(text.trimEnd()) ?? [];
   const operator = OPERATORS.find((each) => each === sign?.replace('==', '='));
   if (operator === undefined) return problem(`'${text}' is not a condition; write METRIC > NUMBER, such as cpu > 90`);
@@ -130,10 +147,13 @@ export function parseCondition(text: string, pluginMetrics: readonly PluginMetri
   if (metric.kind === 'problem') return metric;
   const { unit } = describeMetric(metric.value);
   const digits = typed.replaceAll(' ', '').replace(SUFFIXES[unit] ?? /\/s$/, '');
-  const number = /^-?\d+(\.\d+)?$/.test(digits) ? parsed(Number(digits)) : problem(`'${typed}' is not a number; a rule has one condition`);
+  const number = /^-?\d+(\.\d+)?$/.test(digits)
+    ? parsed(Number(digits))
+    : problem(`'${typed}' is not a number; a rule has one condition`);
   const threshold = unit.startsWith('bytes') ? parseBytes(digits) : number;
   if (threshold.kind === 'problem') return threshold;
-  if (unit === 'percent' && metric.value !== 'agent_cpu' && threshold.value > 100) return problem(`${metric.value} is a percentage from 0 to 100`);
+  if (unit === 'percent' && metric.value !== 'agent_cpu' && threshold.value > 100)
+    return problem(`${metric.value} is a percentage from 0 to 100`);
   return parsed({ metric: metric.value, operator, threshold: threshold.value });
 }
 
@@ -150,5 +170,7 @@ function oneOf<Name extends string>(kind: string, typed: string, known: readonly
   const found = known.find((name) => name.toLowerCase() === typed.toLowerCase());
   if (found !== undefined) return parsed(found);
   const suggestion = nearest(typed, known);
-  return problem(`there is no ${kind} '${typed}'; ${suggestion === undefined ? `use one of ${known.slice(0, 30).join(', ')}` : `did you mean ${suggestion}?`}`);
+  return problem(
+    `there is no ${kind} '${typed}'; ${suggestion === undefined ? `use one of ${known.slice(0, 30).join(', ')}` : `did you mean ${suggestion}?`}`,
+  );
 }

@@ -24,20 +24,65 @@ const COVERED_CODES = ['ALERT_FIRING', 'ISOLATED', 'QUORUM_UNREACHABLE', 'QUORUM
 
 export const DEFAULT_RULES: readonly Rule[] = [
   { name: 'node-down', forMs: MINUTE, severity: 'critical', summary: 'Node down' },
-  { name: 'quorum-at-risk', forMs: 2 * MINUTE, severity: 'warning', summary: 'One more failed voter makes the mesh read-only; offline' },
-  { name: 'quorum-lost', forMs: 15 * SECOND, severity: 'critical', summary: 'The mesh has lost its quorum and is read-only; unreachable' },
-  { name: 'disk-filling', when: above('disk', 90), forMs: 5 * MINUTE, keepMs: 5 * MINUTE, severity: 'warning', summary: 'Disk nearly full' },
-  { name: 'heat', when: above('overheating', 0), forMs: 2 * MINUTE, keepMs: 2 * MINUTE, severity: 'warning', summary: 'Overheating' },
-  { name: 'under-voltage', when: above('under_voltage', 0), forMs: 0, keepMs: 10 * MINUTE, severity: 'warning', summary: 'Supply voltage too low' },
-  { name: 'failed-service', when: above('failed_services', 0), forMs: 2 * MINUTE, severity: 'warning', summary: 'Failed service' },
+  {
+    name: 'quorum-at-risk',
+    forMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: 'One more failed voter makes the mesh read-only; offline',
+  },
+  {
+    name: 'quorum-lost',
+    forMs: 15 * SECOND,
+    severity: 'critical',
+    summary: 'The mesh has lost its quorum and is read-only; unreachable',
+  },
+  {
+    name: 'disk-filling',
+    when: above('disk', 90),
+    forMs: 5 * MINUTE,
+    keepMs: 5 * MINUTE,
+    severity: 'warning',
+    summary: 'Disk nearly full',
+  },
+  {
+    name: 'heat',
+    when: above('overheating', 0),
+    forMs: 2 * MINUTE,
+    keepMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: 'Overheating',
+  },
+  {
+    name: 'under-voltage',
+    when: above('under_voltage', 0),
+    forMs: 0,
+    keepMs: 10 * MINUTE,
+    severity: 'warning',
+    summary: 'Supply voltage too low',
+  },
+  {
+    name: 'failed-service',
+    when: above('failed_services', 0),
+    forMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: 'Failed service',
+  },
   { name: CRITICAL_PROBLEM, forMs: 15 * SECOND, severity: 'critical' },
 ];
 
-export const NO_SETTINGS: AlertSettings = { rules: [], disabled: [], receivers: [], repeatMs: LIMITS.repeatMs, source: '' };
+export const NO_SETTINGS: AlertSettings = {
+  rules: [],
+  disabled: [],
+  receivers: [],
+  repeatMs: LIMITS.repeatMs,
+  source: '',
+};
 
 /** A custom rule replaces the default of the same name. */
 export function rulesOf({ rules, disabled }: AlertSettings): readonly Rule[] {
-  return [...DEFAULT_RULES.filter(({ name }) => !rules.some((custom) => custom.name === name)), ...rules].filter(({ name }) => !disabled.includes(name));
+  return [...DEFAULT_RULES.filter(({ name }) => !rules.some((custom) => custom.name === name)), ...rules].filter(
+    ({ name }) => !disabled.includes(name),
+  );
 }
 
 /** `rulesOf`, with `critical-problem` replaced by a rule for each of these codes that no custom rule covers. */
@@ -79,10 +124,23 @@ function holds({ operator, threshold }: NonNullable<Rule['when']>, value: number
 
 /** Follows the rules on metrics through the samples of one node. */
 export class ThresholdTracker {
-  #held = new Map<string, { readonly since: number; readonly last: number; readonly detail: string; readonly sinceBySubject: ReadonlyMap<string, number> }>();
+  #held = new Map<
+    string,
+    {
+      readonly since: number;
+      readonly last: number;
+      readonly detail: string;
+      readonly sinceBySubject: ReadonlyMap<string, number>;
+    }
+  >();
   #previousAt = 0;
 
-  update(rules: readonly Rule[], { at, values }: Reading, details: Readonly<Partial<Record<MetricName, string>>>, parts: Parts = {}): readonly Breach[] {
+  update(
+    rules: readonly Rule[],
+    { at, values }: Reading,
+    details: Readonly<Partial<Record<MetricName, string>>>,
+    parts: Parts = {},
+  ): readonly Breach[] {
     // Time without samples, as in a suspend or a clock step, does not count.
     const before = at > this.#previousAt && at - this.#previousAt <= LIMITS.reportValidMs ? this.#held : undefined;
     this.#held = new Map();
@@ -93,11 +151,15 @@ export class ThresholdTracker {
       const key = `${rule.name} ${conditionText(rule)}`;
       const { when } = rule;
       // A plugin's query can have several rows, and one is enough.
-      const [series = '', value] = Object.entries(values).find(([name, each]) => isSeriesOf(name, metric) && holds(when, each)) ?? [];
+      const [series = '', value] =
+        Object.entries(values).find(([name, each]) => isSeriesOf(name, metric) && holds(when, each)) ?? [];
       let held = before?.get(key);
       if (value !== undefined) {
-        const shown = describeMetric(metric).unit === 'flag' || metric === 'failed_services' ? '' : formatValue(metric, value);
-        const affected = ((isPluginMetric(metric) ? undefined : parts[metric]) ?? []).filter((part) => holds(when, part.value)).slice(0, LIMITS.subjectsMax);
+        const shown =
+          describeMetric(metric).unit === 'flag' || metric === 'failed_services' ? '' : formatValue(metric, value);
+        const affected = ((isPluginMetric(metric) ? undefined : parts[metric]) ?? [])
+          .filter((part) => holds(when, part.value))
+          .slice(0, LIMITS.subjectsMax);
         const detail =
           shown !== '' && affected.length > 0
             ? affected.map((part) => `${formatValue(metric, part.value)} ${part.name}`).join(', ')
@@ -105,19 +167,28 @@ export class ThresholdTracker {
         const earlier = held?.sinceBySubject;
         const sinceBySubject = new Map(affected.map(({ name }) => [name, earlier?.get(name) ?? at]));
         held = { since: held?.since ?? at, last: at, detail: detail.trim().slice(0, 200), sinceBySubject };
-      } else if (held === undefined || held.last - held.since < rule.forMs || at - held.last > (rule.keepMs ?? 0)) return [];
+      } else if (held === undefined || held.last - held.since < rule.forMs || at - held.last > (rule.keepMs ?? 0))
+        return [];
       this.#held.set(key, held);
       const { since, last, detail, sinceBySubject } = held;
-      const subjects = [...sinceBySubject].flatMap(([name, from]) => (last - from >= rule.forMs ? [name.slice(-200)] : []));
+      const subjects = [...sinceBySubject].flatMap(([name, from]) =>
+        last - from >= rule.forMs ? [name.slice(-200)] : [],
+      );
       return [{ rule: rule.name, forMs: at - since, detail, ...(subjects.length > 0 && { subjects }) }];
     });
   }
 }
 
 /** The nodes for which each built-in rule holds. A machine that sleeps or was drained is expected to be off. */
-export function membershipConditions(nodes: readonly NodeView[], margin: number, hasLeader: boolean): ReadonlyMap<string, readonly NodeView[]> {
+export function membershipConditions(
+  nodes: readonly NodeView[],
+  margin: number,
+  hasLeader: boolean,
+): ReadonlyMap<string, readonly NodeView[]> {
   const offline = nodes.filter(({ self, liveness }) => !self && liveness !== 'up' && liveness !== 'left');
-  const unexpected = offline.filter(({ capabilities }) => capabilities?.sleeps !== true && capabilities?.drain !== 'done');
+  const unexpected = offline.filter(
+    ({ capabilities }) => capabilities?.sleeps !== true && capabilities?.drain !== 'done',
+  );
   const missingVoters = offline.filter(({ voter }) => voter);
   return new Map([
     ['node-down', unexpected],

@@ -46,7 +46,8 @@ export async function sendEmail(
       .finally(() => connection.destroySoon());
     // The library reports addresses in its own spelling.
     const isAccepted = (address: string): boolean => accepted.some((each) => spellingOf(each) === spellingOf(address));
-    if (rejected.length > 0) throw new Refusal(`the server rejected ${rejected.join(', ')}`, 0, recipients.filter(isAccepted));
+    if (rejected.length > 0)
+      throw new Refusal(`the server rejected ${rejected.join(', ')}`, 0, recipients.filter(isAccepted));
   } catch (error) {
     if (timeout.aborted) throw new Error('no answer in time', { cause: error });
     throw error instanceof Error && 'responseCode' in error ? new Refusal(error.message) : error;

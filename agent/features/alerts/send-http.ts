@@ -8,19 +8,27 @@ import { Refusal } from './refusal.ts';
 const BODY_CHARACTERS_MAX = 2000;
 
 /** Throws unless the status is 2xx. From an API, a web page is no success either: it comes from a login portal or a wrong address. */
-export async function sendHttp(url: URL, request: OutgoingRequest, { isApi = false }: { readonly isApi?: boolean } = {}): Promise<void> {
+export async function sendHttp(
+  url: URL,
+  request: OutgoingRequest,
+  { isApi = false }: { readonly isApi?: boolean } = {},
+): Promise<void> {
   const timeout = AbortSignal.timeout(LIMITS.deliveryTimeoutMs);
   try {
     const response = await sendOutgoing(url, { ...request, signal: AbortSignal.any([request.signal, timeout]) });
     const { statusCode = 0, statusMessage = '', headers } = response;
     if (statusCode >= 200 && statusCode <= 299) {
-      if (isApi && /^\s*</.test(await startOf(response))) throw new Refusal('a web page answered instead of the service; check the address');
+      if (isApi && /^\s*</.test(await startOf(response)))
+        throw new Refusal('a web page answered instead of the service; check the address');
       return void response.destroy();
     }
     const { reason, retryAfter } = explanationIn(await startOf(response));
     const seconds = Number(headers['retry-after'] ?? retryAfter);
     const hint = statusCode >= 300 && statusCode <= 399 ? 'redirects are not followed; use the final address' : reason;
-    throw new Refusal(`HTTP ${String(statusCode)} ${statusMessage}${hint === '' ? '' : `: ${hint}`}`, seconds > 0 ? seconds * SECOND : 0);
+    throw new Refusal(
+      `HTTP ${String(statusCode)} ${statusMessage}${hint === '' ? '' : `: ${hint}`}`,
+      seconds > 0 ? seconds * SECOND : 0,
+    );
   } catch (error) {
     throw timeout.aborted ? new Error('no answer in time') : error;
   }
@@ -28,15 +36,20 @@ export async function sendHttp(url: URL, request: OutgoingRequest, { isApi = fal
 
 async function startOf(response: IncomingMessage): Promise<string> {
   let text = '';
-  for await (const part of response.setEncoding('utf8') as AsyncIterable<string>) if ((text += part).length > BODY_CHARACTERS_MAX) break;
+  for await (const part of response.setEncoding('utf8') as AsyncIterable<string>)
+    if ((text += part).length > BODY_CHARACTERS_MAX) break;
   return text;
 }
 
 /** Slack answers with one word, and the others with JSON. Other bodies are left out, because they may repeat the request's token. */
 function explanationIn(body: string): { readonly reason: string; readonly retryAfter?: unknown } {
   try {
-    const fields = JSON.parse(body) as Record<string, unknown> & { readonly parameters?: { readonly retry_after?: unknown } };
-    const reason = [fields['description'], fields['errorDescription'], fields['message'], fields['error']].find((value) => typeof value === 'string');
+    const fields = JSON.parse(body) as Record<string, unknown> & {
+      readonly parameters?: { readonly retry_after?: unknown };
+    };
+    const reason = [fields['description'], fields['errorDescription'], fields['message'], fields['error']].find(
+      (value) => typeof value === 'string',
+    );
     return { reason: reason ?? '', retryAfter: fields['retry_after'] ?? fields.parameters?.retry_after };
   } catch {
     return { reason: /^[a-z_]{1,64}$/.test(body) ? body : '' };

@@ -15,14 +15,24 @@ import { Refusal } from './refusal.ts';
 export type Failure = OutputOf<Rpc['alerts.relay']>;
 
 /** `reached` are the recipients of an e-mail who accepted it in an earlier attempt. */
-export async function sendHere(platform: Platform, receiver: Receiver, alert: AlertView, reached: readonly string[] = []): Promise<Failure> {
+export async function sendHere(
+  platform: Platform,
+  receiver: Receiver,
+  alert: AlertView,
+  reached: readonly string[] = [],
+): Promise<Failure> {
   try {
     await (await import('./deliver.ts')).deliver(platform, receiver, alert, reached);
     return null;
   } catch (error) {
     const reason = platform.redactor.mask(messageOf(error)).slice(0, 200);
     if (!(error instanceof Refusal)) return { reason, isRefusal: false, retryAfterMs: 0 };
-    return { reason, isRefusal: true, retryAfterMs: error.retryAfterMs, ...(error.accepted.length > 0 && { accepted: [...error.accepted] }) };
+    return {
+      reason,
+      isRefusal: true,
+      retryAfterMs: error.retryAfterMs,
+      ...(error.accepted.length > 0 && { accepted: [...error.accepted] }),
+    };
   }
 }
 
@@ -40,7 +50,13 @@ export async function send(
   // A member that reports its health also knows this call. Voters come first, because they may read the receivers' secrets.
   const others = platform.members
     .online()
-    .filter((node) => !node.self && node.access?.rights.work === true && 'report' in (checks.get(node.aid) ?? {}) && !hasFailedFeature(node, 'alerts'))
+    .filter(
+      (node) =>
+        !node.self &&
+        node.access?.rights.work === true &&
+        'report' in (checks.get(node.aid) ?? {}) &&
+        !hasFailedFeature(node, 'alerts'),
+    )
     .sort((a, b) => Number(b.voter) - Number(a.voter))
     .slice(0, LIMITS.relaysMax);
   const other = others[attempt % others.length];

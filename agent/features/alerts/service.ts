@@ -43,9 +43,14 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     if (heartbeat === undefined || !coordinator.isCoordinating) return;
     // Throws once the author's rights have ended.
     actingFor(platform, { kind: 'webhook', url: heartbeat, severity: 'notice' });
-    await (await import('./send-http.ts')).sendHttp(new URL(heartbeat), { method: 'GET', headers: { 'User-Agent': 'robonet' }, signal: platform.signal });
+    await (
+      await import('./send-http.ts')
+    ).sendHttp(new URL(heartbeat), { method: 'GET', headers: { 'User-Agent': 'robonet' }, signal: platform.signal });
   };
-  const heartbeatOptions = { graceMs: 2.5 * LIMITS.heartbeatMs, next: 'Check the address, or change it with `robonet alerts apply`.' };
+  const heartbeatOptions = {
+    graceMs: 2.5 * LIMITS.heartbeatMs,
+    next: 'Check the address, or change it with `robonet alerts apply`.',
+  };
   health.every('sending the heartbeat', LIMITS.heartbeatMs, sendHeartbeat, heartbeatOptions);
 
   const current = async (): Promise<readonly Alert[]> => {
@@ -59,8 +64,12 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     return { id, rule, node: members.list().find((node) => node.aid === aid)?.name ?? aid, until, by };
   };
   /** Waits out an election. Both calls that use it are idempotent. */
-  const atCoordinator = async <Result>(signal: AbortSignal, call: (aid: string) => Promise<Result>): Promise<Result> => {
-    if (platform.node.ownStatus().mesh === null) throw new Fault(errors['RN-ALERT-003'], 'this node belongs to no mesh');
+  const atCoordinator = async <Result>(
+    signal: AbortSignal,
+    call: (aid: string) => Promise<Result>,
+  ): Promise<Result> => {
+    if (platform.node.ownStatus().mesh === null)
+      throw new Fault(errors['RN-ALERT-003'], 'this node belongs to no mesh');
     for (let attempt = 1; ; attempt += 1) {
       mesh.refresh();
       try {
@@ -75,7 +84,11 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     }
   };
   const authorship = new Authorship(platform);
-  const apply = async (settings: AlertSettings, principal: Principal, dryRun: boolean): Promise<OutputOf<Api['alerts.apply']>> => ({
+  const apply = async (
+    settings: AlertSettings,
+    principal: Principal,
+    dryRun: boolean,
+  ): Promise<OutputOf<Api['alerts.apply']>> => ({
     ...(await inEffect(platform, settings)),
     request: await authorship.apply(settings, principal, dryRun),
   });
@@ -88,15 +101,24 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       }),
       'alerts.watch': (_, { signal }) => watchChanges(async () => (await current()).map(view), signal),
       'alerts.acknowledge': async ({ alert: reference, dryRun }, { principal, signal }) => {
-        const alert = (await current()).find((each) => canAcknowledge(each) && (each.rule === reference || each.id === reference));
-        if (alert === undefined) throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
+        const alert = (await current()).find(
+          (each) => canAcknowledge(each) && (each.rule === reference || each.id === reference),
+        );
+        if (alert === undefined)
+          throw new Fault(errors['RN-ALERT-002'], `no firing alert has the id or rule '${reference}'`);
         const by = fixedName(principal) ?? members.self().name;
-        return view(dryRun ? alert : await atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.mark', { id: alert.id, by }, { signal })));
+        return view(
+          dryRun
+            ? alert
+            : await atCoordinator(signal, (aid) => rpc.call(aid, 'alerts.mark', { id: alert.id, by }, { signal })),
+        );
       },
       'alerts.silence': async ({ rule = null, node, forMs, dryRun }, { principal }) => {
         const known = [...rulesOf(store.settings).map(({ name }) => name), ...store.list().map((alert) => alert.rule)];
-        if (rule !== null && !known.includes(rule)) throw new Fault(errors['RN-ALERT-002'], `there is no rule '${rule}'`);
-        if (activeSilences().length >= LIMITS.silencesMax) throw new Fault(errors['RN-ALERT-003'], `there are already ${String(LIMITS.silencesMax)} silences`);
+        if (rule !== null && !known.includes(rule))
+          throw new Fault(errors['RN-ALERT-002'], `there is no rule '${rule}'`);
+        if (activeSilences().length >= LIMITS.silencesMax)
+          throw new Fault(errors['RN-ALERT-003'], `there are already ${String(LIMITS.silencesMax)} silences`);
         const id = randomBytes(4).toString('hex');
         const silence = {
           rule,
@@ -105,7 +127,13 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
           by: fixedName(principal) ?? members.self().name,
         };
         await store.silenceKeys.transact({
-          writes: [{ kind: 'put', key: id, value: { ...silence, author: platform.authority.sign(principal, silenceSubject(id, silence)) } }],
+          writes: [
+            {
+              kind: 'put',
+              key: id,
+              value: { ...silence, author: platform.authority.sign(principal, silenceSubject(id, silence)) },
+            },
+          ],
           dryRun,
         });
         return silenceView({ ...silence, id });
@@ -143,7 +171,8 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
       },
       'alerts.relay': ({ receiver: key, alert, reached }) => {
         const receiver = store.settings.receivers.find((each) => receiverKey(each) === key);
-        if (receiver === undefined) throw new Fault(errors['RN-ALERT-002'], 'this node does not know that receiver yet');
+        if (receiver === undefined)
+          throw new Fault(errors['RN-ALERT-002'], 'this node does not know that receiver yet');
         return sendHere(platform, receiver, { ...alert, nodes: [...alert.nodes] }, reached);
       },
       'alerts.unsaved': () => store.unsaved,
@@ -154,11 +183,21 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     overview: async () => {
       if (platform.node.ownStatus().mesh === null) return [];
       const firing = (await current()).filter(({ state }) => state === 'firing').map(({ rule }) => rule);
-      return [{ name: 'alerts', value: firing.length, text: firing.length === 0 ? 'no alerts' : `alerts: ${firing.join(', ')}` }];
+      return [
+        {
+          name: 'alerts',
+          value: firing.length,
+          text: firing.length === 0 ? 'no alerts' : `alerts: ${firing.join(', ')}`,
+        },
+      ];
     },
     metrics: () => {
       const firing = new Set(
-        store.list().flatMap(({ state, rule, problem }) => (state !== 'firing' ? [] : problem === undefined ? [rule] : [rule, CRITICAL_PROBLEM])),
+        store
+          .list()
+          .flatMap(({ state, rule, problem }) =>
+            state !== 'firing' ? [] : problem === undefined ? [rule] : [rule, CRITICAL_PROBLEM],
+          ),
       );
       const help = 'Whether the alert rule fires anywhere in the mesh.';
       return rulesOf(store.settings).map(({ name: rule }) => ({
@@ -178,9 +217,16 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
 }
 
 async function inEffect({ api }: Platform, settings: AlertSettings): Promise<OutputOf<Api['alerts.rules']>> {
-  const named = new Set(settings.receivers.flatMap((receiver) => (receiver.kind === 'command' ? [] : (receiver.secret ?? []))));
+  const named = new Set(
+    settings.receivers.flatMap((receiver) => (receiver.kind === 'command' ? [] : (receiver.secret ?? []))),
+  );
   // The rules can be shown without a quorum, which the list of secrets may need.
-  const secrets = named.size === 0 ? [] : await api.call('secrets.list', {}).catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+  const secrets =
+    named.size === 0
+      ? []
+      : await api
+          .call('secrets.list', {})
+          .catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
   const unsetSecrets = [...named].filter((name) => secrets?.every((secret) => secret.name !== name) === true);
   const heartbeat = settings.heartbeat === undefined ? {} : { heartbeat: new URL(settings.heartbeat).host };
   return {

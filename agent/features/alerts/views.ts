@@ -10,17 +10,28 @@ import type { Alert, AlertSettings } from './records.ts';
 /** `status` already reports these conditions. */
 const COVERED_RULES = new Set(['node-down', 'quorum-at-risk', 'quorum-lost', 'heat', 'under-voltage']);
 
-export function pendingOf({ pending }: Alert, { receivers }: AlertSettings): readonly { receiver: string; error: string | null }[] {
+export function pendingOf(
+  { pending }: Alert,
+  { receivers }: AlertSettings,
+): readonly { receiver: string; error: string | null }[] {
   return receivers.flatMap((receiver) => {
     const error = pending[receiverKey(receiver)];
     return error === undefined ? [] : [{ receiver: receiverName(receiver, { receivers }), error }];
   });
 }
 
-export function problemsOf(alerts: readonly Alert[], settings: AlertSettings, view: (alert: Alert) => AlertView): readonly Problem[] {
+export function problemsOf(
+  alerts: readonly Alert[],
+  settings: AlertSettings,
+  view: (alert: Alert) => AlertView,
+): readonly Problem[] {
   const firing = alerts.filter(
     (alert) =>
-      alert.state === 'firing' && alert.acknowledgedBy === null && alert.problem === undefined && !COVERED_RULES.has(alert.rule) && !view(alert).silenced,
+      alert.state === 'firing' &&
+      alert.acknowledgedBy === null &&
+      alert.problem === undefined &&
+      !COVERED_RULES.has(alert.rule) &&
+      !view(alert).silenced,
   );
   const blackout = alerts.find(({ rule }) => rule === BLACKOUT_RULE);
   const failures = alerts.flatMap((alert) => pendingOf(alert, settings)).filter(({ error }) => error !== null);
@@ -54,14 +65,18 @@ function blackoutProblem({ summary }: Alert): Problem {
 }
 
 /** The firing alerts, then each change, oldest first. */
-export async function* watchChanges(list: () => Promise<readonly AlertView[]>, signal: AbortSignal): AsyncGenerator<AlertView> {
+export async function* watchChanges(
+  list: () => Promise<readonly AlertView[]>,
+  signal: AbortSignal,
+): AsyncGenerator<AlertView> {
   let seen = new Map((await list()).filter(({ state }) => state !== 'firing').map((alert) => [alert.id, alert]));
   while (!signal.aborted) {
     const latest = new Map((await list()).toReversed().map((alert) => [alert.id, alert]));
     for (const [id, alert] of latest) if (JSON.stringify(seen.get(id)) !== JSON.stringify(alert)) yield alert;
     // Alerts raised without a quorum can be dropped when it returns.
     for (const [id, alert] of seen)
-      if (alert.state === 'firing' && !latest.has(id)) yield { ...alert, state: 'resolved', sequence: alert.sequence + 1, endedAt: Date.now() };
+      if (alert.state === 'firing' && !latest.has(id))
+        yield { ...alert, state: 'resolved', sequence: alert.sequence + 1, endedAt: Date.now() };
     seen = latest;
     await sleep(SECOND, undefined, { signal }).catch(() => undefined); // aborted
   }

@@ -23,8 +23,15 @@ const ALERT: NameType = {
   list: async (api) => [...new Set((await api.call('alerts.list', {})).alerts.map(({ rule }) => rule))],
   aliases: (rule) => rule.split(/[-_]/),
 };
-const RULE: NameType = { ...ALERT, nouns: 'rule', list: async (api) => (await api.call('alerts.rules', {})).rules.map(({ name }) => name) };
-const SILENCE: NameType = { nouns: 'silence', list: async (api) => (await api.call('alerts.list', {})).silences.map(({ id }) => id) };
+const RULE: NameType = {
+  ...ALERT,
+  nouns: 'rule',
+  list: async (api) => (await api.call('alerts.rules', {})).rules.map(({ name }) => name),
+};
+const SILENCE: NameType = {
+  nouns: 'silence',
+  list: async (api) => (await api.call('alerts.list', {})).silences.map(({ id }) => id),
+};
 const ALERTS = 'alert, alarm, notification, alerting, pager';
 
 const ABOUT_ALERTS = `active, open, going off, go off, went off, triggered, raised, status, new, outstanding, should, know, worry, pending, sent, why, ringing, recent, latest, last, unresolved, history, warning, attention, missed, miss, came in, received, up, state,
@@ -53,23 +60,40 @@ function alertsAnswer(
     range,
     rule,
     kinds = [],
-  }: { readonly rule?: string; readonly kinds?: readonly string[] | undefined; readonly node: string | undefined; readonly range: TimeRange | undefined },
+  }: {
+    readonly rule?: string;
+    readonly kinds?: readonly string[] | undefined;
+    readonly node: string | undefined;
+    readonly range: TimeRange | undefined;
+  },
 ): Answer {
-  const overlaps = (from: number, to: number | null): boolean => range === undefined || (from <= (range.to ?? Infinity) && (to ?? Infinity) >= range.from);
+  const overlaps = (from: number, to: number | null): boolean =>
+    range === undefined || (from <= (range.to ?? Infinity) && (to ?? Infinity) >= range.from);
   const inScope = all
     .filter((alert) => alert.rule === (rule ?? alert.rule))
     .filter(
       ({ nodes, state, startedAt, endedAt }) =>
-        (node === undefined || nodes.includes(node)) && overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
+        (node === undefined || nodes.includes(node)) &&
+        overlaps(startedAt, state === 'notification' ? startedAt : endedAt),
     );
   const alerts = inScope.filter((alert) => kinds.every((kind) => kindsOf(alert).includes(kind)));
-  const rows = alerts.map((alert) => ({ id: alert.id, rule: alert.rule, severity: alert.severity, state: stateOf(alert), summary: alert.summary }));
+  const rows = alerts.map((alert) => ({
+    id: alert.id,
+    rule: alert.rule,
+    severity: alert.severity,
+    state: stateOf(alert),
+    summary: alert.summary,
+  }));
   const said = rows
     .slice(0, ALERTS_SAID_MAX)
-    .map(({ summary, state }) => (state === 'firing' || state === 'notification' ? `${summary}.` : `${summary} (${state}).`));
+    .map(({ summary, state }) =>
+      state === 'firing' || state === 'notification' ? `${summary}.` : `${summary} (${state}).`,
+    );
   const notes = [
     ...(alerts.length > said.length ? [`The table has ${String(alerts.length - said.length)} more.`] : []),
-    ...(inScope.length > alerts.length ? [`Not listed: ${counted(inScope.length - alerts.length, 'other alert')}.`] : []),
+    ...(inScope.length > alerts.length
+      ? [`Not listed: ${counted(inScope.length - alerts.length, 'other alert')}.`]
+      : []),
   ];
   const none = `No ${[...kinds, ...(rule === undefined ? [] : [rule]), 'alerts'].join(' ')} are ${range === undefined ? 'firing' : 'recorded'}${node === undefined ? '' : ` for ${node}`}${rangeWords(range)}.`;
   const isFull = range !== undefined && all.length >= ALERT_LIMITS.historyMax;
@@ -78,12 +102,22 @@ function alertsAnswer(
       text: [...(alerts.length === 0 ? [none] : said), ...notes].join(' '),
       rows,
     },
-    ...(isFull ? droppedBefore('Alerts', Math.min(...all.filter(({ endedAt }) => endedAt !== null).map(({ startedAt }) => startedAt)), range) : []),
+    ...(isFull
+      ? droppedBefore(
+          'Alerts',
+          Math.min(...all.filter(({ endedAt }) => endedAt !== null).map(({ startedAt }) => startedAt)),
+          range,
+        )
+      : []),
   );
 }
 
 /** "Did any alert fire?" also asks for the resolved ones. */
-async function alertsInTense(list: OutputOf<Api['alerts.list']>, asked: Parameters<typeof alertsAnswer>[1], { api, past }: FrameContext): Promise<Answer> {
+async function alertsInTense(
+  list: OutputOf<Api['alerts.list']>,
+  asked: Parameters<typeof alertsAnswer>[1],
+  { api, past }: FrameContext,
+): Promise<Answer> {
   if (asked.range !== undefined || past === undefined) return alertsAnswer(list, asked);
   return alertsAnswer(await api.call('alerts.list', { all: true }), { ...asked, range: past });
 }
@@ -125,7 +159,10 @@ export const vocabulary: Vocabulary = {
       method: 'alerts.list',
       commands: ['alerts'],
       examples: ['alert history [of {node}] {range}'],
-      nouns: [ALERTS, 'history, past, earlier, old, previous, resolved, cleared, recent, last, latest, was, were, did, =missed, =fired'],
+      nouns: [
+        ALERTS,
+        'history, past, earlier, old, previous, resolved, cleared, recent, last, latest, was, were, did, =missed, =fired',
+      ],
       also: ABOUT_ALERTS,
       slots: { node: { type: 'node' }, range: { type: 'range', fallback: 'in the last 7 days' }, kinds },
       input: () => ({ all: true }),
@@ -141,7 +178,9 @@ export const vocabulary: Vocabulary = {
       answer: ({ silences }) => ({
         text: listing(
           'silence',
-          silences.map(({ rule, node, until }) => `${rule ?? 'all alerts'} on ${node ?? 'all nodes'} until ${momentWords(until)}`),
+          silences.map(
+            ({ rule, node, until }) => `${rule ?? 'all alerts'} on ${node ?? 'all nodes'} until ${momentWords(until)}`,
+          ),
         ),
         rows: silences.map(({ id, by }) => ({ id, by })),
       }),
@@ -163,7 +202,11 @@ export const vocabulary: Vocabulary = {
       examples: ['has the rule {rule} fired [on {node}] {range}'],
       nouns: ['=fired, =fire, went off, go off, gone off, history, been triggered, last trigger'],
       also: `${ALERTS}, ever, when, last, often, times, why`,
-      slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' }, range: { type: 'range', fallback: 'in the last 30 days' } },
+      slots: {
+        rule: { type: RULE, isRequired: true },
+        node: { type: 'node' },
+        range: { type: 'range', fallback: 'in the last 30 days' },
+      },
       input: () => ({ all: true }),
       answer: alertsAnswer,
     }),
@@ -177,7 +220,12 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: ({ rules }, { rule }) => {
         const found = rules.find(({ name }) => name === rule);
-        return { text: found === undefined ? `There is no rule ${rule}.` : `${rule} (${found.severity}) fires on: ${conditionOf(found)}.` };
+        return {
+          text:
+            found === undefined
+              ? `There is no rule ${rule}.`
+              : `${rule} (${found.severity}) fires on: ${conditionOf(found)}.`,
+        };
       },
     }),
     frame({
@@ -218,7 +266,9 @@ export const vocabulary: Vocabulary = {
       also: 'me, all, from, about, next, all nodes, annoying, those, these, every, any, sending, coming, everywhere, temporarily',
       slots: { rule: { type: RULE }, node: { type: 'node' }, time: { type: 'duration', fallback: '1 hour' } },
       input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
-      answer: ({ node, rule }, { time }) => ({ text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.` }),
+      answer: ({ node, rule }, { time }) => ({
+        text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.`,
+      }),
     }),
     frame({
       method: 'alerts.silence',
@@ -248,9 +298,15 @@ export const vocabulary: Vocabulary = {
       examples: ['silence the rule {rule} [on {node}] for {time}'],
       verbs: 'silence, mute, snooze',
       also: 'next',
-      slots: { rule: { type: RULE, isRequired: true }, node: { type: 'node' }, time: { type: 'duration', isRequired: true } },
+      slots: {
+        rule: { type: RULE, isRequired: true },
+        node: { type: 'node' },
+        time: { type: 'duration', isRequired: true },
+      },
       input: ({ rule, node, time }) => ({ rule, node, forMs: time }),
-      answer: (_, { rule, node, time }) => ({ text: `${rule} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.` }),
+      answer: (_, { rule, node, time }) => ({
+        text: `${rule} alerts on ${node ?? 'all nodes'} are silenced for ${formatDuration(time)}.`,
+      }),
     }),
     frame({
       method: 'alerts.unsilence',
@@ -259,9 +315,15 @@ export const vocabulary: Vocabulary = {
       verbs: 'end',
       slots: { id: { type: SILENCE, isRequired: true } },
       input: ({ id }) => ({ id }),
-      answer: ({ rule, node }) => ({ text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are no longer silenced.` }),
+      answer: ({ rule, node }) => ({
+        text: `${rule ?? 'All'} alerts on ${node ?? 'all nodes'} are no longer silenced.`,
+      }),
     }),
-    unsilence({ examples: ['unmute [{rule}] alerts [on {node}]'], verbs: 'unmute, unsilence, unsnooze, un-mute', also: `${ALERTS}, again, all` }),
+    unsilence({
+      examples: ['unmute [{rule}] alerts [on {node}]'],
+      verbs: 'unmute, unsilence, unsnooze, un-mute',
+      also: `${ALERTS}, again, all`,
+    }),
     unsilence({
       examples: ['lift the silence [of {rule}] [on {node}]'],
       verbs: 'lift, end, cancel, remove, clear, delete',

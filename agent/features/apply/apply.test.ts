@@ -17,7 +17,8 @@ function apply(text, ...options) {
   return mesh.agents[0].robonet(['apply', file, ...options]);
 }
 const values = (key) => mesh.agents.map((agent) => agent.platform('config').settings[key]);
-const services = async () => (await mesh.agents[0].client.call('services.list', {})).map(({ name, spec }) => [name, spec.command]);
+const services = async () =>
+  (await mesh.agents[0].client.call('services.list', {})).map(({ name, spec }) => [name, spec.command]);
 
 const FILE = `settings:
   tasks_per_user: 8
@@ -36,8 +37,14 @@ services:
 `;
 
 test('a dry run and a missing confirmation show the difference and change nothing', async () => {
-  expect((await apply(FILE, '--dry-run')).out).toMatch(/mesh: tasks_per_user: \(unset\) -> 8\n[^]*service web: memory: \(none\) -> 64 MiB/);
-  expect(await apply(FILE)).toMatchObject({ code: 64, out: expect.stringContaining('node b: labels.room'), err: expect.stringContaining('--yes') });
+  expect((await apply(FILE, '--dry-run')).out).toMatch(
+    /mesh: tasks_per_user: \(unset\) -> 8\n[^]*service web: memory: \(none\) -> 64 MiB/,
+  );
+  expect(await apply(FILE)).toMatchObject({
+    code: 64,
+    out: expect.stringContaining('node b: labels.room'),
+    err: expect.stringContaining('--yes'),
+  });
   expect([values('tasks_per_user'), await services()]).toEqual([[64, 64], []]);
 });
 
@@ -93,7 +100,8 @@ test("a feature's settings are read nested or dotted", () => {
 
 test('workflows are saved once, and pruned only by a file that has the section', async () => {
   const saved = async () => (await mesh.agents[0].client.call('workflows.list', {})).workflows.map(({ name }) => name);
-  const write = (word) => writeFileSync(join(mesh.folder, 'report.yaml'), `name: report\nsteps:\n  say: {run: echo ${word}}\n`);
+  const write = (word) =>
+    writeFileSync(join(mesh.folder, 'report.yaml'), `name: report\nsteps:\n  say: {run: echo ${word}}\n`);
   write('one');
   expect(await apply('workflows: report.yaml', '--yes')).toMatchObject({ code: 0, out: 'workflow report: save\n' });
   expect((await apply('workflows: [report.yaml]')).out).toBe('The mesh matches the file.\n');
@@ -112,7 +120,11 @@ files:
   /etc/ups.conf: [{source: a.conf, on: a, mode: 600}, {source: b.conf, needs: room=attic}]`;
   expect(readMeshFile(text, [])).toMatchObject({
     packages: [{ install: ['curl'] }, { install: ['nut'], on: ['a'] }],
-    files: [{ path: '/etc/motd', mode: '0640', restart: ['ssh'] }, { on: ['a'], mode: '0600' }, { needs: 'room=attic' }],
+    files: [
+      { path: '/etc/motd', mode: '0640', restart: ['ssh'] },
+      { on: ['a'], mode: '0600' },
+      { needs: 'room=attic' },
+    ],
   });
 });
 

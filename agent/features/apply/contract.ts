@@ -15,7 +15,12 @@ export const contract = {
     },
   },
   rpc: {
-    'apply.compare': { summary: 'How the packages and files here differ from these.', access: 'work', input: machineState, output: machineDifference },
+    'apply.compare': {
+      summary: 'How the packages and files here differ from these.',
+      access: 'work',
+      input: machineState,
+      output: machineDifference,
+    },
   },
   operations: {
     'apply.provide': {

@@ -12,7 +12,10 @@ const command = (features: readonly Feature[]): VerbSpec => ({
     'The file has the sections settings, labels, nodes, packages, files, services, apps and workflows. What it does not mention stays as it is, unless you add --prune.',
   arguments: [{ form: '<file>', text: 'a YAML file, or - for standard input' }],
   options: [
-    { flags: '--prune', text: 'also unset settings and labels, stop services and apps, and remove workflows, that are not in the file' },
+    {
+      flags: '--prune',
+      text: 'also unset settings and labels, stop services and apps, and remove workflows, that are not in the file',
+    },
     { flags: '--yes', text: 'do not ask for confirmation' },
     ...rolloutOptions,
     reasonOption,

@@ -12,8 +12,15 @@ const selection = {
 export type Selection = z.infer<z.ZodObject<typeof selection>>;
 
 export const packagesSection = z
-  .array(z.union([packageName, z.strictObject({ install: z.array(packageName).min(1).describe('names of Debian packages'), ...selection })]))
-  .transform((entries) => entries.map((entry) => (typeof entry === 'string' ? { install: [entry], on: [], needs: '' } : entry)))
+  .array(
+    z.union([
+      packageName,
+      z.strictObject({ install: z.array(packageName).min(1).describe('names of Debian packages'), ...selection }),
+    ]),
+  )
+  .transform((entries) =>
+    entries.map((entry) => (typeof entry === 'string' ? { install: [entry], on: [], needs: '' } : entry)),
+  )
   .describe('a list of Debian packages, or of maps such as {install: [nut], on: attic-pi}');
 
 const file = z
@@ -30,11 +37,16 @@ const file = z
     restart: z.array(unitName).default([]).describe('systemd units to restart when the file is written'),
     ...selection,
   })
-  .refine(({ source, content }) => (source === undefined) !== (content === undefined), { path: ['source'], error: 'expected either `source` or `content`' });
+  .refine(({ source, content }) => (source === undefined) !== (content === undefined), {
+    path: ['source'],
+    error: 'expected either `source` or `content`',
+  });
 
 export const filesSection = z
   .record(filePath, z.union([file, z.array(file).min(1)]))
-  .transform((byPath) => Object.entries(byPath).flatMap(([path, variants]) => [variants].flat().map((variant) => ({ path, ...variant }))))
+  .transform((byPath) =>
+    Object.entries(byPath).flatMap(([path, variants]) => [variants].flat().map((variant) => ({ path, ...variant }))),
+  )
   .describe('files under absolute paths outside /tmp, such as `/etc/motd: {source: motd}`');
 
 export interface MachineSections {

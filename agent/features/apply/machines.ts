@@ -40,10 +40,16 @@ export interface MachinePlans {
   readonly unchecked: readonly string[];
 }
 
-const verbOf = (exists: boolean | undefined): string => (exists === undefined ? 'write' : exists ? 'replace' : 'create');
+const verbOf = (exists: boolean | undefined): string =>
+  exists === undefined ? 'write' : exists ? 'replace' : 'create';
 
 /** `folder` is that of the apply file. Changes nothing. */
-export async function planMachines(client: AgentClient, file: MeshFile, folder: string, { signal }: VerbContext): Promise<MachinePlans> {
+export async function planMachines(
+  client: AgentClient,
+  file: MeshFile,
+  folder: string,
+  { signal }: VerbContext,
+): Promise<MachinePlans> {
   if (file.packages.length + file.files.length === 0) return { plans: [], unchecked: [] };
   const status = await client.call('status', {}, { signal });
   const nodes = withLabels(membersOf(status), file.edits);
@@ -55,7 +61,9 @@ export async function planMachines(client: AgentClient, file: MeshFile, folder: 
     nodes: selected(entry),
     names: entry.install.flatMap((name) => (name === 'podman' ? PODMAN_PACKAGES : name)),
   }));
-  const files = await Promise.all(file.files.map(async (entry) => ({ nodes: selected(entry), file: await load(entry, folder) })));
+  const files = await Promise.all(
+    file.files.map(async (entry) => ({ nodes: selected(entry), file: await load(entry, folder) })),
+  );
   const unchecked: string[] = [];
   const plan = async (node: NodeView): Promise<MachinePlan[]> => {
     const wanted: Wanted = {
@@ -65,14 +73,21 @@ export async function planMachines(client: AgentClient, file: MeshFile, folder: 
     if (wanted.packages.length + wanted.files.length === 0) return [];
     checkWanted(node, wanted);
     if (!node.self && node.liveness !== 'up') return (unchecked.push(`${node.name}: ${offlineText(node, nodes)}`), []);
-    const input = { node: node.aid, packages: wanted.packages, files: wanted.files.map(({ path, digest, mode, owner }) => ({ path, digest, mode, owner })) };
-    const difference = await client.call('apply.compare', input, { signal, timeoutMs: LIMITS.compareMsMax + 5 * SECOND }).catch((error: unknown) => {
-      if (!isFault(error) || signal.aborted) throw error;
-      unchecked.push(`${node.name}: ${error.message}`);
-      return undefined;
-    });
+    const input = {
+      node: node.aid,
+      packages: wanted.packages,
+      files: wanted.files.map(({ path, digest, mode, owner }) => ({ path, digest, mode, owner })),
+    };
+    const difference = await client
+      .call('apply.compare', input, { signal, timeoutMs: LIMITS.compareMsMax + 5 * SECOND })
+      .catch((error: unknown) => {
+        if (!isFault(error) || signal.aborted) throw error;
+        unchecked.push(`${node.name}: ${error.message}`);
+        return undefined;
+      });
     if (difference === undefined) return [];
-    if (difference.obstacles.length > 0) throw invalid(printable(`${node.name}: ${difference.obstacles.join('; ')}`), 'Correct the path under `files`.');
+    if (difference.obstacles.length > 0)
+      throw invalid(printable(`${node.name}: ${difference.obstacles.join('; ')}`), 'Correct the path under `files`.');
     const missing = wanted.packages.filter((name) => difference.missing.includes(name));
     const changed = wanted.files.filter(({ path }) => difference.files.some((each) => each.path === path));
     const lines = [
@@ -83,18 +98,37 @@ export async function planMachines(client: AgentClient, file: MeshFile, folder: 
     return lines.length === 0 ? [] : [{ node, packages: missing, files: changed, lines }];
   };
   const plans = (await Promise.all(nodes.map(plan))).flat();
-  return { plans: plans.sort((a, b) => a.node.name.localeCompare(b.node.name)), unchecked: unchecked.sort().map((line) => printable(line)) };
+  return {
+    plans: plans.sort((a, b) => a.node.name.localeCompare(b.node.name)),
+    unchecked: unchecked.sort().map((line) => printable(line)),
+  };
 }
 
 /** One approval for each node, which receives only its own files. Throws at the first failure. */
-export async function provideMachines(client: AgentClient, plans: readonly MachinePlan[], reason: string | undefined, context: VerbContext): Promise<void> {
+export async function provideMachines(
+  client: AgentClient,
+  plans: readonly MachinePlan[],
+  reason: string | undefined,
+  context: VerbContext,
+): Promise<void> {
   const { output, signal } = context;
   for (const { node, packages, files, lines } of plans) {
-    const bytes = Buffer.from(JSON.stringify({ salt: randomBytes(16).toString('hex'), packages, files } satisfies Manifest));
+    const bytes = Buffer.from(
+      JSON.stringify({ salt: randomBytes(16).toString('hex'), packages, files } satisfies Manifest),
+    );
     const digest = hash('sha256', bytes);
-    await client.call('files.upload', { node: node.aid, digest, size: bytes.length, offset: 0 }, { signal, body: Readable.from([bytes]) });
+    await client.call(
+      'files.upload',
+      { node: node.aid, digest, size: bytes.length, offset: 0 },
+      { signal, body: Readable.from([bytes]) },
+    );
     const input = { what: lines.join('; ').replace(/(?<=^.{400}).+/s, '…'), manifest: digest };
-    const { request } = await client.call('approvals.request', { name: 'apply.provide', input, nodes: [node.aid], reason });
+    const { request } = await client.call('approvals.request', {
+      name: 'apply.provide',
+      input,
+      nodes: [node.aid],
+      reason,
+    });
     await approved(client, { request, value: null }, context);
     output.line(printable(`Packages and files of ${node.name} are in place.`));
   }
@@ -106,7 +140,8 @@ export async function provideMachines(client: AgentClient, plans: readonly Machi
   if (!lacksSkill([])) return;
   output.note('Waiting for the nodes to announce Podman and btrfs; this takes up to a minute.');
   const deadline = performance.now() + LIMITS.skillsMsMax;
-  while (lacksSkill(membersOf(await client.call('status', {}, { signal }))) && performance.now() < deadline) await sleep(SECOND, undefined, { signal });
+  while (lacksSkill(membersOf(await client.call('status', {}, { signal }))) && performance.now() < deadline)
+    await sleep(SECOND, undefined, { signal });
 }
 
 async function load(
@@ -117,7 +152,10 @@ async function load(
   if (source !== undefined) {
     const stats = await stat(resolve(folder, source)).catch(unusable);
     if (!stats.isFile() || stats.size > LIMITS.contentBytesMax)
-      throw invalid(printable(`${source} is not a file of at most ${formatBytes(LIMITS.contentBytesMax)}`), 'Copy it with `robonet file put`.');
+      throw invalid(
+        printable(`${source} is not a file of at most ${formatBytes(LIMITS.contentBytesMax)}`),
+        'Copy it with `robonet file put`.',
+      );
     [bytes, newMode] = [await readFile(resolve(folder, source)).catch(unusable), modeText(stats.mode)];
   }
   return { path, digest: hash('sha256', bytes), mode, owner, restart, newMode, content: bytes.toString('base64') };
@@ -125,9 +163,11 @@ async function load(
 
 function checkWanted({ name }: NodeView, { packages, files }: Wanted): void {
   const twice = files.find(({ path }, index) => files.findIndex((other) => other.path === path) < index);
-  if (twice !== undefined) throw invalid(printable(`two entries of ${twice.path} apply to ${name}`), 'Narrow one with `on` or `needs`.');
+  if (twice !== undefined)
+    throw invalid(printable(`two entries of ${twice.path} apply to ${name}`), 'Narrow one with `on` or `needs`.');
   const bytes = files.reduce((sum, { content }) => sum + Buffer.byteLength(content, 'base64'), 0);
-  if (packages.length <= LIMITS.packagesMax && files.length <= LIMITS.filesMax && bytes <= LIMITS.contentBytesMax) return;
+  if (packages.length <= LIMITS.packagesMax && files.length <= LIMITS.filesMax && bytes <= LIMITS.contentBytesMax)
+    return;
   const limits = `${String(LIMITS.packagesMax)} packages, or ${String(LIMITS.filesMax)} files of ${formatBytes(LIMITS.contentBytesMax)} together`;
   throw invalid(printable(`${name} would get more than ${limits}`), 'Split the apply file, or use `robonet file put`.');
 }
@@ -140,7 +180,10 @@ function withLabels(nodes: readonly NodeView[], edits: MeshFile['edits']): reado
     for (const { key, value, node: name } of edits) {
       if (name === undefined || !key.startsWith('labels.') || findMember(nodes, name) !== node) continue;
       const prefix = `${key.slice('labels.'.length)}=`;
-      skills = [...skills.filter((skill) => !skill.startsWith(prefix)), ...(typeof value === 'object' ? [] : [prefix + String(value as string)])];
+      skills = [
+        ...skills.filter((skill) => !skill.startsWith(prefix)),
+        ...(typeof value === 'object' ? [] : [prefix + String(value as string)]),
+      ];
     }
     return { ...node, capabilities: { ...node.capabilities, skills } };
   });
@@ -148,7 +191,9 @@ function withLabels(nodes: readonly NodeView[], edits: MeshFile['edits']): reado
 
 /** A machine that joins under the name of a member gets a suffix. */
 function offlineText({ name, joinedAt }: NodeView, nodes: readonly NodeView[]): string {
-  const namesake = nodes.find((other) => other.name.startsWith(`${name}-`) && other.liveness === 'up' && (other.joinedAt ?? 0) > (joinedAt ?? 0));
+  const namesake = nodes.find(
+    (other) => other.name.startsWith(`${name}-`) && other.liveness === 'up' && (other.joinedAt ?? 0) > (joinedAt ?? 0),
+  );
   if (namesake === undefined) return 'it is offline';
   return `it is offline; if ${namesake.name} replaces it, run \`robonet node close ${name} --replaced-by ${namesake.name}\``;
 }

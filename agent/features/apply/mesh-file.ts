@@ -30,10 +30,12 @@ const quantity = (parse: (text: string) => Parsed<number>): z.ZodType<number, st
     if (result.kind === 'problem') context.addIssue({ code: 'custom', message: result.problem });
     return result.kind === 'value' ? result.value : z.NEVER;
   });
-const wordsOf = (given: string | readonly string[]): readonly string[] => (typeof given === 'string' ? ['sh', '-c', given] : given);
+const wordsOf = (given: string | readonly string[]): readonly string[] =>
+  typeof given === 'string' ? ['sh', '-c', given] : given;
 
 const command = serviceSpec.shape.command.unwrap().unwrap().min(1);
-const { replicas, needs, on, env, secrets, port, health, memoryBytes, startPeriodMs, stopTimeoutMs } = serviceSpec.shape;
+const { replicas, needs, on, env, secrets, port, health, memoryBytes, startPeriodMs, stopTimeoutMs } =
+  serviceSpec.shape;
 const service = z
   .strictObject({
     image: imageReference.optional().describe('a container image, such as nginx:1.27'),
@@ -60,7 +62,10 @@ const service = z
     publish: serviceSpec.shape.publish.describe('a map such as {name: wiki}, or {} for the defaults'),
     ...grantSchema.shape,
   })
-  .refine((given) => given.command !== undefined || given.image !== undefined, { path: ['command'], error: 'expected a command, or an image' })
+  .refine((given) => given.command !== undefined || given.image !== undefined, {
+    path: ['command'],
+    error: 'expected a command, or an image',
+  })
   .refine((given) => given.container_port === undefined || (given.image !== undefined && given.port !== undefined), {
     path: ['container_port'],
     error: 'needs `image` and `port`',
@@ -87,7 +92,9 @@ const service = z
       const spec: ServiceSpec = {
         ...rest,
         command: image === undefined ? wordsOf(words) : [],
-        ...(image !== undefined && { containers: { [MAIN_CONTAINER]: { image, command: words.length === 0 ? undefined : wordsOf(words), ports } } }),
+        ...(image !== undefined && {
+          containers: { [MAIN_CONTAINER]: { image, command: words.length === 0 ? undefined : wordsOf(words), ports } },
+        }),
         healthCommand: health_cmd === undefined ? undefined : wordsOf(health_cmd),
         startPeriodMs: start_period,
         stopTimeoutMs: stop_timeout,
@@ -106,8 +113,12 @@ const app = z.strictObject({
   env_file: paths.default([]).describe('instead of .env'),
 });
 
-export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFile | { readonly problems: readonly FileProblem[] } {
-  const layer = (...without: readonly string[]): z.ZodType => layerSchema(catalog.filter(({ name }) => !without.includes(name)));
+export function readMeshFile(
+  text: string,
+  catalog: readonly Setting[],
+): MeshFile | { readonly problems: readonly FileProblem[] } {
+  const layer = (...without: readonly string[]): z.ZodType =>
+    layerSchema(catalog.filter(({ name }) => !without.includes(name)));
   const schema = z.strictObject({
     settings: layer('name', 'labels').optional(),
     labels: z
@@ -115,8 +126,14 @@ export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFil
       .optional()
       .describe('settings under labels such as `room=attic:`'),
     nodes: z.record(z.string(), layer('name')).optional().describe('settings under node names'),
-    services: z.record(serviceName, service).optional().describe('services under names of lowercase letters, digits and dashes'),
-    apps: z.record(serviceName, app).optional().describe('Compose files or their folders, under names of lowercase letters, digits and dashes'),
+    services: z
+      .record(serviceName, service)
+      .optional()
+      .describe('services under names of lowercase letters, digits and dashes'),
+    apps: z
+      .record(serviceName, app)
+      .optional()
+      .describe('Compose files or their folders, under names of lowercase letters, digits and dashes'),
     workflows: paths.optional().describe('a list of workflow files, relative to this file'),
     packages: packagesSection.optional(),
     files: filesSection.optional(),
@@ -144,7 +161,9 @@ export function readMeshFile(text: string, catalog: readonly Setting[]): MeshFil
       const key = prefix + name;
       const setting = catalog.find((each) => each.name === key);
       if (setting === undefined) return editsOf(value, `${key}.`);
-      return setting.entrySchema === null ? [{ key, value }] : entriesOf(value).map(([entry, inner]) => ({ key: `${key}.${entry}`, value: inner }));
+      return setting.entrySchema === null
+        ? [{ key, value }]
+        : entriesOf(value).map(([entry, inner]) => ({ key: `${key}.${entry}`, value: inner }));
     });
   }
 }
@@ -157,8 +176,12 @@ function layerSchema(settings: readonly Setting[]): z.ZodType {
     settings.filter(({ name }) => name.includes('.')),
     ({ name }) => name.slice(0, name.indexOf('.')),
   );
-  const nested = [...byFeature].map(([feature, group]) => [feature, z.strictObject(fields(group, feature.length + 1)).optional()] as const);
-  return z.strictObject({ ...Object.fromEntries(nested), ...fields(settings, 0) }).describe('settings as `key: value` lines');
+  const nested = [...byFeature].map(
+    ([feature, group]) => [feature, z.strictObject(fields(group, feature.length + 1)).optional()] as const,
+  );
+  return z
+    .strictObject({ ...Object.fromEntries(nested), ...fields(settings, 0) })
+    .describe('settings as `key: value` lines');
 }
 
 function entriesOf(value: unknown): [string, unknown][] {

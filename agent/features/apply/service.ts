@@ -8,7 +8,13 @@ import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { MINUTE } from '#core/time/time.ts';
 import { APPLY_LIMITS as LIMITS } from './limits.ts';
-import { type MachineDifference, type MachineState, type Manifest, manifestSchema, type WantedFile } from './machine-state.ts';
+import {
+  type MachineDifference,
+  type MachineState,
+  type Manifest,
+  manifestSchema,
+  type WantedFile,
+} from './machine-state.ts';
 
 const MEMORY_BYTES = 1024 * 1024 * 1024;
 
@@ -39,7 +45,8 @@ forced_rights=$4 forced_owner=$5
 install_file "$2" "$3" replace cat`;
 
 /** A written file may be a unit. */
-const RESTART = 'systemctl daemon-reload && systemctl restart -- "$@" 2>/dev/null || { echo "it failed; see robonet logs --unit $1"; exit 1; }';
+const RESTART =
+  'systemctl daemon-reload && systemctl restart -- "$@" 2>/dev/null || { echo "it failed; see robonet logs --unit $1"; exit 1; }';
 
 export function start(platform: Platform): Service<'apply'> {
   const { authority, workloads, state } = platform;
@@ -50,7 +57,13 @@ export function start(platform: Platform): Service<'apply'> {
   const record = state.file({ name: 'written.json', isCache: true });
   const written = new Set(record.readJson((json) => z.array(z.string()).parse(json)).value);
 
-  const asRoot = async (name: string, script: string, words: readonly string[], timeoutMs: number, input?: Uint8Array): Promise<string> => {
+  const asRoot = async (
+    name: string,
+    script: string,
+    words: readonly string[],
+    timeoutMs: number,
+    input?: Uint8Array,
+  ): Promise<string> => {
     const run = (await workloads.launcher())({
       kind: 'action',
       name,
@@ -66,7 +79,10 @@ export function start(platform: Platform): Service<'apply'> {
     const [code, output, errors] = await Promise.all([run.exited, text(run.stdout), text(run.stderr)]);
     if (code === 0) return output;
     const lines = `${output}${errors}`.trim().split('\n');
-    throw new Fault('RN-ACT-003', `${name}: ${(lines.find((line) => line.startsWith('E:')) ?? lines.at(-1)) || run.describeExit()}`);
+    throw new Fault(
+      'RN-ACT-003',
+      `${name}: ${(lines.find((line) => line.startsWith('E:')) ?? lines.at(-1)) || run.describeExit()}`,
+    );
   };
 
   const missingOf = async (packages: readonly string[]): Promise<string[]> => {
@@ -85,11 +101,16 @@ export function start(platform: Platform): Service<'apply'> {
       paths.length === 0 ? '' : asRoot('check of files', DESCRIBE, paths, LIMITS.compareMsMax),
     ]);
     const lines = listing.split('\n');
-    const difference: MachineDifference = { missing, files: wanted.filter((file) => !files.includes(file)).map(({ path }) => ({ path })), obstacles: [] };
+    const difference: MachineDifference = {
+      missing,
+      files: wanted.filter((file) => !files.includes(file)).map(({ path }) => ({ path })),
+      obstacles: [],
+    };
     for (const [index, file] of files.entries()) {
       const line = lines[index] ?? '';
       if (line !== 'absent' && !line.startsWith('is ')) difference.obstacles.push(line);
-      else if (!written.has(file.path) || !matches(file, line)) difference.files.push({ path: file.path, exists: line !== 'absent' });
+      else if (!written.has(file.path) || !matches(file, line))
+        difference.files.push({ path: file.path, exists: line !== 'absent' });
     }
     return difference;
   };
@@ -102,7 +123,13 @@ export function start(platform: Platform): Service<'apply'> {
     for (const { path } of files) written.delete(path);
     record.writeJson([...written]);
     for (const { path, digest, newMode, mode = '', owner = '', content } of files)
-      await asRoot(`writing ${path}`, WRITE, [path, digest, newMode, mode, owner], MINUTE, Buffer.from(content, 'base64'));
+      await asRoot(
+        `writing ${path}`,
+        WRITE,
+        [path, digest, newMode, mode, owner],
+        MINUTE,
+        Buffer.from(content, 'base64'),
+      );
     const units = [...new Set(files.flatMap(({ restart }) => restart))];
     if (units.length > 0) await asRoot(`restart of ${units.join(', ')}`, RESTART, units, 5 * MINUTE);
     for (const { path } of files) written.add(path);
@@ -121,7 +148,8 @@ export function start(platform: Platform): Service<'apply'> {
         const path = staging.pathOf(manifest, from);
         try {
           const bytes = (await stat(path)).size > 2 * LIMITS.contentBytesMax ? undefined : await readFile(path);
-          if (bytes === undefined || hash('sha256', bytes) !== manifest) throw new Fault('RN-ACT-003', 'the upload is not the one that was approved');
+          if (bytes === undefined || hash('sha256', bytes) !== manifest)
+            throw new Fault('RN-ACT-003', 'the upload is not the one that was approved');
           const wanted = manifestSchema.parse(JSON.parse(bytes.toString()));
           await provide(wanted);
           return `installed ${String(wanted.packages.length)} packages and wrote ${String(wanted.files.length)} files`;

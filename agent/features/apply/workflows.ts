@@ -13,7 +13,9 @@ export interface WorkflowChange {
 
 export function readWorkflows(paths: readonly string[], { output }: VerbContext): readonly WorkflowFile[] {
   const files = paths.map(readWorkflowFile);
-  const twice = files.find(({ workflow }, index) => files.findIndex((other) => other.workflow.name === workflow.name) < index);
+  const twice = files.find(
+    ({ workflow }, index) => files.findIndex((other) => other.workflow.name === workflow.name) < index,
+  );
   if (twice !== undefined) throw invalid(`two workflows are called ${twice.workflow.name}`, 'Rename one of them.');
   output.note(...files.flatMap(({ warnings }) => warnings));
   return files;
@@ -38,13 +40,21 @@ export async function planWorkflows(
     const { name } = definition;
     const problems = await client.call('workflows.check', { definition, inputs: {} }, { signal });
     if (!checksLater) refuse(problems);
-    const version = problems.length > 0 ? null : (await client.call('workflows.apply', { definition, dryRun: true }, { signal })).version;
+    const version =
+      problems.length > 0
+        ? null
+        : (await client.call('workflows.apply', { definition, dryRun: true }, { signal })).version;
     const before = saved.find((each) => each.name === name);
     const submit = (): Promise<unknown> => client.call('workflows.apply', { definition, dryRun: false }, { signal });
-    if (before?.version !== version) changes.push({ name, change: before === undefined ? 'created' : 'updated', submit });
+    if (before?.version !== version)
+      changes.push({ name, change: before === undefined ? 'created' : 'updated', submit });
   }
   for (const { name } of prune ? saved : [])
     if (!isScheduleName(name) && !files.some(({ workflow }) => workflow.name === name))
-      changes.push({ name, change: 'removed', submit: () => client.call('workflows.remove', { name, dryRun: false }, { signal }) });
+      changes.push({
+        name,
+        change: 'removed',
+        submit: () => client.call('workflows.remove', { name, dryRun: false }, { signal }),
+      });
   return changes;
 }

@@ -13,13 +13,21 @@ import { currentAdmin, sign } from './signing.ts';
 
 const CANCEL_WAIT_MS = 10_000;
 
-export async function answerRequest(invocation: Invocation, context: VerbContext, approves: boolean): Promise<undefined> {
+export async function answerRequest(
+  invocation: Invocation,
+  context: VerbContext,
+  approves: boolean,
+): Promise<undefined> {
   const client = clientFor(invocation);
   const { output, signal } = context;
   const before = await client.call('request', { request: invocation.argument(0) ?? '' }, { signal });
   const admin = before.phase === 'open' ? await currentAdmin(client, context) : null;
   const isRemote = (await client.remote()) !== undefined;
-  if (!approves && (before.phase === 'certified' || (admin !== null && (isRemote || !(await client.call('status', {}, { signal })).self.voter))))
+  if (
+    !approves &&
+    (before.phase === 'certified' ||
+      (admin !== null && (isRemote || !(await client.call('status', {}, { signal })).self.voter)))
+  )
     return cancelRequest(invocation, context);
   const signs = approves && admin !== null && !before.operators.includes(admin.name);
   if (isRemote && !signs) {
@@ -33,19 +41,29 @@ export async function answerRequest(invocation: Invocation, context: VerbContext
   }
   const answer = { request: before.id, approves, reason: invocation.text('reason') ?? '' };
   if (invocation.flag('dryRun')) {
-    if (before.phase !== 'open') throw new Fault('RN-MESH-074', `request ${shortId(before)} is not waiting for approval`);
-    if (!signs && !(await client.call('status', {}, { signal })).self.voter) throw new Fault('RN-MESH-074', 'this node is not a voter; run this on a voter');
+    if (before.phase !== 'open')
+      throw new Fault('RN-MESH-074', `request ${shortId(before)} is not waiting for approval`);
+    if (!signs && !(await client.call('status', {}, { signal })).self.voter)
+      throw new Fault('RN-MESH-074', 'this node is not a voter; run this on a voter');
     return sayWould(context, `${approves ? 'approve' : 'deny'} the request from ${before.by.name}: ${before.what}`);
   }
   if (signs)
     await sign(client, admin, 'confirm', before.id, (order) => {
       output.note(printable(`Signing: ${describeOrder(order)}`));
-      return order.operation === before.operation && order.targets.map(aidText).join() === before.targets.map(({ aid }) => aid).join();
+      return (
+        order.operation === before.operation &&
+        order.targets.map(aidText).join() === before.targets.map(({ aid }) => aid).join()
+      );
     });
-  const view = await (signs ? client.call('request', { request: before.id }) : client.call('answer', answer, { signal }));
+  const view = await (signs
+    ? client.call('request', { request: before.id })
+    : client.call('answer', answer, { signal }));
   output.document('answered', { approves, command: view });
-  output.line(printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, requested by ${view.by.name}).`));
-  if (approves && !signs && view.phase === 'open') output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);
+  output.line(
+    printable(`${approves ? 'approved' : 'denied'}: ${view.what} (${shortId(view)}, requested by ${view.by.name}).`),
+  );
+  if (approves && !signs && view.phase === 'open')
+    output.note(`${String(view.given)} of ${String(view.needed)} approvals so far`);
   return undefined;
 }
 
@@ -53,10 +71,15 @@ export async function cancelRequest(invocation: Invocation, context: VerbContext
   const client = clientFor(invocation);
   const { output, signal } = context;
   const view = await client.call('request', { request: invocation.argument(0) ?? '' }, { signal });
-  if (!isPending(view)) throw new Fault('RN-MESH-074', `request ${shortId(view)} has already ended`, { next: `See \`robonet audit ${shortId(view)}\`.` });
+  if (!isPending(view))
+    throw new Fault('RN-MESH-074', `request ${shortId(view)} has already ended`, {
+      next: `See \`robonet audit ${shortId(view)}\`.`,
+    });
   const admin = await currentAdmin(client, context);
   if (admin === null && (await client.call('status', {}, { signal })).self.aid !== view.by.aid)
-    throw new Fault('RN-MESH-074', 'only an admin or the node that issued a request can cancel it', { next: `Run this on ${printable(view.by.name)}.` });
+    throw new Fault('RN-MESH-074', 'only an admin or the node that issued a request can cancel it', {
+      next: `Run this on ${printable(view.by.name)}.`,
+    });
   if (invocation.flag('dryRun')) return sayWould(context, `cancel request ${shortId(view)}: ${view.what}`);
   output.line(await cancel(client, view.id, admin, CANCEL_WAIT_MS));
   output.document('answered', { approves: false, command: await client.call('request', { request: view.id }) });

@@ -10,13 +10,28 @@ import { TestLedger } from '#test/kit/ledgers.ts';
 import { aidOf } from '#test/kit/meshes.ts';
 
 const ledger = new TestLedger(['ada', 'bob', 'cy']);
-const bar = { kind: 'bar', aid: aidOf('dee'), cause: 'owner', evidence: null, binding: null, reason: 'stolen', by: aidOf('ada'), certificate: null } as const;
+const bar = {
+  kind: 'bar',
+  aid: aidOf('dee'),
+  cause: 'owner',
+  evidence: null,
+  binding: null,
+  reason: 'stolen',
+  by: aidOf('ada'),
+  certificate: null,
+} as const;
 ledger.certify('ada', bar, ['bob', 'ada']);
 
 let agent: FakeAgent;
 /** What the agent says of the request, once for each time that it is asked; the last for ever. */
 let course: CommandView[] = [];
-const state = { nodes: [], requests: [], approvals: [commandOf()], pending: [], problems: [] } as unknown as StatusAnswer;
+const state = {
+  nodes: [],
+  requests: [],
+  approvals: [commandOf()],
+  pending: [],
+  problems: [],
+} as unknown as StatusAnswer;
 const noon = Date.now() + 300_000;
 
 beforeAll(async () => {
@@ -26,10 +41,12 @@ beforeAll(async () => {
     'set-quorum': () => ({ request: commandOf().id, value: null }),
     request: ({ request }) => {
       const view = course.length > 1 ? course.shift() : course[0];
-      if (view === undefined || !view.id.startsWith(request)) throw new Fault('RN-MESH-073', `no request begins with "${request}"`);
+      if (view === undefined || !view.id.startsWith(request))
+        throw new Fault('RN-MESH-073', `no request begins with "${request}"`);
       return view;
     },
-    answer: ({ approves }) => commandOf({ given: approves ? 2 : 1, phase: approves ? 'open' : 'vetoed', expiresAt: noon }),
+    answer: ({ approves }) =>
+      commandOf({ given: approves ? 2 : 1, phase: approves ? 'open' : 'vetoed', expiresAt: noon }),
     'approvals.cancel': () => {
       throw new Fault('RN-MESH-110', 'this mesh is at version 1');
     },
@@ -51,14 +68,27 @@ describe('what takes approval', () => {
   });
 
   it('asks for no more votes when it has enough', async () => {
-    course = [...Array.from({ length: 10 }, () => commandOf({ operation: 'reboot', voters: 3, given: 3, expiresAt: noon })), commandOf({ phase: 'done' })];
+    course = [
+      ...Array.from({ length: 10 }, () => commandOf({ operation: 'reboot', voters: 3, given: 3, expiresAt: noon })),
+      commandOf({ phase: 'done' }),
+    ];
     expect((await agent.robonet(['policy', 'admission', 'closed'])).err).toContain('Enough voters agree.');
   });
 
   it.each([
-    ['vetoed', 77, { decisions: [{ aid: 'x', name: 'cellar', approves: false, person: true, why: 'not now' }] }, 'denied by cellar (not now): nothing ran'],
+    [
+      'vetoed',
+      77,
+      { decisions: [{ aid: 'x', name: 'cellar', approves: false, person: true, why: 'not now' }] },
+      'denied by cellar (not now): nothing ran',
+    ],
     ['expired', 77, {}, 'timed out with 1 of 2 approvals: nothing ran'],
-    ['stopped', 1, { outcomes: [{ aid: 'x', name: 'cellar', result: 'failed', why: 'no power' }] }, 'stopped, cellar failed: no power'],
+    [
+      'stopped',
+      1,
+      { outcomes: [{ aid: 'x', name: 'cellar', result: 'failed', why: 'no power' }] },
+      'stopped, cellar failed: no power',
+    ],
   ] as const)('that is %s ends with %i and says why', async (phase, exit, more, words) => {
     course = [commandOf({ phase, ...more })];
     const { code, err } = await agent.robonet(['policy', 'admission', 'closed']);
@@ -82,7 +112,10 @@ describe('requests', () => {
     const { out, err } = await agent.robonet(['requests']);
     expect(out).toMatch(/3fa9c2d1 +run a drill, which changes nothing: attic, cellar +attic +2 of 2 +1 of 2/);
     expect(err).toContain('`robonet approve REQUEST`');
-    expect(JSON.parse((await agent.robonet(['requests', '--json'])).out)).toMatchObject({ requests: [], approvals: [{ id: commandOf().id }] });
+    expect(JSON.parse((await agent.robonet(['requests', '--json'])).out)).toMatchObject({
+      requests: [],
+      approvals: [{ id: commandOf().id }],
+    });
   });
 
   it('are answered by their first digits; what is neither a number nor a fingerprint is not sent', async () => {
@@ -116,32 +149,53 @@ describe('audit', () => {
     const file = join(agent.folder, 'log.json');
     const { out } = await agent.robonet(['audit', '--export', file]);
     expect(out).toMatch(/ada +ban members permanently: [A-Z2-7-]{19} \(stolen\) +done/);
-    const [id] = JSON.parse((await agent.robonet(['audit', '--json'])).out).commands.map((command: CommandView) => command.id);
+    const [id] = JSON.parse((await agent.robonet(['audit', '--json'])).out).commands.map(
+      (command: CommandView) => command.id,
+    );
     agent.calls.length = 0;
     const offline = await agent.robonet(['audit', id.slice(0, 8), '--verify', file]);
     expect(agent.calls).toEqual([]);
-    expect(offline.out).toMatch(/requested by +ada, .*log entry 2\n +approved by +bob: manually\n +approved by +ada: .*\n +ended +done, decided by entry 3/);
+    expect(offline.out).toMatch(
+      /requested by +ada, .*log entry 2\n +approved by +bob: manually\n +approved by +ada: .*\n +ended +done, decided by entry 3/,
+    );
   });
 
   it('has what an only voter decided by itself, too', async () => {
     const alone = new TestLedger(['ada']);
     alone.decide(bar);
     const file = join(agent.folder, 'alone.json');
-    writeFileSync(file, JSON.stringify({ v: 1, type: 'robonet-log', entries: alone.records.map((record) => Buffer.from(record).toString('base64url')) }));
-    const { commands } = JSON.parse((await agent.robonet(['audit', '--verify', file, '--json'])).out) as { readonly commands: readonly CommandView[] };
-    expect(commands).toMatchObject([{ operation: 'member-bar', by: { name: 'ada' }, phase: 'done', entries: { request: 2, decision: 2 } }]);
+    writeFileSync(
+      file,
+      JSON.stringify({
+        v: 1,
+        type: 'robonet-log',
+        entries: alone.records.map((record) => Buffer.from(record).toString('base64url')),
+      }),
+    );
+    const { commands } = JSON.parse((await agent.robonet(['audit', '--verify', file, '--json'])).out) as {
+      readonly commands: readonly CommandView[];
+    };
+    expect(commands).toMatchObject([
+      { operation: 'member-bar', by: { name: 'ada' }, phase: 'done', entries: { request: 2, decision: 2 } },
+    ]);
   });
 
   it('names the first entry that was edited, cut out or put in', async () => {
     const file = join(agent.folder, 'edited.json');
     const entries = ledger.records.map((record) => Buffer.from(record));
     const write = (changed: readonly Buffer[]): void =>
-      writeFileSync(file, JSON.stringify({ v: 1, type: 'robonet-log', entries: changed.map((entry) => entry.toString('base64url')) }));
+      writeFileSync(
+        file,
+        JSON.stringify({ v: 1, type: 'robonet-log', entries: changed.map((entry) => entry.toString('base64url')) }),
+      );
     const edited = Buffer.from(entries[1]!);
     edited[200] = edited[200]! ^ 1;
     for (const [changed, words] of [
       [[entries[0]!, edited, entries[2]!], 'entry 2 is invalid'],
-      [[entries[0]!, entries[2]!], 'entry 2 is invalid: it does not follow the previous entry: entries were removed or inserted'],
+      [
+        [entries[0]!, entries[2]!],
+        'entry 2 is invalid: it does not follow the previous entry: entries were removed or inserted',
+      ],
       [entries.slice(1), 'entry 1 is invalid: a log begins with its genesis'],
     ] as const) {
       write(changed);

@@ -29,7 +29,11 @@ type Previewed = InputOf<Api['approvals.preview']>;
 export async function outlook(client: AgentClient, command: Previewed, context: VerbContext): Promise<string> {
   // Every role may preview, but only an admin may make a high-risk request.
   await client.checkRole('approvals.request', context.signal);
-  const { needsPerson, waitingFor, admins = 1 } = await client.call('approvals.preview', command, { signal: context.signal });
+  const {
+    needsPerson,
+    waitingFor,
+    admins = 1,
+  } = await client.call('approvals.preview', command, { signal: context.signal });
   const isCovered = !needsPerson || (await currentAdmin(client, context)) !== null;
   const approval =
     needsPerson && admins > 1
@@ -41,14 +45,24 @@ export async function outlook(client: AgentClient, command: Previewed, context: 
 }
 
 /** The `--dry-run` of a high-risk command. Each of `would` completes "Would ...". */
-export async function dryRun(client: AgentClient, command: Previewed, context: VerbContext, ...would: readonly string[]): Promise<undefined> {
+export async function dryRun(
+  client: AgentClient,
+  command: Previewed,
+  context: VerbContext,
+  ...would: readonly string[]
+): Promise<undefined> {
   context.output.line(printable(`Would ${would.join(', then ')}. ${await outlook(client, command, context)}`));
   context.output.document('dry-run', { would });
   return undefined;
 }
 
 /** Signs the request if the user is an admin, and waits until it is done. Throws if it fails, or if a target reports nothing for `patienceMs`. */
-export async function approved<Value>(client: AgentClient, { request, value }: Ordered<Value>, context: VerbContext, patienceMs = Infinity): Promise<Value> {
+export async function approved<Value>(
+  client: AgentClient,
+  { request, value }: Ordered<Value>,
+  context: VerbContext,
+  patienceMs = Infinity,
+): Promise<Value> {
   if (request === null) return value;
   const { output, signal } = context;
   const admin = await signIfAdmin(client, request, context);
@@ -57,23 +71,36 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
   let quorum: { readonly at: number; readonly words?: string } = { at: beganAt + QUIET_MS - QUORUM_POLL_MS };
   let [steps, stepAt] = [0, beganAt];
   for (;;) {
-    if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
+    if (signal.aborted)
+      throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
     const view = await client.call('request', { request });
     if (view.phase === 'done') {
       client.noteChange();
       return value;
     }
     if (!isPending(view)) throw failureOf(view);
-    if (view.phase === 'open' || view.outcomes.length > steps) [steps, stepAt] = [view.outcomes.length, performance.now()];
+    if (view.phase === 'open' || view.outcomes.length > steps)
+      [steps, stepAt] = [view.outcomes.length, performance.now()];
     if (performance.now() - stepAt > patienceMs) {
-      const text = printable(`gave up after ${formatDuration(patienceMs)} waiting for ${view.waitingFor ?? `${nextOf(view) ?? 'a node'} to finish`}`);
+      const text = printable(
+        `gave up after ${formatDuration(patienceMs)} waiting for ${view.waitingFor ?? `${nextOf(view) ?? 'a node'} to finish`}`,
+      );
       // A slow step may finish on its own. A blocked one must not start when nobody is watching.
-      throw new Fault('RN-ACT-004', text, view.waitingFor == null ? {} : { effect: await withdraw(client, request, admin, context) });
+      throw new Fault(
+        'RN-ACT-004',
+        text,
+        view.waitingFor == null ? {} : { effect: await withdraw(client, request, admin, context) },
+      );
     }
     if (view.phase === 'open' && performance.now() - quorum.at > QUORUM_POLL_MS) {
       const status = await client.call('status', {});
       const missing = missingQuorum(status, view.needed);
-      quorum = { at: performance.now(), ...(missing !== undefined && { words: `Waiting for a quorum: ${missing}. ${quorumAdvice(status)} Ctrl-C cancels.` }) };
+      quorum = {
+        at: performance.now(),
+        ...(missing !== undefined && {
+          words: `Waiting for a quorum: ${missing}. ${quorumAdvice(status)} Ctrl-C cancels.`,
+        }),
+      };
     }
     const words = (view.phase === 'open' ? quorum.words : undefined) ?? progressWords(view);
     if (words !== told && performance.now() - beganAt > QUIET_MS) {
@@ -87,7 +114,8 @@ export async function approved<Value>(client: AgentClient, { request, value }: O
 
 function noteMissingKey({ env, output }: VerbContext): void {
   const path = env['ROBONET_OPERATOR_KEY'];
-  if (path && !existsSync(path)) output.note(printable(`Not signing: ROBONET_OPERATOR_KEY names ${path}, which does not exist.`));
+  if (path && !existsSync(path))
+    output.note(printable(`Not signing: ROBONET_OPERATOR_KEY names ${path}, which does not exist.`));
 }
 
 function failureOf(view: CommandView): Fault {
@@ -119,7 +147,12 @@ export async function signIfAdmin(client: AgentClient, request: string, context:
   }
 }
 
-async function withdraw(client: AgentClient, request: string, admin: Admin | null, { output }: VerbContext): Promise<string> {
+async function withdraw(
+  client: AgentClient,
+  request: string,
+  admin: Admin | null,
+  { output }: VerbContext,
+): Promise<string> {
   const result = await cancel(client, request, admin, INTERRUPT_WAIT_MS).catch((error: unknown) => {
     if (!isFault(error)) throw error;
     return `Request ${shortId({ id: request })} was not cancelled: ${error.message}.`;
@@ -129,9 +162,16 @@ async function withdraw(client: AgentClient, request: string, admin: Admin | nul
 }
 
 /** Cancels as the admin, or else as the issuing node, and describes the result. */
-export async function cancel(client: AgentClient, request: string, admin: Admin | null, waitMs: number): Promise<string> {
+export async function cancel(
+  client: AgentClient,
+  request: string,
+  admin: Admin | null,
+  waitMs: number,
+): Promise<string> {
   try {
-    await (admin === null ? client.call('approvals.cancel', { request }) : sign(client, admin, 'cancel', request, () => true));
+    await (admin === null
+      ? client.call('approvals.cancel', { request })
+      : sign(client, admin, 'cancel', request, () => true));
   } catch (error) {
     if (!predatesOperators(error)) throw error;
     await client.call('answer', { request, approves: false, reason: 'cancelled' });
@@ -153,16 +193,24 @@ function progressWords(view: CommandView): string {
   if (view.phase === 'open') {
     const isSigned = view.operators?.length > 0;
     const hasVoters = view.given >= view.needed;
-    const lacksPerson = takesPerson(operationOf(view.operation), view.voters) && !view.decisions.some(({ approves, person }) => approves && person);
-    if (!isSigned && hasVoters && !lacksPerson) return 'Enough voters agree. Waiting for the leader to record it. Ctrl-C cancels.';
+    const lacksPerson =
+      takesPerson(operationOf(view.operation), view.voters) &&
+      !view.decisions.some(({ approves, person }) => approves && person);
+    if (!isSigned && hasVoters && !lacksPerson)
+      return 'Enough voters agree. Waiting for the leader to record it. Ctrl-C cancels.';
     const votes = hasVoters ? 'enough voters, but no person' : `${String(view.given)} of ${String(view.needed)} voters`;
     const progress = isSigned ? `signed by ${view.operators.join(', ')}` : votes;
     return printable(
       `Waiting for approval (${progress}). Run \`robonet approve ${shortId(view)}\` as ${isSigned ? 'another' : 'an'} admin or on another voter. Ctrl-C cancels.`,
     );
   }
-  const done = view.outcomes.length === 0 ? 'Approved.' : `Done on ${view.outcomes.map(({ name }) => name).join(', ')}.`;
-  return printable(view.waitingFor == null ? `${done} Running on ${nextOf(view) ?? '-'}.` : `${done} Waiting for ${view.waitingFor}. Ctrl-C cancels.`);
+  const done =
+    view.outcomes.length === 0 ? 'Approved.' : `Done on ${view.outcomes.map(({ name }) => name).join(', ')}.`;
+  return printable(
+    view.waitingFor == null
+      ? `${done} Running on ${nextOf(view) ?? '-'}.`
+      : `${done} Waiting for ${view.waitingFor}. Ctrl-C cancels.`,
+  );
 }
 
 /** A table of pending and running commands. */
@@ -173,7 +221,9 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
     printable(view.by.name),
     view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
     `${String(view.given)} of ${String(view.needed)}`,
-    view.phase === 'open' ? formatRelative(view.expiresAt, Date.now()) : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
+    view.phase === 'open'
+      ? formatRelative(view.expiresAt, Date.now())
+      : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
   ]);
   return renderTable(
     ['REQUEST', 'COMMAND', 'REQUESTED BY', 'NODES', 'APPROVALS', 'EXPIRES'].map((heading) => ({ heading })),

@@ -26,22 +26,30 @@ const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal
 
 export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [from, to] = [invocation.text('verify'), invocation.text('export')];
-  if (from !== undefined && to !== undefined) throw new Fault('RN-CLI-001', '--verify and --export cannot be used together');
+  if (from !== undefined && to !== undefined)
+    throw new Fault('RN-CLI-001', '--verify and --export cannot be used together');
   const entries = from === undefined ? await clientFor(invocation).call('log', {}, { signal }) : readLog(from);
   if (from === undefined && entries.length === 0) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
   const audit = verified(entries, from ?? "this node's log");
   if (to !== undefined) writeLog(to, { v: 1, type: 'robonet-log', mesh: audit.mesh.genesis.name, entries });
   const typed = invocation.argument(0)?.toLowerCase();
   const commands = typed === undefined ? audit.commands : audit.commands.filter(({ id }) => id.startsWith(typed));
-  if (typed !== undefined && commands.length === 0) throw new Fault('RN-MESH-073', `no request ID in this log starts with "${printable(typed)}"`);
+  if (typed !== undefined && commands.length === 0)
+    throw new Fault('RN-MESH-073', `no request ID in this log starts with "${printable(typed)}"`);
   const { mesh, entries: count, head } = audit;
-  output.document('audit', { mesh: { id: Buffer.from(mesh.id).toString('hex'), name: mesh.genesis.name }, entries: count, head, commands });
+  output.document('audit', {
+    mesh: { id: Buffer.from(mesh.id).toString('hex'), name: mesh.genesis.name },
+    entries: count,
+    head,
+    commands,
+  });
   if (typed === undefined) output.line(...overview(commands, output.palette.dim));
   else for (const command of commands) output.line(...closeUp(command));
   output.note(
     `verified: ${String(count)} entries of the mesh ${printable(mesh.genesis.name)}, all signed and in order; the head is ${head.slice(0, 16)}, as on every node with the same log`,
   );
-  if (to !== undefined) output.note(`Exported to ${to}. Verify it on any machine with \`robonet audit --verify ${to}\`.`);
+  if (to !== undefined)
+    output.note(`Exported to ${to}. Verify it on any machine with \`robonet audit --verify ${to}\`.`);
   return undefined;
 }
 
@@ -107,11 +115,17 @@ function closeUp(view: CommandView): readonly string[] {
   const done = outcomes.map(({ name, result, why }) => [`on ${name}`, `${result}${why === '' ? '' : ` (${why})`}`]);
   const isGood = phase === 'done' || phase === 'open' || phase === 'certified';
   const lines = [
-    ['requested by', `${by.name}, ${formatTimestamp(view.since)}, log entry ${String(entries.request)}${reason === '' ? '' : `: ${reason}`}`],
+    [
+      'requested by',
+      `${by.name}, ${formatTimestamp(view.since)}, log entry ${String(entries.request)}${reason === '' ? '' : `: ${reason}`}`,
+    ],
     ...view.operators.map((name) => ['signed by', `the operator ${name}`]),
     ...said,
     ...done,
-    ['ended', `${phase}${isGood ? '' : `: ${failureWords(view)}`}${entries.decision === null ? '' : `, decided by entry ${String(entries.decision)}`}`],
+    [
+      'ended',
+      `${phase}${isGood ? '' : `: ${failureWords(view)}`}${entries.decision === null ? '' : `, decided by entry ${String(entries.decision)}`}`,
+    ],
   ];
   return [
     `${shortId(view)}: ${printable(view.what)}`,

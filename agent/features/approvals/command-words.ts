@@ -16,15 +16,24 @@ export function nextOf({ targets, outcomes }: CommandView): string | undefined {
 export function failureWords(view: CommandView): string {
   if (view.cancelledBy != null) {
     const done = view.outcomes.length === 0 ? '' : `; done on ${view.outcomes.map(({ name }) => name).join(', ')}`;
-    return printable(`cancelled by ${view.cancelledBy}${done}; ${view.phase === 'vetoed' ? 'nothing ran' : 'no further step starts'}`);
+    return printable(
+      `cancelled by ${view.cancelledBy}${done}; ${view.phase === 'vetoed' ? 'nothing ran' : 'no further step starts'}`,
+    );
   }
-  const noes = view.decisions.filter(({ approves }) => !approves).map(({ name, why }) => `${name}${why === '' ? '' : ` (${why})`}`);
+  const noes = view.decisions
+    .filter(({ approves }) => !approves)
+    .map(({ name, why }) => `${name}${why === '' ? '' : ` (${why})`}`);
   if (view.phase === 'vetoed') return printable(`denied by ${noes.join(', ')}: nothing ran`);
-  if (view.phase === 'expired') return `timed out with ${String(view.given)} of ${String(view.needed)} approvals: nothing ran`;
-  const bad = view.outcomes.filter(({ result }) => result !== 'done').map(({ name, result, why }) => `${name} ${result}${why === '' ? '' : `: ${why}`}`);
+  if (view.phase === 'expired')
+    return `timed out with ${String(view.given)} of ${String(view.needed)} approvals: nothing ran`;
+  const bad = view.outcomes
+    .filter(({ result }) => result !== 'done')
+    .map(({ name, result, why }) => `${name} ${result}${why === '' ? '' : `: ${why}`}`);
   const good = view.outcomes.filter(({ result }) => result === 'done').map(({ name }) => name);
   const next = bad.length === 0 && view.outcomes.length > 0 ? nextOf(view) : undefined;
   if (next !== undefined) return printable(`stopped, ${next} has not reported its result; done on ${good.join(', ')}`);
   if (view.outcomes.length === 0) return 'it was approved, but no longer had any effect; check `robonet nodes`';
-  return printable(`stopped, ${bad.join('; ') || 'the rollout timed out'}${good.length === 0 ? '' : `; done on ${good.join(', ')}`}`);
+  return printable(
+    `stopped, ${bad.join('; ') || 'the rollout timed out'}${good.length === 0 ? '' : `; done on ${good.join(', ')}`}`,
+  );
 }

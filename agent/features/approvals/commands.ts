@@ -14,7 +14,9 @@ const tooFew = [EXIT.tryAgain, 'too few voters are reachable'] as const;
 /** A number of approvals, or `default`. */
 function parseQuorum(text: string): Parsed<number | null> {
   if (text === 'default') return parsed(null);
-  return /^\d{1,3}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is neither a number of voters nor "default"`);
+  return /^\d{1,3}$/.test(text)
+    ? parsed(Number(text))
+    : problem(`'${text}' is neither a number of voters nor "default"`);
 }
 
 export const commands: readonly CommandGroup[] = [
@@ -24,7 +26,8 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'cancel',
         summary: 'cancel a command that is waiting or rolling out',
-        description: 'Works on the node that issued the command, or anywhere as an admin. A step that has already started finishes.',
+        description:
+          'Works on the node that issued the command, or anywhere as an admin. A step that has already started finishes.',
         arguments: [{ form: '<request>', text: 'its 8-digit ID from `robonet requests`' }],
         options: [dryRunOption],
         examples: [['robonet requests cancel 3fa9c2d1', 'no further node starts it']],
@@ -41,8 +44,11 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'drill',
         summary: 'test the approval process with a command that changes nothing',
-        description: 'Voters see the request. Once enough approve it, it runs on one node at a time. One denial stops it on all nodes.',
-        arguments: [{ form: '[nodes...]', text: 'the nodes, in rollout order (default: all online nodes)', complete: nodeNames }],
+        description:
+          'Voters see the request. Once enough approve it, it runs on one node at a time. One denial stops it on all nodes.',
+        arguments: [
+          { form: '[nodes...]', text: 'the nodes, in rollout order (default: all online nodes)', complete: nodeNames },
+        ],
         options: [reasonOption, dryRunOption],
         examples: [
           ['robonet drill', 'then `robonet approve …` on another voter'],
@@ -60,20 +66,28 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'quorum',
             summary: 'set the quorum for a command, a class of commands or all decisions',
-            description: 'The quorum ranges from a majority to all voters. The change itself must meet both the old and the new quorum.',
+            description:
+              'The quorum ranges from a majority to all voters. The change itself must meet both the old and the new quorum.',
             arguments: [
-              { form: '<command>', text: 'a command or a class, as `robonet policy` lists them, `decisions`, or `admins` (signatures that confirm a command)' },
+              {
+                form: '<command>',
+                text: 'a command or a class, as `robonet policy` lists them, `decisions`, or `admins` (signatures that confirm a command)',
+              },
               { form: '<count>', text: 'a number, or "default"' },
             ],
             options: [dryRunOption],
             examples: [
               ['robonet policy quorum membership 4', 'removing or banning a member needs four voters'],
-              ['robonet policy quorum admins 2', 'two different admins must sign each command that needs manual approval'],
+              [
+                'robonet policy quorum admins 2',
+                'two different admins must sign each command that needs manual approval',
+              ],
               ['robonet policy quorum reboot default', 'restore the default'],
               ['robonet policy quorum decisions 4', 'four voters must store each log entry before it commits'],
             ],
             exits: [agentSilent, notApproved, tooFew, [EXIT.usage, 'no such command']],
-            run: async (invocation, context) => (await import('./policy-command.ts')).setQuorum(invocation, context, parseQuorum),
+            run: async (invocation, context) =>
+              (await import('./policy-command.ts')).setQuorum(invocation, context, parseQuorum),
           },
           {
             name: 'admission',

@@ -9,21 +9,32 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { operatorSigner } from '#mesh/driver/operator-key.ts';
-import { addContext, findContext, LOCAL_CONTEXT, readContexts, updateContexts } from '#mesh/driver/operator/contexts.ts';
+import {
+  addContext,
+  findContext,
+  LOCAL_CONTEXT,
+  readContexts,
+  updateContexts,
+} from '#mesh/driver/operator/contexts.ts';
 import { login, type LoginOptions } from '#mesh/driver/operator/login.ts';
 import { aidText, fingerprintOf, parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import { parseAddress } from '#mesh/membership/address-policy.ts';
 
 export async function listContexts(invocation: Invocation, { output, env }: VerbContext): Promise<undefined> {
   const current = (await selectContext(invocation.text('context'), env))?.name ?? LOCAL_CONTEXT;
-  const contexts = readContexts(env).contexts.map(({ name, meshId, members }) => ({ name, meshId, members: members.map((member) => member.name) }));
+  const contexts = readContexts(env).contexts.map(({ name, meshId, members }) => ({
+    name,
+    meshId,
+    members: members.map((member) => member.name),
+  }));
   output.document('contexts', { current, contexts });
   const rows = contexts.map(({ name, meshId, members }) =>
     [name === current ? '*' : '', name, meshId.slice(0, 16), members.join(', ')].map((cell) => printable(cell)),
   );
   const columns = ['', 'NAME', 'MESH ID', 'MEMBERS'].map((heading) => ({ heading }));
   if (rows.length > 0) output.line(...renderTable(columns, rows, output.palette.dim));
-  if (current === LOCAL_CONTEXT) output.note("Commands go to this computer's agent. To save another mesh, run `robonet context add HOST`.");
+  if (current === LOCAL_CONTEXT)
+    output.note("Commands go to this computer's agent. To save another mesh, run `robonet context add HOST`.");
   return undefined;
 }
 
@@ -34,22 +45,32 @@ export async function saveContext(invocation: Invocation, context: VerbContext):
   if (address === undefined) throw new Fault('RN-CLI-001', `'${printable(host)}' is not HOST or HOST:PORT`);
   const typed = invocation.text('fingerprint');
   const expected = parseFingerprint(typed ?? '');
-  if (typed !== undefined && expected === undefined) throw new Fault('RN-CLI-001', 'a fingerprint has 16 characters, as in K7QM-2XWD-P4RT-A6ZB');
+  if (typed !== undefined && expected === undefined)
+    throw new Fault('RN-CLI-001', 'a fingerprint has 16 characters, as in K7QM-2XWD-P4RT-A6ZB');
   const { contexts } = readContexts(env);
-  const meshOf = (aid: string): string | undefined => contexts.find(({ members }) => members.some((member) => member.aid === aid))?.meshId;
+  const meshOf = (aid: string): string | undefined =>
+    contexts.find(({ members }) => members.some((member) => member.aid === aid))?.meshId;
   const accepts: LoginOptions['accepts'] = ({ aid }) => {
     if (expected !== undefined) return fingerprintOf(aid) === expected;
     if (meshOf(aidText(aid)) !== undefined) return true;
-    throw new Fault('RN-MESH-132', `${host} has the fingerprint ${fingerprintOf(aid)}, which this computer has not seen before`);
+    throw new Fault(
+      'RN-MESH-132',
+      `${host} has the fingerprint ${fingerprintOf(aid)}, which this computer has not seen before`,
+    );
   };
-  const result = await login(address, { signer: await operatorSigner(env), accepts, signal }).catch((error: unknown) => {
-    throw isFault(error)
-      ? error
-      : new Fault('RN-AGENT-001', `cannot reach ${host}: ${messageOf(error)}`, { next: 'Check the address, or name another member.' });
-  });
+  const result = await login(address, { signer: await operatorSigner(env), accepts, signal }).catch(
+    (error: unknown) => {
+      throw isFault(error)
+        ? error
+        : new Fault('RN-AGENT-001', `cannot reach ${host}: ${messageOf(error)}`, {
+            next: 'Check the address, or name another member.',
+          });
+    },
+  );
   result.channel.destroy();
   const { mesh, operator } = result;
-  if (expected === undefined && meshOf(result.aid) !== mesh.id) throw new Fault('RN-MESH-132', `${host} now belongs to another mesh`);
+  if (expected === undefined && meshOf(result.aid) !== mesh.id)
+    throw new Fault('RN-MESH-132', `${host} now belongs to another mesh`);
   if (invocation.flag('dryRun')) return sayWould(context, `save the mesh ${mesh.name} and use it`);
   const name = addContext(env, mesh, membersSeen(result));
   updateContexts(env, () => ({ current: name }));

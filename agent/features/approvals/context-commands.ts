@@ -19,8 +19,16 @@ export const contextCommand: VerbSpec = {
       name: 'add',
       summary: 'save a mesh that you are an operator of, and use it',
       arguments: [{ form: '<host>', text: 'address of any member, with :PORT if it is not the default' }],
-      options: [{ flags: '--fingerprint <fingerprint>', text: "that member's fingerprint, from `robonet nodes`" }, dryRunOption],
-      examples: [['robonet context add attic-pi.local --fingerprint K7QM-2XWD-P4RT-A6ZB', '`robonet operator add` prints this command']],
+      options: [
+        { flags: '--fingerprint <fingerprint>', text: "that member's fingerprint, from `robonet nodes`" },
+        dryRunOption,
+      ],
+      examples: [
+        [
+          'robonet context add attic-pi.local --fingerprint K7QM-2XWD-P4RT-A6ZB',
+          '`robonet operator add` prints this command',
+        ],
+      ],
       exits: [
         [EXIT.unavailable, 'the member cannot be reached'],
         [EXIT.notPermitted, 'your key is not an operator, or the fingerprint differs'],

@@ -13,8 +13,17 @@ import type { Preview } from '#mesh/ledger/request-progress.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 
 const targets = z.array(nodeReference).max(APPROVAL_LIMITS.targetsMax);
-const operator = z.strictObject({ name: z.string().regex(OPERATOR_NAME), role: z.enum(OPERATOR_ROLES), key: z.string().max(64) });
-const operation = z.strictObject({ name: z.string().max(100), input: z.unknown(), nodes: targets.optional(), reason: approvalReason.optional() });
+const operator = z.strictObject({
+  name: z.string().regex(OPERATOR_NAME),
+  role: z.enum(OPERATOR_ROLES),
+  key: z.string().max(64),
+});
+const operation = z.strictObject({
+  name: z.string().max(100),
+  input: z.unknown(),
+  nodes: targets.optional(),
+  reason: approvalReason.optional(),
+});
 
 export type OperatorView = z.infer<typeof operator>;
 
@@ -34,12 +43,19 @@ const previewed = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('bar'), who: nodeReference, reason: z.string() }),
   z.strictObject({ kind: z.literal('close'), who: nodeReference, replacedBy: nodeReference.nullable() }),
   z.strictObject({ kind: z.literal('set-admission'), admission: z.enum(ADMISSION_MODES) }),
-  z.strictObject({ kind: z.literal('set-quorum'), command: z.string().max(32), quorum: z.int().min(0).max(1_000).nullable() }),
+  z.strictObject({
+    kind: z.literal('set-quorum'),
+    command: z.string().max(32),
+    quorum: z.int().min(0).max(1_000).nullable(),
+  }),
 ]);
 
 export const contract = {
   api: {
-    'approvals.all-dependants': { ...dependantsMethod, summary: "What depends on an operator's or a node's rights, from all features." },
+    'approvals.all-dependants': {
+      ...dependantsMethod,
+      summary: "What depends on an operator's or a node's rights, from all features.",
+    },
     'approvals.preview': {
       summary: 'Run the checks of a high-risk command without requesting it.',
       role: 'viewer',
@@ -100,7 +116,10 @@ export const contract = {
       summary: 'Run a high-risk command that changes nothing.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ nodes: z.array(nodeReference).min(1).max(APPROVAL_LIMITS.targetsMax), reason: approvalReason.default('') }),
+      input: z.strictObject({
+        nodes: z.array(nodeReference).min(1).max(APPROVAL_LIMITS.targetsMax),
+        reason: approvalReason.default(''),
+      }),
       output: z.custom<Ordered<null>>(),
     },
     'set-admission': {

@@ -9,7 +9,11 @@ import { printable } from '#core/terminal/table.ts';
 const LIST_MS_MAX = 60_000;
 
 /** Ask before the right ends. A failure is listed, because it must not keep the owner from ending the right. */
-export async function dependantsOf(client: AgentClient, holder: Partial<Holder>, { signal }: VerbContext): Promise<readonly Dependant[]> {
+export async function dependantsOf(
+  client: AgentClient,
+  holder: Partial<Holder>,
+  { signal }: VerbContext,
+): Promise<readonly Dependant[]> {
   return client.call('approvals.all-dependants', holder, { signal, timeoutMs: LIST_MS_MAX }).catch((error: unknown) => {
     if (!isFault(error) || signal.aborted) throw error;
     return [{ what: `what depends on it is unknown (${error.message})`, ends: false, next: 'robonet status' }];

@@ -5,18 +5,32 @@ import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, text } from '#agent/platform/documents/shared.ts';
 import { command, risk } from '#agent/platform/documents/waiting.ts';
 
-const operator = z.strictObject({ name: text, role: z.enum(['admin', 'user', 'viewer']), key: text.describe('the public key') });
+const operator = z.strictObject({
+  name: text,
+  role: z.enum(['admin', 'user', 'viewer']),
+  key: text.describe('the public key'),
+});
 
 export const documents = {
   operators: documentOf('operators', { operators: z.array(operator) }).describe('`operator list`'),
-  'operator-key': documentOf('operator-key', { path: text.describe('of the private key'), key: text.describe('the public key') }).describe('`operator key`'),
+  'operator-key': documentOf('operator-key', {
+    path: text.describe('of the private key'),
+    key: text.describe('the public key'),
+  }).describe('`operator key`'),
   'operator-added': documentOf('operator-added', { operator }).describe('`operator add`'),
-  'operator-revoked': documentOf('operator-revoked', { operator, dependants: dependantsMethod.output }).describe('`operator revoke`'),
-  contexts: documentOf('contexts', { current: text, contexts: z.array(z.strictObject({ name: text, meshId: text, members: z.array(text) })) }).describe(
-    '`context list`',
+  'operator-revoked': documentOf('operator-revoked', { operator, dependants: dependantsMethod.output }).describe(
+    '`operator revoke`',
   ),
-  context: documentOf('context', { action: z.enum(['add', 'use', 'remove']), name: text }).describe('`context add`, `context use`, `context remove`'),
-  answered: documentOf('answered', { approves: flag, command }).describe('`approve REQUEST`, `deny REQUEST`, `requests cancel`'),
+  contexts: documentOf('contexts', {
+    current: text,
+    contexts: z.array(z.strictObject({ name: text, meshId: text, members: z.array(text) })),
+  }).describe('`context list`'),
+  context: documentOf('context', { action: z.enum(['add', 'use', 'remove']), name: text }).describe(
+    '`context add`, `context use`, `context remove`',
+  ),
+  answered: documentOf('answered', { approves: flag, command }).describe(
+    '`approve REQUEST`, `deny REQUEST`, `requests cancel`',
+  ),
   drill: documentOf('drill', { command }).describe('`drill`'),
   policy: documentOf('policy', {
     admission: z.enum(['closed', 'approve', 'token', 'open']),

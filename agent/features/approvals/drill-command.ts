@@ -13,8 +13,16 @@ export async function drill(invocation: Invocation, context: VerbContext): Promi
   const nodes = named.length > 0 ? named : status.nodes.filter((node) => node.self || node.liveness === 'up');
   const names = nodes.map(({ name }) => printable(name)).join(', ');
   if (invocation.flag('dryRun'))
-    return dryRun(client, { kind: 'act', operation: 'drill', targets: nodes.map(({ aid }) => aid) }, context, `run a drill on ${names}, which changes nothing`);
-  const ordered = await client.call('drill', { nodes: nodes.map(({ aid }) => aid), reason: invocation.text('reason') ?? '' });
+    return dryRun(
+      client,
+      { kind: 'act', operation: 'drill', targets: nodes.map(({ aid }) => aid) },
+      context,
+      `run a drill on ${names}, which changes nothing`,
+    );
+  const ordered = await client.call('drill', {
+    nodes: nodes.map(({ aid }) => aid),
+    reason: invocation.text('reason') ?? '',
+  });
   await approved(client, ordered, context);
   const command = await client.call('request', { request: ordered.request ?? '' });
   context.output.document('drill', { command });

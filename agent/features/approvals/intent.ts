@@ -42,19 +42,29 @@ const sameOperator: Check = ({ args }, input) => {
 
 const CHECKS: Readonly<Record<string, Check>> = {
   act: (order, { action, words }) =>
-    order.operation === (ACTIONS[String(action)] ?? action) && (stopsMesh(order) || bytesEqual(order.args, writeWords(words as string[]))),
+    order.operation === (ACTIONS[String(action)] ?? action) &&
+    (stopsMesh(order) || bytesEqual(order.args, writeWords(words as string[]))),
   'approvals.request': ({ operation, args }, { name, input }) =>
-    operation.startsWith('feature-') && bytesEqual(args, encodeFeatureArgs({ name: String(name), input: JSON.stringify(input ?? null) })),
+    operation.startsWith('feature-') &&
+    bytesEqual(args, encodeFeatureArgs({ name: String(name), input: JSON.stringify(input ?? null) })),
   'approvals.add-operator': is('operator-add', sameOperator),
   'approvals.revoke-operator': is('operator-revoke', sameOperator),
-  'set-quorum': is('quorum-set', ({ args }, { command, quorum }) => has(readQuorumArgs(args), { command, quorum: quorum === 0 ? null : quorum })),
+  'set-quorum': is('quorum-set', ({ args }, { command, quorum }) =>
+    has(readQuorumArgs(args), { command, quorum: quorum === 0 ? null : quorum }),
+  ),
   'set-admission': (order, { admission }) => has(changeOf(order), { kind: 'setting', admission }),
   'access.policy': (order, { rights }) => has(changeOf(order), { kind: 'rights-policy', policy: rights }),
   'access.allow': (order, { node, grants }) => {
     const change = changeOf(order);
-    return change?.kind === 'grant' && aidText(change.member) === node && change.grants.every((grant) => (grants as string[]).includes(grant));
+    return (
+      change?.kind === 'grant' &&
+      aidText(change.member) === node &&
+      change.grants.every((grant) => (grants as string[]).includes(grant))
+    );
   },
-  'push-agent': is('agent-push', ({ args }, { release }) => has(readPushArgs(args), { build: (release as Input)['build'] })),
+  'push-agent': is('agent-push', ({ args }, { release }) =>
+    has(readPushArgs(args), { build: (release as Input)['build'] }),
+  ),
   drain: ({ operation }, { isOver }) => operation === (isOver === true ? 'undrain' : 'drain'),
   drill: is('drill'),
   invite: is('token-voter', (_order, { role }) => role === 'voter'),
@@ -81,7 +91,10 @@ export function compareOrder(order: Order, call: SentCall | undefined): 'same' |
 /** Only the agent can resolve a name, so each name accounts for one target. Naming none means the agent's own node. */
 function hasOnlyNamedTargets({ targets }: Order, { on, nodes, node }: Input): boolean {
   const named = [on ?? nodes ?? node ?? ''].flat().map(String);
-  return targets.filter((target) => !named.includes(aidText(target))).length <= named.filter((text) => parseAid(text) === undefined).length;
+  return (
+    targets.filter((target) => !named.includes(aidText(target))).length <=
+    named.filter((text) => parseAid(text) === undefined).length
+  );
 }
 
 /** Describes an order from its own bytes, without relying on the agent. */
@@ -91,6 +104,9 @@ export function describeOrder({ operation, args, targets }: Order): string {
   if (feature !== undefined) return featureText(feature, nodes);
   if (operation === 'store-write') return storeWriteText(readWords(args)?.[0] ?? '');
   const operator = decodeOperator(args);
-  const detail = operator === undefined ? wordsText(operation, readWords(args) ?? []) : `${operator.name}, ${operator.role}, ${formatPublicKey(operator.key)}`;
+  const detail =
+    operator === undefined
+      ? wordsText(operation, readWords(args) ?? [])
+      : `${operator.name}, ${operator.role}, ${formatPublicKey(operator.key)}`;
   return `${operationOf(operation)?.what ?? operation}${nodes === '' ? '' : `: ${nodes}`}${detail === '' ? '' : ` (${detail})`}`;
 }

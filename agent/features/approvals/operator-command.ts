@@ -20,7 +20,10 @@ export async function listOperators(invocation: Invocation, { output, signal, en
   output.document('operators', { operators });
   const rows = operators.map(({ name, role, key }) => [printable(key === ownKey ? `${name} (you)` : name), role, key]);
   if (rows.length === 0) output.note('This mesh has no operators. Add yourself with `robonet operator add NAME`.');
-  else output.line(...renderTable([{ heading: 'NAME' }, { heading: 'ROLE' }, { heading: 'KEY' }], rows, output.palette.dim));
+  else
+    output.line(
+      ...renderTable([{ heading: 'NAME' }, { heading: 'ROLE' }, { heading: 'KEY' }], rows, output.palette.dim),
+    );
   return undefined;
 }
 
@@ -37,15 +40,23 @@ export async function addOperator(invocation: Invocation, context: VerbContext):
   const role = OPERATOR_ROLES.find((known) => known === invocation.text('role')) ?? 'admin';
   const isDry = invocation.flag('dryRun');
   // A dry run creates no key; any unused one gives the same result.
-  const ownKey = (): string => formatPublicKey((isDry ? loadOperatorKey(context.env) : ensureOperatorKey(context.env))?.key.publicKey ?? new Uint8Array(32));
+  const ownKey = (): string =>
+    formatPublicKey(
+      (isDry ? loadOperatorKey(context.env) : ensureOperatorKey(context.env))?.key.publicKey ?? new Uint8Array(32),
+    );
   const operator = checked(invocation.argument(0) ?? '', role, invocation.argument(1) ?? ownKey());
   const client = clientFor(invocation);
-  if (isDry) return dryRun(client, { kind: 'operator-add', operator }, context, `add the operator ${operator.name} as ${role}`);
+  if (isDry)
+    return dryRun(client, { kind: 'operator-add', operator }, context, `add the operator ${operator.name} as ${role}`);
   await recordOperator(client, operator, context);
   context.output.document('operator-added', { operator });
   context.output.line(`Added the operator ${operator.name} as ${role}.`);
   const { self } = await client.call('status', {}, { signal: context.signal });
-  context.output.note(printable(`To connect from another computer: robonet context add ${self.address ?? self.name} --fingerprint ${self.fingerprint}`));
+  context.output.note(
+    printable(
+      `To connect from another computer: robonet context add ${self.address ?? self.name} --fingerprint ${self.fingerprint}`,
+    ),
+  );
   return undefined;
 }
 
@@ -54,20 +65,28 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   const typed = invocation.argument(0) ?? '';
   const operators = await client.call('approvals.operators', {}, { signal: context.signal });
   const operator = operators.find(({ name, key }) => name === typed || key === typed);
-  if (operator === undefined) throw new Fault('RN-MESH-020', `no operator is named '${printable(typed)}'`, { next: '`robonet operator list` shows them.' });
+  if (operator === undefined)
+    throw new Fault('RN-MESH-020', `no operator is named '${printable(typed)}'`, {
+      next: '`robonet operator list` shows them.',
+    });
   requireQuorum(await client.call('status', {}, { signal: context.signal }));
   if (operator.role === 'admin' && operators.filter(({ role }) => role === 'admin').length === 1)
     context.output.note('This is the last admin. Without one, high-risk commands need `robonet approve` on a voter.');
   const dependants = await dependantsOf(client, { key: hex(parsePublicKey(operator.key)) }, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
-  if (invocation.flag('dryRun')) return dryRun(client, { kind: 'operator-revoke', operator }, context, `revoke the operator ${operator.name}`);
+  if (invocation.flag('dryRun'))
+    return dryRun(client, { kind: 'operator-revoke', operator }, context, `revoke the operator ${operator.name}`);
   const own = (await client.remote()) === undefined ? null : loadOperatorKey(context.env);
   try {
     await approved(client, await client.call('approvals.revoke-operator', operator), context);
   } catch (error) {
     // Revoking one's own key closes the connection. A refused login shows that it worked.
     const isOwn = own !== null && formatPublicKey(own.key.publicKey) === operator.key;
-    if (!isOwn || !isFault(await client.call('approvals.operators', {}).catch((refusal: unknown) => refusal), 'RN-MESH-131')) throw error;
+    if (
+      !isOwn ||
+      !isFault(await client.call('approvals.operators', {}).catch((refusal: unknown) => refusal), 'RN-MESH-131')
+    )
+      throw error;
   }
   context.output.document('operator-revoked', { operator, dependants });
   context.output.line(`Revoked the operator ${printable(operator.name)}.`);
@@ -76,7 +95,10 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
 }
 
 /** The first admin of a new mesh: `NAME:KEY` if given, else the invoking user, whose key is created if needed. */
-export function firstAdmin(given: string | undefined, { env }: VerbContext): { readonly operator: OperatorView; readonly path: string | null } {
+export function firstAdmin(
+  given: string | undefined,
+  { env }: VerbContext,
+): { readonly operator: OperatorView; readonly path: string | null } {
   if (given !== undefined) {
     const [name = '', key = ''] = given.split(':');
     return { operator: checked(name, 'admin', key), path: null };

@@ -1,7 +1,8 @@
 import { agentSilent, notApproved } from '#agent/cli/options.ts';
 import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
-const list: NonNullable<VerbSpec['run']> = async (invocation, context) => (await import('./operator-command.ts')).listOperators(invocation, context);
+const list: NonNullable<VerbSpec['run']> = async (invocation, context) =>
+  (await import('./operator-command.ts')).listOperators(invocation, context);
 
 export const operatorCommand: VerbSpec = {
   name: 'operator',
@@ -12,7 +13,13 @@ export const operatorCommand: VerbSpec = {
   exits: [agentSilent],
   run: list,
   verbs: [
-    { name: 'list', summary: 'list the operators', examples: [['robonet operator list', 'names, roles and public keys']], exits: [agentSilent], run: list },
+    {
+      name: 'list',
+      summary: 'list the operators',
+      examples: [['robonet operator list', 'names, roles and public keys']],
+      exits: [agentSilent],
+      run: list,
+    },
     {
       name: 'key',
       summary: 'print your public key; creates a key if you have none',

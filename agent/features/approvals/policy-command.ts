@@ -16,13 +16,17 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
   const { admission, voters, decisions, commands } = policy;
   output.line(
     `admission: ${admission}; ${String(voters)} voter${voters === 1 ? '' : 's'}, ${String(decisions)} must agree to a decision; rights: ${policy.rights}`,
-    ...((policy.admins ?? 1) > 1 ? [`${String(policy.admins)} different admins must sign a command that needs manual approval`] : []),
+    ...((policy.admins ?? 1) > 1
+      ? [`${String(policy.admins)} different admins must sign a command that needs manual approval`]
+      : []),
     '',
   );
   const rows = commands.map(({ name, risk, what, needed, set, person }) => [
     name,
     risk,
-    needed === null ? 'at least two voters' : `${String(needed)} of ${String(voters)}${set ? ' (set)' : ''}${person ? ', one of them manual' : ''}`,
+    needed === null
+      ? 'at least two voters'
+      : `${String(needed)} of ${String(voters)}${set ? ' (set)' : ''}${person ? ', one of them manual' : ''}`,
     what,
   ]);
   output.line(
@@ -35,14 +39,25 @@ export async function showPolicy(invocation: Invocation, { output, signal }: Ver
   return undefined;
 }
 
-export async function setQuorum(invocation: Invocation, context: VerbContext, parse: (text: string) => Parsed<number | null>): Promise<undefined> {
+export async function setQuorum(
+  invocation: Invocation,
+  context: VerbContext,
+  parse: (text: string) => Parsed<number | null>,
+): Promise<undefined> {
   const typed = invocation.argument(0) ?? '';
   const count = parse(invocation.argument(1) ?? '');
   if (count.kind === 'problem') throw new Fault('RN-CLI-001', count.problem);
   const command = commandNameOf(typed);
   if (command === undefined) {
-    const suggestion = nearest(typed, [LOG_QUORUM, ADMIN_QUORUM, ...new Set(OPERATIONS.flatMap(({ name, risk }) => [name, risk]))]);
-    throw new Fault('RN-MESH-075', `unknown command or class '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`);
+    const suggestion = nearest(typed, [
+      LOG_QUORUM,
+      ADMIN_QUORUM,
+      ...new Set(OPERATIONS.flatMap(({ name, risk }) => [name, risk])),
+    ]);
+    throw new Fault(
+      'RN-MESH-075',
+      `unknown command or class '${printable(typed)}'${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
+    );
   }
   const quorum = count.value;
   const words = quorum === null ? 'the default number of voters' : `${String(quorum)} voters`;
@@ -52,7 +67,13 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
       : command === LOG_QUORUM
         ? `every decision needs the agreement of ${words}`
         : `${command} needs the approval of ${words}`;
-  if (invocation.flag('dryRun')) return dryRun(clientFor(invocation), { kind: 'set-quorum', command, quorum }, context, `change the policy: ${what}`);
+  if (invocation.flag('dryRun'))
+    return dryRun(
+      clientFor(invocation),
+      { kind: 'set-quorum', command, quorum },
+      context,
+      `change the policy: ${what}`,
+    );
   const client = clientFor(invocation);
   await approved(client, await client.call('set-quorum', { command, quorum }), context);
   context.output.document('policy-set', { what: 'quorum', command, quorum });
@@ -62,8 +83,15 @@ export async function setQuorum(invocation: Invocation, context: VerbContext, pa
 
 export async function setAdmission(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const admission = ADMISSION_MODES.find((mode) => mode === invocation.argument(0));
-  if (admission === undefined) throw new Fault('RN-CLI-001', `'${invocation.argument(0) ?? ''}' is not one of ${ADMISSION_MODES.join(', ')}`);
-  if (invocation.flag('dryRun')) return dryRun(clientFor(invocation), { kind: 'set-admission', admission }, context, `set admission to ${admission}`);
+  if (admission === undefined)
+    throw new Fault('RN-CLI-001', `'${invocation.argument(0) ?? ''}' is not one of ${ADMISSION_MODES.join(', ')}`);
+  if (invocation.flag('dryRun'))
+    return dryRun(
+      clientFor(invocation),
+      { kind: 'set-admission', admission },
+      context,
+      `set admission to ${admission}`,
+    );
   const client = clientFor(invocation);
   await approved(client, await client.call('set-admission', { admission }), context);
   context.output.document('policy-set', { what: 'admission', admission });

@@ -14,7 +14,9 @@ const statusWith = (shed) => ({
 test('names the voters that cannot approve', () => {
   expect(missingQuorum(statusWith({}), 2)).toBeUndefined();
   const quarantined = statusWith({ access: { suspended: 'quarantine' } });
-  expect(missingQuorum(quarantined, 2)).toBe('1 of 3 voters can approve, and 2 must: laptop is offline, shed is quarantined');
+  expect(missingQuorum(quarantined, 2)).toBe(
+    '1 of 3 voters can approve, and 2 must: laptop is offline, shed is quarantined',
+  );
   expect(quorumAdvice(quarantined)).toContain('sentinel release shed --local');
   expect(() => requireQuorum(quarantined)).not.toThrow();
   expect(() => requireQuorum(statusWith({ liveness: 'down' }))).toThrow('the mesh has no quorum');

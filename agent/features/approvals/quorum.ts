@@ -17,7 +17,9 @@ export function missingQuorum(
   const absent = nodes.filter((node) => node.voter && isAbsent(node));
   if (mesh === null || absent.length === 0 || mesh.voters - absent.length >= needed) return undefined;
   const causes = absent.map((node) => `${node.name} is ${isQuarantined(node) ? 'quarantined' : 'offline'}`);
-  return printable(`${mesh.voters - absent.length} of ${mesh.voters} voters can approve, and ${needed} must: ${causes.join(', ')}`);
+  return printable(
+    `${mesh.voters - absent.length} of ${mesh.voters} voters can approve, and ${needed} must: ${causes.join(', ')}`,
+  );
 }
 
 export function quorumAdvice({ nodes }: Status): string {

@@ -19,9 +19,11 @@ vi.setConfig({ testTimeout: 90_000 });
 const folder = mkdtempSync(join(tmpdir(), 'remote-'));
 const agents = [];
 const envOf = (user) => ({ HOME: join(folder, user) });
-const as = (user, words, env = {}) => runRobonet(join(folder, 'none.sock'), ['--context', 'home', ...words], undefined, { ...envOf(user), ...env });
+const as = (user, words, env = {}) =>
+  runRobonet(join(folder, 'none.sock'), ['--context', 'home', ...words], undefined, { ...envOf(user), ...env });
 const addressOf = ({ node }) => `127.0.0.1:${node.port}`;
-const connect = (user, agent = agents[0]) => as(user, ['context', 'add', addressOf(agent), '--fingerprint', agent.node.status().self.fingerprint, '--json']);
+const connect = (user, agent = agents[0]) =>
+  as(user, ['context', 'add', addressOf(agent), '--fingerprint', agent.node.status().self.fingerprint, '--json']);
 const clientOf = (user) => createClient('', () => remoteEndpoint(readContexts(envOf(user)).contexts[0], envOf(user)));
 
 async function ok(running) {
@@ -69,7 +71,10 @@ test('a context needs the fingerprint of a member, and several meshes are kept',
   await ok(connect('owner'));
   await ok(connect('owner', agents[3]));
   await ok(as('owner', ['context', 'use', 'home', '--json']));
-  expect(JSON.parse(await ok(as('owner', ['context', '--json']))).contexts.map(({ name }) => name)).toEqual(['home', 'workshop']);
+  expect(JSON.parse(await ok(as('owner', ['context', '--json']))).contexts.map(({ name }) => name)).toEqual([
+    'home',
+    'workshop',
+  ]);
   expect(await ok(as('owner', ['nodes', '--context', 'workshop']))).toContain('other');
   expect((await as('owner', ['nodes', '--context', 'hom'])).err).toContain('local, home, workshop');
 });
@@ -78,7 +83,10 @@ test('a node of another mesh at a saved address is refused', async () => {
   updateContexts(envOf('owner'), ({ contexts: [home, workshop] }) => ({
     contexts: [home, { ...workshop, members: [{ ...workshop.members[0], address: addressOf(agents[0]) }] }],
   }));
-  expect(await as('owner', ['nodes', '--context', 'workshop'])).toMatchObject({ code: 69, err: expect.stringContaining('unexpected fingerprint') });
+  expect(await as('owner', ['nodes', '--context', 'workshop'])).toMatchObject({
+    code: 69,
+    err: expect.stringContaining('unexpected fingerprint'),
+  });
   await ok(as('owner', ['context', 'remove', 'workshop']));
 });
 
@@ -86,7 +94,11 @@ test('large uploads and parallel calls share the connections', async () => {
   const client = clientOf('owner');
   const data = randomBytes(3_000_000);
   const file = { node: 'a', digest: createHash('sha256').update(data).digest('hex'), size: data.length, offset: 0 };
-  const [uploaded] = await Promise.all([client.call('files.upload', file, { body: [data] }), client.call('status', {}), client.call('policy', {})]);
+  const [uploaded] = await Promise.all([
+    client.call('files.upload', file, { body: [data] }),
+    client.call('status', {}),
+    client.call('policy', {}),
+  ]);
   expect(uploaded).toEqual({ length: data.length });
 });
 
@@ -96,8 +108,14 @@ test('each method needs its role', async () => {
   await ok(as('user', ['kv', 'put', 'door', 'open']));
   expect(await ok(as('viewer', ['kv', 'get', 'door']))).toContain('open');
   for (const command of ['app down shop', 'secret revoke db', 'store rm photo'])
-    expect(await as('viewer', [...command.split(' '), '--dry-run'])).toMatchObject({ code: 77, err: expect.stringContaining('needs the role') });
-  expect(await as('viewer', ['kv', 'put', 'door', 'shut'])).toMatchObject({ code: 77, err: expect.stringContaining('needs the role user') });
+    expect(await as('viewer', [...command.split(' '), '--dry-run'])).toMatchObject({
+      code: 77,
+      err: expect.stringContaining('needs the role'),
+    });
+  expect(await as('viewer', ['kv', 'put', 'door', 'shut'])).toMatchObject({
+    code: 77,
+    err: expect.stringContaining('needs the role user'),
+  });
   expect(await as('user', ['drill'])).toMatchObject({ code: 77, err: expect.stringContaining('needs the role admin') });
   await expect(clientOf('owner').call('export-next-key', {})).rejects.toThrow('only on the node itself');
   expect((await as('owner', ['leave'])).err).toContain('only on the node itself');
@@ -111,7 +129,9 @@ test('revocation ends open streams, and every node refuses the key', async () =>
   await eventually(() => expect(seen).not.toEqual([]));
   await ok(as('owner', ['operator', 'revoke', 'viewer']));
   expect(await following).toContain('was lost');
-  await eventually(async () => expect(await as('viewer', ['nodes'])).toMatchObject({ code: 77, err: expect.stringContaining('revoked') }));
+  await eventually(async () =>
+    expect(await as('viewer', ['nodes'])).toMatchObject({ code: 77, err: expect.stringContaining('revoked') }),
+  );
 });
 
 test('a key with a passphrase signs through the SSH agent', async () => {
@@ -135,7 +155,9 @@ test('the client does not sign a request that differs from its command', async (
   const args = encodeOperator({ name: 'guest', role: 'admin', key: new Uint8Array(32) });
   vi.spyOn(approvals, 'request').mockImplementationOnce((command) => request({ ...command, args }));
   const words = ['operator', 'add', 'guest', `rnop1.${'A'.repeat(43)}`, '--role', 'viewer'];
-  expect((await runRobonet(agents[0].socketPath, words, undefined, envOf('owner'))).err).toContain('not what you asked for: add an operator (guest, admin,');
+  expect((await runRobonet(agents[0].socketPath, words, undefined, envOf('owner'))).err).toContain(
+    'not what you asked for: add an operator (guest, admin,',
+  );
   const [pending] = agents[0].node.status().approvals;
   expect(pending).toMatchObject({ phase: 'open', operators: [] });
   await ok(as('owner', ['deny', pending.id.slice(0, 8)]));
@@ -148,7 +170,9 @@ test('the policy can require two different admins, also to lift it', async () =>
   expect(await ok(as('owner', ['drill', '--dry-run']))).toContain('2 different admins must sign');
   const lifting = as('owner', ['policy', 'quorum', 'admins', 'default']);
   const pending = () => agents[0].node.status().approvals[0];
-  await eventually(() => expect(pending()).toMatchObject({ operators: [expect.any(String)], asksHere: expect.any(Array), given: 0 }));
+  await eventually(() =>
+    expect(pending()).toMatchObject({ operators: [expect.any(String)], asksHere: expect.any(Array), given: 0 }),
+  );
   const id = pending().id.slice(0, 8);
   expect((await as('owner', ['approve', id])).err).toContain('another admin must approve');
   await ok(as('second', ['approve', id]));

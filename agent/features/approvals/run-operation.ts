@@ -31,7 +31,9 @@ export async function runOperation<Name extends Extract<keyof Operations, string
     await dryRun(client, { kind: 'operation', operation }, context, what);
     return null;
   }
-  context.output.note(printable(`About to ${what}. ${await outlook(client, { kind: 'operation', operation }, context)}`));
+  context.output.note(
+    printable(`About to ${what}. ${await outlook(client, { kind: 'operation', operation }, context)}`),
+  );
   if (!invocation.flag('yes')) await confirm(context.signal);
   const { request } = await client.call('approvals.request', operation);
   await approved(client, { request, value: null }, context);
@@ -39,10 +41,14 @@ export async function runOperation<Name extends Extract<keyof Operations, string
 }
 
 export async function confirm(signal: AbortSignal): Promise<void> {
-  if (!process.stdin.isTTY) throw new Fault('RN-CLI-001', 'this command needs confirmation, and there is no terminal to ask', { next: 'Add --yes.' });
+  if (!process.stdin.isTTY)
+    throw new Fault('RN-CLI-001', 'this command needs confirmation, and there is no terminal to ask', {
+      next: 'Add --yes.',
+    });
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D reject the question.
   const answer = await terminal.question('Continue? [y/N] ', { signal }).catch(() => '');
   terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw new Fault('RN-CLI-003', 'not confirmed', { effect: 'Nothing was requested.', changedNothing: true });
+  if (!/^y(es)?$/i.test(answer.trim()))
+    throw new Fault('RN-CLI-003', 'not confirmed', { effect: 'Nothing was requested.', changedNothing: true });
 }

@@ -17,10 +17,14 @@ export function start(platform: Platform): Service<'approvals'> {
         return node.approvals.preview('operator' in command ? operatorOrder(command.kind, command.operator) : command);
       },
       'approvals.request': async (operation) => ({ request: await approvals.request(operation) }),
-      'approvals.entry': async ({ request }) => ({ entry: Buffer.from(await node.approvals.entry(request)).toString('base64url') }),
-      'approvals.endorse': ({ endorsement }) => node.approvals.endorse(new Uint8Array(Buffer.from(endorsement, 'base64url'))).then(() => null),
+      'approvals.entry': async ({ request }) => ({
+        entry: Buffer.from(await node.approvals.entry(request)).toString('base64url'),
+      }),
+      'approvals.endorse': ({ endorsement }) =>
+        node.approvals.endorse(new Uint8Array(Buffer.from(endorsement, 'base64url'))).then(() => null),
       'approvals.cancel': ({ request }) => node.approvals.cancel(request).then(() => null),
-      'approvals.operators': async () => (await node.approvals.operators()).map(({ name, role, key }) => ({ name, role, key: formatPublicKey(key) })),
+      'approvals.operators': async () =>
+        (await node.approvals.operators()).map(({ name, role, key }) => ({ name, role, key: formatPublicKey(key) })),
       'approvals.add-operator': (operator) => node.approvals.request(operatorOrder('operator-add', operator)),
       'approvals.revoke-operator': (operator) => node.approvals.request(operatorOrder('operator-revoke', operator)),
       drill: ({ nodes, reason }) => node.drill(nodes, reason),
@@ -37,15 +41,27 @@ export function start(platform: Platform): Service<'approvals'> {
 }
 
 async function allDependants({ features, api }: Platform, holder: Holder): Promise<Dependant[]> {
-  const call = (method: string): Promise<Dependant[]> => (api.call as (name: string, input: Holder) => Promise<Dependant[]>)(method, holder);
+  const call = (method: string): Promise<Dependant[]> =>
+    (api.call as (name: string, input: Holder) => Promise<Dependant[]>)(method, holder);
   const lists = features.map(async ({ name, contract }) => {
     const method = `${name}.dependants`;
     if ((await contract?.())?.contract.api?.[method] === undefined) return [];
-    return call(method).catch((error: unknown) => [{ what: `${name} could not be checked (${messageOf(error)})`, ends: false, next: 'robonet status' }]);
+    return call(method).catch((error: unknown) => [
+      { what: `${name} could not be checked (${messageOf(error)})`, ends: false, next: 'robonet status' },
+    ]);
   });
   return (await Promise.all(lists)).flat();
 }
 
-function operatorOrder(operation: 'operator-add' | 'operator-revoke', { name, role, key }: OperatorView): HighRiskCommand {
-  return { kind: 'order', operation, args: encodeOperator({ name, role, key: parsePublicKey(key) }), targets: [], reason: '' };
+function operatorOrder(
+  operation: 'operator-add' | 'operator-revoke',
+  { name, role, key }: OperatorView,
+): HighRiskCommand {
+  return {
+    kind: 'order',
+    operation,
+    args: encodeOperator({ name, role, key: parsePublicKey(key) }),
+    targets: [],
+    reason: '',
+  };
 }

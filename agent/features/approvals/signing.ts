@@ -21,7 +21,9 @@ export async function currentAdmin(client: AgentClient, { output, env }: VerbCon
   try {
     const key = loadOperatorKey(env)?.key;
     if (key === undefined) return null;
-    const operator = (await client.call('approvals.operators', {})).find((each) => each.key === formatPublicKey(key.publicKey));
+    const operator = (await client.call('approvals.operators', {})).find(
+      (each) => each.key === formatPublicKey(key.publicKey),
+    );
     return operator?.role === 'admin' ? { name: operator.name, unlock: () => operatorSigner(env) } : null;
   } catch (error) {
     if (isFault(error, 'RN-MESH-130')) output.note(`Not signing: ${error.message}.`);
@@ -32,7 +34,9 @@ export async function currentAdmin(client: AgentClient, { output, env }: VerbCon
 
 /** The name that a change is recorded under. */
 export async function nameOfCaller(client: AgentClient, context: VerbContext): Promise<string> {
-  return (await currentAdmin(client, context))?.name ?? (context.env['SUDO_USER'] || context.env['USER'] || 'a local user');
+  return (
+    (await currentAdmin(client, context))?.name ?? (context.env['SUDO_USER'] || context.env['USER'] || 'a local user')
+  );
 }
 
 /** The running agent lacks the method, or the mesh is still at version 1. */
@@ -50,12 +54,19 @@ export async function sign(
 ): Promise<void> {
   const { entry } = await client.call('approvals.entry', { request });
   const decoded = decodeRequestEntry(createNodeCrypto(), new Uint8Array(Buffer.from(entry, 'base64url')));
-  if (decoded === undefined || hex(decoded.request.id) !== request) throw new Fault('RN-MESH-134', 'the agent returned a different request to sign');
+  if (decoded === undefined || hex(decoded.request.id) !== request)
+    throw new Fault('RN-MESH-134', 'the agent returned a different request to sign');
   const { digest, meshId } = decoded.request;
   const expectedMesh = (await client.remote())?.meshId ?? (await client.call('status', {})).mesh?.id;
   if (hex(meshId) !== expectedMesh) throw new Fault('RN-MESH-134', 'the request to sign belongs to another mesh');
-  if (!isIntended(decoded.order)) throw new Fault('RN-MESH-134', `the request to sign is not what you asked for: ${describeOrder(decoded.order)}`);
+  if (!isIntended(decoded.order))
+    throw new Fault('RN-MESH-134', `the request to sign is not what you asked for: ${describeOrder(decoded.order)}`);
   const signer = await admin.unlock();
-  const endorsement = encodeEndorsement({ action, digest, key: signer.publicKey, signature: await signer.sign(endorsementMessage(action, digest)) });
+  const endorsement = encodeEndorsement({
+    action,
+    digest,
+    key: signer.publicKey,
+    signature: await signer.sign(endorsementMessage(action, digest)),
+  });
   await client.call('approvals.endorse', { endorsement: Buffer.from(endorsement).toString('base64url') });
 }

@@ -3,26 +3,47 @@ import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#ag
 import { type Answer, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
 import { Fault } from '#core/errors/fault.ts';
 
-const OPERATIONS = { reboot: 'rebooted', restart: 'restarted', shutdown: 'shut down, turned off, powered off', update: 'updated, upgraded' };
+const OPERATIONS = {
+  reboot: 'rebooted',
+  restart: 'restarted',
+  shutdown: 'shut down, turned off, powered off',
+  update: 'updated, upgraded',
+};
 
 /** Verifies the log as `robonet audit` does. */
 async function auditAnswer(
   entries: readonly string[],
-  asked: { readonly node?: string | undefined; readonly what?: readonly string[] | undefined; readonly range: TimeRange | undefined },
+  asked: {
+    readonly node?: string | undefined;
+    readonly what?: readonly string[] | undefined;
+    readonly range: TimeRange | undefined;
+  },
 ): Promise<Answer> {
-  const [{ auditLog }, { createNodeCrypto }] = await Promise.all([import('#mesh/ledger/audit.ts'), import('#core/node/crypto.ts')]);
+  const [{ auditLog }, { createNodeCrypto }] = await Promise.all([
+    import('#mesh/ledger/audit.ts'),
+    import('#core/node/crypto.ts'),
+  ]);
   const verdict = auditLog(
     createNodeCrypto(),
     entries.map((entry) => new Uint8Array(Buffer.from(entry, 'base64url'))),
   );
-  if (verdict.kind !== 'holds') throw new Fault('RN-AGENT-021', `this node's log: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
+  if (verdict.kind !== 'holds')
+    throw new Fault('RN-AGENT-021', `this node's log: entry ${String(verdict.index)} is invalid: ${verdict.why}`);
   const { node, what, range } = asked;
   const kinds = what?.flatMap((kind) => (kind === 'restart' ? [kind, 'reboot'] : [kind]));
   const rows = verdict.commands
-    .filter(({ since, targets }) => isWithin(since, range) && (node === undefined || targets.some(({ name }) => name === node)))
+    .filter(
+      ({ since, targets }) =>
+        isWithin(since, range) && (node === undefined || targets.some(({ name }) => name === node)),
+    )
     .filter(({ operation }) => kinds?.some((kind) => operation.includes(kind)) ?? true)
     .toSorted((a, b) => b.since - a.since)
-    .map((view) => ({ time: momentWords(view.since), by: view.operators.join(', ') || view.by.name, command: view.what, result: view.phase }));
+    .map((view) => ({
+      time: momentWords(view.since),
+      by: view.operators.join(', ') || view.by.name,
+      command: view.what,
+      result: view.phase,
+    }));
   const [last] = rows;
   const text =
     last === undefined
@@ -63,7 +84,11 @@ export const vocabulary: Vocabulary = {
       examples: ['who {what} [{node}] [{range}]'],
       nouns: ['who'],
       also: 'last, approved, ordered, asked, requested, one who, person, responsible, triggered, was it',
-      slots: { what: { type: { choices: OPERATIONS }, isRequired: true }, node: { type: 'node' }, range: { type: 'range' } },
+      slots: {
+        what: { type: { choices: OPERATIONS }, isRequired: true },
+        node: { type: 'node' },
+        range: { type: 'range' },
+      },
       input: () => ({}),
       answer: auditAnswer,
     }),
@@ -78,7 +103,9 @@ export const vocabulary: Vocabulary = {
       also: 'approval, quorum, mode, needed, required, reboot need, reboot require, reboot, shutdown, security, open, closed, take, must, approve, sign, rule, current, risky, dangerous, wipe',
       input: () => ({}),
       answer: ({ admission, voters, commands }) => ({
-        text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}. Approvals needed: ${[...Map.groupBy(commands, ({ needed }) => needed)]
+        text: `Admission is ${admission}, and the mesh has ${counted(voters, 'voter')}. Approvals needed: ${[
+          ...Map.groupBy(commands, ({ needed }) => needed),
+        ]
           .map(
             ([needed, own]) =>
               `${String(needed)} for ${listOf(

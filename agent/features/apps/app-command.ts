@@ -37,10 +37,13 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
 function rowsOf(app: ServiceView): string[][] {
   const [{ name, spec, previous, version, replicas }, state] = [app, stateWord(app)];
   return (replicas.length > 0 ? replicas : [undefined]).flatMap((replica) => {
-    const running = replica === undefined || (replica.runningVersion ?? replica.version) === version ? spec : (previous ?? spec);
+    const running =
+      replica === undefined || (replica.runningVersion ?? replica.version) === version ? spec : (previous ?? spec);
     return Object.entries(running.containers ?? {}).map(([container, { image, ports = [] }]) => {
       const status = replica?.containers?.find((each) => each.name === container)?.state ?? replica?.state ?? 'pending';
-      return [name, state, replica?.node ?? '-', container, status, image, ports.map(portText).join(', ') || '-'].map(printable);
+      return [name, state, replica?.node ?? '-', container, status, image, ports.map(portText).join(', ') || '-'].map(
+        printable,
+      );
     });
   });
 }
@@ -50,11 +53,19 @@ export async function showLogs(invocation: Invocation, context: VerbContext): Pr
   const client = clientFor(invocation);
   const [app, container] = [await findApp(client, invocation.argument(0), context), invocation.argument(1)];
   checkContainer(app, container);
-  const query = { name: app.name, container, node: invocation.text('on'), lines: invocation.number('lines'), follow: invocation.flag('follow') };
+  const query = {
+    name: app.name,
+    container,
+    node: invocation.text('on'),
+    lines: invocation.number('lines'),
+    follow: invocation.flag('follow'),
+  };
   let isComplete = true;
   for await (const line of client.stream('services.logs', query, { signal })) {
     output.document('app-log', line);
-    const source = [app.replicas.length > 1 ? line.node : undefined, line.container ?? app.name].filter(Boolean).join(' ');
+    const source = [app.replicas.length > 1 ? line.node : undefined, line.container ?? app.name]
+      .filter(Boolean)
+      .join(' ');
     if (line.isError) output.complain(printable(`no log from ${line.node}: ${line.text}`));
     else output.line(printable(`${formatTimestamp(line.at)} ${source} | ${line.text}`));
     isComplete &&= !line.isError;
@@ -73,16 +84,22 @@ export async function exec(invocation: Invocation, context: VerbContext): Promis
   const isNamed = names.length > 1 || (words[0] === names[0] && words[1]?.startsWith('-') === false);
   const [container, ...command] = isNamed ? words : [names[0] ?? '', ...words];
   checkContainer(app, container);
-  if (command.length === 0) throw new Fault('RN-CLI-001', `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``);
+  if (command.length === 0)
+    throw new Fault('RN-CLI-001', `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``);
   const target = { name: app.name, container, command, node: invocation.text('on'), user: invocation.text('user') };
   if (invocation.flag('tty')) {
     if (output.json) throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Leave out --tty.' });
     const term = context.env['TERM'] ?? 'xterm';
-    return attachTerminal((size, body) => client.stream('services.exec', { ...target, terminal: { ...size, term } }, { signal, body }));
+    return attachTerminal((size, body) =>
+      client.stream('services.exec', { ...target, terminal: { ...size, term } }, { signal, body }),
+    );
   }
   const hasInput = invocation.flag('interactive');
   const input = { ...target, input: hasInput ? undefined : '' };
-  for await (const item of client.stream('services.exec', input, { signal, ...(hasInput && { body: process.stdin }) })) {
+  for await (const item of client.stream('services.exec', input, {
+    signal,
+    ...(hasInput && { body: process.stdin }),
+  })) {
     output.document('app-exec', item);
     if ('code' in item) return item.code;
     output.passOn(item.stream, Buffer.from(item.data, 'base64'));
@@ -97,7 +114,8 @@ export async function down(invocation: Invocation, context: VerbContext): Promis
   const { name, spec } = await findApp(client, invocation.argument(0), context);
   const volumes = Object.keys(spec.volumes ?? {});
   const kept = volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`;
-  if (invocation.flag('dryRun')) return sayWould(context, `stop and remove ${name}${await conditionOfStop(client, name, context)}${kept}`);
+  if (invocation.flag('dryRun'))
+    return sayWould(context, `stop and remove ${name}${await conditionOfStop(client, name, context)}${kept}`);
   const unconfirmed = await stopAndWait(client, name, context);
   output.document('app-down', { name, volumes, unconfirmed });
   output.line(

@@ -41,6 +41,11 @@ export function readBundle({ path: root, at }: LocalPath): Buffer {
 }
 
 /** Returns its digest. */
-export async function putBundle(client: AgentClient, bundle: Buffer, dryRun: boolean, signal: AbortSignal): Promise<string> {
+export async function putBundle(
+  client: AgentClient,
+  bundle: Buffer,
+  dryRun: boolean,
+  signal: AbortSignal,
+): Promise<string> {
   return (await client.call('images.put-files', { dryRun }, { signal, body: Readable.from([bundle]) })).digest;
 }

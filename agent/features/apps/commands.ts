@@ -5,7 +5,10 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 
-const files: ArgumentSpec = { form: '[file...]', text: 'Compose files, later ones overriding earlier ones, or a folder (default: the current one)' };
+const files: ArgumentSpec = {
+  form: '[file...]',
+  text: 'Compose files, later ones overriding earlier ones, or a folder (default: the current one)',
+};
 const app: ArgumentSpec = { form: '[app]', text: "default: that of the current folder's Compose file" };
 const fileOptions: readonly OptionSpec[] = [
   { flags: '-f, --file <file>', text: 'the same as the argument (repeatable)', repeatable: true },
@@ -21,7 +24,12 @@ const deployOptions: readonly OptionSpec[] = [
 ];
 const invalid = [EXIT.badInput, 'the file cannot be deployed'] as const;
 const unknown = [EXIT.badInput, 'no such app or container'] as const;
-const deployExits: NonNullable<VerbSpec['exits']> = [[EXIT.failed, 'a container is failing'], noSuitableNode, notApproved, agentSilent];
+const deployExits: NonNullable<VerbSpec['exits']> = [
+  [EXIT.failed, 'a container is failing'],
+  noSuitableNode,
+  notApproved,
+  agentSilent,
+];
 
 const verbs: readonly VerbSpec[] = [
   {
@@ -31,7 +39,12 @@ const verbs: readonly VerbSpec[] = [
     arguments: [files],
     options: [
       ...fileOptions,
-      { flags: '--on <node>', text: 'only on this node, as `on` under x-robonet (repeatable)', repeatable: true, complete: nodeNames },
+      {
+        flags: '--on <node>',
+        text: 'only on this node, as `on` under x-robonet (repeatable)',
+        repeatable: true,
+        complete: nodeNames,
+      },
       { flags: '--pull', text: 'also ask the registries for newer images' },
       ...deployOptions,
     ],
@@ -79,7 +92,11 @@ const verbs: readonly VerbSpec[] = [
     summary: 'run a command in a container, and exit with its code',
     arguments: [
       { form: '<app>', text: 'the name of the app' },
-      { form: '<command...>', text: 'the container, unless the app has only one; then --, a program and its arguments', isForeign: true },
+      {
+        form: '<command...>',
+        text: 'the container, unless the app has only one; then --, a program and its arguments',
+        isForeign: true,
+      },
     ],
     options: [
       { flags: '-i, --interactive', text: 'pass standard input on' },
@@ -133,4 +150,6 @@ const verbs: readonly VerbSpec[] = [
   },
 ];
 
-export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [{ name: 'app', summary: 'run a Docker Compose file', verbs }] }];
+export const commands: readonly CommandGroup[] = [
+  { topic: 'Run work', commands: [{ name: 'app', summary: 'run a Docker Compose file', verbs }] },
+];

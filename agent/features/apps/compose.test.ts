@@ -9,18 +9,38 @@ import { appOf } from './translation/app.ts';
 /** `files` are in /opt/kim/My_Shop. An empty name after the last slash is an empty folder. */
 function read(files, options = {}) {
   const directory = '/opt/kim/My_Shop';
-  const all = new Map(Object.entries(typeof files === 'string' ? { 'compose.yaml': files } : files).map(([path, text]) => [`${directory}/${path}`, text]));
+  const all = new Map(
+    Object.entries(typeof files === 'string' ? { 'compose.yaml': files } : files).map(([path, text]) => [
+      `${directory}/${path}`,
+      text,
+    ]),
+  );
   const host = {
     home: '/opt/kim',
-    read: (path) => (all.has(path) ? { kind: 'text', text: all.get(path) } : { kind: 'problem', why: 'there is no such file', missing: true }),
+    read: (path) =>
+      all.has(path)
+        ? { kind: 'text', text: all.get(path) }
+        : { kind: 'problem', why: 'there is no such file', missing: true },
     kindOf: (path) =>
-      all.has(path) ? 'file' : all.has(`${path}/`) ? 'empty folder' : all.keys().some((other) => other.startsWith(`${path}/`)) ? 'folder' : 'missing',
+      all.has(path)
+        ? 'file'
+        : all.has(`${path}/`)
+          ? 'empty folder'
+          : all.keys().some((other) => other.startsWith(`${path}/`))
+            ? 'folder'
+            : 'missing',
   };
   const findings = new Findings();
   const project = loadProject(host, { workingDirectory: directory, files: [], environment: {}, ...options }, findings);
   const app = project && appOf(project, host, findings);
-  const lines = (problems) => problems.map(({ file, line, text }) => `${file.replace(`${directory}/`, '')}:${line}: ${text}`);
-  return { model: project && documentOf(project), app, errors: lines(findings.errors), warnings: lines(findings.warnings) };
+  const lines = (problems) =>
+    problems.map(({ file, line, text }) => `${file.replace(`${directory}/`, '')}:${line}: ${text}`);
+  return {
+    model: project && documentOf(project),
+    app,
+    errors: lines(findings.errors),
+    warnings: lines(findings.warnings),
+  };
 }
 /** Its first line is line 4. */
 const web = (...lines) => `services:\n  web:\n    image: web\n${lines.map((line) => `    ${line}\n`).join('')}`;
@@ -53,18 +73,33 @@ describe('the model, as docker-compose 5.5 prints it', () => {
     ['"a"#comment', 'a'],
     ['"a\n  b"', 'a b'],
   ])('reads the value %s as %s', (typed, value) => {
-    expect(read(web('environment:', `  A: ${typed}`), { environment: { SET: 'a', EMPTY: '' } }).model.services.web.environment).toEqual({ A: value });
+    expect(
+      read(web('environment:', `  A: ${typed}`), { environment: { SET: 'a', EMPTY: '' } }).model.services.web
+        .environment,
+    ).toEqual({ A: value });
   });
 
   test.each([
     ['command', `sh -c 'a "b"' c\\ d ""`, ['sh', '-c', 'a "b"', 'c d', '']],
     ['command', '[\n    a,\n    b\n    ]', ['a', 'b']],
-    ['ports', '["[::1]:53:5353/UDP"]', [{ mode: 'ingress', host_ip: '::1', published: '53', target: 5353, protocol: 'udp' }]],
-    ['volumes', '["./a/:/b/:ro"]', [{ type: 'bind', source: '/opt/kim/My_Shop/a', target: '/b', read_only: true, bind: {} }]],
+    [
+      'ports',
+      '["[::1]:53:5353/UDP"]',
+      [{ mode: 'ingress', host_ip: '::1', published: '53', target: 5353, protocol: 'udp' }],
+    ],
+    [
+      'volumes',
+      '["./a/:/b/:ro"]',
+      [{ type: 'bind', source: '/opt/kim/My_Shop/a', target: '/b', read_only: true, bind: {} }],
+    ],
     ['volumes', '[~/a:/b]', [{ type: 'bind', source: '/opt/kim/a', target: '/b', bind: {} }]],
     ['devices', '[/dev/a]', [{ source: '/dev/a', target: '/dev/a', permissions: 'rwm' }]],
     ['extra_hosts', '["z:10.0.0.1", "a=[::1]"]', ['a=::1', 'z=10.0.0.1']],
-    ['healthcheck', '{test: a b, interval: 90s, retries: 0}', { test: ['CMD-SHELL', 'a b'], interval: '1m30s', retries: 0 }],
+    [
+      'healthcheck',
+      '{test: a b, interval: 90s, retries: 0}',
+      { test: ['CMD-SHELL', 'a b'], interval: '1m30s', retries: 0 },
+    ],
     ['mem_limit', '1.5g', '1610612736'],
   ])('expands %s: %s', (key, typed, value) => {
     expect(read(web(`${key}: ${typed}`)).model.services.web[key]).toEqual(value);
@@ -74,7 +109,8 @@ describe('the model, as docker-compose 5.5 prints it', () => {
     const files = {
       'compose.yaml': `include: [db/db.yaml]\nx-a: &a {user: a, tty: true}\n${web('<<: *a', 'user: b', 'extends: {file: base/b.yaml, service: b}', 'dns: 10.0.0.1')}  tool: {image: t, profiles: [debug]}\n`,
       'base/b.yaml': 'services:\n  b: {volumes: [./x:/x, ./y:/y], environment: [A=1, B=1], command: a b}\n',
-      'compose.override.yaml': 'services:\n  web: {volumes: [./z:/y], environment: {B: 2}, command: c, dns: !reset [], tty: false}\n',
+      'compose.override.yaml':
+        'services:\n  web: {volumes: [./z:/y], environment: {B: 2}, command: c, dns: !reset [], tty: false}\n',
       'db/db.yaml': 'services:\n  db: {image: "db:${TAG}"}\n',
       'db/.env': 'TAG=17',
     };
@@ -124,17 +160,45 @@ describe('the app', () => {
   });
 
   test('makes volumes of writable folders, fills those that hold data, and copies the rest', () => {
-    const mounts = 'volumes: [named:/1, ./new:/2, ./old/db:/3, ./site:/4:ro, ./a.conf:/5:ro, /srv:/6, /anonymous, ./old.db:/8]';
-    const { app, warnings } = read({ 'compose.yaml': `${web(mounts)}volumes:\n  named:\n`, 'old/db/rows': '1', 'site/index.html': '', 'a.conf': '' });
-    expect(app.spec.containers.web.mounts.map(({ type }) => type)).toEqual(['volume', 'volume', 'volume', 'files', 'files', 'host', 'volume', 'volume']);
-    expect(Object.keys(app.spec.volumes)).toEqual(['named', 'dir.new', 'dir.old.db', 'anon.web.anonymous', expect.stringMatching(/^dir\.old\.db-\w{8}$/)]);
-    expect([...app.seeds].map(([volume, { path }]) => [volume, path])).toEqual([['dir.old.db', '/opt/kim/My_Shop/old/db']]);
+    const mounts =
+      'volumes: [named:/1, ./new:/2, ./old/db:/3, ./site:/4:ro, ./a.conf:/5:ro, /srv:/6, /anonymous, ./old.db:/8]';
+    const { app, warnings } = read({
+      'compose.yaml': `${web(mounts)}volumes:\n  named:\n`,
+      'old/db/rows': '1',
+      'site/index.html': '',
+      'a.conf': '',
+    });
+    expect(app.spec.containers.web.mounts.map(({ type }) => type)).toEqual([
+      'volume',
+      'volume',
+      'volume',
+      'files',
+      'files',
+      'host',
+      'volume',
+      'volume',
+    ]);
+    expect(Object.keys(app.spec.volumes)).toEqual([
+      'named',
+      'dir.new',
+      'dir.old.db',
+      'anon.web.anonymous',
+      expect.stringMatching(/^dir\.old\.db-\w{8}$/),
+    ]);
+    expect([...app.seeds].map(([volume, { path }]) => [volume, path])).toEqual([
+      ['dir.old.db', '/opt/kim/My_Shop/old/db'],
+    ]);
     expect(app.uploads.map(({ path }) => path)).toEqual(['/opt/kim/My_Shop/site', '/opt/kim/My_Shop/a.conf']);
     expect(warnings).toEqual([]);
   });
 
   test('has the ports, names, order and settings of the file', () => {
-    const lines = ['ports: [8080:80, 8-11:8-11/udp]', 'links: [db:sql]', 'depends_on: {db: {condition: service_healthy}}', 'restart: unless-stopped'];
+    const lines = [
+      'ports: [8080:80, 8-11:8-11/udp]',
+      'links: [db:sql]',
+      'depends_on: {db: {condition: service_healthy}}',
+      'restart: unless-stopped',
+    ];
     const { name, spec } = read(
       `${web(...lines)}  db: {image: db, container_name: pg, healthcheck: {test: ready}}\nx-robonet: {on: pi, needs: [ram>=2G]}\n`,
     ).app;
@@ -164,7 +228,10 @@ describe('the app', () => {
     ['command: a && b', "the command ends at '&'"],
     ['volumes: [/var/run/docker.sock:/s]', 'roboNet runs no Docker daemon'],
   ])('warns about %s', (line, text) => {
-    expect(read(web(line))).toMatchObject({ errors: [], warnings: [expect.stringContaining(`compose.yaml:4: ${text}`)] });
+    expect(read(web(line))).toMatchObject({
+      errors: [],
+      warnings: [expect.stringContaining(`compose.yaml:4: ${text}`)],
+    });
   });
 
   test.each([
@@ -182,7 +249,10 @@ describe('the app', () => {
       'compose.yaml:3: roboNet builds no images; run `docker build -t my_shop-web src` and `robonet image push my_shop-web`',
     ],
     [{ 'compose.yaml': web(), '.env': 'A=1\nB="hunter\n' }, '.env:2: the quotation mark is not closed'],
-    [`a0: &a0 [x]\n${Array.from({ length: 40 }, (_, n) => `a${n + 1}: &a${n + 1} [*a${n}, *a${n}]\n`).join('')}`, 'the aliases expand to more than'],
+    [
+      `a0: &a0 [x]\n${Array.from({ length: 40 }, (_, n) => `a${n + 1}: &a${n + 1} [*a${n}, *a${n}]\n`).join('')}`,
+      'the aliases expand to more than',
+    ],
   ])('is refused for a mistake (%#)', (files, text) => {
     expect(read(files)).toMatchObject({ app: undefined, errors: [expect.stringContaining(text)] });
   });
@@ -243,7 +313,9 @@ describe('any file', () => {
     fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...'a $#"\'\\\n{}=é'.split('')), minLength: 1 }), (text) => {
         const quoted = text.replace(/["\\$]/g, '\\$&');
-        expect(read({ 'compose.yaml': web('environment: [A=$A]'), '.env': `A="${quoted}"\n` }).app.privateValues.get('A')).toBe(text);
+        expect(
+          read({ 'compose.yaml': web('environment: [A=$A]'), '.env': `A="${quoted}"\n` }).app.privateValues.get('A'),
+        ).toBe(text);
       }),
       seed,
     );
@@ -252,10 +324,15 @@ describe('any file', () => {
   test('survives damage to its text', () => {
     const text = web('command: ["a", \'b\']', 'environment: &e', '  A: ${B:-c}', 'labels: *e', 'ports:', '  - 80:80');
     fc.assert(
-      fc.property(fc.nat(text.length), fc.nat(3), fc.string({ unit: fc.constantFrom(...'"\'[]{}:#*&!<$\n\t -'.split('')), maxLength: 3 }), (at, cut, typed) => {
-        const { app, errors } = read(text.slice(0, at) + typed + text.slice(at + cut));
-        expect(app === undefined).toBe(errors.length > 0);
-      }),
+      fc.property(
+        fc.nat(text.length),
+        fc.nat(3),
+        fc.string({ unit: fc.constantFrom(...'"\'[]{}:#*&!<$\n\t -'.split('')), maxLength: 3 }),
+        (at, cut, typed) => {
+          const { app, errors } = read(text.slice(0, at) + typed + text.slice(at + cut));
+          expect(app === undefined).toBe(errors.length > 0);
+        },
+      ),
       seed,
     );
   });

@@ -3,14 +3,32 @@ import { RETRY_LINE } from '#agent/features/services/versions.ts';
 import { startFakeAgent } from '#test/kit/fake-agent.ts';
 
 const pin = { digest: `sha256:${'a'.repeat(64)}`, architectures: ['x64'] };
-const spec = { command: [], replicas: 1, needs: '', on: [], env: {}, secrets: {}, containers: { web: { image: 'localhost/web:1', pin } } };
+const spec = {
+  command: [],
+  replicas: 1,
+  needs: '',
+  on: [],
+  env: {},
+  secrets: {},
+  containers: { web: { image: 'localhost/web:1', pin } },
+};
 const version = '1c91ab0b';
 
 test('an update without a newer image does not retry a version that failed', async () => {
   const dryRuns = [];
   const agent = await startFakeAgent({
     'services.list': () => [
-      { name: 'wiki', spec, previous: spec, revision: 2, version, replicas: [], unplaced: null, state: 'degraded', stalled: 'it kept failing' },
+      {
+        name: 'wiki',
+        spec,
+        previous: spec,
+        revision: 2,
+        version,
+        replicas: [],
+        unplaced: null,
+        state: 'degraded',
+        stalled: 'it kept failing',
+      },
     ],
     'images.list': () => [],
     'images.resolve': () => pin,

@@ -6,7 +6,12 @@ import { pullImages } from '#agent/features/images/pull-progress.ts';
 import type { ServiceSpec, ServiceView } from '#agent/features/services/contract.ts';
 import { archiveOf, withProgress } from '#agent/features/volumes/archive-command.ts';
 import { REPLICATION_SKILL } from '#agent/features/volumes/support.ts';
-import { containerGrants, type ContainerMount, type Containers, isBoundToNode } from '#agent/platform/container-spec.ts';
+import {
+  containerGrants,
+  type ContainerMount,
+  type Containers,
+  isBoundToNode,
+} from '#agent/platform/container-spec.ts';
 import { eligibility } from '#agent/platform/workloads/eligibility.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -39,18 +44,31 @@ interface Options {
 }
 
 /** Changes nothing until `submit`. */
-export async function planApp(client: AgentClient, given: App, { reason, pull }: Options, context: VerbContext): Promise<Deployment> {
+export async function planApp(
+  client: AgentClient,
+  given: App,
+  { reason, pull }: Options,
+  context: VerbContext,
+): Promise<Deployment> {
   const { output, signal } = context;
   const { name } = given;
   const bundles = given.uploads.map(readBundle);
   const current = (await client.call('services.list', {}, { signal })).find((service) => service.name === name);
   if (current !== undefined && current.spec.containers === undefined)
-    throw new Fault(errors['RN-APP-001'], `${name} is the name of a service that is not an app`, { next: 'Choose another name with --name.' });
-  const volumes = (await client.call('volumes.list', {}, { signal })).filter(({ service }) => service === name).map((volume) => volume.name);
+    throw new Fault(errors['RN-APP-001'], `${name} is the name of a service that is not an app`, {
+      next: 'Choose another name with --name.',
+    });
+  const volumes = (await client.call('volumes.list', {}, { signal }))
+    .filter(({ service }) => service === name)
+    .map((volume) => volume.name);
   const app = await pinned(client, given, current, volumes.length > 0, context);
   const hosts = await hostsFor(client, app, signal);
   const history = (await client.call('services.history', {}, { signal })).filter((entry) => entry.name === name);
-  const kept = [current?.spec, current?.previous, ...history.slice(-LIMITS.secretVersionsMax).map(({ spec }) => spec)].filter((spec) => spec != null);
+  const kept = [
+    current?.spec,
+    current?.previous,
+    ...history.slice(-LIMITS.secretVersionsMax).map(({ spec }) => spec),
+  ].filter((spec) => spec != null);
   const values = app.privateValues.size === 0 ? undefined : await planPrivateValues(client, app, hosts, kept, context);
   const seeds = [...app.seeds].filter(([volume]) => !volumes.includes(volume));
   for (const [volume, { path }] of app.seeds)
@@ -67,9 +85,12 @@ export async function planApp(client: AgentClient, given: App, { reason, pull }:
 
   const specOf = async (dryRun: boolean): Promise<App['spec']> => {
     const digests = new Map<string, string>();
-    for (const [index, bundle] of bundles.entries()) digests.set(pendingDigest(index), await putBundle(client, bundle, dryRun, signal));
+    for (const [index, bundle] of bundles.entries())
+      digests.set(pendingDigest(index), await putBundle(client, bundle, dryRun, signal));
     const wanted = withFiles(app.spec.containers, digests);
-    const refreshed = Object.entries(wanted).filter(([container]) => pull === true || app.alwaysPulled.includes(container));
+    const refreshed = Object.entries(wanted).filter(
+      ([container]) => pull === true || app.alwaysPulled.includes(container),
+    );
     const fresh = await pullImages(client, Object.fromEntries(refreshed), context, { refresh: true, dryRun });
     const containers = await pullImages(client, { ...wanted, ...fresh }, context, { dryRun });
     const secrets = { ...app.spec.secrets, ...(values && { [PRIVATE_VALUES]: values.secret }) };
@@ -79,7 +100,11 @@ export async function planApp(client: AgentClient, given: App, { reason, pull }:
   const request = { name, ifRevision: current?.revision ?? 0, reason };
   // No node could run it before its secret exists.
   const previewed = values?.pending == null ? spec : withoutPrivateValues(spec);
-  const { diff, needsApproval, version } = await client.call('services.apply', { ...request, spec: previewed, dryRun: true }, { signal });
+  const { diff, needsApproval, version } = await client.call(
+    'services.apply',
+    { ...request, spec: previewed, dryRun: true },
+    { signal },
+  );
   const hasNewValues = values !== undefined && values.secret !== current?.spec.secrets[PRIVATE_VALUES];
   const described = [
     ...describeChanges(current?.spec.containers ?? {}, spec.containers),
@@ -98,7 +123,11 @@ export async function planApp(client: AgentClient, given: App, { reason, pull }:
     for (const [volume, { path }] of seeds) {
       output.note(printable(`Copying ${shown(path)} into the volume ${volume}.`));
       const on = volumes.length > 0 ? undefined : (current?.replicas[0]?.aid ?? holderFor(final, hosts));
-      await client.call('volumes.import', { volume: `${name}/${volume}`, on }, { signal, body: withProgress(archiveOf(path), context, { bytes: 0 }) });
+      await client.call(
+        'volumes.import',
+        { volume: `${name}/${volume}`, on },
+        { signal, body: withProgress(archiveOf(path), context, { bytes: 0 }) },
+      );
     }
     return apply(client, { ...request, spec: final }, context);
   };
@@ -115,13 +144,21 @@ export async function planChange(
 ): Promise<Deployment> {
   const spec = await specOf(true);
   const request = { name: current.name, ifRevision: current.revision, reason };
-  const { diff, needsApproval, version } = await client.call('services.apply', { ...request, spec, dryRun: true }, { signal: context.signal });
-  const described = [...describeChanges(current.spec.containers ?? {}, spec.containers ?? {}), ...diff.filter((line) => !line.startsWith('container '))];
+  const { diff, needsApproval, version } = await client.call(
+    'services.apply',
+    { ...request, spec, dryRun: true },
+    { signal: context.signal },
+  );
+  const described = [
+    ...describeChanges(current.spec.containers ?? {}, spec.containers ?? {}),
+    ...diff.filter((line) => !line.startsWith('container ')),
+  ];
   return {
     name: current.name,
     changes: (described.length > 0 ? described : diff).map(printable),
     privileges: needsApproval ? privilegesOf(spec) : null,
-    submit: async () => (diff.length === 0 && !needsApproval ? version : apply(client, { ...request, spec: await specOf(false) }, context)),
+    submit: async () =>
+      diff.length === 0 && !needsApproval ? version : apply(client, { ...request, spec: await specOf(false) }, context),
   };
 }
 
@@ -139,13 +176,22 @@ function holderFor({ needs, containers = {} }: ServiceSpec, hosts: readonly Node
   const fits = (node: NodeView): boolean =>
     eligibility(node, { on: [], needs }).obstacles.length === 0 &&
     Object.values(containers).every(({ pin }) => pin?.architectures.includes(node.capabilities?.arch ?? '') !== false);
-  const rank = (node: NodeView): number => Number(isBoundToNode(containers) ? node.self : node.capabilities?.skills.includes(REPLICATION_SKILL));
-  return hosts.filter((node) => node.liveness === 'up' && fits(node)).sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name))[0]?.aid;
+  const rank = (node: NodeView): number =>
+    Number(isBoundToNode(containers) ? node.self : node.capabilities?.skills.includes(REPLICATION_SKILL));
+  return hosts
+    .filter((node) => node.liveness === 'up' && fits(node))
+    .sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name))[0]?.aid;
 }
 
 function withFiles(containers: Containers, digests: ReadonlyMap<string, string>): Containers {
-  const resolve = (mount: ContainerMount): ContainerMount => (mount.type === 'files' ? { ...mount, source: digests.get(mount.source) ?? mount.source } : mount);
-  return Object.fromEntries(Object.entries(containers).map(([name, container]) => [name, { ...container, mounts: container.mounts?.map(resolve) }]));
+  const resolve = (mount: ContainerMount): ContainerMount =>
+    mount.type === 'files' ? { ...mount, source: digests.get(mount.source) ?? mount.source } : mount;
+  return Object.fromEntries(
+    Object.entries(containers).map(([name, container]) => [
+      name,
+      { ...container, mounts: container.mounts?.map(resolve) },
+    ]),
+  );
 }
 
 function withoutPrivateValues(spec: ServiceSpec): ServiceSpec {
@@ -157,7 +203,9 @@ function withoutPrivateValues(spec: ServiceSpec): ServiceSpec {
 }
 
 function privilegesOf({ containers, secrets }: ServiceSpec): string {
-  const names = Object.entries(secrets).map(([variable, secret]) => (variable === PRIVATE_VALUES ? 'its private values' : `the secret ${secret}`));
+  const names = Object.entries(secrets).map(([variable, secret]) =>
+    variable === PRIVATE_VALUES ? 'its private values' : `the secret ${secret}`,
+  );
   return [...containerGrants(containers), ...names].join(', ') || 'its protected data';
 }
 

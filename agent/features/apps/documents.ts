@@ -4,13 +4,20 @@ import { nodeLogLine, serviceView } from '#agent/features/services/contract.ts';
 import { documentOf } from '#agent/platform/documents/shared.ts';
 
 const section = z.record(z.string(), z.record(z.string(), z.unknown()));
-const resources = { networks: section.optional(), volumes: section.optional(), secrets: section.optional(), configs: section.optional() };
+const resources = {
+  networks: section.optional(),
+  volumes: section.optional(),
+  secrets: section.optional(),
+  configs: section.optional(),
+};
 
 export const documents = {
   'app-config': documentOf('app-config', { name: z.string(), services: section, ...resources })
     .loose()
     .describe('`app config`; without `v` and `type`, the output of `docker compose config --format json`'),
-  'app-status': documentOf('app-status', serviceView.shape).describe('`app up`, `app update`, `app rollback`, `app restart`'),
+  'app-status': documentOf('app-status', serviceView.shape).describe(
+    '`app up`, `app update`, `app rollback`, `app restart`',
+  ),
   'app-list': documentOf('app-list', { apps: z.array(serviceView) }).describe('`app list`'),
   'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),
   'app-exec': documentOf('app-exec', {

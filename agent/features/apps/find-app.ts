@@ -13,11 +13,21 @@ export async function listApps(client: AgentClient, { signal }: VerbContext): Pr
 }
 
 /** Without a name, the app of the current folder's Compose file. */
-export async function findApp(client: AgentClient, given: string | undefined, context: VerbContext): Promise<ServiceView> {
+export async function findApp(
+  client: AgentClient,
+  given: string | undefined,
+  context: VerbContext,
+): Promise<ServiceView> {
   const apps = await listApps(client, context);
   const known = apps.length === 0 ? 'the mesh has no apps' : `the apps are ${apps.map(({ name }) => name).join(', ')}`;
-  const name = appName(given ?? textOf(child(readApp({ workingDirectory: process.cwd(), files: [], environment: context.env }).project?.model, 'name')));
-  if (name === '') throw new Fault('RN-CLI-001', `name an app, or run this in the folder of its valid Compose file; ${known}`);
+  const name = appName(
+    given ??
+      textOf(
+        child(readApp({ workingDirectory: process.cwd(), files: [], environment: context.env }).project?.model, 'name'),
+      ),
+  );
+  if (name === '')
+    throw new Fault('RN-CLI-001', `name an app, or run this in the folder of its valid Compose file; ${known}`);
   const app = apps.find((each) => each.name === name);
   if (app === undefined) throw new Fault(errors['RN-APP-002'], printable(`no app is called ${name}; ${known}`));
   return app;
@@ -27,5 +37,8 @@ export const containerNames = ({ spec }: ServiceView): readonly string[] => Obje
 
 export function checkContainer(app: ServiceView, name: string | undefined): void {
   if (name !== undefined && !containerNames(app).includes(name))
-    throw new Fault(errors['RN-APP-002'], printable(`${app.name} has no container ${name}; name one of ${containerNames(app).join(', ')}`));
+    throw new Fault(
+      errors['RN-APP-002'],
+      printable(`${app.name} has no container ${name}; name one of ${containerNames(app).join(', ')}`),
+    );
 }

@@ -24,7 +24,11 @@ export interface Reading {
 }
 
 export function readApp(options: ProjectOptions): Reading {
-  const host: Host = { home: options.environment['HOME'] ?? homedir(), read: (path) => readTextFile(path, LIMITS.fileBytesMax), kindOf };
+  const host: Host = {
+    home: options.environment['HOME'] ?? homedir(),
+    read: (path) => readTextFile(path, LIMITS.fileBytesMax),
+    kindOf,
+  };
   const findings = new Findings();
   const project = loadProject(host, options, findings);
   return { findings, project, app: project && appOf(project, host, findings) };
@@ -53,7 +57,10 @@ export function refusal(problems: readonly FileProblem[]): Fault {
 }
 
 function inOrder(problems: readonly FileProblem[]): readonly FileProblem[] {
-  const shown = problems.map(({ file = '', ...rest }) => ({ ...rest, file: file.startsWith(`${process.cwd()}/`) ? relative('.', file) : file }));
+  const shown = problems.map(({ file = '', ...rest }) => ({
+    ...rest,
+    file: file.startsWith(`${process.cwd()}/`) ? relative('.', file) : file,
+  }));
   return shown.sort((a, b) => a.file.localeCompare(b.file) || a.line - b.line);
 }
 

@@ -35,23 +35,35 @@ export async function planPrivateValues(
   const { signal } = context;
   const text = JSON.stringify(Object.fromEntries([...app.privateValues].sort(([a], [b]) => (a < b ? -1 : 1))));
   if (Buffer.byteLength(text) > SECRET_BYTES_MAX)
-    throw new Fault(errors['RN-APP-001'], `the values from .env, env_file and secrets exceed ${formatBytes(SECRET_BYTES_MAX)}`, {
-      next: 'Store the large ones with `robonet secret set`, and declare them with `external: true`.',
-    });
+    throw new Fault(
+      errors['RN-APP-001'],
+      `the values from .env, env_file and secrets exceed ${formatBytes(SECRET_BYTES_MAX)}`,
+      {
+        next: 'Store the large ones with `robonet secret set`, and declare them with `external: true`.',
+      },
+    );
   const prefix = `app.${app.name}.`;
   const secret = prefix + scryptSync(text, prefix, 6, { N: 2 ** 15, p: 2, maxmem: 2 ** 26 }).toString('hex');
   const stored = await client.call('secrets.list', {}, { signal });
   // The key of a node that is offline is known only from another secret.
-  const nodes = hosts.filter(({ name, liveness }) => liveness === 'up' || stored.some((other) => other.nodes.includes(name))).map(({ name }) => name);
+  const nodes = hosts
+    .filter(({ name, liveness }) => liveness === 'up' || stored.some((other) => other.nodes.includes(name)))
+    .map(({ name }) => name);
   const readers = stored.find(({ name }) => name === secret)?.nodes;
   if (readers !== undefined && nodes.every((node) => readers.includes(node))) return { secret, pending: null };
 
   const needed = [secret, ...kept.flatMap(({ secrets }) => Object.values(secrets))];
   const replaces = stored
     .map(({ name }) => name)
-    .filter((name) => name.startsWith(prefix) && /^[\da-f]{12}$/.test(name.slice(prefix.length)) && !needed.includes(name));
+    .filter(
+      (name) => name.startsWith(prefix) && /^[\da-f]{12}$/.test(name.slice(prefix.length)) && !needed.includes(name),
+    );
   const store = async (): Promise<void> => {
-    const keys = await client.call('secrets.readers', { name: secret, nodes: [...new Set([...nodes, ...(readers ?? [])])], all: false }, { signal });
+    const keys = await client.call(
+      'secrets.readers',
+      { name: secret, nodes: [...new Set([...nodes, ...(readers ?? [])])], all: false },
+      { signal },
+    );
     const { request } = await client.call(
       'secrets.set',
       { name: secret, envelope: seal(secret, text, keys), replaces: replaces.slice(0, REPLACED_MAX) },

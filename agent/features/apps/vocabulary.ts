@@ -21,27 +21,43 @@ const APPS = 'app, application, stack, compose app, compose stack, compose proje
 
 const isApp = ({ spec }: ServiceView): boolean => spec.containers !== undefined;
 const containersOf = ({ spec }: ServiceView): readonly string[] => Object.keys(spec.containers ?? {});
-const appsOf = async (api: ApiCaller): Promise<readonly ServiceView[]> => (await api.call('services.list', {})).filter(isApp);
+const appsOf = async (api: ApiCaller): Promise<readonly ServiceView[]> =>
+  (await api.call('services.list', {})).filter(isApp);
 
-const APP: NameType = { nouns: `${APPS}, service`, list: async (api) => (await appsOf(api)).map(({ name }) => name), takesPrecedence: true };
+const APP: NameType = {
+  nouns: `${APPS}, service`,
+  list: async (api) => (await appsOf(api)).map(({ name }) => name),
+  takesPrecedence: true,
+};
 const CONTAINER: NameType = {
   nouns: 'container',
-  list: async (api) => [...new Set((await appsOf(api)).map(containersOf).flatMap((names) => (names.length > 1 ? names : [])))],
+  list: async (api) => [
+    ...new Set((await appsOf(api)).map(containersOf).flatMap((names) => (names.length > 1 ? names : []))),
+  ],
   aliases: (name) => (/^(db|postgres|mysql|mariadb)$/.test(name) ? ['database'] : []),
 };
 const app = { type: APP, isRequired: true } as const;
 const container = { type: CONTAINER, isRequired: true } as const;
 
-async function overview(all: readonly ServiceView[], { node }: { readonly node: string | undefined }, { api }: AnswerContext): Promise<Answer> {
+async function overview(
+  all: readonly ServiceView[],
+  { node }: { readonly node: string | undefined },
+  { api }: AnswerContext,
+): Promise<Answer> {
   const stopped = node === undefined ? await stoppedServices(api) : [];
-  const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
+  const services = all.filter(
+    ({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node),
+  );
   const [apps, others] = [services.filter(isApp), services.filter((service) => !isApp(service))];
   const withState = (service: ServiceView): string => `${service.name} (${stateWord(service)})`;
   const rest = others.length === 0 ? '' : ` Services without containers: ${listOf(others.map(withState))}.`;
   return {
     text:
       (node === undefined ? '' : `On ${node}: `) +
-      listing('app', apps.toSorted((a, b) => Number(stateWord(a) === 'healthy') - Number(stateWord(b) === 'healthy')).map(withState)) +
+      listing(
+        'app',
+        apps.toSorted((a, b) => Number(stateWord(a) === 'healthy') - Number(stateWord(b) === 'healthy')).map(withState),
+      ) +
       rest +
       (stopped.length === 0 ? '' : ` Stopped apps and services: ${listOf(stopped)}.`),
     rows: apps.map((one) => ({
@@ -54,12 +70,20 @@ async function overview(all: readonly ServiceView[], { node }: { readonly node: 
   };
 }
 
-function containersAnswer([found]: readonly ServiceView[], asked: { readonly app: string; readonly container: string | undefined }): Answer {
+function containersAnswer(
+  [found]: readonly ServiceView[],
+  asked: { readonly app: string; readonly container: string | undefined },
+): Answer {
   const { app } = asked;
-  const all = (found?.replicas ?? []).flatMap(({ node, containers = [] }) => containers.map(({ name, state }) => ({ container: name, node, state })));
+  const all = (found?.replicas ?? []).flatMap(({ node, containers = [] }) =>
+    containers.map(({ name, state }) => ({ container: name, node, state })),
+  );
   const rows = all.filter(({ container }) => container === (asked.container ?? container));
   const states = listOf(rows.map(({ container, node, state }) => `${container} is ${state} on ${node}`));
-  return { text: rows.length === 0 ? `The state of the containers of ${app} is unknown.` : `In ${app}, ${states}.`, rows };
+  return {
+    text: rows.length === 0 ? `The state of the containers of ${app} is unknown.` : `In ${app}, ${states}.`,
+    rows,
+  };
 }
 
 export const vocabulary: Vocabulary = {
@@ -118,7 +142,9 @@ export const vocabulary: Vocabulary = {
         const last = lines.at(-1);
         const unread = unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node));
         const answer = {
-          text: (last === undefined ? `${container} has printed nothing.` : `${container} last printed: ${last.text}`) + unread,
+          text:
+            (last === undefined ? `${container} has printed nothing.` : `${container} last printed: ${last.text}`) +
+            unread,
           rows: lines.map(({ at, text }) => ({ time: momentWords(at), text })),
         };
         return withLead(answer, troubleIn(lines, trouble));
@@ -160,7 +186,14 @@ export const vocabulary: Vocabulary = {
       verbs: 'deploy, bring up, start, launch, compose up, spin up, install, run, apply, set up, app up',
       also: `${APPS}, from, compose file, using, with, new, this, file`,
       slots: {
-        file: { type: { nouns: 'compose file', list: () => Promise.resolve([]), unlisted: /^[^-].*compose.*\.ya?ml$|^compose.*\.ya?ml$/ }, isRequired: true },
+        file: {
+          type: {
+            nouns: 'compose file',
+            list: () => Promise.resolve([]),
+            unlisted: /^[^-].*compose.*\.ya?ml$|^compose.*\.ya?ml$/,
+          },
+          isRequired: true,
+        },
       },
       command: ({ file }) => ['app', 'up', file],
     }),
@@ -168,11 +201,15 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['app list'],
       examples: ['is {app} up to date'],
-      nouns: ['up to date, up-to-date, out of date, outdated, newer version, new version, latest version, newer image, new image, updates for'],
+      nouns: [
+        'up to date, up-to-date, out of date, outdated, newer version, new version, latest version, newer image, new image, updates for',
+      ],
       also: 'available, running',
       slots: { app },
       input: ({ app }) => ({ name: app }),
-      answer: (_, { app }) => ({ text: `Whether ${app} has newer images is unknown until they are pulled; \`robonet app update ${app}\` does that.` }),
+      answer: (_, { app }) => ({
+        text: `Whether ${app} has newer images is unknown until they are pulled; \`robonet app update ${app}\` does that.`,
+      }),
     }),
   ],
 };

@@ -29,6 +29,7 @@ export async function* chunksOf(archive: AsyncIterable<Uint8Array>): AsyncGenera
 
 function isBoundary(buffer: Buffer, block: number): boolean {
   let hash = 1;
-  for (const offset of SAMPLED_OFFSETS) hash = Math.imul(hash ^ (hash >>> 15) ^ buffer.readInt32LE(block + offset), 0x9e_37_79_b1);
+  for (const offset of SAMPLED_OFFSETS)
+    hash = Math.imul(hash ^ (hash >>> 15) ^ buffer.readInt32LE(block + offset), 0x9e_37_79_b1);
   return hash >>> (32 - BOUNDARY_BITS) === 0;
 }

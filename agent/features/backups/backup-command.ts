@@ -28,7 +28,8 @@ import { referenceOf, VolumeBackup, volumesOfMesh } from './volume-backup.ts';
 
 export async function backup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
-  if (typed === '') throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
+  if (typed === '')
+    throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
   const place = await placeOf(client, typed);
   const record = async (outcome: Outcome): Promise<boolean> =>
     client.call('backups.record', { ...place, outcome }).then(
@@ -43,8 +44,15 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
     return await backUpTo(place, invocation, context, record);
   } catch (cause) {
     const error = diskFault(cause, typed);
-    if (!invocation.flag('dryRun') && !context.signal.aborted && !isFault(error, 'RN-BACKUP-003') && !isFault(error, 'RN-AGENT-001'))
-      await record({ failure: { cause: messageOf(error), next: isFault(error) ? error.next : 'Run the backup again.' } });
+    if (
+      !invocation.flag('dryRun') &&
+      !context.signal.aborted &&
+      !isFault(error, 'RN-BACKUP-003') &&
+      !isFault(error, 'RN-AGENT-001')
+    )
+      await record({
+        failure: { cause: messageOf(error), next: isFault(error) ? error.next : 'Run the backup again.' },
+      });
     throw error;
   }
 }
@@ -62,26 +70,46 @@ async function backUpTo(
 ): Promise<number | undefined> {
   const { output } = context;
   const [client, path] = [clientFor(invocation), invocation.argument(0) ?? ''];
-  const folder = new BackupFolder(path, new StoreKey(Buffer.from(await client.call('objects.key', {}, patient(context)), 'hex')));
+  const folder = new BackupFolder(
+    path,
+    new StoreKey(Buffer.from(await client.call('objects.key', {}, patient(context)), 'hex')),
+  );
   const [found, disk] = [await folder.identify(), await locate(place.path)];
-  const known = await client.call('backups.find', place).catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
+  const known = await client
+    .call('backups.find', place)
+    .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
   if (!invocation.flag('systemDisk')) {
-    const expected = { mountPoint: known?.lastGood?.mountPoint, fstab: await readFstab(), isNew: found !== 'ours', isScheduled: invocation.flag('scheduled') };
+    const expected = {
+      mountPoint: known?.lastGood?.mountPoint,
+      fstab: await readFstab(),
+      isNew: found !== 'ours',
+      isScheduled: invocation.flag('scheduled'),
+    };
     const why = whyUnmounted(disk, expected);
     if (why !== undefined) throw new Fault(errors['RN-BACKUP-001'], why);
   }
   if (found === 'other-key' || found === 'other-files')
-    throw new Fault(objectErrors['RN-OBJECT-008'], `${path} ${found === 'other-files' ? 'is not empty' : 'holds the backup of another store'}`, {
-      next: 'Choose a new folder.',
-    });
-  const options = { keep: invocation.number('keep'), verifiesAll: invocation.flag('verify'), allowsShrink: invocation.flag('allowShrink') };
+    throw new Fault(
+      objectErrors['RN-OBJECT-008'],
+      `${path} ${found === 'other-files' ? 'is not empty' : 'holds the backup of another store'}`,
+      {
+        next: 'Choose a new folder.',
+      },
+    );
+  const options = {
+    keep: invocation.number('keep'),
+    verifiesAll: invocation.flag('verify'),
+    allowsShrink: invocation.flag('allowShrink'),
+  };
   const run = new BackupRun(client, context, folder, options);
   if (invocation.flag('dryRun')) {
     const { toCopy, objects, carried, expired } = await run.preview();
     sayWould(
       context,
       `copy ${toCopy} of ${counted(objects, 'object')} to ${path}`,
-      ...(await volumesOfMesh(client, context)).volumes.map((volume) => `copy the changes of volume ${referenceOf(volume)}`),
+      ...(await volumesOfMesh(client, context)).volumes.map(
+        (volume) => `copy the changes of volume ${referenceOf(volume)}`,
+      ),
       ...(carried === 0 ? [] : [`keep ${counted(carried, 'object')} that the store has no record of`]),
       ...expired.map((number) => `delete generation ${number}`),
     );
@@ -96,7 +124,8 @@ async function backUpTo(
   const begun = known === null ? client.call('backups.record', place).catch(() => null) : Promise.resolve(null);
   const [result, volumes] = await begun
     .then(async () => {
-      if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0) await folder.noteRestart();
+      if (known?.lastGood != null && (await folder.numbers()).length + (await folder.vanished()).length === 0)
+        await folder.noteRestart();
       return run.run();
     })
     .then(async (objects) => {
@@ -107,9 +136,16 @@ async function backUpTo(
     })
     .finally(unlock);
   const { report, generation, ...rest } = result;
-  const failure = failureOf(result, shellWord(place.path)) ?? volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0];
+  const failure =
+    failureOf(result, shellWord(place.path)) ?? volumes?.failed.map(({ cause, next }) => ({ cause, next }))[0];
   const bytes = totalBytes(generation.entries) + (volumes?.bytes ?? 0);
-  const good = { mountPoint: disk.mountPoint, generation: generation.number, objects: generation.entries.length, bytes, keep: generation.keep };
+  const good = {
+    mountPoint: disk.mountPoint,
+    generation: generation.number,
+    objects: generation.entries.length,
+    bytes,
+    keep: generation.keep,
+  };
   const [vanished, vanishedOfVolumes] = [await folder.vanished(), await folder.volumes().vanished()];
   const lost = {
     lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0),
@@ -127,10 +163,18 @@ async function backUpTo(
   const document = {
     ...report,
     ...(volumes && { volumes: volumes.names }),
-    backup: { generation: generation.number, ...rest, verifiedBytes, vanished: lost.vanished, wasEmptied: lost.wasEmptied },
+    backup: {
+      generation: generation.number,
+      ...rest,
+      verifiedBytes,
+      vanished: lost.vanished,
+      wasEmptied: lost.wasEmptied,
+    },
   };
   finish(context, document, 'backed up', ` to ${path}`);
-  output.line(`generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`);
+  output.line(
+    `generation ${generation.number}; ${counted(rest.generations, 'generation')} kept; ${formatBytes(verifiedBytes)} read back`,
+  );
   if (volumes !== undefined)
     output.line(
       `${counted(volumes.names.length, 'volume')} (${formatBytes(volumes.bytes)}); ${formatBytes(volumes.copiedBytes)} copied; their generation is ${volumes.generation ?? 'not written'}`,
@@ -139,18 +183,27 @@ async function backUpTo(
   const earlier = known?.schedule == null ? undefined : findingOf(known);
   const findings = [
     ...(earlier === undefined ? [] : [`an earlier run ${earlier}`]),
-    ...(lost.wasEmptied ? [`${path} held a backup at the last good run and was found empty, so it has no earlier generations`] : []),
+    ...(lost.wasEmptied
+      ? [`${path} held a backup at the last good run and was found empty, so it has no earlier generations`]
+      : []),
     ...vanished.map((number) => `generation ${number} has vanished from the disk`),
     ...vanishedOfVolumes.map((number) => `generation ${number} of the volumes has vanished from the disk`),
     ...rest.repaired.map((name) => `repaired: ${name}`),
     ...rest.lost.map((name) => `damaged beyond repair: an older version of ${name}`),
-    ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0 ? ['damaged beyond repair: an earlier generation of volumes'] : []),
+    ...(volumes !== undefined && volumes.lostChunks + volumes.lostGenerations > 0
+      ? ['damaged beyond repair: an earlier generation of volumes']
+      : []),
     ...(failure === undefined ? [] : [`${failure.cause}. ${failure.next}`]),
   ];
   if (!output.json) for (const text of findings) output.complain(printable(text));
-  if (found === 'empty') output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
+  if (found === 'empty')
+    output.note(
+      'the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh',
+    );
   // A schedule would repeat a run that is complete.
-  const hasLost = (lost.vanished > 0 && !invocation.flag('scheduled')) || (options.verifiesAll && lost.lostVersions + lost.lostGenerations > 0);
+  const hasLost =
+    (lost.vanished > 0 && !invocation.flag('scheduled')) ||
+    (options.verifiesAll && lost.lostVersions + lost.lostGenerations > 0);
   return failure !== undefined || hasLost ? EXIT.partlyFailed : EXIT.ok;
 }
 
@@ -167,5 +220,8 @@ function failureOf({ report, carried, damagedGenerations }: RunResult, path: str
       next: 'Check the store with `robonet store status`, and run the backup again.',
     };
   if (damagedGenerations.length === 0) return undefined;
-  return { cause: `generation ${damagedGenerations.join(', ')} was damaged and is set aside`, next: 'Check the disk, and run the backup again with --verify.' };
+  return {
+    cause: `generation ${damagedGenerations.join(', ')} was damaged and is set aside`,
+    next: 'Check the disk, and run the backup again with --verify.',
+  };
 }

@@ -23,10 +23,12 @@ const EXPECTED = 'expected';
 /** In that folder: an earlier backup at this path is gone, and no good run has reported that yet. */
 const RESTARTED = 'restarted';
 /** What file systems and desktops put on an empty disk, and what a run that was cut off at once leaves. */
-const LITTER = /^(?:lost\+found|System Volume Information|\$RECYCLE\.BIN|\.Trash.*|\.Spotlight-V100|\.fseventsd|\.DS_Store|backup\.json\.part)$/;
+const LITTER =
+  /^(?:lost\+found|System Volume Information|\$RECYCLE\.BIN|\.Trash.*|\.Spotlight-V100|\.fseventsd|\.DS_Store|backup\.json\.part)$/;
 
 const marker = z.object({ format: z.int(), key: z.string() });
-const unusable = (text: string, next?: string): Fault => new Fault(objectErrors['RN-OBJECT-008'], text, next === undefined ? {} : { next });
+const unusable = (text: string, next?: string): Fault =>
+  new Fault(objectErrors['RN-OBJECT-008'], text, next === undefined ? {} : { next });
 
 export class BackupFolder {
   readonly path: string;
@@ -55,7 +57,8 @@ export class BackupFolder {
   /** Without an intact marker, a backup is recognised by a generation that the key opens. */
   async identify(): Promise<'empty' | 'ours' | 'other-key' | 'other-files'> {
     const found = marker.safeParse(parseJson(await ifExists(readFile(join(this.path, 'backup.json'), 'utf8')))).data;
-    if (found !== undefined && found.format > FORMAT) throw unusable(`${this.path} was written by a newer version`, 'Upgrade with `robonet update`.');
+    if (found !== undefined && found.format > FORMAT)
+      throw unusable(`${this.path} was written by a newer version`, 'Upgrade with `robonet update`.');
     if (found?.key === this.#key.id) return 'ours';
     const numbers = await this.numbers();
     for (const number of numbers) if ((await this.readGeneration(number)).generation !== undefined) return 'ours';
@@ -66,11 +69,14 @@ export class BackupFolder {
   /** Creates or upgrades the folder, and clears what an interrupted run has left. */
   async prepare(): Promise<void> {
     const text = `${JSON.stringify({ format: FORMAT, key: this.#key.id })}\n`;
-    if ((await ifExists(readFile(join(this.path, 'backup.json'), 'utf8'))) !== text) await replace(join(this.path, 'backup.json'), [Buffer.from(text)]);
+    if ((await ifExists(readFile(join(this.path, 'backup.json'), 'utf8'))) !== text)
+      await replace(join(this.path, 'backup.json'), [Buffer.from(text)]);
     for (const folder of ['data', 'generations', EXPECTED]) {
       await mkdir(join(this.path, folder), { recursive: true });
-      if (!(await lstat(join(this.path, folder))).isDirectory()) throw unusable(`${join(this.path, folder)} is a link, not a folder`);
-      for (const name of await this.#names(folder)) if (/^(?:[0-9a-f]{32}|\d+\.[ab])\.part$/.test(name)) await rm(join(this.path, folder, name));
+      if (!(await lstat(join(this.path, folder))).isDirectory())
+        throw unusable(`${join(this.path, folder)} is a link, not a folder`);
+      for (const name of await this.#names(folder))
+        if (/^(?:[0-9a-f]{32}|\d+\.[ab])\.part$/.test(name)) await rm(join(this.path, folder, name));
     }
     const expected = await this.#names(EXPECTED);
     for (const number of await this.numbers()) if (!expected.includes(String(number))) await this.#expect(number);
@@ -80,7 +86,9 @@ export class BackupFolder {
   /** The generations whose files are gone although no run has deleted them. Oldest first. */
   async vanished(): Promise<number[]> {
     const [expected, found] = [await this.#names(EXPECTED), new Set(await this.numbers())];
-    return expected.flatMap((name) => (/^\d+$/.test(name) && !found.has(Number(name)) ? [Number(name)] : [])).sort((a, b) => a - b);
+    return expected
+      .flatMap((name) => (/^\d+$/.test(name) && !found.has(Number(name)) ? [Number(name)] : []))
+      .sort((a, b) => a - b);
   }
 
   async noteRestart(): Promise<void> {
@@ -99,7 +107,9 @@ export class BackupFolder {
 
   /** Oldest first. */
   async numbers(): Promise<number[]> {
-    const numbers = (await this.#names('generations')).flatMap((name) => (/^\d+\.[ab]$/.test(name) ? [Number.parseInt(name, 10)] : []));
+    const numbers = (await this.#names('generations')).flatMap((name) =>
+      /^\d+\.[ab]$/.test(name) ? [Number.parseInt(name, 10)] : [],
+    );
     if ((await this.#names('')).includes('index')) numbers.push(FORMAT_1_GENERATION);
     return [...new Set(numbers)].sort((a, b) => a - b);
   }
@@ -112,7 +122,8 @@ export class BackupFolder {
 
   /** The generations that were set aside, and whose files nobody has deleted. */
   async countSetAside(): Promise<number> {
-    return new Set((await this.#names('generations')).flatMap((name) => /^\d+(?=\.damaged-\d+$)/.exec(name)?.[0] ?? [])).size;
+    return new Set((await this.#names('generations')).flatMap((name) => /^\d+(?=\.damaged-\d+$)/.exec(name)?.[0] ?? []))
+      .size;
   }
 
   /** No generation if no copy is intact. `needsRepair` if one is not. */
@@ -122,7 +133,8 @@ export class BackupFolder {
     const needsRepair = !sealed.every((copy) => copy !== undefined && sealed[0]?.equals(copy) === true);
     for (const copy of sealed) {
       const plain = copy && this.#key.open(`backup generation ${number}`, copy);
-      if (plain !== undefined) return { generation: generationRecord.parse(JSON.parse(gunzipSync(plain).toString())), needsRepair };
+      if (plain !== undefined)
+        return { generation: generationRecord.parse(JSON.parse(gunzipSync(plain).toString())), needsRepair };
     }
     // A read error may pass, so it is not damage.
     for (const copy of copies) if (copy.status === 'rejected') throw copy.reason;
@@ -130,11 +142,17 @@ export class BackupFolder {
     const plain = index && this.#key.open('backup index', index);
     if (plain === undefined) return { needsRepair };
     const entries = entryList.parse(JSON.parse(Buffer.from(plain).toString()));
-    return { generation: { number, time: null, keep: LIMITS.keepDefault, isFinished: true, entries, fallbacks: [] }, needsRepair };
+    return {
+      generation: { number, time: null, keep: LIMITS.keepDefault, isFinished: true, entries, fallbacks: [] },
+      needsRepair,
+    };
   }
 
   async writeGeneration(generation: Generation): Promise<void> {
-    const sealed = this.#seal(`backup generation ${generation.number}`, gzipSync(JSON.stringify(generationRecord.parse(generation))));
+    const sealed = this.#seal(
+      `backup generation ${generation.number}`,
+      gzipSync(JSON.stringify(generationRecord.parse(generation))),
+    );
     for (const path of this.#copiesOf(generation.number)) await replace(path, [sealed]);
     await this.#expect(generation.number);
     if (generation.number === FORMAT_1_GENERATION) await rm(join(this.path, 'index'), { force: true });
@@ -148,19 +166,25 @@ export class BackupFolder {
   async setGenerationAside(number: number): Promise<void> {
     await this.#stopExpecting(number);
     const prefix = join(this.path, 'generations', String(number));
-    for (const [index, path] of this.#filesOf(number).entries()) await ifExists(rename(path, `${prefix}.damaged-${index + 1}`));
+    for (const [index, path] of this.#filesOf(number).entries())
+      await ifExists(rename(path, `${prefix}.damaged-${index + 1}`));
   }
 
   /** The versions whose file has the right length. */
   async present(entries: Iterable<Entry>): Promise<Set<string>> {
     const versions = new Set<string>();
     for (const { version, size } of entries)
-      if ((await ifExists(lstat(this.#pathOf(version))))?.size === size + OVERHEAD_BYTES * Math.ceil(size / BLOCK_BYTES)) versions.add(version);
+      if (
+        (await ifExists(lstat(this.#pathOf(version))))?.size ===
+        size + OVERHEAD_BYTES * Math.ceil(size / BLOCK_BYTES)
+      )
+        versions.add(version);
     return versions;
   }
 
   async write({ version }: Entry, content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
-    const seal = (position: number, plain: Uint8Array): Uint8Array => this.#seal(`backup ${version} ${position}`, plain);
+    const seal = (position: number, plain: Uint8Array): Uint8Array =>
+      this.#seal(`backup ${version} ${position}`, plain);
     async function* blocks(): AsyncGenerator<Uint8Array> {
       const block = Buffer.allocUnsafe(BLOCK_BYTES);
       let length = 0;
@@ -171,7 +195,8 @@ export class BackupFolder {
           [at, length] = [at + part.length, length + part.length];
           if (length % BLOCK_BYTES === 0) yield seal(length - BLOCK_BYTES, block);
         }
-      if (length % BLOCK_BYTES > 0) yield seal(length - (length % BLOCK_BYTES), block.subarray(0, length % BLOCK_BYTES));
+      if (length % BLOCK_BYTES > 0)
+        yield seal(length - (length % BLOCK_BYTES), block.subarray(0, length % BLOCK_BYTES));
     }
     await replace(this.#pathOf(version), blocks());
     await rm(`${this.#pathOf(version)}.damaged`, { force: true });
@@ -183,9 +208,11 @@ export class BackupFolder {
     if (file === undefined) throw unusable('missing from the backup');
     try {
       for (let position = 0; position < size; position += BLOCK_BYTES) {
-        const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(Math.min(BLOCK_BYTES, size - position) + OVERHEAD_BYTES)).catch((error: unknown) => {
-          throw (error as NodeJS.ErrnoException).code === 'EIO' ? unusable('unreadable in the backup') : error;
-        });
+        const { buffer, bytesRead } = await file
+          .read(Buffer.allocUnsafe(Math.min(BLOCK_BYTES, size - position) + OVERHEAD_BYTES))
+          .catch((error: unknown) => {
+            throw (error as NodeJS.ErrnoException).code === 'EIO' ? unusable('unreadable in the backup') : error;
+          });
         const plain = this.#key.open(`backup ${version} ${position}`, buffer.subarray(0, bytesRead));
         if (plain === undefined) throw unusable('damaged in the backup');
         yield plain;
@@ -215,9 +242,11 @@ export class BackupFolder {
 
   async #expect(name: number | string): Promise<void> {
     await mkdir(join(this.path, EXPECTED), { recursive: true });
-    await writeFile(join(this.path, EXPECTED, String(name)), '', { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EEXIST') throw error;
-    });
+    await writeFile(join(this.path, EXPECTED, String(name)), '', { flag: 'wx' }).catch(
+      (error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EEXIST') throw error;
+      },
+    );
     await syncFolder(join(this.path, EXPECTED));
   }
 

@@ -18,7 +18,8 @@ afterAll(() => mesh.stop());
 afterEach(async () => {
   vi.restoreAllMocks();
   await store('rm', '-r', '--purge', 'f');
-  for (const backup of await a.client.call('backups.list', {})) await store('backup', backup.path, '--on', backup.host, '--off');
+  for (const backup of await a.client.call('backups.list', {}))
+    await store('backup', backup.path, '--on', backup.host, '--off');
 });
 
 const path = (name) => join(mesh.folder, name);
@@ -49,10 +50,19 @@ const flipByte = (file) => {
 const writeFormat1 = (folder, objects) => {
   mkdirSync(join(folder, 'data'), { recursive: true });
   writeFileSync(join(folder, 'backup.json'), `${JSON.stringify({ format: 1, key: key.id })}\n`);
-  const index = objects.map(({ name, version, content, etag = version }) => ({ name, version, size: content.length, etag, metadata: {} }));
+  const index = objects.map(({ name, version, content, etag = version }) => ({
+    name,
+    version,
+    size: content.length,
+    etag,
+    metadata: {},
+  }));
   writeFileSync(join(folder, 'index'), key.seal('backup index', Buffer.from(JSON.stringify(index)), randomBytes(12)));
   for (const { version, content } of objects)
-    writeFileSync(join(folder, 'data', version), key.seal(`backup ${version} 0`, Buffer.from(content), randomBytes(12)));
+    writeFileSync(
+      join(folder, 'data', version),
+      key.seal(`backup ${version} 0`, Buffer.from(content), randomBytes(12)),
+    );
 };
 
 test('each change makes a generation, and the oldest go by count whatever the clock says', async () => {
@@ -67,7 +77,10 @@ test('each change makes a generation, and the oldest go by count whatever the cl
     expect((await json('backup', folder, ...(index === 0 ? ['--keep', '3'] : []))).backup.generation).toBe(index + 1);
     dated.mockRestore();
   }
-  expect(await json('backup', folder)).toMatchObject({ done: [], backup: { generation: 4, generations: 3, pruned: [] } });
+  expect(await json('backup', folder)).toMatchObject({
+    done: [],
+    backup: { generation: 4, generations: 3, pruned: [] },
+  });
   expect((await json('backups', folder)).generations.map(({ number }) => number)).toEqual([2, 3, 4]);
   expect(readdirSync(join(folder, 'data'))).toHaveLength(4);
   expect((await store('backup', folder, '--keep', '2', '--dry-run')).out).toContain('would delete generation 2');
@@ -101,7 +114,9 @@ test('a backup of format 1 restores and continues, and keeps what the store has 
 
 test('--missing keeps a later change and cures a loss, also after a wrong clock', async () => {
   const folder = path('missing');
-  writeFormat1(folder, [{ name: 'f/lost', version: 'f'.repeat(32), content: 'from the future', etag: hash('md5', 'from the future') }]);
+  writeFormat1(folder, [
+    { name: 'f/lost', version: 'f'.repeat(32), content: 'from the future', etag: hash('md5', 'from the future') },
+  ]);
   await put('edited', 'old');
   expect((await store('backup', folder)).code).toBe(2);
   // The id of the next version begins with a time before that of the version which it replaces.
@@ -116,7 +131,9 @@ test('--missing keeps a later change and cures a loss, also after a wrong clock'
 test('a generation is not dated before the objects that it adds', async () => {
   const { storedAt } = await putWithClockOff(60_000, 'ahead', 'x');
   await store('backup', path('dated'));
-  expect((await store('restore', '--from', path('dated'), '--as-of', new Date(storedAt - 1).toISOString())).err).toContain('generation from that time');
+  expect(
+    (await store('restore', '--from', path('dated'), '--as-of', new Date(storedAt - 1).toISOString())).err,
+  ).toContain('generation from that time');
 });
 
 test('a run that fails at any write leaves every object restorable, and the next one finishes', async () => {
@@ -132,7 +149,9 @@ test('a run that fails at any write leaves every object restorable, and the next
     for (const method of ['write', 'writeGeneration', 'remove', 'removeGeneration']) {
       const real = BackupFolder.prototype[method];
       vi.spyOn(BackupFolder.prototype, method).mockImplementation(function (...values) {
-        return (left -= 1) < 0 ? Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' })) : real.apply(this, values);
+        return (left -= 1) < 0
+          ? Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }))
+          : real.apply(this, values);
       });
     }
     const result = await store('backup', folder);
@@ -200,7 +219,10 @@ test('--as-of does not trust a generation that is dated before an earlier one', 
     await store('backup', folder).finally(() => dated.mockRestore());
   }
   const restore = (time) => store('restore', '--from', folder, '--as-of', time, '--dry-run');
-  expect(await restore('5d')).toMatchObject({ code: 2, out: expect.stringContaining('generation 2: dated after a later generation') });
+  expect(await restore('5d')).toMatchObject({
+    code: 2,
+    out: expect.stringContaining('generation 2: dated after a later generation'),
+  });
   expect((await restore('1d')).code).toBe(0);
 });
 
@@ -208,13 +230,21 @@ test('an object that is too large for the disk does not keep the others out', as
   for (const name of ['film', 'photo']) await put(name, name);
   const { write } = BackupFolder.prototype;
   vi.spyOn(BackupFolder.prototype, 'write').mockImplementation(function (entry, content) {
-    return entry.name === 'f/film' ? Promise.reject(Object.assign(new Error('EFBIG'), { code: 'EFBIG', syscall: 'write' })) : write.call(this, entry, content);
+    return entry.name === 'f/film'
+      ? Promise.reject(Object.assign(new Error('EFBIG'), { code: 'EFBIG', syscall: 'write' }))
+      : write.call(this, entry, content);
   });
-  expect(await json('backup', path('fat'))).toMatchObject({ done: [{ name: 'f/photo' }], failed: [{ name: 'f/film' }] });
+  expect(await json('backup', path('fat'))).toMatchObject({
+    done: [{ name: 'f/photo' }],
+    failed: [{ name: 'f/film' }],
+  });
   cpSync(path('fat'), path('fat-without'), { recursive: true });
   vi.restoreAllMocks();
   // The disk never had the file, so it has lost nothing.
-  expect(await json('backup', path('fat'))).toMatchObject({ done: [{ name: 'f/film' }], backup: { generation: 1, repaired: [] } });
+  expect(await json('backup', path('fat'))).toMatchObject({
+    done: [{ name: 'f/film' }],
+    backup: { generation: 1, repaired: [] },
+  });
   const { version } = await a.client.call('objects.stat', { name: 'f/film' });
   rmSync(join(path('fat'), 'data', version));
   expect((await json('backup', path('fat'))).backup.repaired).toEqual(['f/film']);
@@ -240,7 +270,13 @@ test('damaged and missing files are repaired, also those of older generations', 
   await store('rm', '--purge', 'f/purged');
   const [current, other] = [await put('doc', 'second'), await put('other', 'y')];
   await store('backup', folder);
-  for (const file of [`data/${old.version}`, `data/${current.version}`, `data/${purged.version}`, 'generations/2.a', 'backup.json'])
+  for (const file of [
+    `data/${old.version}`,
+    `data/${current.version}`,
+    `data/${purged.version}`,
+    'generations/2.a',
+    'backup.json',
+  ])
     flipByte(join(folder, file));
   rmSync(join(folder, 'data', other.version));
   const { backup } = await json('backup', folder);
@@ -255,7 +291,9 @@ test('damaged and missing files are repaired, also those of older generations', 
   expect(readFileSync(join(folder, 'generations/2.a'))).toEqual(readFileSync(join(folder, 'generations/2.b')));
 
   for (const copy of ['a', 'b']) flipByte(join(folder, `generations/2.${copy}`));
-  expect((await store('restore', '--from', folder, '--dry-run')).out).toContain('generation 2: damaged; generation 1 was used');
+  expect((await store('restore', '--from', folder, '--dry-run')).out).toContain(
+    'generation 2: damaged; generation 1 was used',
+  );
   expect((await store('backup', folder)).err).toContain('generation 2 was damaged');
   expect(await json('backup', folder)).toMatchObject({ failed: [], backup: { generation: 3 } });
   expect(problems()).toMatchObject([{ code: 'BACKUP_DAMAGED', text: expect.stringContaining('1 generation') }]);
@@ -294,13 +332,21 @@ test('a vanished generation and a blank disk are warnings, and the return of a r
     await store('backup', folder);
   }
   for (const copy of ['a', 'b']) rmSync(join(folder, `generations/3.${copy}`));
-  expect(await store('restore', '--from', folder, '--dry-run')).toMatchObject({ code: 2, out: expect.stringContaining('generation 3: missing') });
-  expect(await store('backup', folder)).toMatchObject({ code: 2, err: expect.stringContaining('generation 3 has vanished') });
+  expect(await store('restore', '--from', folder, '--dry-run')).toMatchObject({
+    code: 2,
+    out: expect.stringContaining('generation 3: missing'),
+  });
+  expect(await store('backup', folder)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('generation 3 has vanished'),
+  });
   expect(warnings()).toEqual([expect.stringContaining('1 generation had vanished')]);
   expect((await a.robonet(['do', 'are my photos safe?'])).out).toContain('1 generation had vanished');
 
   renameSync(folder, path('shelf'));
-  vi.spyOn(BackupFolder.prototype, 'write').mockRejectedValueOnce(Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }));
+  vi.spyOn(BackupFolder.prototype, 'write').mockRejectedValueOnce(
+    Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }),
+  );
   expect((await store('backup', folder)).code).toBe(1);
   expect(await store('backup', folder)).toMatchObject({ code: 0, err: expect.stringContaining('was found empty') });
   expect(warnings()).toEqual([expect.stringContaining('found its folder empty')]);
@@ -314,7 +360,10 @@ test('a restore names the retention that the backup had', async () => {
   const [folder, write] = [path('retention'), BackupFolder.prototype.writeGeneration];
   await put('doc', 'x');
   vi.spyOn(BackupFolder.prototype, 'writeGeneration').mockImplementation(function (generation) {
-    return write.call(this, { ...generation, retention: { ...generation.retention, folders: [{ folder: 'f', keepMs: 90 * 86_400_000 }] } });
+    return write.call(this, {
+      ...generation,
+      retention: { ...generation.retention, folders: [{ folder: 'f', keepMs: 90 * 86_400_000 }] },
+    });
   });
   await store('backup', folder);
   expect((await store('restore', '--from', folder)).err).toContain('`robonet store retention f 90d`');
@@ -322,7 +371,11 @@ test('a restore names the retention that the backup had', async () => {
 
 test('a backup restores on another mesh with its key, and names what is damaged', async () => {
   const folder = path('elsewhere');
-  const [rotten, absent] = [await put('rotten', 'x'), await put('absent', 'y'), await put('large', 'z'.repeat(2 * 1024 * 1024 + 1))];
+  const [rotten, absent] = [
+    await put('rotten', 'x'),
+    await put('absent', 'y'),
+    await put('large', 'z'.repeat(2 * 1024 * 1024 + 1)),
+  ];
   await store('backup', folder);
   writeFileSync(path('key'), `\uFEFF# home\r\n${(await store('key')).out.toUpperCase().replace('-', '\r\n')}`);
   rmSync(join(folder, 'data', absent.version));
@@ -333,7 +386,10 @@ test('a backup restores on another mesh with its key, and names what is damaged'
     expect((await run('restore', '--from', folder)).err).toContain('--key-file');
     expect((await run('backup', folder)).err).toContain('another store');
     const { failed } = JSON.parse((await run('restore', '--from', folder, '--key-file', path('key'), '--json')).out);
-    expect(failed.map(({ name, error }) => `${name}: ${error}`).sort()).toEqual(['f/absent: missing from the backup', 'f/rotten: damaged in the backup']);
+    expect(failed.map(({ name, error }) => `${name}: ${error}`).sort()).toEqual([
+      'f/absent: missing from the backup',
+      'f/rotten: damaged in the backup',
+    ]);
     expect((await contentOf(fresh.agents[0])).large).toHaveLength(2 * 1024 * 1024 + 1);
   } finally {
     await fresh.stop();

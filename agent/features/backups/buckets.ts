@@ -6,16 +6,21 @@ import type { Bucket } from './generations.ts';
 const SETTINGS = ['versioning', 'tags', 'cors', 'expiry'] as const;
 
 export function listBuckets(store: ObjectStore): Bucket[] {
-  return store.list({ prefix: MARKERS, after: '', delimiter: '', limit: Number.MAX_SAFE_INTEGER - 1 }).objects.map(({ name: marker }) => {
-    const name = marker.slice(MARKERS.length);
-    const settings = SETTINGS.map((setting) => [setting, settingOf(store, name, setting)] as const).filter(([, value]) => value !== undefined);
-    return { name, settings: Object.fromEntries(settings) };
-  });
+  return store
+    .list({ prefix: MARKERS, after: '', delimiter: '', limit: Number.MAX_SAFE_INTEGER - 1 })
+    .objects.map(({ name: marker }) => {
+      const name = marker.slice(MARKERS.length);
+      const settings = SETTINGS.map((setting) => [setting, settingOf(store, name, setting)] as const).filter(
+        ([, value]) => value !== undefined,
+      );
+      return { name, settings: Object.fromEntries(settings) };
+    });
 }
 
 /** A bucket that exists keeps its settings: an old expiry rule could delete objects. */
 export async function restoreBucket(store: ObjectStore, { name, settings }: Bucket): Promise<void> {
   if (store.has(MARKERS + name)) return;
   await store.put(MARKERS + name, []);
-  for (const setting of SETTINGS) if (settings[setting] !== undefined) await changeSetting(store, name, setting, settings[setting]);
+  for (const setting of SETTINGS)
+    if (settings[setting] !== undefined) await changeSetting(store, name, setting, settings[setting]);
 }

@@ -14,10 +14,17 @@ const time = z.number().describe('milliseconds since 1970');
 const hostPath = z
   .string()
   .max(200)
-  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\p{Cc}]+)+$/u, { error: 'expected an absolute path such as /mnt/usb/backup, without ".."' })
-  .refine((text) => !/^(?:\/var)?\/tmp(?:\/|$)/.test(text), { error: 'a temporary folder cannot hold a scheduled backup' });
+  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\p{Cc}]+)+$/u, {
+    error: 'expected an absolute path such as /mnt/usb/backup, without ".."',
+  })
+  .refine((text) => !/^(?:\/var)?\/tmp(?:\/|$)/.test(text), {
+    error: 'a temporary folder cannot hold a scheduled backup',
+  });
 
-const place = z.strictObject({ path, computer: z.string().max(255).optional().describe("the client's host name, unless it runs on this node") });
+const place = z.strictObject({
+  path,
+  computer: z.string().max(255).optional().describe("the client's host name, unless it runs on this node"),
+});
 export type Place = z.infer<typeof place>;
 
 export const good = z.object({
@@ -27,10 +34,19 @@ export const good = z.object({
   bytes: count,
   keep: count.optional().describe('the generations that the backup keeps'),
   lostGenerations: count.default(0).describe('older generations that are damaged and set aside'),
-  lostVersions: count.default(0).describe('versions in older generations that neither the backup nor the store has intact'),
-  repaired: count.default(0).describe('damaged or missing files that were copied again, since the last run that a person started'),
-  vanished: count.default(0).describe('generations whose files were gone, at or after the last run that a person started'),
-  wasEmptied: z.boolean().default(false).describe('the folder was found empty, at or after the last run that a person started'),
+  lostVersions: count
+    .default(0)
+    .describe('versions in older generations that neither the backup nor the store has intact'),
+  repaired: count
+    .default(0)
+    .describe('damaged or missing files that were copied again, since the last run that a person started'),
+  vanished: count
+    .default(0)
+    .describe('generations whose files were gone, at or after the last run that a person started'),
+  wasEmptied: z
+    .boolean()
+    .default(false)
+    .describe('the folder was found empty, at or after the last run that a person started'),
 });
 export const failure = z.object({ cause: z.string(), next: z.string() });
 export type Failure = z.infer<typeof failure>;
@@ -68,13 +84,20 @@ const requested = z.custom<{ readonly request: string | null }>();
 export const contract = {
   errors,
   events: {
-    BACKUP_FAILED: 'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
+    BACKUP_FAILED:
+      'The last run of a backup failed, or could not copy everything. Its earlier generations can still be restored.',
     BACKUP_DAMAGED: 'The newest generation of a backup is complete, but its disk has lost or damaged files.',
     BACKUP_UNFINISHED: 'The first run of a backup is under way or was interrupted, so the backup is not complete.',
-    BACKUP_OVERDUE: 'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
+    BACKUP_OVERDUE:
+      'A scheduled backup has had no good run for twice its interval, for example because its node is off.',
   },
   rpc: {
-    'backups.run-here': { summary: 'Start a scheduled backup of this node now.', access: 'work', input: z.object({ path, dryRun }), output: running },
+    'backups.run-here': {
+      summary: 'Start a scheduled backup of this node now.',
+      access: 'work',
+      input: z.object({ path, dryRun }),
+      output: running,
+    },
   },
   api: {
     'backups.dependants': dependantsMethod,
@@ -85,7 +108,13 @@ export const contract = {
       input: z.strictObject({}),
       output: z.array(destination),
     },
-    'backups.find': { summary: "The backup in a folder of the client's computer.", role: 'viewer', risk: 'read', input: place, output: destination.nullable() },
+    'backups.find': {
+      summary: "The backup in a folder of the client's computer.",
+      role: 'viewer',
+      risk: 'read',
+      input: place,
+      output: destination.nullable(),
+    },
     'backups.record': {
       summary: 'Record how a run has ended, or without an outcome that the first run has begun.',
       role: 'admin',

@@ -25,7 +25,9 @@ test.each([
   ['/srv/old/backup', '/', {}, undefined],
   ['/srv/bound/backup', '/', {}, undefined],
 ])('%s on %s with %o: %s', (path, mountPoint, expected, why) => {
-  expect(whyUnmounted({ path, mountPoint }, { fstab: FSTAB, isNew: true, isScheduled: false, ...expected })).toEqual(why && expect.stringContaining(why));
+  expect(whyUnmounted({ path, mountPoint }, { fstab: FSTAB, isNew: true, isScheduled: false, ...expected })).toEqual(
+    why && expect.stringContaining(why),
+  );
 });
 
 test('unfinished generations do not count, and only the newest of them stays', () => {
@@ -34,14 +36,30 @@ test('unfinished generations do not count, and only the newest of them stays', (
 });
 
 test('a new interval or a first schedule shortens no history', () => {
-  expect([keepOfSchedule(DAY, undefined), keepOfSchedule(DAY, undefined, 100), keepOfSchedule(HOUR, undefined, 100)]).toEqual([30, 100, 720]);
-  expect([keepOfSchedule(HOUR, { everyMs: DAY, keep: 30 }), keepOfSchedule(DAY, { everyMs: HOUR, keep: 720 })]).toEqual([720, 720]);
+  expect([
+    keepOfSchedule(DAY, undefined),
+    keepOfSchedule(DAY, undefined, 100),
+    keepOfSchedule(HOUR, undefined, 100),
+  ]).toEqual([30, 100, 720]);
+  expect([keepOfSchedule(HOUR, { everyMs: DAY, keep: 30 }), keepOfSchedule(DAY, { everyMs: HOUR, keep: 720 })]).toEqual(
+    [720, 720],
+  );
   expect(keepOfSchedule(HOUR, { everyMs: DAY, keep: 3 }, 3)).toBe(3);
 });
 
 test('repairs in a scheduled backup are a warning, and those of a run by hand are not', () => {
-  const backup = { host: 'a', path: '/b', schedule: { everyMs: DAY, since: 0, ended: null }, lastGood: { at: 0, repaired: 2 }, lastFailure: null };
-  expect(problemOf(backup, 0)).toMatchObject({ code: 'BACKUP_DAMAGED', severity: 'warning', text: expect.stringContaining('2 damaged or missing objects') });
+  const backup = {
+    host: 'a',
+    path: '/b',
+    schedule: { everyMs: DAY, since: 0, ended: null },
+    lastGood: { at: 0, repaired: 2 },
+    lastFailure: null,
+  };
+  expect(problemOf(backup, 0)).toMatchObject({
+    code: 'BACKUP_DAMAGED',
+    severity: 'warning',
+    text: expect.stringContaining('2 damaged or missing objects'),
+  });
   expect(problemOf({ ...backup, schedule: null }, 0)).toBeUndefined();
 });
 
@@ -52,22 +70,30 @@ test('verification goes round all files, also those larger than its budget', () 
 });
 
 test('verification returns to old files although each run adds more than it reads', () => {
-  const fileOf = (time) => ({ version: String(time).padStart(12, '0') + hash('md5', String(time)).slice(0, 20), size: 1 });
+  const fileOf = (time) => ({
+    version: String(time).padStart(12, '0') + hash('md5', String(time)).slice(0, 20),
+    size: 1,
+  });
   const range = (from, length) => Array.from({ length }, (_, index) => fileOf(from + index));
   const [old, read] = [range(0, 10), []];
-  for (let run = 1; run <= 40; run += 1) read.push(...dueForVerification([...old, ...range(100 * run, 10)], read.at(-1)?.version ?? '', 5));
+  for (let run = 1; run <= 40; run += 1)
+    read.push(...dueForVerification([...old, ...range(100 * run, 10)], read.at(-1)?.version ?? '', 5));
   for (const file of old) expect(read.slice(-50)).toContain(file);
 });
 
 test('a schedule is overdue after two intervals, also without a good run or with one dated in the future', () => {
   const now = 100 * DAY;
   const schedule = { everyMs: DAY, since: 0, ended: null };
-  const codeOf = (fields) => problemOf({ host: 'a', path: '/b', schedule, lastGood: null, lastFailure: null, ...fields }, now)?.code;
+  const codeOf = (fields) =>
+    problemOf({ host: 'a', path: '/b', schedule, lastGood: null, lastFailure: null, ...fields }, now)?.code;
   expect(codeOf({ lastGood: { at: now - 30 * HOUR } })).toBeUndefined();
   expect(codeOf({ schedule: { ...schedule, since: now - HOUR } })).toBeUndefined();
   expect(codeOf({ schedule: null, lastGood: { at: 0 } })).toBeUndefined();
-  for (const lastGood of [null, { at: now - 3 * DAY }, { at: now + 40 * DAY }]) expect(codeOf({ lastGood })).toBe('BACKUP_OVERDUE');
-  expect(codeOf({ schedule: { ...schedule, ended: 'kim is no longer an operator' }, lastGood: { at: now } })).toBe('BACKUP_FAILED');
+  for (const lastGood of [null, { at: now - 3 * DAY }, { at: now + 40 * DAY }])
+    expect(codeOf({ lastGood })).toBe('BACKUP_OVERDUE');
+  expect(codeOf({ schedule: { ...schedule, ended: 'kim is no longer an operator' }, lastGood: { at: now } })).toBe(
+    'BACKUP_FAILED',
+  );
 });
 
 test('chunks add up to the archive, however it arrives, and an inserted file changes few of them', async () => {
@@ -77,7 +103,9 @@ test('chunks add up to the archive, however it arrives, and an inserted file cha
   const whole = await cut(archive);
   expect(Buffer.concat(whole).equals(archive)).toBe(true);
   expect(whole.length).toBeGreaterThan(6);
-  expect(hashes(await cut(archive.subarray(0, 7), archive.subarray(7, 3_000_001), archive.subarray(3_000_001)))).toEqual(hashes(whole));
+  expect(
+    hashes(await cut(archive.subarray(0, 7), archive.subarray(7, 3_000_001), archive.subarray(3_000_001))),
+  ).toEqual(hashes(whole));
   const [kept, changed] = [hashes(whole), hashes(await cut(Buffer.alloc(1_536, 1), archive))];
   expect(changed.filter((each) => !kept.includes(each)).length).toBeLessThanOrEqual(2);
 });

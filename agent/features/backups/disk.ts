@@ -28,16 +28,19 @@ export interface Expectation {
   readonly isScheduled: boolean;
 }
 
-const isInside = (path: string, folder: string): boolean => `${path}${sep}`.startsWith(folder.endsWith(sep) ? folder : folder + sep);
+const isInside = (path: string, folder: string): boolean =>
+  `${path}${sep}`.startsWith(folder.endsWith(sep) ? folder : folder + sep);
 
 export async function locate(absolute: string): Promise<Place> {
   let [existing, real] = [absolute, await ifExists(realpath(absolute))];
-  while (real === undefined && dirname(existing) !== existing) real = await ifExists(realpath((existing = dirname(existing))));
+  while (real === undefined && dirname(existing) !== existing)
+    real = await ifExists(realpath((existing = dirname(existing))));
   let mountPoint = real ?? existing;
   // The final dot triggers an automount.
   const deviceOf = async (folder: string): Promise<number> => (await stat(`${folder}${sep}.`)).dev;
   const device = await deviceOf(mountPoint);
-  while (dirname(mountPoint) !== mountPoint && (await deviceOf(dirname(mountPoint))) === device) mountPoint = dirname(mountPoint);
+  while (dirname(mountPoint) !== mountPoint && (await deviceOf(dirname(mountPoint))) === device)
+    mountPoint = dirname(mountPoint);
   return { path: (real ?? existing) + absolute.slice(existing.length), mountPoint };
 }
 
@@ -47,15 +50,20 @@ export async function readFstab(): Promise<string> {
 
 /** Why the folder seems to be under the mount point of an absent disk; undefined if it does not. */
 export function whyUnmounted({ path, mountPoint }: Place, expected: Expectation): string | undefined {
-  const isAbsent = (point: string): boolean => point !== mountPoint && isInside(point, mountPoint) && isInside(path, point);
-  if (expected.mountPoint !== undefined && isAbsent(expected.mountPoint)) return `the disk that held this backup is not mounted at ${expected.mountPoint}`;
+  const isAbsent = (point: string): boolean =>
+    point !== mountPoint && isInside(point, mountPoint) && isInside(path, point);
+  if (expected.mountPoint !== undefined && isAbsent(expected.mountPoint))
+    return `the disk that held this backup is not mounted at ${expected.mountPoint}`;
   const listed = mountPointsOf(expected.fstab).find(isAbsent);
   if (listed !== undefined) return `/etc/fstab lists a disk at ${listed}, and it is not mounted`;
   const isSuspect = expected.isScheduled && mountPoint === '/';
   const isInMountFolder = MOUNT_FOLDERS.some(
-    (folder) => isInside(path, folder) && isInside(folder, mountPoint) && (mountPoint === '/' || folder === '/run/media'),
+    (folder) =>
+      isInside(path, folder) && isInside(folder, mountPoint) && (mountPoint === '/' || folder === '/run/media'),
   );
-  return isSuspect || (isInMountFolder && (expected.isNew || expected.isScheduled)) ? `no disk is mounted at or above ${path}` : undefined;
+  return isSuspect || (isInMountFolder && (expected.isNew || expected.isScheduled))
+    ? `no disk is mounted at or above ${path}`
+    : undefined;
 }
 
 /** A bind mount may be on the same device as its parent, so it cannot be told from a folder. */
@@ -63,7 +71,11 @@ function mountPointsOf(fstab: string): string[] {
   return fstab.split('\n').flatMap((line) => {
     const [source = '', point = '', , options = ''] = line.trim().split(/\s+/);
     if (source.startsWith('#') || !point.startsWith('/') || /(?:^|,)r?bind(?:,|$)/.test(options)) return [];
-    return [point.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCodePoint(Number.parseInt(octal, 8))).replace(/(?<=.)\/+$/, '')];
+    return [
+      point
+        .replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCodePoint(Number.parseInt(octal, 8)))
+        .replace(/(?<=.)\/+$/, ''),
+    ];
   });
 }
 
@@ -78,5 +90,9 @@ export async function lockFolder(path: string): Promise<() => void> {
 export function diskFault(error: unknown, folder: string): unknown {
   if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
   const state = diskRefusalOf(error);
-  return new Fault(errors['RN-BACKUP-002'], state === undefined ? messageOf(localFault(error)) : `the disk of ${folder} ${state}`, { cause: error });
+  return new Fault(
+    errors['RN-BACKUP-002'],
+    state === undefined ? messageOf(localFault(error)) : `the disk of ${folder} ${state}`,
+    { cause: error },
+  );
 }

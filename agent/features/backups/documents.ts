@@ -17,10 +17,13 @@ export type GenerationView = z.infer<typeof generation>;
 const volumeGeneration = generation.omit({ objects: true, missing: true }).extend({ volumes: z.array(z.string()) });
 
 export const documents = {
-  'store-backups': documentOf('store-backups', { backups: z.array(destination) }).describe('`store backups`, and `store backup` with `--on` or `--off`'),
-  'store-generations': documentOf('store-generations', { generations: z.array(generation), volumeGenerations: z.array(volumeGeneration) }).describe(
-    '`store backups FOLDER`',
+  'store-backups': documentOf('store-backups', { backups: z.array(destination) }).describe(
+    '`store backups`, and `store backup` with `--on` or `--off`',
   ),
+  'store-generations': documentOf('store-generations', {
+    generations: z.array(generation),
+    volumeGenerations: z.array(volumeGeneration),
+  }).describe('`store backups FOLDER`'),
 } as const;
 
 const requested = z.strictObject({ request: requestId });

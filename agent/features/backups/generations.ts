@@ -35,7 +35,9 @@ export const generationRecord = z.object({
   /** Those that were created or configured over S3. */
   buckets: z.array(bucket).optional(),
   /** How long the store kept old versions, by default and in top-level folders. */
-  retention: z.object({ keepMs: z.number(), folders: z.array(z.object({ folder: z.string(), keepMs: z.number() })) }).optional(),
+  retention: z
+    .object({ keepMs: z.number(), folders: z.array(z.object({ folder: z.string(), keepMs: z.number() })) })
+    .optional(),
 });
 export type Generation = z.infer<typeof generationRecord>;
 export type GenerationHead = Pick<Generation, 'number' | 'isFinished'>;
@@ -64,7 +66,11 @@ export function displaced(earlier: readonly Entry[], listed: readonly Entry[]): 
 }
 
 /** The store's objects, and the earlier entries that it has no record of. */
-export function plan(earlier: readonly Entry[], listed: readonly Entry[], carried: readonly Entry[]): Pick<Generation, 'entries' | 'fallbacks'> {
+export function plan(
+  earlier: readonly Entry[],
+  listed: readonly Entry[],
+  carried: readonly Entry[],
+): Pick<Generation, 'entries' | 'fallbacks'> {
   const planned = byName([...listed, ...carried]);
   const fallbacks = earlier.filter(({ name, version }) => planned.has(name) && planned.get(name)?.version !== version);
   return { entries: [...planned.values()].sort((a, b) => (a.name < b.name ? -1 : 1)), fallbacks };
@@ -73,7 +79,12 @@ export function plan(earlier: readonly Entry[], listed: readonly Entry[], carrie
 /** Tags change without a new version, so they are compared too. */
 export function hasSameVersions(one: readonly Entry[], other: readonly Entry[]): boolean {
   const versions = new Map(one.map(({ version, attributes }) => [version, attributes]));
-  return one.length === other.length && other.every(({ version, attributes }) => versions.has(version) && isDeepStrictEqual(versions.get(version), attributes));
+  return (
+    one.length === other.length &&
+    other.every(
+      ({ version, attributes }) => versions.has(version) && isDeepStrictEqual(versions.get(version), attributes),
+    )
+  );
 }
 
 /** All but the newest `keep` finished generations, and each unfinished one that a later one has taken over. No clock has a say. */
@@ -83,8 +94,13 @@ export function expired(oldestFirst: readonly GenerationHead[], keep: number): n
 }
 
 /** Without `--keep`, a schedule drops no generation that the backup has kept so far, and a count that was chosen for it stays. */
-export function keepOfSchedule(everyMs: number, earlier: { readonly everyMs: number; readonly keep: number } | undefined, keptSoFar = 0): number {
-  const daysOfRuns = (interval: number): number => Math.min(LIMITS.keepMax, Math.max(LIMITS.keepDefault, Math.ceil((LIMITS.keepDefault * DAY) / interval)));
+export function keepOfSchedule(
+  everyMs: number,
+  earlier: { readonly everyMs: number; readonly keep: number } | undefined,
+  keptSoFar = 0,
+): number {
+  const daysOfRuns = (interval: number): number =>
+    Math.min(LIMITS.keepMax, Math.max(LIMITS.keepDefault, Math.ceil((LIMITS.keepDefault * DAY) / interval)));
   if (earlier !== undefined && earlier.keep !== daysOfRuns(earlier.everyMs)) return earlier.keep;
   return Math.min(LIMITS.keepMax, Math.max(daysOfRuns(everyMs), earlier?.keep ?? 0, keptSoFar));
 }
@@ -96,7 +112,9 @@ export function dueForVerification(files: readonly Entry[], cursor: string, budg
   const sorted = files.toSorted((a, b) => (keyOf(a.version) < keyOf(b.version) ? -1 : 1));
   const isAfter = ({ version }: Entry): boolean => keyOf(version) > keyOf(cursor);
   let left = budgetBytes;
-  return [...sorted.filter(isAfter), ...sorted.filter((file) => !isAfter(file))].filter(({ size }) => (left -= size) + size > 0);
+  return [...sorted.filter(isAfter), ...sorted.filter((file) => !isAfter(file))].filter(
+    ({ size }) => (left -= size) + size > 0,
+  );
 }
 
 export function totalBytes(entries: readonly Entry[]): number {

@@ -56,7 +56,10 @@ export class Inventory {
   }
 
   expired(keep: number, adding: readonly GenerationHead[] = []): number[] {
-    return expired([...new Map([...this.#heads, ...adding.map((head) => [head.number, head] as const)]).values()], keep);
+    return expired(
+      [...new Map([...this.#heads, ...adding.map((head) => [head.number, head] as const)]).values()],
+      keep,
+    );
   }
 
   /** Deletes a file only because a generation that is deleted lists it. The generation goes last, so an interrupted prune is resumed. */
@@ -78,9 +81,12 @@ export class Inventory {
     this.newest = generation;
     this.#heads.set(number, { number, isFinished });
     // A finished generation replaces its own unfinished form, and no longer lists what only that one did.
-    for (const [version, { entry, generation: last }] of this.#files) if (last === number) this.#files.set(version, { entry, generation: 0 });
+    for (const [version, { entry, generation: last }] of this.#files)
+      if (last === number) this.#files.set(version, { entry, generation: 0 });
     for (const entry of [...entries, ...fallbacks]) this.#files.set(entry.version, { entry, generation: number });
     const uncopied = new Set(generation.uncopied);
-    if (isFinished) for (const { version } of [...entries, ...fallbacks]) if (!uncopied.has(version)) this.#lastFinished.set(version, number);
+    if (isFinished)
+      for (const { version } of [...entries, ...fallbacks])
+        if (!uncopied.has(version)) this.#lastFinished.set(version, number);
   }
 }

@@ -27,13 +27,15 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   if (path !== undefined) {
     const folder = await openBackup(path, invocation, context);
     const generations = (await generationsOf(folder).catch(rethrowLocal)).map(({ view }) => view);
-    const volumeGenerations = (await generationsOf(folder.volumes(), true).catch(rethrowLocal)).map(({ view: { number, time, state, bytes }, names }) => ({
-      number,
-      time,
-      state,
-      bytes,
-      volumes: names,
-    }));
+    const volumeGenerations = (await generationsOf(folder.volumes(), true).catch(rethrowLocal)).map(
+      ({ view: { number, time, state, bytes }, names }) => ({
+        number,
+        time,
+        state,
+        bytes,
+        volumes: names,
+      }),
+    );
     output.document('store-generations', { generations, volumeGenerations });
     const rows = generations.map(({ number, time, state, objects, missing, bytes }) => [
       String(number),
@@ -75,19 +77,31 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),
   ]);
   table(['ON', 'FOLDER', 'RUNS', 'LAST GOOD', 'SIZE'], rows);
-  for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? [])) output.line('', printable(text), printable(`  ${next}`));
+  for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? []))
+    output.line('', printable(text), printable(`  ${next}`));
 }
 
-async function generationsOf(folder: BackupFolder, hasNames = false): Promise<{ view: GenerationView; names: string[] }[]> {
+async function generationsOf(
+  folder: BackupFolder,
+  hasNames = false,
+): Promise<{ view: GenerationView; names: string[] }[]> {
   const views = [];
   const present = new Set<string>();
   for (const number of [...(await folder.numbers()), ...(await folder.vanished())].sort((a, b) => a - b)) {
     const { generation } = await folder.readGeneration(number);
     const entries = generation?.entries ?? [];
-    for (const version of await folder.present(entries.filter((entry) => !present.has(entry.version)))) present.add(version);
+    for (const version of await folder.present(entries.filter((entry) => !present.has(entry.version))))
+      present.add(version);
     const missing = entries.filter(({ version }) => !present.has(version)).length;
     const state = generation === undefined ? 'damaged' : missing > 0 ? 'incomplete' : 'complete';
-    const view = { number, time: generation?.time ?? null, state, objects: entries.length, missing, bytes: totalBytes(entries) } as const;
+    const view = {
+      number,
+      time: generation?.time ?? null,
+      state,
+      objects: entries.length,
+      missing,
+      bytes: totalBytes(entries),
+    } as const;
     views.push({ view, names: hasNames ? [...new Set(entries.map(({ name }) => name))] : [] });
   }
   return views;

@@ -20,10 +20,15 @@ const location = z.object({ host: z.string(), hostName: z.string(), path: z.stri
 export type Location = z.infer<typeof location>;
 const schedule = z.object({ ...location.shape, ...scheduleSettings.shape, author: authorSchema });
 export type Schedule = z.infer<typeof schedule>;
-const result = location.extend({ lastGood: good.extend({ at: z.number() }).nullable(), lastFailure: failure.extend({ at: z.number() }).nullable() });
+const result = location.extend({
+  lastGood: good.extend({ at: z.number() }).nullable(),
+  lastFailure: failure.extend({ at: z.number() }).nullable(),
+});
 
-export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string => createHash('sha256').update(`${host}\n${path}`).digest('hex').slice(0, 24);
-const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): string => `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
+export const keyOf = ({ host, path }: Pick<Location, 'host' | 'path'>): string =>
+  createHash('sha256').update(`${host}\n${path}`).digest('hex').slice(0, 24);
+const subjectOf = ({ host, path, everyMs, keep }: Omit<Schedule, 'author'>): string =>
+  `backup ${keyOf({ host, path })} ${everyMs} ${keep}`;
 
 export class Registry {
   readonly #platform: Platform;
@@ -45,7 +50,10 @@ export class Registry {
   }
 
   find(where: Location): Destination | undefined {
-    const [planned, last] = [this.#schedules.local.get(keyOf(where))?.value, this.#results.local.get(keyOf(where))?.value];
+    const [planned, last] = [
+      this.#schedules.local.get(keyOf(where))?.value,
+      this.#results.local.get(keyOf(where))?.value,
+    ];
     if (planned === undefined && last === undefined) return undefined;
     return {
       host: this.#platform.members.list().find(({ aid }) => aid === where.host)?.name ?? where.hostName,
@@ -78,7 +86,12 @@ export class Registry {
   whyEnded(planned: Schedule): string | null {
     const { author } = planned;
     const { role, ended, isVerified } = this.#platform.authority.rightsOf(author, subjectOf(planned));
-    return ended ?? (role === 'viewer' || (role === 'user' && author.key !== undefined && isVerified) ? `${author.name} is not an admin` : null);
+    return (
+      ended ??
+      (role === 'viewer' || (role === 'user' && author.key !== undefined && isVerified)
+        ? `${author.name} is not an admin`
+        : null)
+    );
   }
 
   /**
@@ -97,27 +110,47 @@ export class Registry {
         vanished: outcome.good.vanished + (earlier?.vanished ?? 0),
         wasEmptied: outcome.good.wasEmptied || earlier?.wasEmptied === true,
       };
-      await this.#results.put(keyOf(where), { ...where, lastGood: { ...outcome.good, ...findings, at }, lastFailure: null });
+      await this.#results.put(keyOf(where), {
+        ...where,
+        lastGood: { ...outcome.good, ...findings, at },
+        lastFailure: null,
+      });
     } else if (known !== undefined) {
-      const [cause, next] = [outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX), outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX)];
+      const [cause, next] = [
+        outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX),
+        outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX),
+      ];
       await this.#results.put(keyOf(where), { ...where, lastGood: known.lastGood, lastFailure: { cause, next, at } });
     }
-    const byHand = this.#results.local.list('').entries.filter(({ key }) => this.#schedules.local.get(key) === undefined);
-    for (const { key } of byHand.toSorted((a, b) => b.revision - a.revision).slice(LIMITS.destinationsMax)) await this.#results.delete(key);
+    const byHand = this.#results.local
+      .list('')
+      .entries.filter(({ key }) => this.#schedules.local.get(key) === undefined);
+    for (const { key } of byHand.toSorted((a, b) => b.revision - a.revision).slice(LIMITS.destinationsMax))
+      await this.#results.delete(key);
   }
 
   /** Returns the request. The node writes as root, so it takes a person's approval, as `file put` does. */
-  async requestSchedule(settings: Omit<Schedule, 'author'>, principal: Principal, isDryRun: boolean): Promise<string | null> {
+  async requestSchedule(
+    settings: Omit<Schedule, 'author'>,
+    principal: Principal,
+    isDryRun: boolean,
+  ): Promise<string | null> {
     const value = { ...settings, author: this.#platform.authority.sign(principal, subjectOf(settings)) };
     const ended = this.whyEnded(value);
-    if (ended !== null) throw new Fault('RN-MESH-131', `the backup could not run: ${ended}`, { next: 'Schedule it as an admin.' });
+    if (ended !== null)
+      throw new Fault('RN-MESH-131', `the backup could not run: ${ended}`, { next: 'Schedule it as an admin.' });
     if (this.schedules().filter((other) => keyOf(other) !== keyOf(value)).length >= LIMITS.destinationsMax)
       throw new Fault('RN-CLI-001', `a mesh has at most ${LIMITS.destinationsMax} scheduled backups`, {
         next: 'End one with `robonet store backup FOLDER --on NODE --off`.',
       });
     if (isDryRun) return null;
     const reason = `back up the store to ${value.path} on ${value.hostName} every ${formatLimit(value.everyMs)}, keeping ${value.keep} generations`;
-    return (await this.#platform.store.requestApproval({ writes: [{ kind: 'put', key: SCHEDULES + keyOf(value), value }] }, reason)).request;
+    return (
+      await this.#platform.store.requestApproval(
+        { writes: [{ kind: 'put', key: SCHEDULES + keyOf(value), value }] },
+        reason,
+      )
+    ).request;
   }
 
   /** Returns the request, if there is a schedule to end. */
@@ -125,7 +158,9 @@ export class Registry {
     const key = keyOf(where);
     if (this.#schedules.local.get(key) === undefined) return this.#results.delete(key).then(() => null);
     const writes = [SCHEDULES, RESULTS].map((prefix) => ({ kind: 'delete', key: prefix + key }) as const);
-    return (await this.#platform.store.requestApproval({ writes }, `end the backups to ${where.path} on ${where.hostName}`)).request;
+    return (
+      await this.#platform.store.requestApproval({ writes }, `end the backups to ${where.path} on ${where.hostName}`)
+    ).request;
   }
 
   #locations(): Location[] {

@@ -42,15 +42,26 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
   const { host, path, schedule, lastGood, lastFailure } = backup;
   const [what, last] = [`the backup to ${path} on ${host}`, `last good run: ${lastGoodText(backup, now)}`];
   const command = `robonet store backup ${shellWord(path)} --on ${host}`;
-  const base = { scope: 'mesh', subject: `${host}:${path}`, severity: schedule === null ? 'warning' : 'critical' } as const;
+  const base = {
+    scope: 'mesh',
+    subject: `${host}:${path}`,
+    severity: schedule === null ? 'warning' : 'critical',
+  } as const;
   if (schedule?.ended != null) {
     const next = `Become its author with \`${command} --every ${formatLimit(schedule.everyMs)}\`.`;
     return { ...base, code: 'BACKUP_FAILED', text: `${what} no longer runs: ${schedule.ended} (${last})`, next };
   }
   if (lastFailure !== null) {
     const more =
-      schedule === null ? `If that backup is no longer used, run \`${command} --off\`.` : `It is retried within an hour, or at once with \`${command}\`.`;
-    return { ...base, code: 'BACKUP_FAILED', text: `${what} failed: ${lastFailure.cause} (${last})`, next: `On ${host}: ${lastFailure.next} ${more}` };
+      schedule === null
+        ? `If that backup is no longer used, run \`${command} --off\`.`
+        : `It is retried within an hour, or at once with \`${command}\`.`;
+    return {
+      ...base,
+      code: 'BACKUP_FAILED',
+      text: `${what} failed: ${lastFailure.cause} (${last})`,
+      next: `On ${host}: ${lastFailure.next} ${more}`,
+    };
   }
   if (isOverdue(backup, now))
     return {
@@ -62,7 +73,13 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     };
   if (schedule === null && lastGood === null) {
     const next = `If it was interrupted, run it again on ${host}; it resumes. If that backup is not wanted, run \`${command} --off\`.`;
-    return { ...base, code: 'BACKUP_UNFINISHED', severity: 'notice', text: `the first run to ${path} on ${host} has not finished`, next };
+    return {
+      ...base,
+      code: 'BACKUP_UNFINISHED',
+      severity: 'notice',
+      text: `the first run to ${path} on ${host} has not finished`,
+      next,
+    };
   }
   const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
   const found = findingOf(backup);
@@ -71,14 +88,32 @@ export function problemOf(backup: Destination, now: Millis): Problem | undefined
     const check = wasEmptied ? 'Unless you have put in a new disk, check' : 'Check';
     const again = schedule === null ? `\`robonet store backup ${shellWord(path)}\` there` : `\`${command}\``;
     const next = `${check} the disk on ${host}, and replace it if it is failing. To clear this, run ${again}.`;
-    return { ...base, code: 'BACKUP_DAMAGED', severity: 'warning', text: `${what} ${found}; its newest generation is complete`, next };
+    return {
+      ...base,
+      code: 'BACKUP_DAMAGED',
+      severity: 'warning',
+      text: `${what} ${found}; its newest generation is complete`,
+      next,
+    };
   }
   const [lost, cure] =
     lostGenerations > 0
-      ? [counted(lostGenerations, 'generation'), `delete ${shellWord(path)}/generations/*.damaged-* and run the backup again`]
-      : [counted(lostVersions, 'older version'), 'wait until those generations expire, or drop them with a lower --keep'];
+      ? [
+          counted(lostGenerations, 'generation'),
+          `delete ${shellWord(path)}/generations/*.damaged-* and run the backup again`,
+        ]
+      : [
+          counted(lostVersions, 'older version'),
+          'wait until those generations expire, or drop them with a lower --keep',
+        ];
   const text = `${what} has lost ${lost}${found === undefined ? '' : `, and ${found}`}; its newest generation is complete`;
-  return { ...base, code: 'BACKUP_DAMAGED', severity: 'warning', text, next: `Check the disk on ${host}, and replace it if it is failing. Otherwise ${cure}.` };
+  return {
+    ...base,
+    code: 'BACKUP_DAMAGED',
+    severity: 'warning',
+    text,
+    next: `Check the disk on ${host}, and replace it if it is failing. Otherwise ${cure}.`,
+  };
 }
 
 /** The value is the age in seconds of the newest good backup, or -1 without one. */

@@ -21,10 +21,20 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   const { output } = context;
   const [client, options, only] = [clientFor(invocation), patient(context), invocation.argument(0) ?? ''];
   const folder = await openBackup(invocation.text('from') ?? '', invocation, context);
-  const { generation, skipped } = await chooseGeneration(folder, invocation.number('generation'), invocation.number('asOf')).catch(rethrowLocal);
-  const present = await folder.present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries).catch(rethrowLocal);
-  const entries = resolve(generation, ({ version }) => present.has(version)).filter(({ name }) => name === only || name.startsWith(asFolder(only)));
-  const listedBuckets = (generation.buckets ?? []).filter(({ name }) => only === '' || asFolder(name) === asFolder(only));
+  const { generation, skipped } = await chooseGeneration(
+    folder,
+    invocation.number('generation'),
+    invocation.number('asOf'),
+  ).catch(rethrowLocal);
+  const present = await folder
+    .present(generation.fallbacks.length === 0 && generation.isFinished ? [] : generation.entries)
+    .catch(rethrowLocal);
+  const entries = resolve(generation, ({ version }) => present.has(version)).filter(
+    ({ name }) => name === only || name.startsWith(asFolder(only)),
+  );
+  const listedBuckets = (generation.buckets ?? []).filter(
+    ({ name }) => only === '' || asFolder(name) === asFolder(only),
+  );
   if (entries.length + listedBuckets.length === 0 && only !== '')
     throw new Fault(errors['RN-OBJECT-001'], `generation ${generation.number} of the backup has no object "${only}"`, {
       next: `Check the name, or choose an earlier --generation from \`robonet store backups ${folder.path}\`.`,
@@ -32,7 +42,8 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   const fallbacks = new Set(generation.fallbacks);
   output.note(`restoring generation ${generation.number}${generation.isFinished ? '' : ', whose run was interrupted'}`);
   for (const entry of entries)
-    if (fallbacks.has(entry)) output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
+    if (fallbacks.has(entry))
+      output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
   const [isDryRun, onlyMissing] = [invocation.flag('dryRun'), invocation.flag('missing')];
   const unknown = onlyMissing ? await unknownVersions(client, entries, context) : undefined;
   const would: string[] = [];
@@ -44,12 +55,16 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     if (onlyMissing && stored !== null && (unknown?.has(version) === false || stored.version >= version)) {
       if (stored.copies > 0) return undefined;
       if (stored.version !== version)
-        throw new Fault(errors['RN-OBJECT-008'], 'it has a newer version on nodes that are offline; start them, or restore it by name without --missing');
+        throw new Fault(
+          errors['RN-OBJECT-008'],
+          'it has a newer version on nodes that are offline; start them, or restore it by name without --missing',
+        );
     }
     if (!generation.isFinished && !present.has(version) && !fallbacks.has(entry))
       throw new Fault(errors['RN-OBJECT-008'], 'the backup was interrupted before it was copied');
     const hasAttributes = async (object: ObjectInfo): Promise<boolean> =>
-      attributes === undefined || isDeepStrictEqual((await attributesOf(client, [object], context)).get(object.version), attributes);
+      attributes === undefined ||
+      isDeepStrictEqual((await attributesOf(client, [object], context)).get(object.version), attributes);
     // An object without a reachable copy is restored although the index lists it.
     const isCurrent = stored !== null && stored.copies > 0 && isCopyOf(entry, stored) && (await hasAttributes(stored));
     if (isCurrent || isDryRun) {
@@ -67,17 +82,22 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   });
   const verified = [...report.done.map(({ name }) => name), ...(onlyMissing ? [] : report.unchanged)];
   report.failed.push(
-    ...skipped.map(({ number, why }) => ({ name: `generation ${number}`, error: `${why}; generation ${generation.number} was used instead` })),
+    ...skipped.map(({ number, why }) => ({
+      name: `generation ${number}`,
+      error: `${why}; generation ${generation.number} was used instead`,
+    })),
   );
   const buckets = await restoreBuckets(client, listedBuckets, isDryRun, context);
   report.failed.push(...buckets.failed);
   would.push(...buckets.restored.map((name) => `restore bucket ${name}`));
   const asOf = invocation.number('generation') === undefined ? invocation.number('asOf') : (generation.time ?? 0);
-  const volumes = only === '' ? await restoreAbsentVolumes(invocation, context, folder, asOf) : { restored: [], failed: [] };
+  const volumes =
+    only === '' ? await restoreAbsentVolumes(invocation, context, folder, asOf) : { restored: [], failed: [] };
   report.failed.push(...volumes.failed);
   if (volumes.restored.length > 0) report.volumes = volumes.restored;
   would.push(...volumes.restored.map((name) => `restore volume ${name}`));
-  for (const text of retentionChanges(generation.retention, await retentionOf(client, context), only)) output.note(printable(text));
+  for (const text of retentionChanges(generation.retention, await retentionOf(client, context), only))
+    output.note(printable(text));
   if (isDryRun) {
     const checked = onlyMissing
       ? 'no object is missing. The backup was not read; leave out --missing to verify it'
@@ -86,7 +106,11 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
     return finishDryRun(context, would, 'restore', report.failed);
   }
   if (!generation.isFinished && report.failed.length > 0)
-    output.note(printable(`For a complete generation, choose one from \`robonet store backups ${folder.path}\` with --generation.`));
+    output.note(
+      printable(
+        `For a complete generation, choose one from \`robonet store backups ${folder.path}\` with --generation.`,
+      ),
+    );
   for (const name of verified.sort()) output.line(printable(`verified: ${name}`));
   for (const name of buckets.restored) output.line(printable(`restored bucket ${name}, without public access`));
   return finish(context, report, 'restored');

@@ -10,7 +10,17 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { BackupFolder } from './backup-folder.ts';
 import { diskFault } from './disk.ts';
-import { displaced, dueForVerification, type Entry, entryList, type Generation, hasSameVersions, plan, resolve, totalBytes } from './generations.ts';
+import {
+  displaced,
+  dueForVerification,
+  type Entry,
+  entryList,
+  type Generation,
+  hasSameVersions,
+  plan,
+  resolve,
+  totalBytes,
+} from './generations.ts';
 import { Inventory } from './inventory.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 import { retentionOf } from './retention.ts';
@@ -53,10 +63,20 @@ export class BackupRun {
   }
 
   /** Writes nothing. */
-  async preview(): Promise<{ readonly toCopy: number; readonly objects: number; readonly carried: number; readonly expired: readonly number[] }> {
+  async preview(): Promise<{
+    readonly toCopy: number;
+    readonly objects: number;
+    readonly carried: number;
+    readonly expired: readonly number[];
+  }> {
     const { inventory, present, objects, carried, next } = await this.#plan();
     const toCopy = objects.filter(({ version }) => !present.has(version)).length;
-    return { toCopy, objects: objects.length, carried: carried.length, expired: inventory.expired(next.keep, [{ ...next, isFinished: true }]) };
+    return {
+      toCopy,
+      objects: objects.length,
+      carried: carried.length,
+      expired: inventory.expired(next.keep, [{ ...next, isFinished: true }]),
+    };
   }
 
   async run(): Promise<RunResult> {
@@ -79,21 +99,35 @@ export class BackupRun {
     const { report, purged } = await this.#copyNew(objects, present);
     const listed = new Set(objects.map(({ version }) => version));
     const older = broken.filter(({ version }) => !listed.has(version));
-    await transfer(this.#context, older, false, (entry, advance) => this.#copy(entry, present, advance).then(() => undefined));
+    await transfer(this.#context, older, false, (entry, advance) =>
+      this.#copy(entry, present, advance).then(() => undefined),
+    );
     if (this.#options.verifiesAll) {
       const written = [...objects, ...older].filter(({ version }) => present.has(version) && !before.has(version));
       verifiedBytes += await this.#readBack(written, present);
-      for (const { name, version } of written) if (!present.has(version)) report.failed.push({ name, error: 'the disk damaged it as it was written' });
+      for (const { name, version } of written)
+        if (!present.has(version)) report.failed.push({ name, error: 'the disk damaged it as it was written' });
     }
-    for (const { name } of carried) report.failed.push({ name, error: 'the store has no record of it, so the backup keeps it' });
+    for (const { name } of carried)
+      report.failed.push({ name, error: 'the store has no record of it, so the backup keeps it' });
 
     const entries = next.entries.filter(({ name }) => !purged.has(name));
     // An object that could not be read keeps its fallback.
     const missing = new Set(entries.flatMap(({ name, version }) => (present.has(version) ? [] : [name])));
-    const uncopied = entries.flatMap(({ version }) => (present.has(version) || inventory.isPromised(version) ? [] : [version]));
-    const generation = { ...next, isFinished: true, entries, uncopied, fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)) };
-    const hasNewSettings = next.keep !== inventory.newest?.keep || !isDeepStrictEqual(next.retention, inventory.newest.retention);
-    if (!next.isFinished || purged.size > 0 || hasNewSettings || !isDeepStrictEqual(uncopied, next.uncopied ?? [])) await inventory.write(generation);
+    const uncopied = entries.flatMap(({ version }) =>
+      present.has(version) || inventory.isPromised(version) ? [] : [version],
+    );
+    const generation = {
+      ...next,
+      isFinished: true,
+      entries,
+      uncopied,
+      fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)),
+    };
+    const hasNewSettings =
+      next.keep !== inventory.newest?.keep || !isDeepStrictEqual(next.retention, inventory.newest.retention);
+    if (!next.isFinished || purged.size > 0 || hasNewSettings || !isDeepStrictEqual(uncopied, next.uncopied ?? []))
+      await inventory.write(generation);
     pruned.push(...(await inventory.prune(next.keep)));
     const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
     const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);
@@ -111,29 +145,47 @@ export class BackupRun {
   }
 
   /** A run that finds no change continues the newest generation, so repeated runs push no history out. */
-  async #plan(): Promise<{ inventory: Inventory; present: Set<string>; objects: ObjectInfo[]; carried: Entry[]; next: Generation }> {
+  async #plan(): Promise<{
+    inventory: Inventory;
+    present: Set<string>;
+    objects: ObjectInfo[];
+    carried: Entry[];
+    next: Generation;
+  }> {
     const objects = await Array.fromAsync(objectsUnder(this.#client, '', this.#context.signal));
     const attributes = await attributesOf(this.#client, objects, this.#context);
     const listed = entryList.parse(
-      objects.map((object) => (attributes.has(object.version) ? { ...object, attributes: attributes.get(object.version) } : object)),
+      objects.map((object) =>
+        attributes.has(object.version) ? { ...object, attributes: attributes.get(object.version) } : object,
+      ),
     );
     const inventory = await Inventory.read(this.#folder);
     const { newest } = inventory;
-    const present = await this.#folder.present(new Map([...inventory.files(), ...listed].map((entry) => [entry.version, entry])).values());
+    const present = await this.#folder.present(
+      new Map([...inventory.files(), ...listed].map((entry) => [entry.version, entry])).values(),
+    );
     const hasContent = ({ version }: Entry): boolean => present.has(version);
     const earlier = newest === undefined ? [] : resolve(newest, hasContent).filter(hasContent);
     const carried = this.#options.allowsShrink ? [] : await this.#unknownToStore(displaced(earlier, listed));
     // A store that has lost objects has lost buckets too.
-    const allBuckets = [...(carried.length > 0 ? (newest?.buckets ?? []) : []), ...(await bucketsOf(this.#client, this.#context))];
+    const allBuckets = [
+      ...(carried.length > 0 ? (newest?.buckets ?? []) : []),
+      ...(await bucketsOf(this.#client, this.#context)),
+    ];
     const buckets = [...new Map(allBuckets.map((bucket) => [bucket.name, bucket])).values()];
     const planned = { ...plan(earlier, listed, carried), buckets };
     const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
     const retention = await retentionOf(this.#client, this.#context);
     // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
     const now = Date.now();
-    const time = objects.reduce((latest, object) => (present.has(object.version) ? latest : Math.max(latest, writtenAt(object, now))), now);
+    const time = objects.reduce(
+      (latest, object) => (present.has(object.version) ? latest : Math.max(latest, writtenAt(object, now))),
+      now,
+    );
     const next =
-      newest !== undefined && hasSameVersions(newest.entries, planned.entries) && isDeepStrictEqual(newest.buckets ?? [], buckets)
+      newest !== undefined &&
+      hasSameVersions(newest.entries, planned.entries) &&
+      isDeepStrictEqual(newest.buckets ?? [], buckets)
         ? { ...newest, keep, retention }
         : { number: await this.#folder.nextNumber(), time, keep, retention, isFinished: false, ...planned };
     return { inventory, present, objects, carried, next };
@@ -144,7 +196,11 @@ export class BackupRun {
     const unknown = await unknownVersions(this.#client, entries, this.#context);
     if (unknown !== undefined) return entries.filter(({ version }) => unknown.has(version));
     // An older agent can only show deletions.
-    const deleted = new Set((await latestUnder(this.#client, '', this.#context.signal)).flatMap(({ name, deleted: isDeleted }) => (isDeleted ? [name] : [])));
+    const deleted = new Set(
+      (await latestUnder(this.#client, '', this.#context.signal)).flatMap(({ name, deleted: isDeleted }) =>
+        isDeleted ? [name] : [],
+      ),
+    );
     return entries.filter(({ name }) => !deleted.has(name));
   }
 
@@ -152,7 +208,9 @@ export class BackupRun {
   async #verify(files: readonly Entry[], present: Set<string>): Promise<number> {
     const folder = this.#folder;
     const stored = files.filter(({ version }) => present.has(version));
-    const budget = this.#options.verifiesAll ? Infinity : Math.max(LIMITS.verifyBytesMin, totalBytes(stored) / LIMITS.verifyRuns);
+    const budget = this.#options.verifiesAll
+      ? Infinity
+      : Math.max(LIMITS.verifyBytesMin, totalBytes(stored) / LIMITS.verifyRuns);
     const due = dueForVerification(stored, await folder.readCursor(), budget);
     const bytes = await this.#readBack(due, present);
     // Written in every run, so that a read-only disk is noticed although nothing has changed.
@@ -181,7 +239,10 @@ export class BackupRun {
   }
 
   /** An object that is purged during the run, as by `restic prune`, is no failure. */
-  async #copyNew(objects: readonly ObjectInfo[], present: Set<string>): Promise<{ report: TransferReport; purged: Set<string> }> {
+  async #copyNew(
+    objects: readonly ObjectInfo[],
+    present: Set<string>,
+  ): Promise<{ report: TransferReport; purged: Set<string> }> {
     const purged = new Set<string>();
     const report = await transfer(this.#context, objects, false, async (object, advance) => {
       if (present.has(object.version)) return undefined;
@@ -198,11 +259,19 @@ export class BackupRun {
   }
 
   async #copy(entry: Entry, present: Set<string>, advance: Advance): Promise<void> {
-    const content = this.#client.stream('objects.get', { name: entry.name, version: entry.version }, { signal: this.#context.signal });
+    const content = this.#client.stream(
+      'objects.get',
+      { name: entry.name, version: entry.version },
+      { signal: this.#context.signal },
+    );
     await this.#folder.write(entry, counting(content, advance)).catch((error: NodeJS.ErrnoException) => {
       // The other objects may fit.
       if (error.code === 'EFBIG')
-        throw new Fault(objectErrors['RN-OBJECT-006'], "it is too large for the disk's file system; FAT32 takes 4 GiB", { cause: error });
+        throw new Fault(
+          objectErrors['RN-OBJECT-006'],
+          "it is too large for the disk's file system; FAT32 takes 4 GiB",
+          { cause: error },
+        );
       this.#rethrow(error);
     });
     present.add(entry.version);

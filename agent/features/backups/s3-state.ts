@@ -24,7 +24,9 @@ export async function attributesOf(
 ): Promise<Map<string, KeptAttributes>> {
   const found = new Map<string, KeptAttributes>();
   for (const batch of batchesOf(objects, VERSIONS_PER_CALL)) {
-    const items = await client.call('objects.attributes', { versions: batch.map(({ version }) => version) }, patient(context)).catch(ignoreUnsupported);
+    const items = await client
+      .call('objects.attributes', { versions: batch.map(({ version }) => version) }, patient(context))
+      .catch(ignoreUnsupported);
     for (const { version, attributes } of items) found.set(version, attributes);
   }
   return found;
@@ -42,7 +44,9 @@ export async function restoreBuckets(
   context: VerbContext,
 ): Promise<{ readonly restored: string[]; readonly failed: TransferReport['failed'] }> {
   const [restored, failed] = [[] as string[], [] as TransferReport['failed']];
-  const existing = new Map((buckets.length === 0 ? [] : await bucketsOf(client, context)).map(({ name, settings }) => [name, settings]));
+  const existing = new Map(
+    (buckets.length === 0 ? [] : await bucketsOf(client, context)).map(({ name, settings }) => [name, settings]),
+  );
   for (const bucket of buckets) {
     const { name, settings } = bucket;
     if (existing.has(name)) {

@@ -24,20 +24,30 @@ const POLL_MS = 250;
 
 export async function schedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
-  const [client, node, everyMs, dryRun] = [clientFor(invocation), invocation.text('on'), invocation.number('every'), invocation.flag('dryRun')];
+  const [client, node, everyMs, dryRun] = [
+    clientFor(invocation),
+    invocation.text('on'),
+    invocation.number('every'),
+    invocation.flag('dryRun'),
+  ];
   const path = (invocation.argument(0) ?? '').replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
   if (invocation.flag('off')) {
-    const { request } = await client.call('backups.forget', { ...(node === undefined ? await placeOf(client, path) : { node, path }), dryRun });
+    const { request } = await client.call('backups.forget', {
+      ...(node === undefined ? await placeOf(client, path) : { node, path }),
+      dryRun,
+    });
     if (dryRun) return sayWould(context, `end the backups to ${path}`);
     await approved(client, { request, value: null }, context);
     output.document('store-backups', { backups: await client.call('backups.list', {}) });
     output.line(printable(`ended the backups to ${path}; its files stay`));
     return undefined;
   }
-  if (node === undefined) throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
+  if (node === undefined)
+    throw new Fault('RN-CLI-001', '--every needs the node that has the disk', { next: 'Add --on NODE.' });
   const place = { host: node, path };
   let before = await client.call('backups.list', {});
-  const isRunning = async (): Promise<boolean> => (await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
+  const isRunning = async (): Promise<boolean> =>
+    (await client.call('backups.run', { node, path, dryRun: true }, { signal: context.signal })).isRunning;
   const hasEnded = async (): Promise<boolean> =>
     !(await isRunning().catch((cause: unknown) => {
       if (!isFault(cause, 'RN-MESH-023')) throw cause;
@@ -49,10 +59,15 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     }));
   if (everyMs === undefined) {
     if (invocation.number('keep') !== undefined || invocation.flag('systemDisk'))
-      throw new Fault('RN-CLI-001', '--keep and --system-disk change a schedule', { next: 'Add --every with its interval.' });
+      throw new Fault('RN-CLI-001', '--keep and --system-disk change a schedule', {
+        next: 'Add --every with its interval.',
+      });
     // That run has listed the store already, so its result says nothing about what was stored since.
     if (!dryRun && (await isRunning())) {
-      const note = setTimeout(() => output.note(printable(`waiting for the run that is under way on ${node}; another one follows`)), 2 * SECOND);
+      const note = setTimeout(
+        () => output.note(printable(`waiting for the run that is under way on ${node}; another one follows`)),
+        2 * SECOND,
+      );
       await nextResult(client, place, before, context.signal, hasEnded).finally(() => clearTimeout(note));
       before = await client.call('backups.list', {});
     }
@@ -60,13 +75,23 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     if (dryRun) return sayWould(context, `start the backup to ${path} on ${node}`);
   } else {
     const known = before.find((each) => each.host === node && each.path === path);
-    const keep = invocation.number('keep') ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
-    const { request } = await client.call('backups.schedule', { node, path, everyMs, keep, systemDisk: invocation.flag('systemDisk'), dryRun });
+    const keep =
+      invocation.number('keep') ?? keepOfSchedule(everyMs, known?.schedule ?? undefined, known?.lastGood?.keep);
+    const { request } = await client.call('backups.schedule', {
+      node,
+      path,
+      everyMs,
+      keep,
+      systemDisk: invocation.flag('systemDisk'),
+      dryRun,
+    });
     const what = `to ${path} on ${node} every ${formatLimit(everyMs)}, keeping ${counted(keep, 'generation')}`;
     if (dryRun) return sayWould(context, `back up ${what}`);
     await approved(client, { request, value: null }, context);
     output.line(printable(`scheduled a backup ${what}`));
-    output.note('the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh');
+    output.note(
+      'the backup is encrypted: save the output of `robonet store key` somewhere else, or it is useless without this mesh',
+    );
   }
   const follow = (): Promise<Destination | undefined> => {
     const deadline = performance.now() + FOLLOW_MS;
@@ -89,7 +114,11 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     if (problem.code !== 'BACKUP_DAMAGED' || (result?.lastGood?.vanished ?? 0) > 0) return EXIT.failed;
   }
   if (result === undefined && everyMs === undefined) {
-    if (!output.json) output.complain(printable(`the run on ${node} ended without a result`), '  See `robonet status`, and run the backup again.');
+    if (!output.json)
+      output.complain(
+        printable(`the run on ${node} ended without a result`),
+        '  See `robonet status`, and run the backup again.',
+      );
     return EXIT.failed;
   }
   if (result?.lastGood == null) {
@@ -117,7 +146,9 @@ async function nextResult(
     // Asked first, so that a result which arrives meanwhile is seen.
     const isLastLook = await isOver();
     const backups = await client.call('backups.list', {}, { signal });
-    const found = matching(backups, place).find((each) => (each.lastGood ?? each.lastFailure) !== null && !known.has(runOf(each)));
+    const found = matching(backups, place).find(
+      (each) => (each.lastGood ?? each.lastFailure) !== null && !known.has(runOf(each)),
+    );
     if (found !== undefined || isLastLook) return found;
   }
 }

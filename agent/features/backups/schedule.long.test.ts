@@ -7,7 +7,9 @@ import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
 
 // The test runner is not the program.
-vi.mock('#agent/platform/self-command.ts', () => ({ selfCommand: () => [process.execPath, resolve(import.meta.dirname, '../../main.ts')] }));
+vi.mock('#agent/platform/self-command.ts', () => ({
+  selfCommand: () => [process.execPath, resolve(import.meta.dirname, '../../main.ts')],
+}));
 
 test('a schedule runs on its node, and another node reports its age and its failure until it is cured', async () => {
   const mesh = await startAgents(['a', 'b']);
@@ -19,11 +21,16 @@ test('a schedule runs on its node, and another node reports its age and its fail
     await a.client.call('objects.put', { name: 'doc' }, { body: [Buffer.from('x')] });
     expect((await store('backup', 'usb', '--on', 'b', '--every', '1d')).err).toContain('absolute path');
     expect((await store('backup', folder, '--on', 'b')).err).toContain('Add --every');
-    expect(await store('backup', folder, '--on', 'b', '--every', '1d')).toMatchObject({ code: 0, out: expect.stringContaining('generation 1 is complete') });
+    expect(await store('backup', folder, '--on', 'b', '--every', '1d')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('generation 1 is complete'),
+    });
     expect((await a.robonet(['status'])).out).toMatch(/last good backup: .* ago/);
     writeFileSync(join(folder, 'backup.json'), '{"format":99,"key":""}');
     expect((await store('backup', folder, '--on', 'b')).code).toBe(1);
-    await eventually(async () => expect((await a.robonet(['status'])).out).toMatch(/backup to .* on b failed: .*newer\s+version/s));
+    await eventually(async () =>
+      expect((await a.robonet(['status'])).out).toMatch(/backup to .* on b failed: .*newer\s+version/s),
+    );
     rmSync(join(folder, 'backup.json'));
     expect((await store('backup', folder, '--on', 'b')).code).toBe(0);
     await eventually(() =>
@@ -35,7 +42,10 @@ test('a schedule runs on its node, and another node reports its age and its fail
       ).toEqual([]),
     );
     rmSync(folder, { recursive: true });
-    expect(await store('backup', folder, '--on', 'b')).toMatchObject({ code: 0, err: expect.stringContaining('found its folder empty') });
+    expect(await store('backup', folder, '--on', 'b')).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('found its folder empty'),
+    });
     expect((await store('backup', folder, '--on', 'b', '--every', '2d')).err).toContain('found its folder empty');
     expect((await store('backup', folder, '--on', 'b')).err).toContain('an earlier run found its folder empty');
     expect(await store('backup', folder, '--on', 'b')).toMatchObject({ code: 0, err: '' });
@@ -71,10 +81,17 @@ test('--on waits for a long run, reports one that began after the command, and t
     await put('third');
     const waiting = backup('--on', 'a');
     await sleep(1_000).then(released.resolve);
-    expect(await waiting).toMatchObject({ code: 0, out: expect.stringContaining('3 objects'), err: expect.stringContaining('Ctrl-C leaves the run going') });
+    expect(await waiting).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('3 objects'),
+      err: expect.stringContaining('Ctrl-C leaves the run going'),
+    });
 
     rmSync(join(disk, 'data', first.version));
-    expect(await backup('--on', 'a')).toMatchObject({ code: 0, err: expect.stringContaining('copied 1 damaged or missing object again') });
+    expect(await backup('--on', 'a')).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('copied 1 damaged or missing object again'),
+    });
     expect(a.platform('backups').problems()).toContainEqual(expect.objectContaining({ code: 'BACKUP_DAMAGED' }));
   } finally {
     vi.restoreAllMocks();

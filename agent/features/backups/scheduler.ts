@@ -45,7 +45,9 @@ export class Scheduler {
   /** Starts what is due, and stops what is no longer allowed. */
   check(): void {
     const { members, clock, health } = this.#platform;
-    const own = this.#registry.schedules().filter((schedule) => schedule.host === members.self().aid && this.#registry.whyEnded(schedule) === null);
+    const own = this.#registry
+      .schedules()
+      .filter((schedule) => schedule.host === members.self().aid && this.#registry.whyEnded(schedule) === null);
     for (const [key, attempts] of this.#attempts) {
       if (own.some((schedule) => keyOf(schedule) === key && schedule.author.signature === attempts.signature)) continue;
       attempts.stop?.();
@@ -62,9 +64,14 @@ export class Scheduler {
     const { aid: host, name } = this.#platform.members.self();
     const schedule = this.#registry.schedules().find((each) => each.host === host && each.path === path);
     if (schedule === undefined)
-      throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, { next: 'Add --every 1d to schedule it.' });
+      throw new Fault(errors['RN-BACKUP-004'], `no backup to ${path} is scheduled on ${name}`, {
+        next: 'Add --every 1d to schedule it.',
+      });
     const ended = this.#registry.whyEnded(schedule);
-    if (ended !== null) throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, { next: 'Add --every to become its author.' });
+    if (ended !== null)
+      throw new Fault('RN-MESH-131', `the backup may no longer run: ${ended}`, {
+        next: 'Add --every to become its author.',
+      });
     const attempts = this.#attempts.get(keyOf(schedule)) ?? this.#resume(schedule);
     if (isDryRun) return { isRunning: attempts.isRunning };
     Object.assign(attempts, { nextAt: 0, isRequested: true });
@@ -94,7 +101,15 @@ export class Scheduler {
     const { lastGood, lastFailure } = this.#registry.find(schedule) ?? {};
     const isProven = lastFailure === null && (lastGood?.at ?? 0) >= schedule.author.at;
     const nextAt = isProven ? mono + schedule.everyMs - ageOf(lastGood?.at, wall) : 0;
-    const attempts = { signature: schedule.author.signature, failures: 0, nextAt, stop: undefined, isRunning: false, hasReported: false, isRequested: false };
+    const attempts = {
+      signature: schedule.author.signature,
+      failures: 0,
+      nextAt,
+      stop: undefined,
+      isRunning: false,
+      hasReported: false,
+      isRequested: false,
+    };
     this.#attempts.set(keyOf(schedule), attempts);
     return attempts;
   }
@@ -103,19 +118,26 @@ export class Scheduler {
     const { authority, clock, signal } = this.#platform;
     const startedAt = clock.now().mono;
     Object.assign(attempts, { isRunning: true, hasReported: false, nextAt: Infinity });
-    const cause = await authority.withAgentToken('backups', (token) => this.#execute(schedule, attempts, token)).catch(messageOf);
+    const cause = await authority
+      .withAgentToken('backups', (token) => this.#execute(schedule, attempts, token))
+      .catch(messageOf);
     // A good run that could not be recorded, as without a quorum, is repeated so that `status` learns of it.
     attempts.failures = cause === undefined && attempts.hasReported ? 0 : attempts.failures + 1;
     const retryMs = Math.min(MINUTE * 2 ** (attempts.failures - 1), LIMITS.retryMsMax, schedule.everyMs);
     const nextAt = attempts.failures === 0 ? startedAt + schedule.everyMs : clock.now().mono + retryMs;
     Object.assign(attempts, { isRunning: false, stop: undefined, nextAt: Math.min(attempts.nextAt, nextAt) });
     const isCurrent = this.#registry.schedules().some(({ author }) => author.signature === attempts.signature);
-    if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.includes('RN-BACKUP-003')) return;
+    if (cause === undefined || attempts.hasReported || signal.aborted || !isCurrent || cause.includes('RN-BACKUP-003'))
+      return;
     await this.#registry.record(schedule, { failure: { cause, next: 'Check the node with `robonet doctor`.' } }, true);
   }
 
   /** Returns why it failed. */
-  async #execute({ path, keep, systemDisk, author }: Schedule, attempts: Attempts, token: string): Promise<string | undefined> {
+  async #execute(
+    { path, keep, systemDisk, author }: Schedule,
+    attempts: Attempts,
+    token: string,
+  ): Promise<string | undefined> {
     const { workloads, runDirectory } = this.#platform;
     const options = ['--scheduled', '--quiet', '--keep', String(keep), ...(systemDisk ? ['--system-disk'] : [])];
     const run = (await workloads.launcher())({
@@ -135,7 +157,9 @@ export class Scheduler {
     const timer = setTimeout(() => run.stop(), LIMITS.runMsMax).unref();
     let stderr = '';
     run.stdout.resume();
-    run.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-STDERR_CHARACTERS_MAX)));
+    run.stderr
+      .setEncoding('utf8')
+      .on('data', (text: string) => (stderr = (stderr + text).slice(-STDERR_CHARACTERS_MAX)));
     const code = await run.exited.finally(() => clearTimeout(timer));
     return code === 0 ? undefined : `the command ${run.describeExit()} ${stderr.replaceAll(/\s+/g, ' ')}`.trim();
   }

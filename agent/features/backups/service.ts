@@ -16,7 +16,11 @@ export function start(platform: Platform): Service<'backups'> {
   const { store, members, clock, health } = platform;
   const registry = new Registry(platform);
   const scheduler = new Scheduler(platform, registry);
-  const locationOf = ({ path, computer }: Place): Location => ({ path, host: computer ?? members.self().aid, hostName: computer ?? members.self().name });
+  const locationOf = ({ path, computer }: Place): Location => ({
+    path,
+    host: computer ?? members.self().aid,
+    hostName: computer ?? members.self().name,
+  });
   let unsubscribe: (() => void) | undefined;
 
   return {
@@ -58,7 +62,10 @@ export function start(platform: Platform): Service<'backups'> {
         if (!dryRun)
           await (
             await import('./buckets.ts')
-          ).restoreBucket(await (await platform.use('objects')).open({ name: describePrincipal(principal) }), bucket as Bucket);
+          ).restoreBucket(
+            await (await platform.use('objects')).open({ name: describePrincipal(principal) }),
+            bucket as Bucket,
+          );
         return null;
       },
       'backups.schedule': async ({ node, dryRun, ...settings }, { principal }) => {
@@ -69,10 +76,12 @@ export function start(platform: Platform): Service<'backups'> {
           });
         return { request: await registry.requestSchedule({ host, hostName, ...settings }, principal, dryRun) };
       },
-      'backups.run': ({ node, ...input }, { principal, signal }) => platform.as(principal).rpc.call(node, 'backups.run-here', input, { signal }),
+      'backups.run': ({ node, ...input }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'backups.run-here', input, { signal }),
       'backups.forget': async ({ node, dryRun, ...place }) => {
         const where = node === undefined ? locationOf(place) : registry.named(node, place.path);
-        if (registry.find(where) === undefined) throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
+        if (registry.find(where) === undefined)
+          throw new Fault(errors['RN-BACKUP-004'], `no backup to ${where.path} on ${where.hostName} is known`);
         return { request: dryRun ? null : await registry.forget(where) };
       },
     },

@@ -7,11 +7,19 @@ import { VERSIONS_PER_CALL } from './contract.ts';
 import type { Entry } from './generations.ts';
 
 /** The versions that the store has no record of, not even of their purge. Undefined if the agent is too old to tell. */
-export async function unknownVersions(client: AgentClient, entries: readonly Entry[], context: VerbContext): Promise<Set<string> | undefined> {
+export async function unknownVersions(
+  client: AgentClient,
+  entries: readonly Entry[],
+  context: VerbContext,
+): Promise<Set<string> | undefined> {
   const unknown = new Set<string>();
   try {
     for (const batch of batchesOf(entries, VERSIONS_PER_CALL))
-      for (const version of await client.call('backups.unknown-versions', { versions: batch.map((entry) => entry.version) }, patient(context)))
+      for (const version of await client.call(
+        'backups.unknown-versions',
+        { versions: batch.map((entry) => entry.version) },
+        patient(context),
+      ))
         unknown.add(version);
   } catch (error) {
     if (isFault(error, 'RN-AGENT-008')) return undefined;

@@ -21,10 +21,17 @@ import { MINUTE } from '#core/time/time.ts';
 import type { Destination } from './contract.ts';
 import { isOverdue, problemOf } from './report.ts';
 
-const FOLDER: NameType = { nouns: 'folder, directory, disk, usb disk, drive, usb drive', list: () => Promise.resolve([]), unlisted: /^\/./ };
+const FOLDER: NameType = {
+  nouns: 'folder, directory, disk, usb disk, drive, usb drive',
+  list: () => Promise.resolve([]),
+  unlisted: /^\/./,
+};
 const SCHEDULED: NameType = {
   nouns: 'destination',
-  list: async (api) => (await api.call('backups.list', {})).filter(({ schedule }) => schedule !== null).map(({ host, path }) => `${host}:${path}`),
+  list: async (api) =>
+    (await api.call('backups.list', {}))
+      .filter(({ schedule }) => schedule !== null)
+      .map(({ host, path }) => `${host}:${path}`),
 };
 const BACK_UP = 'back up, backup store, backup files, backup data, backup everything, backup object store';
 const START = 'make, start, run, take, create, do, kick off, trigger';
@@ -35,9 +42,12 @@ const node = { type: 'node' } as const;
 /** People also call a workflow their backup. */
 async function workflowSentences(api: ApiCaller): Promise<readonly string[]> {
   if (!(await api.call('status.features', {})).includes('workflows')) return [];
-  const runs = (await api.call('workflows.list', {})).runs.filter(({ workflow }) => /back-?up/i.test(workflow)).toSorted((a, b) => a.startedAt - b.startedAt);
+  const runs = (await api.call('workflows.list', {})).runs
+    .filter(({ workflow }) => /back-?up/i.test(workflow))
+    .toSorted((a, b) => a.startedAt - b.startedAt);
   return [...new Map(runs.map((run) => [run.workflow, run])).values()].map(
-    ({ workflow, state, startedAt }) => `The latest run of the workflow ${workflow} began on ${momentWords(startedAt)}: ${state}.`,
+    ({ workflow, state, startedAt }) =>
+      `The latest run of the workflow ${workflow} began on ${momentWords(startedAt)}: ${state}.`,
   );
 }
 
@@ -46,11 +56,15 @@ async function overview(backups: readonly Destination[], { api, now }: AnswerCon
   const sentences = failedFirst.map((backup) => {
     const { host, path, schedule, lastGood, lastFailure } = backup;
     const problem = problemOf(backup, now);
-    const good = lastGood === null ? 'has never succeeded' : `last succeeded on ${momentWords(lastGood.at)} (${formatBytes(lastGood.bytes)})`;
+    const good =
+      lastGood === null
+        ? 'has never succeeded'
+        : `last succeeded on ${momentWords(lastGood.at)} (${formatBytes(lastGood.bytes)})`;
     const faults = [
       ...(lastFailure === null ? [] : [`failed on ${momentWords(lastFailure.at)} (${lastFailure.cause})`]),
       ...(isOverdue(backup, now) ? ['is overdue'] : []),
-      ...(lastGood !== null && (lastGood.wasEmptied || lastGood.lostGenerations + lastGood.lostVersions + lastGood.vanished > 0)
+      ...(lastGood !== null &&
+      (lastGood.wasEmptied || lastGood.lostGenerations + lastGood.lostVersions + lastGood.vanished > 0)
         ? ['has lost older data']
         : []),
     ];
@@ -81,7 +95,8 @@ function scopeOf(
   backups: readonly Destination[],
   { node, range }: { readonly node: string | undefined; readonly range: TimeRange | undefined },
 ): readonly string[] {
-  const isLater = (at: number | undefined): boolean => range !== undefined && at !== undefined && at > range.from && !isWithin(at, range);
+  const isLater = (at: number | undefined): boolean =>
+    range !== undefined && at !== undefined && at > range.from && !isWithin(at, range);
   return [
     ...(node === undefined || backups.some(({ host }) => host === node) ? [] : [`${node} holds no known backup.`]),
     ...(backups.some(({ lastGood, lastFailure }) => isLater(lastGood?.at) || isLater(lastFailure?.at))
@@ -197,7 +212,8 @@ export const vocabulary: Vocabulary = {
   progress: {
     'backups.run': async (_, { node, path }, { api, startedAt }) => {
       if ((await api.call('backups.run', { node, path, dryRun: true })).isRunning) return 'running';
-      const { lastGood, lastFailure } = (await api.call('backups.list', {})).find((one) => one.host === node && one.path === path) ?? {};
+      const { lastGood, lastFailure } =
+        (await api.call('backups.list', {})).find((one) => one.host === node && one.path === path) ?? {};
       // The times are those of another node's clock.
       if (((lastFailure ?? lastGood)?.at ?? 0) < startedAt - MINUTE) return 'running';
       return lastFailure == null ? 'done' : { failure: `the backup failed: ${lastFailure.cause}` };

@@ -25,12 +25,15 @@ const client = {
     yield Buffer.from(contents[volume.slice('db/'.length)]);
   },
 };
-const run = (options = {}) => new VolumeBackup(client, { signal: new AbortController().signal }, folder).run({ keep: 2, time: 0, ...options });
+const run = (options = {}) =>
+  new VolumeBackup(client, { signal: new AbortController().signal }, folder).run({ keep: 2, time: 0, ...options });
 const files = () => readdirSync(join(folder.volumes().path, 'data'));
 
 async function newest() {
   const { generation } = await chooseGeneration(folder.volumes(), undefined);
-  return (await Promise.all(generation.entries.map((entry) => Array.fromAsync(folder.volumes().read(entry))))).join(' ');
+  return (await Promise.all(generation.entries.map((entry) => Array.fromAsync(folder.volumes().read(entry))))).join(
+    ' ',
+  );
 }
 
 test("a service's volumes stay together as they were if one cannot be read, and pruning leaves only listed chunks", async () => {
@@ -60,7 +63,10 @@ test('damaged chunks are copied again although the volume is unchanged, and thos
 test('a volume leaves the backup only with a record of its removal, or by choice', async () => {
   await run();
   contents = {};
-  expect(await run()).toMatchObject({ names: ['db/data', 'db/files'], failed: [{ name: 'db/data' }, { name: 'db/files' }] });
+  expect(await run()).toMatchObject({
+    names: ['db/data', 'db/files'],
+    failed: [{ name: 'db/data' }, { name: 'db/files' }],
+  });
   removed = [{ service: 'db', name: 'data' }];
   expect(await run()).toMatchObject({ names: ['db/files'] });
   expect(await run({ allowsShrink: true })).toMatchObject({ names: [], failed: [] });

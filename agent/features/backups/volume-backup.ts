@@ -37,7 +37,8 @@ export interface VolumeResult {
   readonly lostGenerations: number;
 }
 
-export const referenceOf = ({ service, name }: { readonly service: string; readonly name: string }): string => `${service}/${name}`;
+export const referenceOf = ({ service, name }: { readonly service: string; readonly name: string }): string =>
+  `${service}/${name}`;
 
 export async function volumesOfMesh(client: AgentClient, context: VerbContext): Promise<MeshVolumes> {
   return client.call('volumes.inventory', {}, patient(context)).catch((error: unknown) => {
@@ -61,7 +62,12 @@ export class VolumeBackup {
   }
 
   /** Undefined if neither the mesh nor the backup has a volume. */
-  async run({ keep, time, verifiesAll, allowsShrink }: RunOptions & { readonly keep: number; readonly time: number }): Promise<VolumeResult | undefined> {
+  async run({
+    keep,
+    time,
+    verifiesAll,
+    allowsShrink,
+  }: RunOptions & { readonly keep: number; readonly time: number }): Promise<VolumeResult | undefined> {
     const folder = this.#folder;
     const { volumes, removed } = await volumesOfMesh(this.#client, this.#context);
     if (volumes.length === 0 && (await folder.numbers()).length === 0) return undefined;
@@ -85,7 +91,11 @@ export class VolumeBackup {
         const next = isFault(error, 'RN-BACKUP-002')
           ? error.next
           : `Check \`robonet volume show ${service}\` and \`robonet status\`.${own.some(({ kind }) => kind === 'local') ? ' A local volume must not change while it is copied.' : ''}`;
-        failed.push({ name: service, cause: `the volumes of ${service} could not be copied: ${messageOf(error)}`, next });
+        failed.push({
+          name: service,
+          cause: `the volumes of ${service} could not be copied: ${messageOf(error)}`,
+          next,
+        });
       }
     }
     for (const name of earlier.keys()) {
@@ -93,13 +103,24 @@ export class VolumeBackup {
       if (allowsShrink || removed.some((volume) => referenceOf(volume) === name)) next.delete(name);
       else {
         const advice = `Restore it with \`robonet store restore --from FOLDER --volume ${name}\`, or let it go with \`robonet store backup FOLDER --allow-shrink\`.`;
-        failed.push({ name, cause: `the mesh has no record of the volume ${name}, so the backup keeps it`, next: advice });
+        failed.push({
+          name,
+          cause: `the mesh has no record of the volume ${name}, so the backup keeps it`,
+          next: advice,
+        });
       }
     }
 
     const entries = [...next.values()].flat();
     if (JSON.stringify(entries) !== JSON.stringify([...earlier.values()].flat()))
-      await inventory.write({ number: await folder.nextNumber(), time, keep, isFinished: true, entries, fallbacks: [] });
+      await inventory.write({
+        number: await folder.nextNumber(),
+        time,
+        keep,
+        isFinished: true,
+        entries,
+        fallbacks: [],
+      });
     await inventory.prune(keep);
     const lostGenerations = await folder.countSetAside();
     // What a failed or interrupted run has left. A damaged or vanished generation may list more than is known.
@@ -119,22 +140,34 @@ export class VolumeBackup {
     };
   }
 
-  async #copyService(volumes: MeshVolumes['volumes'], earlier: ReadonlyMap<string, Entry[]>, verifiesAll: boolean): Promise<Map<string, Entry[]>> {
+  async #copyService(
+    volumes: MeshVolumes['volumes'],
+    earlier: ReadonlyMap<string, Entry[]>,
+    verifiesAll: boolean,
+  ): Promise<Map<string, Entry[]>> {
     const copied = new Map<string, Entry[]>();
     let snapshot: string | undefined;
     // The holder keeps the snapshot only while it is read, so those volumes come first.
     for (const volume of volumes.toSorted((a, b) => Number(a.kind === 'local') - Number(b.kind === 'local'))) {
       const name = referenceOf(volume);
-      const etag = volume.kind === 'local' ? LOCAL : (snapshot ??= await this.#client.call('volumes.checkpoint', { volume: name }, patient(this.#context)));
+      const etag =
+        volume.kind === 'local'
+          ? LOCAL
+          : (snapshot ??= await this.#client.call('volumes.checkpoint', { volume: name }, patient(this.#context)));
       const before = earlier.get(name);
-      const isCurrent = etag !== LOCAL && before?.every((entry) => entry.etag === etag && this.#present.has(entry.version)) === true;
+      const isCurrent =
+        etag !== LOCAL && before?.every((entry) => entry.etag === etag && this.#present.has(entry.version)) === true;
       copied.set(name, isCurrent ? before : await this.#copy(name, etag, verifiesAll));
     }
     return copied;
   }
 
   async #copy(name: string, etag: string, verifiesAll: boolean): Promise<Entry[]> {
-    const archive = this.#client.stream('volumes.export', { volume: name, snapshot: etag === LOCAL ? undefined : etag }, { signal: this.#context.signal });
+    const archive = this.#client.stream(
+      'volumes.export',
+      { volume: name, snapshot: etag === LOCAL ? undefined : etag },
+      { signal: this.#context.signal },
+    );
     const entries: Entry[] = [];
     for await (const chunk of chunksOf(withProgress(archive, this.#context, { bytes: 0 }))) {
       const entry = { name, size: chunk.length, etag, metadata: {}, version: this.#folder.versionOf(chunk) };
@@ -142,7 +175,8 @@ export class VolumeBackup {
       if (!this.#present.has(entry.version) && !(await this.#isIntact(entry))) {
         await this.#folder.write(entry, [chunk]);
         this.#copiedBytes += chunk.length;
-        if (verifiesAll && !(await this.#isIntact(entry))) throw new Fault(errors['RN-BACKUP-002'], 'the disk damaged a file as it was written');
+        if (verifiesAll && !(await this.#isIntact(entry)))
+          throw new Fault(errors['RN-BACKUP-002'], 'the disk damaged a file as it was written');
       }
       this.#present.add(entry.version);
     }

@@ -25,16 +25,22 @@ interface Outcome {
 export async function restoreNamedVolumes(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
   const [wanted, path] = [invocation.text('volume') ?? '', invocation.text('from')];
-  if (path === undefined || invocation.argument(0) !== undefined) throw new Fault('RN-CLI-001', '--volume needs --from FOLDER, and no name of an object');
+  if (path === undefined || invocation.argument(0) !== undefined)
+    throw new Fault('RN-CLI-001', '--volume needs --from FOLDER, and no name of an object');
   const folder = (await openBackup(path, invocation, context)).volumes();
   const next = `See \`robonet store backups ${path}\`.`;
-  if ((await folder.numbers()).length === 0) throw new Fault(errors['RN-OBJECT-001'], `${path} holds no volumes`, { next });
+  if ((await folder.numbers()).length === 0)
+    throw new Fault(errors['RN-OBJECT-001'], `${path} holds no volumes`, { next });
   const { archives, failed } = await archivesIn(folder, invocation.number('generation'), invocation.number('asOf'));
   const chosen = [...archives].filter(([name]) => name === wanted || name.startsWith(`${wanted}/`));
   if (chosen.length === 0)
-    throw new Fault(errors['RN-OBJECT-001'], printable(`that generation has no volume "${wanted}"; it has ${[...archives.keys()].join(', ') || 'none'}`), {
-      next,
-    });
+    throw new Fault(
+      errors['RN-OBJECT-001'],
+      printable(`that generation has no volume "${wanted}"; it has ${[...archives.keys()].join(', ') || 'none'}`),
+      {
+        next,
+      },
+    );
   const { volumes } = await volumesOfMesh(clientFor(invocation), context);
   if (chosen.length > 1 && volumes.some(({ service, isInUse }) => service === wanted && isInUse))
     throw new Fault('RN-CLI-001', `${wanted} would start between the restores of its volumes`, {
@@ -42,7 +48,11 @@ export async function restoreNamedVolumes(invocation: Invocation, context: VerbC
     });
   const outcome = await importAll(invocation, context, folder, chosen, failed);
   if (invocation.flag('dryRun'))
-    sayWould(context, ...outcome.restored.map((name) => `restore volume ${name}`), ...failed.map(({ name, error }) => `fail to restore ${name}: ${error}`));
+    sayWould(
+      context,
+      ...outcome.restored.map((name) => `restore volume ${name}`),
+      ...failed.map(({ name, error }) => `fail to restore ${name}: ${error}`),
+    );
   else {
     output.document('store-transfer', { done: [], unchanged: [], failed, volumes: outcome.restored });
     if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
@@ -51,13 +61,23 @@ export async function restoreNamedVolumes(invocation: Invocation, context: VerbC
 }
 
 /** The part of a whole restore. It replaces no volume. */
-export async function restoreAbsentVolumes(invocation: Invocation, context: VerbContext, backup: BackupFolder, asOf: number | undefined): Promise<Outcome> {
+export async function restoreAbsentVolumes(
+  invocation: Invocation,
+  context: VerbContext,
+  backup: BackupFolder,
+  asOf: number | undefined,
+): Promise<Outcome> {
   const folder = backup.volumes();
   if ((await folder.numbers()).length === 0) return { restored: [], failed: [] };
   try {
     const { archives, failed } = await archivesIn(folder, undefined, asOf);
-    const existing = (await volumesOfMesh(clientFor(invocation), context)).volumes.map(referenceOf).filter((name) => archives.has(name));
-    for (const name of existing) context.output.note(printable(`volume ${name} exists and was not restored; to replace its contents, add --volume ${name}`));
+    const existing = (await volumesOfMesh(clientFor(invocation), context)).volumes
+      .map(referenceOf)
+      .filter((name) => archives.has(name));
+    for (const name of existing)
+      context.output.note(
+        printable(`volume ${name} exists and was not restored; to replace its contents, add --volume ${name}`),
+      );
     const absent = [...archives].filter(([name]) => !existing.includes(name));
     return await importAll(invocation, context, folder, absent, failed);
   } catch (error) {
@@ -97,7 +117,8 @@ async function importAll(
       if (!dryRun) {
         const body = withProgress(contentOf(folder, entries), context, { bytes: 0 });
         const { node, undo } = await client.call('volumes.import', input, { ...patient(context), body });
-        const earlier = undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
+        const earlier =
+          undo === null ? '' : `; its earlier contents are in ${undo.startsWith('/') ? '' : 'snapshot '}${undo}`;
         context.output.line(printable(`restored volume ${volume} on ${node}${earlier}`));
       }
       restored.push(volume);

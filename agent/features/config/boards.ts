@@ -23,7 +23,8 @@ export interface Reflashed {
   readonly former: Board;
 }
 
-const hasMac = ({ capabilities }: NodeView, macs: readonly string[]): boolean => capabilities?.macs.some((mac) => macs.includes(mac)) === true;
+const hasMac = ({ capabilities }: NodeView, macs: readonly string[]): boolean =>
+  capabilities?.macs.some((mac) => macs.includes(mac)) === true;
 
 /** Writes only when a member has changed. Returns the function that stops it. */
 export function rememberBoards(platform: Platform, onReflashed: () => void): () => void {
@@ -65,7 +66,13 @@ function record({ state, members }: Platform): void {
     if (self || capabilities === null) continue;
     const hasTwin = liveness === 'up' && capabilities.macs.some((mac) => (holders.get(mac)?.length ?? 0) > 1);
     const isShared = boards.get(aid)?.macs.length === 0 || hasTwin;
-    boards.set(aid, { aid, name, joinedAt: joinedAt ?? 0, labels: capabilities.labels ?? {}, macs: isShared ? [] : capabilities.macs });
+    boards.set(aid, {
+      aid,
+      name,
+      joinedAt: joinedAt ?? 0,
+      labels: capabilities.labels ?? {},
+      macs: isShared ? [] : capabilities.macs,
+    });
   }
   const after = [...boards.values()].slice(-CONFIG_LIMITS.boardsMax);
   if (JSON.stringify(after) !== JSON.stringify(before)) state.file(FILE).writeJson(after);

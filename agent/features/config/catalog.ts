@@ -25,27 +25,41 @@ export function invalid(text: string, next?: string): Fault {
 }
 
 export async function loadCatalog(features: readonly Feature[]): Promise<readonly Setting[]> {
-  const declared = await Promise.all(features.map(async ({ name, contract }) => settingsOf((await contract?.())?.contract.settings, `${name}.`)));
+  const declared = await Promise.all(
+    features.map(async ({ name, contract }) => settingsOf((await contract?.())?.contract.settings, `${name}.`)),
+  );
   return [...settingsOf(settingsSchema, '').filter(({ name }) => !LOCAL_ONLY.includes(name)), ...declared.flat()];
 }
 
 function settingsOf(group: z.ZodObject | undefined, prefix: string): readonly Setting[] {
   return Object.entries<z.ZodType>(group?.shape ?? {}).map(([name, schema]) => {
     let inner: unknown = schema;
-    while (inner instanceof z.ZodDefault || inner instanceof z.ZodOptional || inner instanceof z.ZodReadonly) inner = inner.unwrap();
-    return { name: prefix + name, schema, entrySchema: inner instanceof z.ZodRecord ? (inner.valueType as z.ZodType) : null };
+    while (inner instanceof z.ZodDefault || inner instanceof z.ZodOptional || inner instanceof z.ZodReadonly)
+      inner = inner.unwrap();
+    return {
+      name: prefix + name,
+      schema,
+      entrySchema: inner instanceof z.ZodRecord ? (inner.valueType as z.ZodType) : null,
+    };
   });
 }
 
 /** The setting that a typed key belongs to, and the key's proper spelling. Loads only the contract that the key names. */
-export async function findSetting(features: readonly Feature[], typed: string): Promise<Setting & { readonly key: string }> {
+export async function findSetting(
+  features: readonly Feature[],
+  typed: string,
+): Promise<Setting & { readonly key: string }> {
   const parts = typed.split('.');
   for (const setting of await loadCatalog(features.filter(({ name }) => name === parts[0]))) {
     const depth = setting.name.split('.').length;
-    if (foldKey(parts.slice(0, depth).join('.')) === foldKey(setting.name) && (setting.entrySchema !== null || parts.length === depth))
+    if (
+      foldKey(parts.slice(0, depth).join('.')) === foldKey(setting.name) &&
+      (setting.entrySchema !== null || parts.length === depth)
+    )
       return { ...setting, key: [setting.name, ...parts.slice(depth)].join('.') };
   }
-  if (LOCAL_ONLY.includes(typed)) throw invalid(`${typed} is read only when the agent starts`, 'Set it in /etc/robonet/config.yaml on the node.');
+  if (LOCAL_ONLY.includes(typed))
+    throw invalid(`${typed} is read only when the agent starts`, 'Set it in /etc/robonet/config.yaml on the node.');
   const keys = new Map(
     (await loadCatalog(features)).map(({ name, schema, entrySchema }) => [
       [name, ...(entrySchema === null ? [] : parts.slice(name.split('.').length))].join('.'),
@@ -53,7 +67,10 @@ export async function findSetting(features: readonly Feature[], typed: string): 
     ]),
   );
   const suggestion = nearest(typed, keys.keys());
-  const advice = suggestion === undefined ? '' : `; did you mean ${suggestion} (${keys.get(suggestion)?.description ?? 'see `robonet config explain`'})?`;
+  const advice =
+    suggestion === undefined
+      ? ''
+      : `; did you mean ${suggestion} (${keys.get(suggestion)?.description ?? 'see `robonet config explain`'})?`;
   throw invalid(`unknown setting '${typed}'${advice}`);
 }
 
@@ -63,17 +80,28 @@ export function parseValue({ key, schema, entrySchema }: Setting & { readonly ke
   const shape = Shape.of(expected);
   const isStructured = shape.allows('array', 'object') && /^\s*[[{]/.test(text);
   const isList = shape.allows('array') && !shape.allows('string') && /^[^\s,]*(?:,\s*[^\s,]+)*$/.test(text);
-  const yaml = isStructured ? text.replaceAll('\n', '\n ') : JSON.stringify(isList ? text.split(/,\s*/).filter((item) => item !== '') : text);
+  const yaml = isStructured
+    ? text.replaceAll('\n', '\n ')
+    : JSON.stringify(isList ? text.split(/,\s*/).filter((item) => item !== '') : text);
   // Stored as typed, because each node applies the schema's defaults and transforms when it reads.
   let typed: unknown;
-  const reading = readSettings(`${JSON.stringify(key)}: ${yaml}`, z.strictObject({ [key]: expected }), { prepare: (plain) => (typed = plain) });
+  const reading = readSettings(`${JSON.stringify(key)}: ${yaml}`, z.strictObject({ [key]: expected }), {
+    prepare: (plain) => (typed = plain),
+  });
   if (reading.kind === 'problems')
-    throw invalid(reading.problems.map((problem) => (problem.text.startsWith(key) ? problem.text : `${key}: ${problem.text}`)).join('; '));
+    throw invalid(
+      reading.problems
+        .map((problem) => (problem.text.startsWith(key) ? problem.text : `${key}: ${problem.text}`))
+        .join('; '),
+    );
   return (isMap(typed) ? typed[key] : undefined) ?? text;
 }
 
 /** Returns the value to store. */
-export function checkValue({ name, key, schema, entrySchema }: Setting & { readonly key: string }, value: unknown): unknown {
+export function checkValue(
+  { name, key, schema, entrySchema }: Setting & { readonly key: string },
+  value: unknown,
+): unknown {
   const entry = key.slice(name.length + 1);
   if (entry === '__proto__' || !schema.safeParse(entrySchema === null ? value : { [entry]: value }).success)
     throw invalid(

@@ -23,7 +23,9 @@ export async function setOrUnset(invocation: Invocation, context: VerbContext): 
 export function rollback(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const version = invocation.argument(0);
   if (version !== undefined && !/^\d{1,8}$/.test(version))
-    throw new Fault('RN-CLI-001', `'${printable(version)}' is not a version number`, { next: 'See `robonet config history`.' });
+    throw new Fault('RN-CLI-001', `'${printable(version)}' is not a version number`, {
+      next: 'See `robonet config history`.',
+    });
   return change(invocation, context, { rollBackTo: version === undefined ? 'previous' : Number(version) });
 }
 
@@ -38,7 +40,8 @@ export function label(invocation: Invocation, context: VerbContext): Promise<und
     .flatMap((word) => word.split(','))
     .map((word) => {
       const [, key, text] = /^([^=]+)(?:=(.*)|-)$/.exec(word) ?? [];
-      if (key === undefined) throw new Fault('RN-CLI-001', `'${printable(word)}' is not a label; expected KEY=VALUE, or KEY- to remove one`);
+      if (key === undefined)
+        throw new Fault('RN-CLI-001', `'${printable(word)}' is not a label; expected KEY=VALUE, or KEY- to remove one`);
       return { node, key: `labels.${key}`, ...(text === undefined ? { value: null } : { text }) };
     });
   return change(invocation, context, { edits });
@@ -51,6 +54,9 @@ export async function change(invocation: Invocation, context: VerbContext, wante
   }
   const result = await submitChange(invocation, context, wanted);
   context.output.document('config-change', result);
-  context.output.line(...(result.change === null ? [] : diffLines(result.change).map(printable)), ...resultLines(result));
+  context.output.line(
+    ...(result.change === null ? [] : diffLines(result.change).map(printable)),
+    ...resultLines(result),
+  );
   return undefined;
 }

@@ -34,7 +34,10 @@ export const commands: readonly CommandGroup[] = [
             summary: 'set a value',
             description:
               'The node layer wins over label layers, and those over the mesh layer. Network settings are always staged, and a node that they cut off reverts by itself.',
-            arguments: [keyArgument, { form: '<value>', text: 'text, a number, true or false, a,b or YAML such as [a, b]' }],
+            arguments: [
+              keyArgument,
+              { form: '<value>', text: 'text, a number, true or false, a,b or YAML such as [a, b]' },
+            ],
             options: layerOptions,
             examples: [
               ['robonet config set log_level debug', 'on every node'],
@@ -61,7 +64,9 @@ export const commands: readonly CommandGroup[] = [
             summary: 'remove a value from a layer, so that the next layer applies',
             arguments: [keyArgument],
             options: layerOptions,
-            examples: [['robonet config unset log_level --node attic-pi', 'back to the value of its label or the mesh']],
+            examples: [
+              ['robonet config unset log_level --node attic-pi', 'back to the value of its label or the mesh'],
+            ],
             exits,
             run: async (invocation, context) => (await import('./change-command.ts')).setOrUnset(invocation, context),
           },
@@ -85,7 +90,9 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'rollback',
             summary: 'return to an earlier version, or cancel a rollout',
-            arguments: [{ form: '[version]', text: 'from `robonet config history`; default: the one before the last change' }],
+            arguments: [
+              { form: '[version]', text: 'from `robonet config history`; default: the one before the last change' },
+            ],
             options: changeOptions,
             examples: [
               ['robonet config rollback', 'undo the last change'],
@@ -125,7 +132,8 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'restore',
         summary: 'give a re-flashed board its old name, labels and settings',
-        description: 'The board is recognised by its MAC addresses. Its former identity is permanently closed; trust and secrets do not carry over.',
+        description:
+          'The board is recognised by its MAC addresses. Its former identity is permanently closed; trust and secrets do not carry over.',
         arguments: [nodeArgument],
         options: operationOptions,
         examples: [['robonet node restore raspberrypi', 'when `robonet status` offers it']],

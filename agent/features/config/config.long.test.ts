@@ -33,11 +33,19 @@ const latest = async () => (await json('config history')).changes[0];
 // Not shown: the 2 s bound, which the config benchmark measures.
 test('CONF-01 a setting changed on any node shows on all five, with who, when and the difference', async () => {
   const began = Date.now();
-  expect(await d.robonet(['config', 'set', 'tasks_per_user', '8'])).toMatchObject({ code: 0, out: expect.stringContaining('5 of 5 nodes') });
+  expect(await d.robonet(['config', 'set', 'tasks_per_user', '8'])).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('5 of 5 nodes'),
+  });
   expect(everywhere('tasks_per_user')).toEqual([8, 8, 8, 8, 8]);
-  expect((await json('config get tasks_per_user')).nodes.map(({ settings: [{ value }] }) => value)).toEqual([8, 8, 8, 8, 8]);
+  expect((await json('config get tasks_per_user')).nodes.map(({ settings: [{ value }] }) => value)).toEqual([
+    8, 8, 8, 8, 8,
+  ]);
   const [admin] = await a.client.call('approvals.operators', {});
-  expect(await latest()).toMatchObject({ by: `${admin.name} via d`, edits: [{ layer: 'mesh', key: 'tasks_per_user', from: null, to: 8 }] });
+  expect(await latest()).toMatchObject({
+    by: `${admin.name} via d`,
+    edits: [{ layer: 'mesh', key: 'tasks_per_user', from: null, to: 8 }],
+  });
   expect((await latest()).at).toBeGreaterThanOrEqual(began);
   expect(await ok('config set tasks_per_user 8')).toBe('Nothing to change.\n');
   expect(await ok('config get')).toMatch(/port +7411 +default/);
@@ -63,7 +71,9 @@ test('CONF-06 explain lists the layers with the winner, and unset falls back to 
   await ok('node label b room=attic');
   await ok('config set tasks_per_user 6 --label room=attic');
   await ok('config set tasks_per_user 4 --node b');
-  expect(await ok('config explain tasks_per_user --node b')).toMatch(/default +64\n +mesh +8 .*\n +label room=attic +6 .*\n +node b +4 .*in effect/);
+  expect(await ok('config explain tasks_per_user --node b')).toMatch(
+    /default +64\n +mesh +8 .*\n +label room=attic +6 .*\n +node b +4 .*in effect/,
+  );
   expect(await ok('config unset tasks_per_user --node b')).toMatch(/b +tasks_per_user +6 +label room=attic/);
   await json('config rollback');
   expect(everywhere('tasks_per_user')).toEqual([8, 4, 8, 8, 8]);
@@ -86,7 +96,9 @@ test('names, labels, skills and `tasks` take effect without a restart', async ()
 
 test('CONF-04 an unhealthy canary stops the rollout and reverts, and the others are never touched', async () => {
   const seen = [];
-  const stops = mesh.agents.map((agent) => agent.platform('config').liveSettings.onChange(/./, () => seen.push([agent.name, settings(agent).tasks_per_user])));
+  const stops = mesh.agents.map((agent) =>
+    agent.platform('config').liveSettings.onChange(/./, () => seen.push([agent.name, settings(agent).tasks_per_user])),
+  );
   expect(await run('config set tasks_per_user 1 --canary d --soak 1s --check', 'exit 3')).toMatchObject({
     code: 1,
     err: expect.stringMatching(/d: the check failed \(exit code 3/),
@@ -100,7 +112,9 @@ test('CONF-04 an unhealthy canary stops the rollout and reverts, and the others 
   expect(await ok('status')).toContain('d reverted configuration version');
   await ok('config set folders.clips /srv/clips --node d --soak 1s --check true');
   expect(await ok('status')).not.toContain('reverted configuration version');
-  expect((await run('config set tasks_per_user 8 --label floor=0 --canary d')).err).toContain('its tasks_per_user stays 8, from the mesh layer');
+  expect((await run('config set tasks_per_user 8 --label floor=0 --canary d')).err).toContain(
+    'its tasks_per_user stays 8, from the mesh layer',
+  );
   expect((await run('config set log_level debug --node b --canary d')).err).toContain('the change is for other nodes');
   const { change } = await json('config set tasks_per_user 9 --soak 1s');
   expect([change.stages.map(({ length }) => length), everywhere('tasks_per_user')]).toEqual([
@@ -125,7 +139,8 @@ test('CONF-03 a port that works is confirmed; a port in use or a missing interfa
   expect((await run('config set port 7600 --node e')).err).toContain('EADDRINUSE');
   expect((await run('config set interfaces nosuch0 --node e')).err).toContain('no usable network interface');
   expect([e.node.port, settings(e).interfaces]).toEqual([7500, []]);
-  for (const edit of [`peers ${a.host}`, 'discovery false']) expect((await json(`config set ${edit} --node e`)).change.stages, edit).toHaveLength(1);
+  for (const edit of [`peers ${a.host}`, 'discovery false'])
+    expect((await json(`config set ${edit} --node e`)).change.stages, edit).toHaveLength(1);
 });
 
 test('CONF-05 a returning node applies missed changes in order and shows a local edit as a conflict', async () => {
@@ -161,10 +176,15 @@ test('CONF-07 a secret is stored nowhere in clear, only its nodes read it, and r
   await expect(read(c)).rejects.toThrow('not set for c');
   b.platform('secrets').log('error', `login with ${secret} failed`);
   expect(b.logged.at(-1)).toBe('error login with *** failed');
-  await eventually(async () => expect((await json('secret list')).secrets).toMatchObject([{ nodes: ['b'], dependants: ['service web on b'] }]));
-  for (const line of ['secret list', 'secret list --json', 'config history --json']) expect(await ok(line)).not.toContain(secret);
+  await eventually(async () =>
+    expect((await json('secret list')).secrets).toMatchObject([{ nodes: ['b'], dependants: ['service web on b'] }]),
+  );
+  for (const line of ['secret list', 'secret list --json', 'config history --json'])
+    expect(await ok(line)).not.toContain(secret);
   for (const { directory } of mesh.agents)
-    for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true }).filter((each) => each.isFile()))
+    for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true }).filter((each) =>
+      each.isFile(),
+    ))
       expect(readFileSync(join(entry.parentPath, entry.name)).includes(secret), entry.name).toBe(false);
   expect(await ok('secret revoke db')).toContain('service web on b');
   await expect(read(b)).rejects.toThrow('revoked');

@@ -51,7 +51,9 @@ test('a feature reads its settings live, with defaults for values that it cannot
 test('the node layer replaces the local value that it saw, but not a later edit', () => {
   const entries = [{ scope: 'node:n', key: 'port', value: 2, overrides: 1, version: 1 }];
   expect(overlayOf(resolve(entries, { aid: 'n', local: { port: 1 } }))).toEqual({ port: 2 });
-  expect(resolve(entries, { aid: 'n', local: { port: 3 } })).toMatchObject([{ layers: [{ value: 2 }, { value: 3 }], blocked: { value: 2 } }]);
+  expect(resolve(entries, { aid: 'n', local: { port: 3 } })).toMatchObject([
+    { layers: [{ value: 2 }, { value: 3 }], blocked: { value: 2 } },
+  ]);
 });
 
 test('of two labels, the one set last wins', () => {
@@ -69,8 +71,15 @@ test('stages hold every node once', () => {
 test('trimming the history keeps every value', async () => {
   const keys = new Map();
   const store = new HistoryStore({
-    at: (prefix) => ({ local: { list: () => ({ entries: [...keys].filter(([key]) => key.startsWith(prefix)).map(([key, value]) => ({ key, value })) }) } }),
-    requestApproval: ({ writes }) => writes.map(({ kind, key, value }) => (kind === 'put' ? keys.set(key, value) : keys.delete(key))),
+    at: (prefix) => ({
+      local: {
+        list: () => ({
+          entries: [...keys].filter(([key]) => key.startsWith(prefix)).map(([key, value]) => ({ key, value })),
+        }),
+      },
+    }),
+    requestApproval: ({ writes }) =>
+      writes.map(({ kind, key, value }) => (kind === 'put' ? keys.set(key, value) : keys.delete(key))),
   });
   const expected = {};
   for (let version = 1; version <= 300; version += 1) {

@@ -17,7 +17,13 @@ export const changeView = z.object({
   reason: z.string(),
   state: z.enum(CHANGE_STATES),
   edits: z.array(
-    z.object({ layer, key: z.string(), from: value, to: value, overrides: z.unknown().describe('the value in config.yaml that it replaces, or null') }),
+    z.object({
+      layer,
+      key: z.string(),
+      from: value,
+      to: value,
+      overrides: z.unknown().describe('the value in config.yaml that it replaces, or null'),
+    }),
   ),
   cancels: z.int().nullable().describe('the version of the rollout that it stops'),
   stages: z.array(z.array(z.string())).describe('empty unless it is staged'),
@@ -124,8 +130,18 @@ export const contract = {
     },
   },
   rpc: {
-    'config.describe': { summary: 'The settings in effect here.', access: 'read', input: z.object({ key: key.optional() }), output: z.array(settingView) },
-    'config.local': { summary: 'What config.yaml and flags set here.', access: 'read', input: z.object({}), output: z.record(z.string(), z.unknown()) },
+    'config.describe': {
+      summary: 'The settings in effect here.',
+      access: 'read',
+      input: z.object({ key: key.optional() }),
+      output: z.array(settingView),
+    },
+    'config.local': {
+      summary: 'What config.yaml and flags set here.',
+      access: 'read',
+      input: z.object({}),
+      output: z.record(z.string(), z.unknown()),
+    },
     'config.sync': {
       summary: 'Apply all committed changes, and list the conflicts with one of them.',
       access: 'read',
@@ -144,7 +160,8 @@ export const contract = {
     CONFIG_REVERTED: 'a node undid a staged change because it became unreachable or unhealthy',
     CONFIG_CONFLICT: "config.yaml and the mesh disagree about a setting; the file's value stays in effect",
     CONFIG_ROLLOUT: 'a staged change is waiting for nodes',
-    BOARD_REFLASHED: 'a new member has the hardware of a former one; `robonet node restore` gives it the old name and labels',
+    BOARD_REFLASHED:
+      'a new member has the hardware of a former one; `robonet node restore` gives it the old name and labels',
   },
 } as const satisfies Contract;
 

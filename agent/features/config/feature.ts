@@ -16,7 +16,11 @@ export const config: Feature = {
   background: (platform, wake) => {
     const { store, liveSettings } = platform;
     const check = (): void => {
-      if (store.local.list('approved/', { limit: 1 }).entries.length > 0 || Object.keys(liveSettings.overlay).length > 0) wake();
+      if (
+        store.local.list('approved/', { limit: 1 }).entries.length > 0 ||
+        Object.keys(liveSettings.overlay).length > 0
+      )
+        wake();
     };
     check();
     const stops = [store.onChange('approved/', check), rememberBoards(platform, wake)];

@@ -12,7 +12,11 @@ const PEERS_PER_ATTEMPT = 3;
 
 /** The warnings of this node's features, by code. */
 export function currentProblems({ problems }: Platform): ReadonlyMap<string, string> {
-  return new Map(problems().flatMap(({ code, severity, text }) => (severity === 'notice' || code.startsWith('CONFIG_') ? [] : [[code, text]])));
+  return new Map(
+    problems().flatMap(({ code, severity, text }) =>
+      severity === 'notice' || code.startsWith('CONFIG_') ? [] : [[code, text]],
+    ),
+  );
 }
 
 /** Why the settings must be reverted, or null. Problems in `known` predate them. */
@@ -25,7 +29,8 @@ export async function findFailure(
   const { interfaces, port } = platform.settings;
   if (interfaces.length > 0 && !judgeInterfaces(readInterfaceFacts(), interfaces).some(({ used }) => used))
     return `no usable network interface among ${interfaces.join(', ')}`;
-  if (!(await isReachable(platform, signal))) return `no member could connect to port ${port} within ${formatDuration(LIMITS.contactMsMax)}`;
+  if (!(await isReachable(platform, signal)))
+    return `no member could connect to port ${port} within ${formatDuration(LIMITS.contactMsMax)}`;
   await sleep(rollout?.soakMs ?? 0, undefined, { signal });
   const problem = [...currentProblems(platform)].find(([code]) => !known.has(code));
   if (problem !== undefined) return problem[1];
@@ -35,12 +40,18 @@ export async function findFailure(
 /** Open links survive a change of port, so only a new inbound connection proves anything. */
 async function isReachable({ members, rpc, node }: Platform, signal: AbortSignal): Promise<boolean> {
   if (members.list().length === 1) return true;
-  for (const deadline = performance.now() + LIMITS.contactMsMax; performance.now() < deadline; await sleep(RETRY_MS, undefined, { signal })) {
+  for (
+    const deadline = performance.now() + LIMITS.contactMsMax;
+    performance.now() < deadline;
+    await sleep(RETRY_MS, undefined, { signal })
+  ) {
     const peers = members.online().filter(({ self, link }) => !self && link === 'open');
     const answers = await Promise.allSettled(
       peers
         .slice(0, PEERS_PER_ATTEMPT)
-        .map(async ({ aid }) => rpc.call(aid, 'config.dial-back', { port: node.port }, { signal, timeoutMs: LIMITS.answerMsMax })),
+        .map(async ({ aid }) =>
+          rpc.call(aid, 'config.dial-back', { port: node.port }, { signal, timeoutMs: LIMITS.answerMsMax }),
+        ),
     );
     if (answers.some((answer) => answer.status === 'fulfilled' && answer.value)) return true;
   }
@@ -48,8 +59,18 @@ async function isReachable({ members, rpc, node }: Platform, signal: AbortSignal
 }
 
 async function runCheck({ api, members }: Platform, check: string, signal: AbortSignal): Promise<string | null> {
-  const order = { command: ['sh', '-c', check], environment: {}, timeoutMs: LIMITS.checkMsMax, memoryBytes: null, input: false };
-  const { tasks, refused } = await api.call('run-all', { ...order, needs: '', on: [members.self().aid], among: null }, { signal });
+  const order = {
+    command: ['sh', '-c', check],
+    environment: {},
+    timeoutMs: LIMITS.checkMsMax,
+    memoryBytes: null,
+    input: false,
+  };
+  const { tasks, refused } = await api.call(
+    'run-all',
+    { ...order, needs: '', on: [members.self().aid], among: null },
+    { signal },
+  );
   let [task] = tasks;
   if (task === undefined) return `the check did not start: ${refused[0]?.why ?? 'this node runs no tasks'}`;
   for await (const update of api.stream('tasks.output', { task: task.id, live: false }, { signal })) task = update.task;

@@ -26,7 +26,11 @@ export class HistoryStore {
       revision,
       changes: entries.map(({ value }) => value),
       baseline: baseline.map(({ value }) => value),
-      reports: reports.map(({ key, value }) => ({ ...value, aid: key.split('/')[0] ?? '', version: Number(key.split('/')[1]) })),
+      reports: reports.map(({ key, value }) => ({
+        ...value,
+        aid: key.split('/')[0] ?? '',
+        version: Number(key.split('/')[1]),
+      })),
     };
   }
 
@@ -43,7 +47,8 @@ export class HistoryStore {
   async propose(history: History, change: Change, summary: string): Promise<string> {
     const key = changeKey(change.version);
     const writes: Write<unknown>[] = [{ kind: 'put', key, value: change }, ...compaction(history)];
-    return (await this.#store.requestApproval({ checks: [{ kind: 'revision', key, equals: 0 }], writes }, summary)).request;
+    return (await this.#store.requestApproval({ checks: [{ kind: 'revision', key, equals: 0 }], writes }, summary))
+      .request;
   }
 }
 
@@ -58,6 +63,9 @@ function compaction(history: History): readonly Write<unknown>[] {
     const key = BASELINE + slotOf(edit);
     return edit.value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value: { ...edit, version } };
   });
-  const obsolete = [changeKey(version), ...history.reports.filter((report) => report.version === version).map(({ aid }) => reportKey(aid, version))];
+  const obsolete = [
+    changeKey(version),
+    ...history.reports.filter((report) => report.version === version).map(({ aid }) => reportKey(aid, version)),
+  ];
   return [...merged, ...obsolete.map((key) => ({ kind: 'delete', key }) as const)];
 }

@@ -10,8 +10,12 @@ export function latestVersion({ changes }: History): number {
 }
 
 /** `waitingFor` lists the nodes of the current stage that have not reported. */
-export function progressOf({ changes, reports }: History, { version, rollout }: Change): { state: (typeof CHANGE_STATES)[number]; waitingFor: string[] } {
-  if (rollout !== undefined && changes.some(({ cancels }) => cancels === version)) return { state: 'cancelled', waitingFor: [] };
+export function progressOf(
+  { changes, reports }: History,
+  { version, rollout }: Change,
+): { state: (typeof CHANGE_STATES)[number]; waitingFor: string[] } {
+  if (rollout !== undefined && changes.some(({ cancels }) => cancels === version))
+    return { state: 'cancelled', waitingFor: [] };
   for (const stage of rollout?.stages ?? []) {
     const reported = reports.filter((report) => report.version === version && stage.includes(report.aid));
     if (reported.some(({ failure }) => failure !== null)) return { state: 'reverted', waitingFor: [] };
@@ -25,7 +29,10 @@ export function changesIn(history: History, ...states: readonly (typeof CHANGE_S
   return history.changes.filter((change) => states.includes(progressOf(history, change).state));
 }
 
-export function fold(baseline: readonly Entry[], changes: readonly Pick<Change, 'version' | 'edits'>[]): readonly Entry[] {
+export function fold(
+  baseline: readonly Entry[],
+  changes: readonly Pick<Change, 'version' | 'edits'>[],
+): readonly Entry[] {
   const entries = new Map(baseline.map((entry) => [slotOf(entry), entry]));
   for (const { version, edits } of changes)
     for (const { previous: _previous, ...edit } of edits) {

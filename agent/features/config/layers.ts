@@ -23,12 +23,18 @@ export function resolve(entries: readonly Entry[], { aid, local }: Target): read
   const own = entries.filter(({ scope }) => scope === `node:${aid}`);
   const labels = entriesOf({ ...local, ...overlayOf(stack(own, local)) }, 'labels');
   const scopes = Object.entries(labels).map(([key, value]) => `label:${key}=${String(value)}`);
-  const byLabel = entries.filter(({ scope }) => scopes.includes(scope)).sort((a, b) => a.version - b.version || (a.scope < b.scope ? -1 : 1));
+  const byLabel = entries
+    .filter(({ scope }) => scopes.includes(scope))
+    .sort((a, b) => a.version - b.version || (a.scope < b.scope ? -1 : 1));
   return stack([...entries.filter(({ scope }) => scope === 'mesh'), ...byLabel, ...own], local);
 }
 
 export function overlayOf(resolutions: readonly Resolution[]): Values {
-  return Object.fromEntries(resolutions.flatMap(({ layers }) => layers.slice(-1)).flatMap(({ scope, key, value }) => (scope === LOCAL ? [] : [[key, value]])));
+  return Object.fromEntries(
+    resolutions
+      .flatMap(({ layers }) => layers.slice(-1))
+      .flatMap(({ scope, key, value }) => (scope === LOCAL ? [] : [[key, value]])),
+  );
 }
 
 function stack(entries: readonly Entry[], local: Values): readonly Resolution[] {
@@ -37,7 +43,8 @@ function stack(entries: readonly Entry[], local: Values): readonly Resolution[] 
     const [top, value] = [layers.at(-1), local[key]];
     if (value === undefined) return { key, layers, blocked: undefined };
     const file = { scope: LOCAL, key, value, version: 0 };
-    if (isDeepStrictEqual(top?.overrides, value)) return { key, layers: layers.toSpliced(-1, 0, file), blocked: undefined };
+    if (isDeepStrictEqual(top?.overrides, value))
+      return { key, layers: layers.toSpliced(-1, 0, file), blocked: undefined };
     return { key, layers: [...layers, file], blocked: isDeepStrictEqual(top?.value, value) ? undefined : top };
   });
 }

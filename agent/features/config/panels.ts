@@ -28,14 +28,25 @@ export const panels: readonly Panel[] = [
         ],
         empty: 'No settings.',
       };
-      const changes = (await api.call('config.history', {})).filter(({ edits }) => item === undefined || edits.some(({ key }) => key === item));
+      const changes = (await api.call('config.history', {})).filter(
+        ({ edits }) => item === undefined || edits.some(({ key }) => key === item),
+      );
       const history: Block = {
         kind: 'table',
         title: 'Changes',
         columns: ['Version', 'State', 'Change', 'By', 'When', 'Reason'],
         rows: changes.map((change) => {
           const { version, state, by, at, reason } = change;
-          return { cells: [version, { text: state, tone: TONES[state] }, diffLines(change).join('; '), by, { value: at, unit: 'time' }, reason || null] };
+          return {
+            cells: [
+              version,
+              { text: state, tone: TONES[state] },
+              diffLines(change).join('; '),
+              by,
+              { value: at, unit: 'time' },
+              reason || null,
+            ],
+          };
         }),
         empty: 'No changes yet. Make one with `robonet config set KEY VALUE`.',
       };

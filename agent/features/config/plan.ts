@@ -22,18 +22,22 @@ const NETWORK_KEYS: readonly string[] = ['port', 'interfaces', 'discovery', 'pee
 /** Null if nothing would change. */
 export async function planChange(platform: Platform, history: History, request: ChangeRequest): Promise<Change | null> {
   const version = latestVersion(history) + 1;
-  if ((request.ifVersion ?? version) !== version) throw new Fault(errors['RN-CONFIG-002'], 'the configuration has changed since the preview');
+  if ((request.ifVersion ?? version) !== version)
+    throw new Fault(errors['RN-CONFIG-002'], 'the configuration has changed since the preview');
   const before = entriesAt(history);
   const restored = request.restore === undefined ? undefined : restoration(platform, request.restore, before);
   const target = request.rollBackTo === undefined ? undefined : rollbackTarget(history, request.rollBackTo);
   const requested = await Promise.all(request.edits.map(async (edit) => assignmentOf(platform, edit, before)));
   const edits = difference(history, before, [
-    ...before.filter(({ key }) => target !== undefined || (request.prune && key !== 'name')).map(({ scope, key }) => ({ scope, key })),
+    ...before
+      .filter(({ key }) => target !== undefined || (request.prune && key !== 'name'))
+      .map(({ scope, key }) => ({ scope, key })),
     ...(target === undefined ? [] : entriesAt(history, target)),
     ...(await overrideLocal(platform, before, [...(restored?.assignments ?? []), ...requested])),
   ]);
   const [running] = changesIn(history, 'running');
-  const cancels = running !== undefined && target !== undefined && running.version > target ? running.version : undefined;
+  const cancels =
+    running !== undefined && target !== undefined && running.version > target ? running.version : undefined;
   if (edits.length === 0 && cancels === undefined) {
     refuseOverlap(running, requested, false);
     return null;
@@ -49,7 +53,17 @@ export async function planChange(platform: Platform, history: History, request: 
   if (cancels === undefined) refuseOverlap(running, edits, rollout !== undefined);
   const by = `${request.by} via ${platform.members.self().name}`;
   const reason = request.reason || (target === undefined ? '' : `roll back to version ${target}`);
-  const change = { version, id: randomUUID(), at: platform.clock.now().wall, by, reason, edits, rollout, cancels, restores: restored?.formerAid };
+  const change = {
+    version,
+    id: randomUUID(),
+    at: platform.clock.now().wall,
+    by,
+    reason,
+    edits,
+    rollout,
+    cancels,
+    restores: restored?.formerAid,
+  };
   if (Buffer.byteLength(JSON.stringify(change)) > LIMITS.changeBytesMax)
     throw invalid(`the change is larger than ${LIMITS.changeBytesMax / 1024} KiB`, 'Split it into several changes.');
   return change;
@@ -59,12 +73,14 @@ function rollbackTarget(history: History, wanted: number | 'previous'): number {
   const [oldest, latest] = [(history.changes[0]?.version ?? 1) - 1, latestVersion(history)];
   const last = changesIn(history, 'applied', 'running').findLast(({ edits }) => edits.length > 0);
   if (wanted === 'previous') return last === undefined ? latest : last.version - 1;
-  if (wanted < oldest || wanted > latest) throw invalid(`there is no version ${wanted}; expected ${oldest} to ${latest}`, 'See `robonet config history`.');
+  if (wanted < oldest || wanted > latest)
+    throw invalid(`there is no version ${wanted}; expected ${oldest} to ${latest}`, 'See `robonet config history`.');
   return wanted;
 }
 
 function refuseOverlap(running: Change | undefined, edits: readonly Assignment[], isStaged: boolean): void {
-  if (running === undefined || !(isStaged || running.edits.some(({ key }) => edits.some((edit) => edit.key === key)))) return;
+  if (running === undefined || !(isStaged || running.edits.some(({ key }) => edits.some((edit) => edit.key === key))))
+    return;
   throw new Fault(errors['RN-CONFIG-002'], `version ${running.version} is still being rolled out`, {
     next: `Wait for it, or cancel it with \`robonet config rollback ${running.version - 1}\`.`,
   });
@@ -73,11 +89,15 @@ function refuseOverlap(running: Change | undefined, edits: readonly Assignment[]
 /** The last assignment to a slot counts. Repeating a value that a node reverted is a change, so that the node tries again. */
 function difference({ reports }: History, entries: readonly Entry[], wanted: readonly Assignment[]): Edit[] {
   const current = new Map(entries.map((entry) => [slotOf(entry), entry]));
-  return [...new Map(wanted.map((each) => [slotOf(each), each]))].flatMap(([slot, { scope, key, value, overrides }]) => {
-    const old = current.get(slot);
-    const wasReverted = reports.some(({ version, failure }) => version === old?.version && failure !== null);
-    return isDeepStrictEqual([old?.value, old?.overrides], [value, overrides]) && !wasReverted ? [] : [{ scope, key, value, overrides, previous: old?.value }];
-  });
+  return [...new Map(wanted.map((each) => [slotOf(each), each]))].flatMap(
+    ([slot, { scope, key, value, overrides }]) => {
+      const old = current.get(slot);
+      const wasReverted = reports.some(({ version, failure }) => version === old?.version && failure !== null);
+      return isDeepStrictEqual([old?.value, old?.overrides], [value, overrides]) && !wasReverted
+        ? []
+        : [{ scope, key, value, overrides, previous: old?.value }];
+    },
+  );
 }
 
 /** What config.yaml sets on each of these nodes, for those that answer. */
@@ -96,7 +116,11 @@ async function localValues({ rpc }: Platform, nodes: readonly NodeView[]): Promi
 }
 
 /** A node's layer replaces the value that its config.yaml has now, but no later edit of that file. */
-async function overrideLocal(platform: Platform, entries: readonly Entry[], assignments: readonly Assignment[]): Promise<readonly Assignment[]> {
+async function overrideLocal(
+  platform: Platform,
+  entries: readonly Entry[],
+  assignments: readonly Assignment[],
+): Promise<readonly Assignment[]> {
   const { members } = platform;
   const locals = await localValues(
     platform,
@@ -107,7 +131,10 @@ async function overrideLocal(platform: Platform, entries: readonly Entry[], assi
     const member = members.list().find(({ aid }) => scope === `node:${aid}`);
     if (member === undefined || value === undefined) return assignment;
     const old = entries.find((entry) => slotOf(entry) === slotOf(assignment));
-    const lastKnown = old === undefined ? flatten({ name: member.name, labels: member.capabilities?.labels }) : { [key]: old.overrides };
+    const lastKnown =
+      old === undefined
+        ? flatten({ name: member.name, labels: member.capabilities?.labels })
+        : { [key]: old.overrides };
     const overrides = (locals.get(scope) ?? lastKnown)[key];
     return value === null && overrides === undefined ? { scope, key } : { ...assignment, overrides };
   });
@@ -116,21 +143,38 @@ async function overrideLocal(platform: Platform, entries: readonly Entry[], assi
 function checkNames(members: readonly NodeView[], edits: readonly Edit[], after: readonly Entry[]): void {
   for (const { scope, key, value } of edits) {
     if (key !== 'name' || typeof value !== 'string') continue;
-    if (!isNodeName(value)) throw invalid(`name: "${value}" is not allowed; expected a name that ends with a letter or digit and is not a fingerprint`);
-    const namesOf = ({ aid, name }: NodeView): unknown[] => [name, after.find((entry) => entry.scope === `node:${aid}` && entry.key === 'name')?.value];
+    if (!isNodeName(value))
+      throw invalid(
+        `name: "${value}" is not allowed; expected a name that ends with a letter or digit and is not a fingerprint`,
+      );
+    const namesOf = ({ aid, name }: NodeView): unknown[] => [
+      name,
+      after.find((entry) => entry.scope === `node:${aid}` && entry.key === 'name')?.value,
+    ];
     const holder = members.find(
-      (member) => scope !== `node:${member.aid}` && namesOf(member).some((name) => typeof name === 'string' && nameKey(name) === nameKey(value)),
+      (member) =>
+        scope !== `node:${member.aid}` &&
+        namesOf(member).some((name) => typeof name === 'string' && nameKey(name) === nameKey(value)),
     );
-    if (holder !== undefined) throw invalid(`name: ${value} is taken by ${holder.fingerprint}`, 'Choose another name, or rename or forget that node first.');
+    if (holder !== undefined)
+      throw invalid(
+        `name: ${value} is taken by ${holder.fingerprint}`,
+        'Choose another name, or rename or forget that node first.',
+      );
   }
 }
 
 /** Rules about a whole map, such as its size, hold for each layer. */
 async function checkMaps({ features }: Platform, edits: readonly Edit[], after: readonly Entry[]): Promise<void> {
-  const within = (name: string): readonly Edit[] => edits.filter(({ key, value }) => key.startsWith(`${name}.`) && value !== undefined);
-  for (const { name, schema, entrySchema } of await loadCatalog(features.filter((feature) => within(feature.name).length > 0)))
+  const within = (name: string): readonly Edit[] =>
+    edits.filter(({ key, value }) => key.startsWith(`${name}.`) && value !== undefined);
+  for (const { name, schema, entrySchema } of await loadCatalog(
+    features.filter((feature) => within(feature.name).length > 0),
+  ))
     for (const scope of new Set(entrySchema === null ? [] : within(name).map((edit) => edit.scope))) {
-      const layer = Object.fromEntries(after.filter((entry) => entry.scope === scope).map(({ key, value }) => [key, value]));
+      const layer = Object.fromEntries(
+        after.filter((entry) => entry.scope === scope).map(({ key, value }) => [key, value]),
+      );
       if (!schema.safeParse(entriesOf(layer, name)).success)
         throw invalid(`${name}: these entries are not allowed together; expected ${schema.description ?? 'fewer'}`);
     }
@@ -142,14 +186,24 @@ interface Difference {
   readonly after: readonly Entry[];
 }
 
-async function planRollout(platform: Platform, { staged }: ChangeRequest, { edits, before, after }: Difference): Promise<Change['rollout']> {
-  const networkLabels = after.filter(({ key }) => NETWORK_KEYS.includes(key)).map(({ scope }) => scope.replace(/^label:([^=]+)=.*/, 'labels.$1'));
-  if (staged === undefined && !edits.some(({ key }) => NETWORK_KEYS.includes(key) || networkLabels.includes(key))) return undefined;
+async function planRollout(
+  platform: Platform,
+  { staged }: ChangeRequest,
+  { edits, before, after }: Difference,
+): Promise<Change['rollout']> {
+  const networkLabels = after
+    .filter(({ key }) => NETWORK_KEYS.includes(key))
+    .map(({ scope }) => scope.replace(/^label:([^=]+)=.*/, 'labels.$1'));
+  if (staged === undefined && !edits.some(({ key }) => NETWORK_KEYS.includes(key) || networkLabels.includes(key)))
+    return undefined;
   const online = platform.members.online().filter(({ self, access }) => self || access?.rights.host === true);
   const locals = await localValues(platform, online);
   const affected = online.filter(({ aid }) => {
     const local = locals.get(`node:${aid}`);
-    return local !== undefined && !isDeepStrictEqual(overlayOf(resolve(before, { aid, local })), overlayOf(resolve(after, { aid, local })));
+    return (
+      local !== undefined &&
+      !isDeepStrictEqual(overlayOf(resolve(before, { aid, local })), overlayOf(resolve(after, { aid, local })))
+    );
   });
   const canary = staged?.canary === undefined ? undefined : platform.members.find(staged.canary);
   if (canary !== undefined && !affected.some(({ aid }) => aid === canary.aid))
@@ -158,13 +212,20 @@ async function planRollout(platform: Platform, { staged }: ChangeRequest, { edit
       'Choose another node, or leave out --canary.',
     );
   // The nodes that the mesh and this command depend on go last.
-  const rank = ({ aid, self, leader, voter }: NodeView): number => (aid === canary?.aid ? -1 : Number(voter) + Number(leader) + 2 * Number(self));
+  const rank = ({ aid, self, leader, voter }: NodeView): number =>
+    aid === canary?.aid ? -1 : Number(voter) + Number(leader) + 2 * Number(self);
   const order = affected.toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
   return { stages: stagesOf(order.map(({ aid }) => aid)), soakMs: staged?.soakMs ?? 0, check: staged?.check };
 }
 
-function whyUnaffected({ members }: Platform, node: NodeView, local: Values | undefined, { edits, after }: Difference): string {
-  if (local === undefined) return node.liveness === 'up' && node.access?.rights.host === false ? 'it may not run tasks yet' : 'it is offline';
+function whyUnaffected(
+  { members }: Platform,
+  node: NodeView,
+  local: Values | undefined,
+  { edits, after }: Difference,
+): string {
+  if (local === undefined)
+    return node.liveness === 'up' && node.access?.rights.host === false ? 'it may not run tasks yet' : 'it is offline';
   const values = viewSettings({}, resolve(after, { aid: node.aid, local }), members.list());
   const value = values.find(({ key }) => edits.some((edit) => edit.key === key));
   if (value === undefined) return 'the change is for other nodes';

@@ -9,7 +9,11 @@ import { CONFIG_LIMITS } from './limits.ts';
 import type { History } from './records.ts';
 import { conflictText, summarize, viewChange } from './views.ts';
 
-export function configProblems(platform: Platform, history: History, resolutions: readonly Resolution[]): readonly Problem[] {
+export function configProblems(
+  platform: Platform,
+  history: History,
+  resolutions: readonly Resolution[],
+): readonly Problem[] {
   const { members } = platform;
   const conflicts = resolutions.flatMap((resolution): Problem[] => {
     const text = conflictText(resolution, members.list());
@@ -18,13 +22,18 @@ export function configProblems(platform: Platform, history: History, resolutions
   });
   return [
     ...conflicts,
-    ...[...rolloutProblems(platform, history), ...restoreOffers(platform, history)].map((problem): Problem => ({ ...problem, scope: 'mesh' })),
+    ...[...rolloutProblems(platform, history), ...restoreOffers(platform, history)].map((problem): Problem => ({
+      ...problem,
+      scope: 'mesh',
+    })),
   ];
 }
 
 function rolloutProblems({ members, clock }: Platform, history: History): readonly Problem[] {
   const isCurrent = ({ version, edits }: History['changes'][number]): boolean =>
-    !history.changes.some((later) => later.version > version && later.edits.some(({ key }) => edits.some((edit) => edit.key === key)));
+    !history.changes.some(
+      (later) => later.version > version && later.edits.some(({ key }) => edits.some((edit) => edit.key === key)),
+    );
   return history.changes
     .filter((change) => change.rollout !== undefined && isCurrent(change))
     .flatMap((change): Problem[] => {
@@ -39,7 +48,8 @@ function rolloutProblems({ members, clock }: Platform, history: History): readon
             next: `To cancel it: \`robonet config rollback ${version - 1}\`.`,
           },
         ];
-      const isOutdated = clock.now().wall - change.at > HOUR || changesIn(history, 'applied').some((later) => later.version > version);
+      const isOutdated =
+        clock.now().wall - change.at > HOUR || changesIn(history, 'applied').some((later) => later.version > version);
       if (state === 'cancelled' || (state === 'reverted' && isOutdated)) return [];
       const ofMembers = reverts.filter(({ node }) => members.list().some(({ name }) => name === node));
       return ofMembers.map(({ node, why }) => ({
@@ -55,7 +65,8 @@ function restoreOffers(platform: Platform, history: History): readonly Problem[]
   return findReflashed(platform).flatMap(({ member, former }): Problem[] => {
     const isRestored = changesIn(history, 'applied').some(({ restores }) => restores === former.aid);
     const isSame = member.name === former.name && isDeepStrictEqual(member.capabilities?.labels ?? {}, former.labels);
-    if (isRestored || isSame || platform.clock.now().wall - (member.joinedAt ?? 0) > CONFIG_LIMITS.offerMsMax) return [];
+    if (isRestored || isSame || platform.clock.now().wall - (member.joinedAt ?? 0) > CONFIG_LIMITS.offerMsMax)
+      return [];
     const labels = Object.entries(former.labels).map(([key, value]) => `${key}=${value}`);
     const text = `${member.name} has the hardware of ${former.name}${labels.length === 0 ? '' : ` (${labels.join(', ')})`}`;
     return [

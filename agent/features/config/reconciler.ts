@@ -36,14 +36,22 @@ export class Reconciler {
     const { outcomes } = this.#state;
     const baseline = history.baseline.filter(({ version }) => outcomes[version]?.failure == null);
     const changes = changesIn(history, 'applied', 'running').filter(
-      ({ version, rollout }) => rollout === undefined || outcomes[version]?.failure === null || version === this.#trial?.change.version,
+      ({ version, rollout }) =>
+        rollout === undefined || outcomes[version]?.failure === null || version === this.#trial?.change.version,
     );
-    return resolve(fold(baseline, changes), { aid: this.#platform.members.self().aid, local: this.#platform.liveSettings.local });
+    return resolve(fold(baseline, changes), {
+      aid: this.#platform.members.self().aid,
+      local: this.#platform.liveSettings.local,
+    });
   }
 
   /** Resolves after a pass that started after this call. A failed pass is logged and retried. */
   run(): Promise<void> {
-    if (this.#trial !== undefined && ['reverted', 'cancelled'].includes(progressOf(this.#store.local(), this.#trial.change).state)) this.#trial.stop.abort();
+    if (
+      this.#trial !== undefined &&
+      ['reverted', 'cancelled'].includes(progressOf(this.#store.local(), this.#trial.change).state)
+    )
+      this.#trial.stop.abort();
     if (this.#isQueued) return this.#queue;
     this.#isQueued = true;
     this.#queue = this.#queue.then(async () => {
@@ -54,7 +62,8 @@ export class Reconciler {
         this.#lastError = '';
       } catch (error) {
         if (this.#platform.signal.aborted) return;
-        if (messageOf(error) !== this.#lastError) this.#platform.log('warning', `the configuration is not up to date: ${messageOf(error)}`);
+        if (messageOf(error) !== this.#lastError)
+          this.#platform.log('warning', `the configuration is not up to date: ${messageOf(error)}`);
         this.#lastError = messageOf(error);
         this.#retry = setTimeout(() => void this.run(), RETRY_MS).unref();
       }
@@ -98,7 +107,8 @@ export class Reconciler {
     await this.#activate(history);
     const isChanged = !isDeepStrictEqual(liveSettings.overlay, this.#savedOverlay);
     if (!isChanged && this.#state.version === latestVersion(history)) return;
-    for (const change of history.changes) if (change.version > this.#state.version && change.rollout === undefined) this.#record(change, null);
+    for (const change of history.changes)
+      if (change.version > this.#state.version && change.rollout === undefined) this.#record(change, null);
     this.#state = { ...this.#state, version: latestVersion(history), revision: history.revision };
     writeState(state, this.#state);
     if (isChanged) liveSettings.save();
@@ -141,7 +151,8 @@ export class Reconciler {
       const outcome = this.#state.outcomes[version];
       if (outcome === undefined || reports.some((report) => report.aid === aid && report.version === version)) continue;
       const mayWrite = this.#platform.members.self().access?.rights.host === true;
-      if (rollout?.stages.flat().includes(aid) === true || (outcome.failure !== null && mayWrite)) await this.#store.report(aid, version, outcome);
+      if (rollout?.stages.flat().includes(aid) === true || (outcome.failure !== null && mayWrite))
+        await this.#store.report(aid, version, outcome);
     }
   }
 
@@ -153,8 +164,18 @@ export class Reconciler {
 
   #record(change: Change, failure: string | null): void {
     const { node, members } = this.#platform;
-    const [text, data] = [`version ${change.version} (${summarize(change, members.list())})`, { version: change.version }];
-    if (failure === null) node.record({ code: 'CONFIG_APPLIED', severity: 'info', text: `configuration ${text}`, data });
-    else node.record({ code: 'CONFIG_REVERTED', severity: 'warning', text: `reverted configuration ${text}: ${failure}`, data });
+    const [text, data] = [
+      `version ${change.version} (${summarize(change, members.list())})`,
+      { version: change.version },
+    ];
+    if (failure === null)
+      node.record({ code: 'CONFIG_APPLIED', severity: 'info', text: `configuration ${text}`, data });
+    else
+      node.record({
+        code: 'CONFIG_REVERTED',
+        severity: 'warning',
+        text: `reverted configuration ${text}: ${failure}`,
+        data,
+      });
   }
 }

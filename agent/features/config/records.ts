@@ -22,7 +22,9 @@ export const changeSchema = z.object({
   by: z.string(),
   reason: z.string(),
   edits: z.array(assignment.extend({ previous: z.unknown().optional() })),
-  rollout: z.object({ stages: z.array(z.array(z.string())), soakMs: z.number(), check: z.string().optional() }).optional(),
+  rollout: z
+    .object({ stages: z.array(z.array(z.string())), soakMs: z.number(), check: z.string().optional() })
+    .optional(),
   /** The version of a rollout that this change stops. */
   cancels: z.int().optional(),
   /** The former identity of a re-flashed board. */

@@ -8,19 +8,31 @@ import type { Assignment, Entry } from './records.ts';
 
 type Requested = ChangeRequest['edits'][number];
 
-export async function assignmentOf(platform: Platform, edit: Requested, entries: readonly Entry[]): Promise<Assignment> {
+export async function assignmentOf(
+  platform: Platform,
+  edit: Requested,
+  entries: readonly Entry[],
+): Promise<Assignment> {
   const scope = scopeOf(platform, edit);
   const isUnset = edit.text === undefined && edit.value === undefined;
   // A key that this version does not declare can still be removed.
-  if (isUnset && entries.some((entry) => entry.scope === scope && entry.key === edit.key)) return { scope, key: edit.key };
+  if (isUnset && entries.some((entry) => entry.scope === scope && entry.key === edit.key))
+    return { scope, key: edit.key };
   const setting = await findSetting(platform.features, edit.key);
   const { key, name, entrySchema } = setting;
   if (entrySchema !== null && key === name) throw invalid(`${name} is a map; name one entry, as in ${name}.NAME`);
   if (['name', 'labels'].includes(name) && edit.node === undefined)
-    throw invalid(`${key} can be set only for a single node`, 'Use `robonet node rename OLD NEW` or `robonet node label NODE KEY=VALUE`.');
+    throw invalid(
+      `${key} can be set only for a single node`,
+      'Use `robonet node rename OLD NEW` or `robonet node label NODE KEY=VALUE`.',
+    );
   if (isUnset) return { scope, key };
   if (edit.value === null && name === 'labels') return { scope, key, value: null };
-  return { scope, key, value: checkValue(setting, edit.text === undefined ? edit.value : parseValue(setting, edit.text)) };
+  return {
+    scope,
+    key,
+    value: checkValue(setting, edit.text === undefined ? edit.value : parseValue(setting, edit.text)),
+  };
 }
 
 function scopeOf({ members }: Platform, { node, label }: Requested): string {

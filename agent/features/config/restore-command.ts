@@ -17,7 +17,10 @@ export async function restore(invocation: Invocation, context: VerbContext): Pro
   const formerAid = (await client.call('config.reflashed', {})).find((board) => board.aid === aid)?.formerAid;
   const former = status.nodes.find((node) => node.aid === formerAid);
   if (former !== undefined) {
-    const steps = [`permanently close the former identity of ${former.name} (${former.fingerprint})`, ...lines.map((line) => `apply ${line}`)];
+    const steps = [
+      `permanently close the former identity of ${former.name} (${former.fingerprint})`,
+      ...lines.map((line) => `apply ${line}`),
+    ];
     if (invocation.flag('dryRun')) return sayWould(context, ...steps);
     context.output.note(...steps.map((step) => `About to ${step}`));
     if (!invocation.flag('yes')) await confirm(context.signal);

@@ -25,9 +25,16 @@ export function start(platform: Platform): Service<'config'> {
     api: {
       'config.get': async ({ key, node: named }) => {
         const setting = key === undefined ? undefined : await (await import('./catalog.ts')).findSetting(features, key);
-        const nodes = named !== undefined ? [members.find(named)] : key === undefined ? [members.self()] : members.list();
-        const { answers, silent } = await gather(nodes, async (aid) => rpc.call(aid, 'config.describe', { key: setting?.key }, DEADLINE));
-        return { description: setting?.schema.description ?? null, nodes: answers.map(([name, settings]) => ({ node: name, settings })), unreachable: silent };
+        const nodes =
+          named !== undefined ? [members.find(named)] : key === undefined ? [members.self()] : members.list();
+        const { answers, silent } = await gather(nodes, async (aid) =>
+          rpc.call(aid, 'config.describe', { key: setting?.key }, DEADLINE),
+        );
+        return {
+          description: setting?.schema.description ?? null,
+          nodes: answers.map(([name, settings]) => ({ node: name, settings })),
+          unreachable: silent,
+        };
       },
       'config.history': ({ version }) => {
         const history = store.local();
@@ -39,7 +46,9 @@ export function start(platform: Platform): Service<'config'> {
       'config.change': async (request, { principal }) => {
         await store.sync();
         const history = store.local();
-        const change = await (await import('./plan.ts')).planChange(platform, history, { ...request, by: fixedName(principal) ?? request.by });
+        const change = await (
+          await import('./plan.ts')
+        ).planChange(platform, history, { ...request, by: fixedName(principal) ?? request.by });
         if (change === null) return { change, request: null };
         return {
           change: viewChange(history, change, members.list()),
@@ -47,14 +56,17 @@ export function start(platform: Platform): Service<'config'> {
         };
       },
       'config.await': async ({ version }) => {
-        const { answers, silent } = await gather(members.list(), async (aid) => rpc.call(aid, 'config.sync', { version }, DEADLINE));
+        const { answers, silent } = await gather(members.list(), async (aid) =>
+          rpc.call(aid, 'config.sync', { version }, DEADLINE),
+        );
         return {
           current: answers.map(([name]) => name),
           pending: silent,
           conflicts: answers.flatMap(([name, texts]) => texts.map((text) => `${name}: ${text}`)),
         };
       },
-      'config.reflashed': () => findReflashed(platform).map(({ member, former }) => ({ aid: member.aid, formerAid: former.aid })),
+      'config.reflashed': () =>
+        findReflashed(platform).map(({ member, former }) => ({ aid: member.aid, formerAid: former.aid })),
     },
     rpc: {
       'config.describe': ({ key }) => describe(platform, reconciler, key),
@@ -64,7 +76,9 @@ export function start(platform: Platform): Service<'config'> {
         if (latestVersion(history) !== version || history.changes.at(-1)?.rollout !== undefined) await store.sync();
         await reconciler.run();
         if (reconciler.lastError !== '') throw new Fault(errors['RN-CONFIG-002'], reconciler.lastError);
-        return reconciler.resolutions().flatMap((each) => (each.blocked?.version === version ? (conflictText(each, members.list()) ?? []) : []));
+        return reconciler
+          .resolutions()
+          .flatMap((each) => (each.blocked?.version === version ? (conflictText(each, members.list()) ?? []) : []));
       },
       'config.dial-back': ({ port }, { from }) => node.canDial(from, port),
     },
@@ -82,7 +96,12 @@ export function start(platform: Platform): Service<'config'> {
       return configProblems(platform, history, reconciler.resolutions(history));
     },
     metrics: () => [
-      { name: 'robonet_config_version', help: 'Latest configuration version known to this node.', type: 'gauge', value: latestVersion(store.local()) },
+      {
+        name: 'robonet_config_version',
+        help: 'Latest configuration version known to this node.',
+        type: 'gauge',
+        value: latestVersion(store.local()),
+      },
     ],
     stop: () => {
       for (const stop of stops) stop();
@@ -90,11 +109,21 @@ export function start(platform: Platform): Service<'config'> {
   };
 }
 
-async function describe({ features, members, liveSettings }: Platform, reconciler: Reconciler, key: string | undefined): Promise<readonly SettingView[]> {
-  const catalog = await (await import('./catalog.ts')).loadCatalog(features.filter(({ name }) => key?.startsWith(`${name}.`) ?? true));
+async function describe(
+  { features, members, liveSettings }: Platform,
+  reconciler: Reconciler,
+  key: string | undefined,
+): Promise<readonly SettingView[]> {
+  const catalog = await (
+    await import('./catalog.ts')
+  ).loadCatalog(features.filter(({ name }) => key?.startsWith(`${name}.`) ?? true));
   const resolutions = reconciler.resolutions();
-  const listed = catalog.filter(({ name, entrySchema }) => entrySchema === null || !resolutions.some((each) => each.key.startsWith(`${name}.`)));
-  const defaults = Object.fromEntries(listed.map(({ name, schema }) => [name, name === 'name' ? liveSettings.base[name] : schema.parse(undefined)]));
+  const listed = catalog.filter(
+    ({ name, entrySchema }) => entrySchema === null || !resolutions.some((each) => each.key.startsWith(`${name}.`)),
+  );
+  const defaults = Object.fromEntries(
+    listed.map(({ name, schema }) => [name, name === 'name' ? liveSettings.base[name] : schema.parse(undefined)]),
+  );
   const all = viewSettings(defaults, resolutions, members.list());
   if (key === undefined) return all;
   const matching = all.filter((setting) => `${setting.key}.`.startsWith(`${key}.`));
@@ -102,7 +131,10 @@ async function describe({ features, members, liveSettings }: Platform, reconcile
 }
 
 /** Asks the online nodes at once; the results are in name order. */
-async function gather<Answer>(nodes: readonly NodeView[], ask: (aid: string) => Promise<Answer>): Promise<{ answers: [string, Answer][]; silent: string[] }> {
+async function gather<Answer>(
+  nodes: readonly NodeView[],
+  ask: (aid: string) => Promise<Answer>,
+): Promise<{ answers: [string, Answer][]; silent: string[] }> {
   const results = await Promise.all(
     nodes
       .toSorted((a, b) => a.name.localeCompare(b.name))
@@ -115,5 +147,8 @@ async function gather<Answer>(nodes: readonly NodeView[], ask: (aid: string) => 
         }
       }),
   );
-  return { answers: results.filter((result) => typeof result !== 'string'), silent: results.filter((result) => typeof result === 'string') };
+  return {
+    answers: results.filter((result) => typeof result !== 'string'),
+    silent: results.filter((result) => typeof result === 'string'),
+  };
 }

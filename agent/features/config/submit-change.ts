@@ -23,13 +23,26 @@ const TIMEOUT_MS = 4 * CONFIG_LIMITS.answerMsMax;
 export type Wanted = Omit<ChangeInput, 'by'>;
 type Result = Delivery & { readonly change: ChangeView | null };
 
-async function propose(invocation: Invocation, context: VerbContext, wanted: Wanted): Promise<{ change: ChangeView | null; request: string | null }> {
+async function propose(
+  invocation: Invocation,
+  context: VerbContext,
+  wanted: Wanted,
+): Promise<{ change: ChangeView | null; request: string | null }> {
   const { signal } = context;
   const client = clientFor(invocation);
-  const stages = { canary: invocation.text('canary'), check: invocation.text('check'), soakMs: invocation.number('soak') };
-  const staged = invocation.flag('staged') || Object.values(stages).some((value) => value !== undefined) ? stages : undefined;
+  const stages = {
+    canary: invocation.text('canary'),
+    check: invocation.text('check'),
+    soakMs: invocation.number('soak'),
+  };
+  const staged =
+    invocation.flag('staged') || Object.values(stages).some((value) => value !== undefined) ? stages : undefined;
   const by = await nameOfCaller(client, context);
-  return client.call('config.change', { ...wanted, staged, by, reason: invocation.text('reason') }, { signal, timeoutMs: TIMEOUT_MS });
+  return client.call(
+    'config.change',
+    { ...wanted, staged, by, reason: invocation.text('reason') },
+    { signal, timeoutMs: TIMEOUT_MS },
+  );
 }
 
 /** Validates the change and describes it; no lines if nothing would change. */
@@ -40,7 +53,8 @@ export async function previewChange(
 ): Promise<{ version: number | undefined; lines: readonly string[] }> {
   const { change } = await propose(invocation, context, { ...wanted, dryRun: true });
   if (change === null) return { version: undefined, lines: [] };
-  const stages = change.stages.length === 0 ? [] : [`stages: ${change.stages.map((stage) => stage.join(', ')).join('; then ')}`];
+  const stages =
+    change.stages.length === 0 ? [] : [`stages: ${change.stages.map((stage) => stage.join(', ')).join('; then ')}`];
   return { version: change.version, lines: [...diffLines(change), ...stages].map(printable) };
 }
 
@@ -52,7 +66,8 @@ export async function submitChange(invocation: Invocation, context: VerbContext,
   await approved(client, { request, value: null }, context);
   const { state, reverts, version } = await followRollout(client, planned, context);
   if (state !== 'applied') {
-    const why = state === 'cancelled' ? 'it was cancelled' : reverts.map((revert) => `${revert.node}: ${revert.why}`).join('; ');
+    const why =
+      state === 'cancelled' ? 'it was cancelled' : reverts.map((revert) => `${revert.node}: ${revert.why}`).join('; ');
     throw new Fault(errors['RN-CONFIG-003'], printable(`version ${version} was reverted: ${why}`));
   }
   const delivery = await client.call('config.await', { version }, { signal: context.signal, timeoutMs: TIMEOUT_MS });
@@ -69,10 +84,15 @@ export function resultLines({ change, current, pending, conflicts }: Result): re
   ].map(printable);
 }
 
-async function followRollout(client: AgentClient, { version, id }: ChangeView, { output, signal }: VerbContext): Promise<ChangeView> {
+async function followRollout(
+  client: AgentClient,
+  { version, id }: ChangeView,
+  { output, signal }: VerbContext,
+): Promise<ChangeView> {
   for (let shown = ''; !signal.aborted; await sleep(POLL_MS)) {
     const [change] = await client.call('config.history', { version });
-    if (change?.id !== id) throw new Fault(errors['RN-CONFIG-002'], 'the configuration changed while this change waited for approval');
+    if (change?.id !== id)
+      throw new Fault(errors['RN-CONFIG-002'], 'the configuration changed while this change waited for approval');
     if (change.state !== 'running') return change;
     const stage = change.stages.findIndex((names) => names.some((name) => change.waitingFor.includes(name)));
     const text = `Stage ${stage + 1} of ${change.stages.length}: waiting for ${change.waitingFor.join(', ')}.`;
@@ -85,13 +105,25 @@ async function followRollout(client: AgentClient, { version, id }: ChangeView, {
 }
 
 /** Waits so that the next command can use the new names. */
-async function awaitNames(client: AgentClient, { edits }: ChangeView, { pending }: Delivery, { output, signal }: VerbContext): Promise<void> {
+async function awaitNames(
+  client: AgentClient,
+  { edits }: ChangeView,
+  { pending }: Delivery,
+  { output, signal }: VerbContext,
+): Promise<void> {
   let names = edits.flatMap(({ key, layer, to }) =>
     key === 'name' && typeof to === 'string' && !pending.some((name) => layer === `node ${name}`) ? [to] : [],
   );
-  for (const deadline = performance.now() + RENAME_MS_MAX; names.length > 0 && performance.now() < deadline; await sleep(RENAME_POLL_MS)) {
+  for (
+    const deadline = performance.now() + RENAME_MS_MAX;
+    names.length > 0 && performance.now() < deadline;
+    await sleep(RENAME_POLL_MS)
+  ) {
     const { nodes } = await client.call('status', {}, { signal });
     names = names.filter((name) => !nodes.some((node) => node.name === name));
   }
-  if (names.length > 0) output.note(`The member list does not show ${names.join(', ')} yet. After several renames in a row, that can take 10 minutes.`);
+  if (names.length > 0)
+    output.note(
+      `The member list does not show ${names.join(', ')} yet. After several renames in a row, that can take 10 minutes.`,
+    );
 }

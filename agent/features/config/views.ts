@@ -9,7 +9,8 @@ type Names = readonly { readonly aid: string; readonly name: string }[];
 
 const SUMMARY_CHARACTERS_MAX = 150;
 
-const nameOf = (aid: string, members: Names): string => members.find((member) => member.aid === aid)?.name ?? `${aid.slice(0, 11)} (removed)`;
+const nameOf = (aid: string, members: Names): string =>
+  members.find((member) => member.aid === aid)?.name ?? `${aid.slice(0, 11)} (removed)`;
 
 function layerName(scope: string, members: Names): string {
   if (scope === LOCAL) return 'config.yaml';
@@ -20,7 +21,10 @@ export function showValue(value: unknown): string {
   return value == null ? '(unset)' : typeof value === 'string' && value !== '' ? value : JSON.stringify(value);
 }
 
-function editView({ scope, key, value = null, previous = null, overrides = null }: Edit, members: Names): ChangeView['edits'][number] {
+function editView(
+  { scope, key, value = null, previous = null, overrides = null }: Edit,
+  members: Names,
+): ChangeView['edits'][number] {
   return { layer: layerName(scope, members), key, from: previous, to: value, overrides };
 }
 
@@ -55,7 +59,9 @@ export function viewChange(history: History, change: Change, members: Names): Ch
     stages: rollout?.stages.map(names) ?? [],
     waitingFor: names(waitingFor),
     reverts: history.reports.flatMap((report) =>
-      report.version === version && report.failure !== null ? [{ node: nameOf(report.aid, members), why: report.failure }] : [],
+      report.version === version && report.failure !== null
+        ? [{ node: nameOf(report.aid, members), why: report.failure }]
+        : [],
     ),
   };
 }
@@ -65,7 +71,11 @@ export function conflictText({ key, layers, blocked }: Resolution, members: Name
   return `${key} stays ${showValue(layers.at(-1)?.value)} from config.yaml, although the ${layerName(blocked.scope, members)} layer says ${showValue(blocked.value)}`;
 }
 
-export function viewSettings(defaults: Values, resolutions: readonly Resolution[], members: Names): readonly SettingView[] {
+export function viewSettings(
+  defaults: Values,
+  resolutions: readonly Resolution[],
+  members: Names,
+): readonly SettingView[] {
   return [...new Set([...Object.keys(defaults), ...resolutions.map(({ key }) => key)])].sort().map((key) => {
     const resolution = resolutions.find((each) => each.key === key) ?? { key, layers: [], blocked: undefined };
     const fallback = { layer: 'default', value: defaults[key] ?? null, version: null };

@@ -34,7 +34,14 @@ const ALIASES: Readonly<Record<string, readonly string[]>> = {
     'log lvl',
     'logs level',
   ],
-  tasks_per_user: ['task limit', 'task limit per user', 'per user task limit', 'tasks can a user run', 'tasks can user run', 'max tasks per user'],
+  tasks_per_user: [
+    'task limit',
+    'task limit per user',
+    'per user task limit',
+    'tasks can a user run',
+    'tasks can user run',
+    'max tasks per user',
+  ],
   'objects.copies': ['replication factor', 'number of copies', 'copy count'],
   'objects.keep': ['version retention'],
   'forge.daily_tokens': ['token limit', 'daily token limit'],
@@ -58,34 +65,55 @@ const SWITCHES = {
   discovery: 'discovery, mdns discovery',
 };
 const SWITCH_VALUES: Readonly<Record<string, string>> = { on: 'true', off: 'false' };
-const LEVELS = { debug: 'debug, verbose', info: 'info, normal', notice: 'notice', warning: 'warning, warn', error: 'error' };
+const LEVELS = {
+  debug: 'debug, verbose',
+  info: 'info, normal',
+  notice: 'notice',
+  warning: 'warning, warn',
+  error: 'error',
+};
 const key = { type: SETTING, isRequired: true } as const;
 const node = { type: 'node' } as const;
 const CONFIG = 'config, configuration, setting, configured';
 const EVERYWHERE =
   'all nodes, every node, everywhere, mesh, whole mesh, mesh-wide, all machines, every machine, cluster, whole cluster, cluster-wide, across, globally, everything, all';
-const CHANGES = 'history, change, modified, edited, touched, altered, tweaked, messed with, updated, changelog, revision';
+const CHANGES =
+  'history, change, modified, edited, touched, altered, tweaked, messed with, updated, changelog, revision';
 const WHEN = `${LATEST_WORDS}, log, made, past, previous, version`;
 const by = ASKER;
 
 const keyOf = (name: string): string => name.replace(/ setting$/, '');
-const shown = (value: unknown): string => (value === null ? 'not set' : typeof value === 'string' ? value : JSON.stringify(value));
+const shown = (value: unknown): string =>
+  value === null ? 'not set' : typeof value === 'string' ? value : JSON.stringify(value);
 const changed = ({ change }: { readonly change: { readonly version: number } | null }): { text: string } => ({
-  text: change === null ? 'Nothing to change.' : `The change is version ${String(change.version)}; \`robonet config history\` shows whether it was applied.`,
+  text:
+    change === null
+      ? 'Nothing to change.'
+      : `The change is version ${String(change.version)}; \`robonet config history\` shows whether it was applied.`,
 });
 
 function valueAnswer({ nodes, unreachable }: OutputOf<Api['config.get']>, key: string): Answer {
-  const rows = nodes.flatMap(({ node, settings }) => settings.map((one) => ({ node, key: one.key, value: shown(one.value), from: one.source })));
-  const values = [...Map.groupBy(rows, ({ value }) => value)].map(([value, group]) => `${value} on ${listOf(group.map(({ node }) => node))}`);
+  const rows = nodes.flatMap(({ node, settings }) =>
+    settings.map((one) => ({ node, key: one.key, value: shown(one.value), from: one.source })),
+  );
+  const values = [...Map.groupBy(rows, ({ value }) => value)].map(
+    ([value, group]) => `${value} on ${listOf(group.map(({ node }) => node))}`,
+  );
   const conflicts = nodes.flatMap(({ node, settings }) =>
     settings.flatMap(({ conflict }) => (conflict === null ? [] : [` Conflict on ${node}: ${conflict}.`])),
   );
   return { text: `${key} is ${values.join('; ') || 'unknown'}.${conflicts.join('')}${unknownFor(unreachable)}`, rows };
 }
 
-function historyAnswer(changes: readonly ChangeView[], { key, range }: { readonly key?: string; readonly range: TimeRange | undefined }): Answer {
+function historyAnswer(
+  changes: readonly ChangeView[],
+  { key, range }: { readonly key?: string; readonly range: TimeRange | undefined },
+): Answer {
   const rows = changes
-    .filter(({ at, edits }) => isWithin(at, range) && (key === undefined || edits.some((edit) => `${edit.key}.`.startsWith(`${keyOf(key)}.`))))
+    .filter(
+      ({ at, edits }) =>
+        isWithin(at, range) && (key === undefined || edits.some((edit) => `${edit.key}.`.startsWith(`${keyOf(key)}.`))),
+    )
     .map(({ version, at, by, state, edits }) => ({
       version,
       time: momentWords(at),
@@ -123,7 +151,9 @@ export const vocabulary: Vocabulary = {
       method: 'config.get',
       commands: ['config get', 'config explain'],
       examples: ['what is the setting {key} [on {node}]', 'what is the log level [on [the] {node}]'],
-      nouns: [`${CONFIG}, what, which, show, get, value, set, tell, check, explain, why, how many, current, enabled, is, print, read, look up, where`],
+      nouns: [
+        `${CONFIG}, what, which, show, get, value, set, tell, check, explain, why, how many, current, enabled, is, print, read, look up, where`,
+      ],
       also: 'using, use, come, come from, effect, effective, allowed, limit, running, disabled, off, turned, default, kept, keep, maximum, max, debug, info, warning, error, same',
       slots: { key, node },
       input: ({ key, node }) => ({ key: keyOf(key), node }),
@@ -168,14 +198,20 @@ export const vocabulary: Vocabulary = {
       method: 'config.get',
       commands: ['config get'],
       examples: ['(show [me]|list) the (configuration|settings) [of {node}]'],
-      nouns: [`${CONFIG}, changed from defaults, changed from default, from defaults, from default, overrides, preferences`],
+      nouns: [
+        `${CONFIG}, changed from defaults, changed from default, from defaults, from default, overrides, preferences`,
+      ],
       coversNegation: true,
       also: `effect, effective, active, value, full, complete, running, default, differ, different, non-default, custom, overridden, applied, use, using, option, like,
         diff, changed from default, customised, customized, file, everything, parameter, set up, current, in use, whole`,
       slots: { node },
       input: ({ node }) => ({ node }),
       answer: ({ nodes: [first], unreachable }) => {
-        const rows = (first?.settings ?? []).map(({ key, value, source }) => ({ key, value: shown(value), from: source }));
+        const rows = (first?.settings ?? []).map(({ key, value, source }) => ({
+          key,
+          value: shown(value),
+          from: source,
+        }));
         const own = rows.filter(({ from }) => from !== 'default').map(({ key }) => key);
         return {
           text:
@@ -189,7 +225,10 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'config.history',
       commands: ['config history'],
-      examples: ['(show [me]|list) the configuration (history|changes) [{range}]', 'who changed the (configuration|settings) [{range}]'],
+      examples: [
+        '(show [me]|list) the configuration (history|changes) [{range}]',
+        'who changed the (configuration|settings) [{range}]',
+      ],
       nouns: [CONFIG, `${CHANGES}, fiddled with, played with, edits, modification, adjusted`],
       also: `${WHEN}, who, lately`,
       slots: { range: { type: 'range' } },
@@ -214,7 +253,10 @@ export const vocabulary: Vocabulary = {
         'set, config set, change, switch, put, turn, raise, lower, increase, decrease, reduce, bump, configure, update, make, drop, adjust, modify, limit, cap, edit',
       also: `${EVERYWHERE}, back, up to, down to, only`,
       slots: { key, node, value: { type: 'word', isRequired: true, after: 'to, =, at, as' } },
-      input: ({ key, node, value }) => ({ edits: [{ key: keyOf(key), node, text: SWITCH_VALUES[value] ?? value }], by }),
+      input: ({ key, node, value }) => ({
+        edits: [{ key: keyOf(key), node, text: SWITCH_VALUES[value] ?? value }],
+        by,
+      }),
       answer: changed,
     }),
     frame({
@@ -222,7 +264,9 @@ export const vocabulary: Vocabulary = {
       commands: ['config set'],
       examples: ['set the log level to {level} [on {node}]'],
       verbs: 'set, make, use, switch, change, put, turn, raise, lower, bump',
-      nouns: ['level of logging, level of logs, logs to, logs back to, logging level, log level, log_level, loglevel, logging to, logging back to, verbosity'],
+      nouns: [
+        'level of logging, level of logs, logs to, logs back to, logging level, log level, log_level, loglevel, logging to, logging back to, verbosity',
+      ],
       also: `${EVERYWHERE}, level, into, at, back`,
       slots: { level: { type: { choices: LEVELS }, isRequired: true, isSingle: true }, node },
       input: ({ level: [text], node }) => ({ edits: [{ key: 'log_level', node, text }], by }),
@@ -312,7 +356,10 @@ export const vocabulary: Vocabulary = {
       examples: ['rename {node} to {name}'],
       verbs: 'rename',
       also: 'node',
-      slots: { node: { type: 'node', isRequired: true, isSingle: true }, name: { type: 'word', isRequired: true, after: 'to, as' } },
+      slots: {
+        node: { type: 'node', isRequired: true, isSingle: true },
+        name: { type: 'word', isRequired: true, after: 'to, as' },
+      },
       input: ({ node, name }) => ({ edits: [{ key: 'name', node, text: name }], by }),
       answer: changed,
     }),
@@ -335,7 +382,11 @@ export const vocabulary: Vocabulary = {
       if (change === null) return 'done';
       await api.call('config.await', { version: change.version });
       const { state = 'running' } = (await api.call('config.history', {})).find(({ id }) => id === change.id) ?? {};
-      return state === 'applied' ? 'done' : state === 'running' ? state : { failure: `the change of the settings was ${state}` };
+      return state === 'applied'
+        ? 'done'
+        : state === 'running'
+          ? state
+          : { failure: `the change of the settings was ${state}` };
     },
   },
 };

@@ -11,7 +11,13 @@ import { type InterfaceVerdict, isOnInterface, judgeInterfaces } from '#provisio
 import { MdnsBrowser } from '#provisioner/discover/mdns/browser.ts';
 import type { MdnsQuestion } from '#provisioner/discover/mdns/records.ts';
 import type { ServiceSighting } from '#provisioner/discover/mdns/service-cache.ts';
-import { type AgentProperties, decodeTxt, encodeTxt, instanceName, ROBONET_SERVICE } from '#provisioner/discover/mdns/txt.ts';
+import {
+  type AgentProperties,
+  decodeTxt,
+  encodeTxt,
+  instanceName,
+  ROBONET_SERVICE,
+} from '#provisioner/discover/mdns/txt.ts';
 
 /** The polling interval for interfaces, since Node.js has no netlink. */
 const INTERFACE_WATCH_MS: Millis = 2_000;
@@ -109,7 +115,13 @@ export class Discovery {
     this.#ownFingerprint = properties.fingerprint;
     if (text === this.#advertised) return;
     this.#advertised = text;
-    this.#browser.advertise({ instance, type: ROBONET_SERVICE, host: `${instance}.local`, port, txt: encodeTxt(properties) });
+    this.#browser.advertise({
+      instance,
+      type: ROBONET_SERVICE,
+      host: `${instance}.local`,
+      port,
+      txt: encodeTxt(properties),
+    });
   }
 
   /** The verdict on each interface at the last poll. */
@@ -169,7 +181,8 @@ export class Discovery {
     this.#verdicts = verdicts;
     this.#verdictsText = text;
     for (const verdict of verdicts) {
-      if (before.find((other) => other.name === verdict.name)?.text !== verdict.text) this.#options.log('info', `interface ${verdict.name}: ${verdict.text}`);
+      if (before.find((other) => other.name === verdict.name)?.text !== verdict.text)
+        this.#options.log('info', `interface ${verdict.name}: ${verdict.text}`);
     }
     if (this.#options.multicast) await this.#browser.useInterfaces(verdicts);
     this.#options.onInterfaces(verdicts);
@@ -185,12 +198,14 @@ export class Discovery {
     if (properties.meshTag === null) return;
     const used = this.#verdicts.filter((verdict) => verdict.used);
     const near = addresses.filter((candidate) => used.some((verdict) => isOnInterface(candidate, verdict.ipv4)));
-    for (const host of new Set([...near, address])) this.#options.onHint({ host, port, meshTag: properties.meshTag, origin: 'mdns' });
+    for (const host of new Set([...near, address]))
+      this.#options.onHint({ host, port, meshTag: properties.meshTag, origin: 'mdns' });
   }
 
   #sighting(service: ServiceSighting): AgentSighting | undefined {
     const properties = decodeTxt(service.txt);
-    if (properties === undefined || service.port === null || properties.fingerprint === this.#ownFingerprint) return undefined;
+    if (properties === undefined || service.port === null || properties.fingerprint === this.#ownFingerprint)
+      return undefined;
     return {
       properties,
       address: service.from,

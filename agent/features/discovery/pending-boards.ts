@@ -6,11 +6,24 @@ import type { AgentSighting } from './discovery.ts';
 const MEBIBYTE = 1024 ** 2;
 
 /** Discovered boards that are in no mesh and not in this node's lobby. */
-export function boardsThatWait(agents: readonly AgentSighting[], requests: readonly AdmissionRequest[]): readonly PendingBoard[] {
+export function boardsThatWait(
+  agents: readonly AgentSighting[],
+  requests: readonly AdmissionRequest[],
+): readonly PendingBoard[] {
   return agents.flatMap(({ properties, address }) => {
     const { fingerprint, name, pending } = properties;
     if (pending === null || requests.some((request) => request.fingerprint === fingerprint)) return [];
     const { reason, model, memoryMebibytes, mac } = pending;
-    return [{ fingerprint, name, address, reason, model, memoryBytes: memoryMebibytes === null ? null : memoryMebibytes * MEBIBYTE, mac }];
+    return [
+      {
+        fingerprint,
+        name,
+        address,
+        reason,
+        model,
+        memoryBytes: memoryMebibytes === null ? null : memoryMebibytes * MEBIBYTE,
+        mac,
+      },
+    ];
   });
 }

@@ -106,11 +106,17 @@ export class Presence {
   }
 
   #onInterfaces(verdicts: readonly InterfaceVerdict[]): void {
-    const used = verdicts.filter((verdict) => verdict.used).map((verdict) => `${verdict.name} (${verdict.ipv4.map(({ address }) => address).join(', ')})`);
+    const used = verdicts
+      .filter((verdict) => verdict.used)
+      .map((verdict) => `${verdict.name} (${verdict.ipv4.map(({ address }) => address).join(', ')})`);
     const text = used.length === 0 ? 'no usable network interface' : `network interfaces in use: ${used.join(', ')}`;
     const changed = this.#interfacesText !== null && text !== this.#interfacesText;
     if (changed) {
-      this.#options.onEvent({ code: used.length === 0 ? 'NO_INTERFACE' : 'INTERFACE_CHANGED', severity: used.length === 0 ? 'critical' : 'notice', text });
+      this.#options.onEvent({
+        code: used.length === 0 ? 'NO_INTERFACE' : 'INTERFACE_CHANGED',
+        severity: used.length === 0 ? 'critical' : 'notice',
+        text,
+      });
     }
     this.#interfacesText = text;
     this.refreshAdvertisement();
@@ -138,7 +144,8 @@ export class Presence {
     const { node, settings } = this.#options;
     for (const text of settings.peers) {
       const place = parseHostPort(text);
-      if (place.kind === 'value') node.hint({ host: place.value.host, port: place.value.port ?? settings.port, meshTag: null, origin: 'typed' });
+      if (place.kind === 'value')
+        node.hint({ host: place.value.host, port: place.value.port ?? settings.port, meshTag: null, origin: 'typed' });
     }
   }
 }

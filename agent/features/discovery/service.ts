@@ -21,7 +21,9 @@ export async function start({ node, settings, liveSettings, log, health }: Platf
   await presence.start();
   liveSettings.onChange(/^(?:name|port|interfaces|discovery|peers)$/, () => {
     const applying = health.loop('applying the discovery settings', { graceMs: 0 });
-    void applying.run(() => presence.discovery.reconfigure({ chosen: settings.interfaces, multicast: settings.discovery }));
+    void applying.run(() =>
+      presence.discovery.reconfigure({ chosen: settings.interfaces, multicast: settings.discovery }),
+    );
   });
   return {
     provides: {

@@ -10,7 +10,8 @@ function drill(name: FaultName, summary: string): VerbSpec {
   return {
     name,
     summary,
-    description: 'Shows what is affected and asks first. Afterwards it compares the promised times with the measured ones.',
+    description:
+      'Shows what is affected and asks first. Afterwards it compares the promised times with the measured ones.',
     arguments: name === 'kill-leader' ? [] : [{ form: '[node]', text: 'default: the leader', complete: nodeNames }],
     options: operationOptions,
     examples: [[`robonet drill ${name} --dry-run`, 'only show what is affected']],

@@ -7,10 +7,19 @@ import { errors } from './errors.ts';
 const fault = z.enum(['kill-leader', 'split', 'slow-disk']);
 const id = z.string().max(32);
 const node = z.object({ aid: z.string(), name: z.string() });
-const target = z.object({ name: z.enum(['writes', 'detection', 'recovery']), text: z.string(), promisedMs: z.number() });
+const target = z.object({
+  name: z.enum(['writes', 'detection', 'recovery']),
+  text: z.string(),
+  promisedMs: z.number(),
+});
 
 export const plan = z.object({ fault, node, observer: node, effects: z.array(z.string()), targets: z.array(target) });
-export const report = z.object({ id, fault, node: z.string(), results: z.array(target.extend({ measuredMs: z.number().nullable(), met: z.boolean() })) });
+export const report = z.object({
+  id,
+  fault,
+  node: z.string(),
+  results: z.array(target.extend({ measuredMs: z.number().nullable(), met: z.boolean() })),
+});
 
 export type FaultName = z.output<typeof fault>;
 export type Plan = z.output<typeof plan>;
@@ -23,7 +32,11 @@ export const contract = {
     DRILL_ENDED: 'a drill is over; the event has the measured times',
   },
   operations: {
-    'drills.inject': { summary: 'Inject a fault that ends by itself.', risk: 'service', input: z.strictObject({ id, fault, observer: nodeReference }) },
+    'drills.inject': {
+      summary: 'Inject a fault that ends by itself.',
+      risk: 'service',
+      input: z.strictObject({ id, fault, observer: nodeReference }),
+    },
   },
   rpc: {
     'drills.observe': {

@@ -20,14 +20,22 @@ export async function runDrill(fault: FaultName, invocation: Invocation, context
   const { output, signal } = context;
   const client = clientFor(invocation);
   const plan = await client.call('drills.plan', { fault, node: invocation.argument(0) }, { signal });
-  output.line(...plan.effects.map(printable), ...plan.targets.map(({ text, promisedMs }) => `Promised: ${printable(text)} within ${seconds(promisedMs)}.`));
+  output.line(
+    ...plan.effects.map(printable),
+    ...plan.targets.map(({ text, promisedMs }) => `Promised: ${printable(text)} within ${seconds(promisedMs)}.`),
+  );
   if (invocation.flag('dryRun')) {
     output.document('drill-plan', plan);
     return EXIT.ok;
   }
   const id = randomBytes(8).toString('hex');
   const input = { id, fault, observer: plan.observer.aid };
-  await runOperation(invocation, context, { name: 'drills.inject', input, nodes: [plan.node.aid], what: `run the drill ${fault} on ${plan.node.name}` });
+  await runOperation(invocation, context, {
+    name: 'drills.inject',
+    input,
+    nodes: [plan.node.aid],
+    what: `run the drill ${fault} on ${plan.node.name}`,
+  });
   output.note('The drill is running. This takes about half a minute.');
   const report = await waitForReport(client, id, signal);
   output.document('drill-report', report);

@@ -13,5 +13,9 @@ test('a split deposes the leader and heals, and a slow disk delays writes', asyn
   expect(await drill('split')).toMatchObject({ results: ['writes', 'detection', 'recovery'].map(measured) });
   expect(node.status().mesh!.term).toBeGreaterThan(term);
   expect((await drill('slow-disk')).results[0].measuredMs).toBeGreaterThanOrEqual(DRILL_LIMITS.diskDelayMs);
-  expect(mesh.agents.flatMap(({ logged }) => logged.filter((line) => /SENTINEL_(QUARANTINE|DISCONNECT|WITHHELD)/.test(line)))).toEqual([]);
+  expect(
+    mesh.agents.flatMap(({ logged }) =>
+      logged.filter((line) => /SENTINEL_(QUARANTINE|DISCONNECT|WITHHELD)/.test(line)),
+    ),
+  ).toEqual([]);
 }, 300_000);

@@ -11,8 +11,12 @@ beforeAll(async () => {
 afterAll(() => mesh.stop());
 
 test('a dry run warns that the quorum would be lost', async () => {
-  expect((await robonet('drill', 'split', '--dry-run')).out).toContain('loses its quorum and is read-only until a is back');
-  expect(JSON.parse((await robonet('drill', 'split', 'b', '--dry-run', '--json')).out).effects).toContain('The mesh keeps its quorum.');
+  expect((await robonet('drill', 'split', '--dry-run')).out).toContain(
+    'loses its quorum and is read-only until a is back',
+  );
+  expect(JSON.parse((await robonet('drill', 'split', 'b', '--dry-run', '--json')).out).effects).toContain(
+    'The mesh keeps its quorum.',
+  );
 });
 
 test('a drill needs consent', async () => {
@@ -24,5 +28,7 @@ test('an agent that nothing would restart is not killed', async () => {
 });
 
 test('the approval drill still takes node names', async () => {
-  expect((await robonet('drill', 'b', 'a', '--reason', 'try')).out).toContain('The drill finished on b, a, in this order');
+  expect((await robonet('drill', 'b', 'a', '--reason', 'try')).out).toContain(
+    'The drill finished on b, a, in this order',
+  );
 });

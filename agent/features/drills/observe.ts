@@ -5,11 +5,18 @@ import { isFault } from '#core/errors/fault.ts';
 import type { Plan, Report } from './contract.ts';
 import { DRILL_LIMITS as LIMITS } from './limits.ts';
 
-export async function observe({ store, members, signal }: Platform, { fault, node, targets }: Plan): Promise<Report['results']> {
+export async function observe(
+  { store, members, signal }: Platform,
+  { fault, node, targets }: Plan,
+): Promise<Report['results']> {
   const { incarnation } = members.find(node.aid);
   const begin = performance.now() + LIMITS.leadMs;
   const end = begin + (fault === 'kill-leader' ? 0 : LIMITS.faultMs);
-  const measured: Record<Plan['targets'][number]['name'], number | null> = { writes: null, detection: null, recovery: fault === 'slow-disk' ? 0 : null };
+  const measured: Record<Plan['targets'][number]['name'], number | null> = {
+    writes: null,
+    detection: null,
+    recovery: fault === 'slow-disk' ? 0 : null,
+  };
   const isOverdue = (): boolean => performance.now() > end + LIMITS.recoveryMs;
 
   const watchTarget = async (): Promise<void> => {
@@ -17,7 +24,10 @@ export async function observe({ store, members, signal }: Platform, { fault, nod
       await sleep(LIMITS.probeMs, undefined, { signal });
       const [now, target] = [performance.now(), members.find(node.aid)];
       if (now > begin && target.liveness === 'down') measured.detection ??= now - begin;
-      const isBack = target.liveness === 'up' && target.link === 'open' && (fault !== 'kill-leader' || target.incarnation !== incarnation);
+      const isBack =
+        target.liveness === 'up' &&
+        target.link === 'open' &&
+        (fault !== 'kill-leader' || target.incarnation !== incarnation);
       if (now > end && isBack) measured.recovery ??= now - end;
     }
   };

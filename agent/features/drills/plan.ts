@@ -20,9 +20,13 @@ export function planDrill(status: StatusView, fault: FaultName, chosen?: NodeVie
   const { mesh, nodes } = status;
   const node = chosen ?? nodes.find(({ leader }) => leader);
   const margin = quorumMargin(status) ?? -1;
-  if (mesh === null || node === undefined || margin < 0) throw new Fault(errors['RN-DRILL-001'], 'the mesh has no leader');
+  if (mesh === null || node === undefined || margin < 0)
+    throw new Fault(errors['RN-DRILL-001'], 'the mesh has no leader');
   if (!node.self && node.liveness !== 'up') throw new Fault(errors['RN-DRILL-001'], `${node.name} is ${node.liveness}`);
-  const others = nodes.filter(({ aid, self, liveness, access }) => aid !== node.aid && (self || liveness === 'up') && access?.rights.host === true);
+  const others = nodes.filter(
+    ({ aid, self, liveness, access }) =>
+      aid !== node.aid && (self || liveness === 'up') && access?.rights.host === true,
+  );
   const observer = others.find(({ self }) => self) ?? others.find(({ voter }) => voter) ?? others[0];
   if (observer === undefined) throw new Fault(errors['RN-DRILL-001'], 'no second node is online to observe the drill');
 
@@ -30,7 +34,8 @@ export function planDrill(status: StatusView, fault: FaultName, chosen?: NodeVie
   const electionMs = TIMING_PROFILES[mesh.timing].electionMsMax + 700;
   const recoveryMs = fault === 'kill-leader' ? RESTART_MS + MEMBERSHIP_MS : MEMBERSHIP_MS;
   const outageMs = (fault === 'split' ? LIMITS.faultMs : 0) + recoveryMs + electionMs;
-  const writesMs = fault === 'slow-disk' ? SECOND + FLUSHES_PER_WRITE * LIMITS.diskDelayMs : losesQuorum ? outageMs : electionMs;
+  const writesMs =
+    fault === 'slow-disk' ? SECOND + FLUSHES_PER_WRITE * LIMITS.diskDelayMs : losesQuorum ? outageMs : electionMs;
   const action = {
     'kill-leader': `The agent on ${node.name} is killed, and its supervisor restarts it. Tasks that run there are interrupted.`,
     split: `${node.name} is cut off from the mesh for ${seconds(LIMITS.faultMs)}. Its repeatable tasks and service replicas may move; its other network traffic is untouched.`,
@@ -43,11 +48,19 @@ export function planDrill(status: StatusView, fault: FaultName, chosen?: NodeVie
     fault,
     node: { aid: node.aid, name: node.name },
     observer: { aid: observer.aid, name: observer.name },
-    effects: [action, impact, `${observer.name} measures. The fault ends by itself, even if this command is interrupted.`],
+    effects: [
+      action,
+      impact,
+      `${observer.name} measures. The fault ends by itself, even if this command is interrupted.`,
+    ],
     targets: [
       { name: 'writes', text: 'longest pause of writes', promisedMs: writesMs },
-      ...(fault === 'split' ? [{ name: 'detection', text: `${node.name} is shown as down`, promisedMs: MEMBERSHIP_MS } as const] : []),
-      ...(fault === 'slow-disk' ? [] : [{ name: 'recovery', text: `${node.name} is back`, promisedMs: recoveryMs } as const]),
+      ...(fault === 'split'
+        ? [{ name: 'detection', text: `${node.name} is shown as down`, promisedMs: MEMBERSHIP_MS } as const]
+        : []),
+      ...(fault === 'slow-disk'
+        ? []
+        : [{ name: 'recovery', text: `${node.name} is back`, promisedMs: recoveryMs } as const]),
     ],
   };
 }

@@ -31,24 +31,38 @@ export function start(platform: Platform): Service<'drills'> {
   };
   const measure = async (id: string, plan: Plan): Promise<void> => {
     const results = await observe(platform, plan);
-    const times = results.map(({ text, measuredMs }) => `${text}: ${measuredMs === null ? 'not observed' : `${String(measuredMs)} ms`}`);
-    node.record({ code: 'DRILL_ENDED', severity: 'notice', text: `drill ${plan.fault} on ${plan.node.name}; ${times.join('; ')}` });
+    const times = results.map(
+      ({ text, measuredMs }) => `${text}: ${measuredMs === null ? 'not observed' : `${String(measuredMs)} ms`}`,
+    );
+    node.record({
+      code: 'DRILL_ENDED',
+      severity: 'notice',
+      text: `drill ${plan.fault} on ${plan.node.name}; ${times.join('; ')}`,
+    });
     isObserving = false;
     await reports.put('latest', { id, fault: plan.fault, node: plan.node.name, results });
   };
 
   return {
     api: {
-      'drills.plan': ({ fault, node: named }) => planDrill(node.status(), fault, named === undefined ? undefined : members.find(named)),
+      'drills.plan': ({ fault, node: named }) =>
+        planDrill(node.status(), fault, named === undefined ? undefined : members.find(named)),
       'drills.report': () => ({ report: reports.local.get('latest')?.value ?? null }),
     },
     operations: {
       'drills.inject': async ({ id, fault, observer }) => {
         refuseSecond();
         if (fault === 'kill-leader' && process.env['NOTIFY_SOCKET'] === undefined && supervisorPid() !== process.ppid)
-          throw new Fault(errors['RN-DRILL-001'], `nothing would restart the agent on ${members.self().name}; start it with \`robonet agent start\``);
+          throw new Fault(
+            errors['RN-DRILL-001'],
+            `nothing would restart the agent on ${members.self().name}; start it with \`robonet agent start\``,
+          );
         await rpc.call(observer, 'drills.observe', { id, fault });
-        node.record({ code: 'DRILL_BEGAN', severity: 'notice', text: `drill ${fault} begins on ${members.self().name}` });
+        node.record({
+          code: 'DRILL_BEGAN',
+          severity: 'notice',
+          text: `drill ${fault} begins on ${members.self().name}`,
+        });
         timer = setTimeout(inject, LIMITS.leadMs, fault);
         return `drill ${fault}`;
       },

@@ -7,14 +7,20 @@ import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from 
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 import { parsed, type Parsed } from '#core/terminal/parsed.ts';
 
-const meshNames = completer(async (client) => (await client.call('federation', {}, COMPLETION)).sites.map(({ name }) => name));
+const meshNames = completer(async (client) =>
+  (await client.call('federation', {}, COMPLETION)).sites.map(({ name }) => name),
+);
 
 /** What other meshes can be granted: two rights, and the jobs that this release offers. */
 const RIGHTS = ['capability', 'command', 'drill', 'transit'] as const;
 const BORDER_PORT_DEFAULT = 7_412;
 
 const unknown = [EXIT.badInput, 'no such mesh'] as const;
-const meshArgument: ArgumentSpec = { form: '<mesh>', text: 'its local name, from `robonet federation`', complete: meshNames };
+const meshArgument: ArgumentSpec = {
+  form: '<mesh>',
+  text: 'its local name, from `robonet federation`',
+  complete: meshNames,
+};
 
 const doorOption: OptionSpec = {
   flags: '--door <host[:port]>',
@@ -25,7 +31,9 @@ const doorOption: OptionSpec = {
 
 function parseDoor(text: string): Parsed<string> {
   const place = parseHostPort(text);
-  return place.kind === 'problem' ? place : parsed(formatHostPort(place.value.host, place.value.port ?? BORDER_PORT_DEFAULT));
+  return place.kind === 'problem'
+    ? place
+    : parsed(formatHostPort(place.value.host, place.value.port ?? BORDER_PORT_DEFAULT));
 }
 
 const federationVerb: VerbSpec = {
@@ -60,12 +68,21 @@ const federationVerb: VerbSpec = {
       arguments: [{ form: '<card>', text: 'its card, or the fingerprint of its pending request' }],
       options: [
         { flags: '--name <name>', text: 'a local name for it (default: its own name)' },
-        { flags: '--allow <rights>', text: `its rights in this mesh, comma-separated: ${RIGHTS.join(', ')} (default: nothing)` },
+        {
+          flags: '--allow <rights>',
+          text: `its rights in this mesh, comma-separated: ${RIGHTS.join(', ')} (default: nothing)`,
+        },
         dryRunOption,
       ],
-      examples: [['robonet federation add rnsite1-… --name workshop --allow capability', "let it see this mesh's total capacity"]],
+      examples: [
+        [
+          'robonet federation add rnsite1-… --name workshop --allow capability',
+          "let it see this mesh's total capacity",
+        ],
+      ],
       exits: [agentSilent, notApproved, [EXIT.badInput, 'the card cannot be read, or the name is taken']],
-      run: async (invocation, context) => (await import('./federation-command.ts')).addMesh(invocation, context, RIGHTS),
+      run: async (invocation, context) =>
+        (await import('./federation-command.ts')).addMesh(invocation, context, RIGHTS),
     },
     {
       name: 'allow',
@@ -74,7 +91,8 @@ const federationVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet federation allow workshop drill,capability', 'these two, and no others']],
       exits: [agentSilent, notApproved, unknown],
-      run: async (invocation, context) => (await import('./federation-command.ts')).allowMesh(invocation, context, RIGHTS),
+      run: async (invocation, context) =>
+        (await import('./federation-command.ts')).allowMesh(invocation, context, RIGHTS),
     },
     {
       name: 'remove',
@@ -88,21 +106,31 @@ const federationVerb: VerbSpec = {
     {
       name: 'run',
       summary: 'run a job on another mesh',
-      description: 'This mesh queues the request until it is delivered, and the other mesh runs it once. Ctrl-C stops waiting but does not cancel it.',
+      description:
+        'This mesh queues the request until it is delivered, and the other mesh runs it once. Ctrl-C stops waiting but does not cancel it.',
       arguments: [
         meshArgument,
         {
           form: '<job>',
           text: '`command`: run the following command, sandboxed, on one of its nodes; `drill`: one node responds and nothing changes',
         },
-        { form: '[words...]', text: 'the command, after --; returns its exit code and up to 2,000 bytes of output', isForeign: true },
+        {
+          form: '[words...]',
+          text: 'the command, after --; returns its exit code and up to 2,000 bytes of output',
+          isForeign: true,
+        },
       ],
       options: [{ flags: '--detach', text: 'print the request ID without waiting' }, dryRunOption],
       examples: [
         ['robonet federation run workshop command -- uname -a', 'the other mesh chooses the node'],
         ['robonet federation run workshop drill', 'if the link is down, it runs after the link returns'],
       ],
-      exits: [[EXIT.ok, "the command's own exit code"], agentSilent, unknown, [EXIT.notPermitted, 'the other mesh does not allow it']],
+      exits: [
+        [EXIT.ok, "the command's own exit code"],
+        agentSilent,
+        unknown,
+        [EXIT.notPermitted, 'the other mesh does not allow it'],
+      ],
       run: async (invocation, context) => (await import('./federation-command.ts')).runJob(invocation, context),
     },
     {

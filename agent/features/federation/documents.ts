@@ -1,7 +1,18 @@
 /** What the federation commands print with `--json`, and what the API returns. */
 import * as z from 'zod';
 import { defineOutputs, requested } from '#agent/platform/documents/outputs.ts';
-import { aid, count, documentOf, fieldsOf, fingerprint, flag, level, millis, text, wall } from '#agent/platform/documents/shared.ts';
+import {
+  aid,
+  count,
+  documentOf,
+  fieldsOf,
+  fingerprint,
+  flag,
+  level,
+  millis,
+  text,
+  wall,
+} from '#agent/platform/documents/shared.ts';
 
 const siteCapability = z
   .strictObject({ cores: count, memoryBytes: count, storageBytes: count, gpus: count, skills: z.array(text) })
@@ -48,7 +59,9 @@ export const documents = {
             score: z.number().describe('trust, 0 … 1'),
             level,
             capability: siteCapability,
-            behind: z.array(z.strictObject({ aid, name: text, hops: count, capability: siteCapability })).describe('meshes that can be reached through it'),
+            behind: z
+              .array(z.strictObject({ aid, name: text, hops: count, capability: siteCapability }))
+              .describe('meshes that can be reached through it'),
           })
           .nullable()
           .describe('null while the gateway is unreachable'),
@@ -60,7 +73,9 @@ export const documents = {
           aid,
           fingerprint,
           name: text,
-          address: text.describe('the source of the connection: the other mesh, or the node of this mesh that relayed it'),
+          address: text.describe(
+            'the source of the connection: the other mesh, or the node of this mesh that relayed it',
+          ),
           at: wall,
         }),
       )
@@ -73,13 +88,20 @@ export const documents = {
     fingerprint,
     exports: z.array(text).nullable().describe('its rights in this mesh; null: it was removed'),
   }).describe('`federation add`, `allow`, `remove`'),
-  'federation-result': documentOf('federation-result', { request: askedSite }).describe('`federation run`, `federation result`'),
+  'federation-result': documentOf('federation-result', { request: askedSite }).describe(
+    '`federation run`, `federation result`',
+  ),
 } as const;
 
 export const outputs = defineOutputs({
   federation: fieldsOf(documents.federation),
   'federation-card': fieldsOf(documents['federation-card']),
-  'federation-read': documents.federation.shape.sites.element.pick({ aid: true, fingerprint: true, name: true, doors: true }),
+  'federation-read': documents.federation.shape.sites.element.pick({
+    aid: true,
+    fingerprint: true,
+    name: true,
+    doors: true,
+  }),
   'federation-add': requested(z.null()),
   'federation-remove': requested(z.null()),
   'federation-run': z.strictObject({ id: text.describe('for `federation-result`') }),

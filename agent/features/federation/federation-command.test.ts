@@ -7,7 +7,15 @@ const fingerprint = 'BBBB-BBBB-BBBB-BBBB';
 const capability = { cores: 12, memoryBytes: 24 * 2 ** 30, storageBytes: 2 ** 40, gpus: 1, skills: [] };
 const behind = [{ aid: 'rn1cccc', name: 'harbour', hops: 2, capability: null }];
 const live = { up: true, why: null, sinceMs: 90_000, rttMs: 12.4, score: 0.31, level: 1, capability, behind };
-const workshop = { aid: `rn1${'b'.repeat(52)}`, fingerprint, name: 'workshop', doors: ['198.51.100.7:7412'], exports: ['capability'], waiting: 2, live };
+const workshop = {
+  aid: `rn1${'b'.repeat(52)}`,
+  fingerprint,
+  name: 'workshop',
+  doors: ['198.51.100.7:7412'],
+  exports: ['capability'],
+  waiting: 2,
+  live,
+};
 const down = {
   ...workshop,
   aid: 'rn1dddd',
@@ -17,7 +25,13 @@ const down = {
   waiting: 0,
   live: { ...live, up: false, why: 'no answer (ETIMEDOUT)', capability: null, behind: [] },
 };
-const applicant = { aid: 'rn1eeee', fingerprint: 'EEEE-EEEE-EEEE-EEEE', name: 'garden', address: '203.0.113.9:51234', at: 0 };
+const applicant = {
+  aid: 'rn1eeee',
+  fingerprint: 'EEEE-EEEE-EEEE-EEEE',
+  name: 'garden',
+  address: '203.0.113.9:51234',
+  at: 0,
+};
 const view: FederationAnswer = {
   self: { aid: 'rn1aaaa', fingerprint: 'AAAA-AAAA-AAAA-AAAA', seats: 1 },
   gateway: 'kitchen',
@@ -82,12 +96,17 @@ describe('federation', () => {
 
   it('adds a mesh with exactly the rights that are named', async () => {
     const { out, err } = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--allow', 'drill,capability']);
-    expect(agent.calls).toContainEqual(['federation-add', { aid: workshop.aid, name: 'workshop', doors: [], exports: ['capability', 'drill'] }]);
+    expect(agent.calls).toContainEqual([
+      'federation-add',
+      { aid: workshop.aid, name: 'workshop', doors: [], exports: ['capability', 'drill'] },
+    ]);
     expect(out).toBe(`The mesh "workshop" (${fingerprint}) has these rights in this mesh: capability, drill.\n`);
     expect(err).toContain("the other owner adds this mesh's card");
     expect((await agent.robonet(['federation', 'add', fingerprint])).err).toBe('');
     const dry = await agent.robonet(['federation', 'add', 'rnsite1-abc', '--dry-run']);
-    expect(dry.out).toBe(`Would federate with "workshop" (${fingerprint}) and give it no rights in this mesh. No further approval is needed.\n`);
+    expect(dry.out).toBe(
+      `Would federate with "workshop" (${fingerprint}) and give it no rights in this mesh. No further approval is needed.\n`,
+    );
   });
 
   it('refuses rights that do not exist, and meshes that nobody knows, with the nearest', async () => {
@@ -105,19 +124,34 @@ describe('federation', () => {
 
   it('waits for the answer of another mesh, or prints where to look for it', async () => {
     course = [asked, asked, { ...asked, state: 'done', answeredAt: 1, result: 'a drill, 3 ms' }];
-    expect(await agent.robonet(['federation', 'run', 'workshop', 'drill'])).toMatchObject({ code: 0, out: 'Done on workshop: a drill, 3 ms\n' });
+    expect(await agent.robonet(['federation', 'run', 'workshop', 'drill'])).toMatchObject({
+      code: 0,
+      out: 'Done on workshop: a drill, 3 ms\n',
+    });
     course = [asked];
-    expect((await agent.robonet(['federation', 'run', 'workshop', 'drill', '--detach'])).out).toBe('3fa9c2d1 is waiting for workshop.\n');
+    expect((await agent.robonet(['federation', 'run', 'workshop', 'drill', '--detach'])).out).toBe(
+      '3fa9c2d1 is waiting for workshop.\n',
+    );
     const ended = await agent.robonet(['federation', 'run', 'workshop', 'drill'], AbortSignal.timeout(300));
     expect([ended.code, ended.err]).toEqual([130, expect.stringContaining('robonet federation result 3fa9c2d1')]);
   });
 
   it('gives the output and the exit code of a command as if it had run here', async () => {
-    course = [{ ...asked, job: 'command', state: 'done', answeredAt: 1, result: 'Linux\n', command: { exitCode: 3, stderr: 'oh\n', moreBytes: 12 } }];
+    course = [
+      {
+        ...asked,
+        job: 'command',
+        state: 'done',
+        answeredAt: 1,
+        result: 'Linux\n',
+        command: { exitCode: 3, stderr: 'oh\n', moreBytes: 12 },
+      },
+    ];
     const { code, out, err } = await agent.robonet(['federation', 'run', 'workshop', 'command', '--', 'uname', '-s']);
     expect(agent.calls[0]).toEqual(['federation-run', { site: 'workshop', job: 'command', command: ['uname', '-s'] }]);
     expect([code, out, err]).toEqual([3, 'Linux\n', 'oh\noutput truncated: 12 more bytes were not returned\n']);
-    for (const words of [['command'], ['drill', 'now']]) expect((await agent.robonet(['federation', 'run', 'workshop', ...words])).code).toBe(64);
+    for (const words of [['command'], ['drill', 'now']])
+      expect((await agent.robonet(['federation', 'run', 'workshop', ...words])).code).toBe(64);
   });
 
   it('passes on why the other mesh has not done it', async () => {

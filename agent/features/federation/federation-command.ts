@@ -21,10 +21,16 @@ export async function showFederation(invocation: Invocation, { output, signal }:
   const view = await clientFor(invocation).call('federation', {}, { signal });
   output.document('federation', view);
   output.line(
-    view.self === null ? 'this mesh has no federation identity yet; create one with `robonet federation card`' : `this mesh is ${view.self.fingerprint}`,
+    view.self === null
+      ? 'this mesh has no federation identity yet; create one with `robonet federation card`'
+      : `this mesh is ${view.self.fingerprint}`,
   );
   for (const { name, fingerprint } of view.applicants)
-    output.line(printable(`the mesh "${name}" (${fingerprint}) asked to federate; to accept, run \`robonet federation add ${fingerprint}\``));
+    output.line(
+      printable(
+        `the mesh "${name}" (${fingerprint}) asked to federate; to accept, run \`robonet federation add ${fingerprint}\``,
+      ),
+    );
   if (view.sites.length === 0) return undefined;
   const rows = view.sites.flatMap((site) => [
     siteRow(site),
@@ -64,12 +70,18 @@ export async function showCard(invocation: Invocation, context: VerbContext): Pr
   const { output, signal } = context;
   const doors = invocation.texts('door');
   if (invocation.flag('dryRun'))
-    return sayWould(context, "print this mesh's card; the first card creates its federation identity and makes every node listen for other meshes");
+    return sayWould(
+      context,
+      "print this mesh's card; the first card creates its federation identity and makes every node listen for other meshes",
+    );
   const answer = await clientFor(invocation).call('federation-card', { doors }, { signal });
   output.document('federation-card', answer);
   output.line(answer.card);
   output.note(`fingerprint ${answer.fingerprint}; on the other mesh, run \`robonet federation add\` with this card`);
-  if (doors.length === 0) output.note('The card has no address, so this mesh must connect to the other one. To include an address, add --door.');
+  if (doors.length === 0)
+    output.note(
+      'The card has no address, so this mesh must connect to the other one. To include an address, add --door.',
+    );
   return undefined;
 }
 
@@ -78,16 +90,24 @@ function rightsOf(typed: string, rights: readonly string[]): readonly string[] {
   const wrong = named.find((right) => !rights.includes(right));
   if (wrong === undefined) return [...new Set(named)].toSorted();
   const suggestion = nearest(wrong, rights);
-  throw new Fault('RN-CLI-001', `'${printable(wrong)}' is not one of ${rights.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
+  throw new Fault(
+    'RN-CLI-001',
+    `'${printable(wrong)}' is not one of ${rights.join(', ')}${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+  );
 }
 
-export async function addMesh(invocation: Invocation, context: VerbContext, rights: readonly string[]): Promise<undefined> {
+export async function addMesh(
+  invocation: Invocation,
+  context: VerbContext,
+  rights: readonly string[],
+): Promise<undefined> {
   const exports = rightsOf(invocation.text('allow') ?? '', rights);
   const client = clientFor(invocation);
   const card = await client.call('federation-read', { site: invocation.argument(0) ?? '' }, { signal: context.signal });
   await change(client, { ...card, name: invocation.text('name') ?? card.name, exports }, invocation, context);
   const isRequest = invocation.argument(0)?.toUpperCase() === card.fingerprint;
-  if (!isRequest && !invocation.flag('dryRun')) context.output.note(await otherOwnersStep(client, card.doors, context.signal));
+  if (!isRequest && !invocation.flag('dryRun'))
+    context.output.note(await otherOwnersStep(client, card.doors, context.signal));
   return undefined;
 }
 
@@ -100,11 +120,20 @@ async function otherOwnersStep(client: AgentClient, doors: readonly string[], si
   return `The meshes connect once both have added each other: the other owner ${step}.`;
 }
 
-export async function allowMesh(invocation: Invocation, context: VerbContext, rights: readonly string[]): Promise<undefined> {
+export async function allowMesh(
+  invocation: Invocation,
+  context: VerbContext,
+  rights: readonly string[],
+): Promise<undefined> {
   const exports = rightsOf(invocation.argument(1) ?? '', rights);
   const client = clientFor(invocation);
   const site = await knownSite(client, invocation.argument(0) ?? '', context.signal);
-  return change(client, { aid: site.aid, fingerprint: site.fingerprint, name: site.name, doors: site.doors, exports }, invocation, context);
+  return change(
+    client,
+    { aid: site.aid, fingerprint: site.fingerprint, name: site.name, doors: site.doors, exports },
+    invocation,
+    context,
+  );
 }
 
 async function change(
@@ -113,7 +142,8 @@ async function change(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<undefined> {
-  const rights = site.exports.length === 0 ? 'no rights in this mesh' : `these rights in this mesh: ${site.exports.join(', ')}`;
+  const rights =
+    site.exports.length === 0 ? 'no rights in this mesh' : `these rights in this mesh: ${site.exports.join(', ')}`;
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
@@ -129,10 +159,15 @@ async function change(
 
 async function knownSite(client: AgentClient, name: string, signal: AbortSignal): Promise<Site> {
   const { sites } = await client.call('federation', {}, { signal });
-  const site = sites.find((known) => known.fingerprint === name.toUpperCase()) ?? sites.find((known) => known.name.toLowerCase() === name.toLowerCase());
+  const site =
+    sites.find((known) => known.fingerprint === name.toUpperCase()) ??
+    sites.find((known) => known.name.toLowerCase() === name.toLowerCase());
   if (site !== undefined) return site;
   const suggestion = nearest(name, sites.map((known) => known.name)); // oxfmt-ignore
-  throw new Fault('RN-MESH-082', `no mesh is called "${printable(name)}" here${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
+  throw new Fault(
+    'RN-MESH-082',
+    `no mesh is called "${printable(name)}" here${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+  );
 }
 
 export async function removeMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -156,9 +191,13 @@ export async function removeMesh(invocation: Invocation, context: VerbContext): 
 export async function runJob(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [site = '', job = '', ...command] = invocation.arguments;
   if ((job === 'command') !== command.length > 0)
-    throw new Fault('RN-CLI-001', job === 'command' ? 'no command given: put it after --' : `${printable(job)} takes no arguments`);
+    throw new Fault(
+      'RN-CLI-001',
+      job === 'command' ? 'no command given: put it after --' : `${printable(job)} takes no arguments`,
+    );
   const { output, signal } = context;
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`ask the mesh "${site}" for ${[job, ...command].join(' ')}`));
+  if (invocation.flag('dryRun'))
+    return sayWould(context, printable(`ask the mesh "${site}" for ${[job, ...command].join(' ')}`));
   const client = clientFor(invocation);
   const { id } = await client.call('federation-run', { site, job, command }, { signal });
   let asked = await client.call('federation-result', { request: id });
@@ -181,7 +220,14 @@ export async function runJob(invocation: Invocation, context: VerbContext): Prom
 }
 
 export async function showResult(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  return say(await clientFor(invocation).call('federation-result', { request: invocation.argument(0) ?? '' }, { signal: context.signal }), context);
+  return say(
+    await clientFor(invocation).call(
+      'federation-result',
+      { request: invocation.argument(0) ?? '' },
+      { signal: context.signal },
+    ),
+    context,
+  );
 }
 
 function short({ id }: Pick<AskedAnswer, 'id'>): string {
@@ -210,7 +256,9 @@ function refusalOf({ to, job, why }: AskedAnswer): Fault {
     default:
       return new Fault(
         'RN-MESH-084',
-        why === 'failed' ? `no node of ${mesh} could run ${what}` : `${mesh} refused ${what}: ${printable(why ?? 'no reason given')}`,
+        why === 'failed'
+          ? `no node of ${mesh} could run ${what}`
+          : `${mesh} refused ${what}: ${printable(why ?? 'no reason given')}`,
         {
           next: 'Ask its owner to check `robonet status`, then run it again.',
         },
@@ -224,7 +272,8 @@ function say(asked: AskedAnswer, { output }: VerbContext): number | undefined {
   if (asked.command !== null) {
     output.passOn('stdout', Buffer.from(asked.result ?? ''));
     output.passOn('stderr', Buffer.from(asked.command.stderr));
-    if (asked.command.moreBytes > 0) output.note(`output truncated: ${String(asked.command.moreBytes)} more bytes were not returned`);
+    if (asked.command.moreBytes > 0)
+      output.note(`output truncated: ${String(asked.command.moreBytes)} more bytes were not returned`);
     return asked.command.exitCode;
   }
   if (asked.state === 'waiting') output.line(printable(`${short(asked)} is waiting for ${asked.to.name}.`));

@@ -1,6 +1,11 @@
 /** The federation API, and the jobs that this mesh runs for other meshes. */
 import type { TasksInterface } from '#agent/features/tasks/contract.ts';
-import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/features/tasks/site-command.ts';
+import {
+  decodeSiteCommand,
+  decodeSiteOutcome,
+  encodeSiteCommand,
+  encodeSiteOutcome,
+} from '#agent/features/tasks/site-command.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -42,7 +47,9 @@ function apiHandlers(federation: Federation): Service<'federation'>['api'] {
       return federation.add({ aid: identity, ...site });
     },
     'federation-remove': ({ site }) => federation.remove(site),
-    'federation-run': async ({ site, job, command }) => ({ id: await federation.ask(site, job, argumentsOf(job, command)) }),
+    'federation-run': async ({ site, job, command }) => ({
+      id: await federation.ask(site, job, argumentsOf(job, command)),
+    }),
     'federation-result': ({ request }) => answerOf(federation.asked(request)),
   };
 }
@@ -51,7 +58,10 @@ function argumentsOf(job: string, command: readonly string[]): Uint8Array {
   if (job !== COMMAND) return new Uint8Array(0);
   const body = encodeSiteCommand(command);
   if (body.length <= FEDERATION_LIMITS.messageBodyBytesMax) return body;
-  throw new Fault('RN-MESH-025', `the command is ${String(body.length)} bytes; the limit for another mesh is ${String(FEDERATION_LIMITS.messageBodyBytesMax)}`);
+  throw new Fault(
+    'RN-MESH-025',
+    `the command is ${String(body.length)} bytes; the limit for another mesh is ${String(FEDERATION_LIMITS.messageBodyBytesMax)}`,
+  );
 }
 
 function answerOf({ result, ...asked }: AskedView): AskedAnswer {
@@ -60,7 +70,10 @@ function answerOf({ result, ...asked }: AskedView): AskedAnswer {
   return {
     ...asked,
     result: outcome !== undefined ? textIn(outcome.stdout) : result === null ? null : textIn(result),
-    command: outcome === undefined ? null : { exitCode: outcome.exitCode, stderr: textIn(outcome.stderr), moreBytes: outcome.moreBytes },
+    command:
+      outcome === undefined
+        ? null
+        : { exitCode: outcome.exitCode, stderr: textIn(outcome.stderr), moreBytes: outcome.moreBytes },
   };
 }
 

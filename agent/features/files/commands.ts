@@ -26,5 +26,8 @@ const get: VerbSpec = {
 };
 
 export const commands: readonly CommandGroup[] = [
-  { topic: 'Manage machines', commands: [{ name: 'file', summary: 'fetch a file from a node, or put one on nodes', verbs: [get] }] },
+  {
+    topic: 'Manage machines',
+    commands: [{ name: 'file', summary: 'fetch a file from a node, or put one on nodes', verbs: [get] }],
+  },
 ];

@@ -12,7 +12,12 @@ const range = { path: filePath, offset: z.int().min(0), version: z.string().max(
 const upload = { digest: z.string().regex(/^[0-9a-f]{64}$/), size: z.int().min(0), offset: z.int().min(0) };
 
 const listing = { path: filePath, recursive: z.boolean() };
-const entry = z.object({ name: z.string(), kind: z.enum(['file', 'folder', 'skipped']), detail: z.string(), mode: z.int() });
+const entry = z.object({
+  name: z.string(),
+  kind: z.enum(['file', 'folder', 'skipped']),
+  detail: z.string(),
+  mode: z.int(),
+});
 
 export interface FilesInterface {
   readonly staging: StagingArea;

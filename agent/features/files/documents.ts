@@ -10,9 +10,13 @@ export const documents = {
     files: z.array(z.strictObject({ to: text, size: count, digest: text })),
     skipped: z.array(text),
   }).describe('`file get` with -r or a wildcard'),
-  file: documentOf('file', { node: text, path: text, to: text, size: count.describe('bytes'), digest: text.describe('SHA-256, hexadecimal') }).describe(
-    '`file get`',
-  ),
+  file: documentOf('file', {
+    node: text,
+    path: text,
+    to: text,
+    size: count.describe('bytes'),
+    digest: text.describe('SHA-256, hexadecimal'),
+  }).describe('`file get`'),
 } as const;
 
 const version = text.describe('changes when the file does');

@@ -1,4 +1,13 @@
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { startAgents } from '#test/kit/agents.ts';
@@ -30,7 +39,8 @@ function expectCopy(folder) {
 beforeAll(async () => {
   mesh = await startAgents(['attic', 'shed']);
   chmodSync(mesh.folder, 0o755);
-  for (const name of ['site/bin', 'site/empty', 'logs', 'inbox', 'linked', 'elsewhere']) mkdirSync(at(name), { recursive: true });
+  for (const name of ['site/bin', 'site/empty', 'logs', 'inbox', 'linked', 'elsewhere'])
+    mkdirSync(at(name), { recursive: true });
   for (const [name, text] of Object.entries(FILES)) writeFileSync(at('site', name), text);
   chmodSync(at('site/bin/run'), 0o755);
   symlinkSync('a.log', at('site/latest'));
@@ -65,7 +75,10 @@ test('put copies one or several files into a folder', async () => {
 
 test('put accepts --yes, and names the folder that it copied into', async () => {
   mkdirSync(at('parent'));
-  expect(await file('put', '-r', at('site'), `shed:${at('parent')}`, '--yes')).toMatchObject({ code: 0, out: `shed: copied into ${at('parent/site')}\n` });
+  expect(await file('put', '-r', at('site'), `shed:${at('parent')}`, '--yes')).toMatchObject({
+    code: 0,
+    out: `shed: copied into ${at('parent/site')}\n`,
+  });
 });
 
 test('the next step fits a missing folder, a missing file and a private file', async () => {
@@ -75,14 +88,20 @@ test('the next step fits a missing folder, a missing file and a private file', a
       err: expect.stringContaining(`robonet run --on shed --user root -- mkdir -p '${at('no such')}'`),
     });
   for (const path of ['site/none', 'none/a.log', 'site/*.none'])
-    expect(await file('get', `shed:${at(path)}`)).toMatchObject({ code: 65, err: expect.stringContaining('Check the path on shed.') });
+    expect(await file('get', `shed:${at(path)}`)).toMatchObject({
+      code: 65,
+      err: expect.stringContaining('Check the path on shed.'),
+    });
   writeFileSync(at('closed'), '', { mode: 0o600 });
   expect((await file('get', `shed:${at('closed')}`)).err).toContain('chmod o+r');
 });
 
 test('put does not write through a link in the target', async () => {
   symlinkSync(at('elsewhere'), at('linked/bin'));
-  expect(await file('put', '-r', `${at('site')}/.`, `shed:${at('linked')}`)).toMatchObject({ code: 1, err: expect.stringContaining('is a link') });
+  expect(await file('put', '-r', `${at('site')}/.`, `shed:${at('linked')}`)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('is a link'),
+  });
   expect(readdirSync(at('elsewhere'))).toEqual([]);
 });
 

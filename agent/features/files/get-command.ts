@@ -54,7 +54,10 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
   const targetOf = await targets(typed, entries);
   for (const why of skipped) output.note(printable(`skipped: ${why}`));
   if (invocation.flag('dryRun')) {
-    sayWould(context, `fetch ${path} from ${node} into ${entries.length === 1 ? targetOf(first) : `${typed} (${String(entries.length)} files and folders)`}`);
+    sayWould(
+      context,
+      `fetch ${path} from ${node} into ${entries.length === 1 ? targetOf(first) : `${typed} (${String(entries.length)} files and folders)`}`,
+    );
     return EXIT.ok;
   }
   const copyOf = (entry: Entry): Copy => ({ node, path: entry.detail, to: targetOf(entry), mode: entry.mode });
@@ -77,12 +80,17 @@ export async function getFile(invocation: Invocation, context: VerbContext): Pro
 /** A listing reports its causes as text, so the text decides the next step. */
 function notServed(node: string, message: string): Fault {
   let next = `Check the path on ${node}.`;
-  if (/ is not world-(?:readable|accessible)$/.test(message)) next = `Make it world-readable on ${node}: chmod o+r on the file, o+rx on its folders.`;
+  if (/ is not world-(?:readable|accessible)$/.test(message))
+    next = `Make it world-readable on ${node}: chmod o+r on the file, o+rx on its folders.`;
   else if (message.endsWith('add -r to copy it')) next = 'Add -r.';
   return new Fault('RN-FILE-001', message, { next });
 }
 
-async function list(client: AgentClient, input: { node: string; path: string; recursive: boolean }, signal: AbortSignal): Promise<readonly Entry[]> {
+async function list(
+  client: AgentClient,
+  input: { node: string; path: string; recursive: boolean },
+  signal: AbortSignal,
+): Promise<readonly Entry[]> {
   const { node, path, recursive } = input;
   const pattern = posix.basename(path);
   const entries: Entry[] = [];
@@ -91,7 +99,10 @@ async function list(client: AgentClient, input: { node: string; path: string; re
   } catch (error) {
     if (recursive || WILDCARD.test(path) || isFault(error, 'RN-FILE-001') || signal.aborted) throw error;
     // Older agents cannot list, but serve a single file.
-    await new Retry().run(() => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }), signal);
+    await new Retry().run(
+      () => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }),
+      signal,
+    );
     return [{ name: pattern, kind: 'file', detail: path, mode: 0o666 }];
   }
   // The node chooses the names, and must not reach other files on this computer.
@@ -99,7 +110,10 @@ async function list(client: AgentClient, input: { node: string; path: string; re
     const parts = name.split('/');
     const escapes = parts.some((part) => ['', '.', '..'].includes(part) || part.includes(sep));
     if (escapes || !matches(pattern, parts[0] ?? '') || (!recursive && parts.length > 1))
-      throw new Fault('RN-FILE-001', `${node} listed ${JSON.stringify(name)}, which is not a usable name under ${path}`);
+      throw new Fault(
+        'RN-FILE-001',
+        `${node} listed ${JSON.stringify(name)}, which is not a usable name under ${path}`,
+      );
   }
   return entries;
 }
@@ -123,7 +137,10 @@ export async function fetchFile(client: AgentClient, copy: Copy, context: VerbCo
 
 async function save(client: AgentClient, { node, path, to, mode = 0 }: Copy, context: VerbContext): Promise<Saved> {
   const { output, signal } = context;
-  const { size, version } = await new Retry().run(() => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }), signal);
+  const { size, version } = await new Retry().run(
+    () => client.call('files.stat', { node, path }, { signal, timeoutMs: LIMITS.patienceMs }),
+    signal,
+  );
   const download = async (write: (chunk: Uint8Array) => Promise<void> | void): Promise<void> => {
     collectBuffersEarly();
     const tell = progress(context);
@@ -133,7 +150,8 @@ async function save(client: AgentClient, { node, path, to, mode = 0 }: Copy, con
       received += chunk.length;
       tell(received, size);
     }
-    if (received !== size) throw new Fault('RN-FILE-003', `${node} sent ${String(received)} bytes of ${path} instead of ${String(size)}`);
+    if (received !== size)
+      throw new Fault('RN-FILE-003', `${node} sent ${String(received)} bytes of ${path} instead of ${String(size)}`);
   };
   if (to === '-') {
     await download((chunk) => {

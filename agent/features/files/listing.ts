@@ -17,14 +17,23 @@ export interface Entry {
   readonly mode: number;
 }
 
-export async function* listPublic({ path, recursive }: { readonly path: string; readonly recursive: boolean }): AsyncGenerator<Entry> {
+export async function* listPublic({
+  path,
+  recursive,
+}: {
+  readonly path: string;
+  readonly recursive: boolean;
+}): AsyncGenerator<Entry> {
   let count = 0;
   async function* visit(parent: string, name: string, ancestors: readonly string[]): AsyncGenerator<Entry> {
-    if ((count += 1) > LIMITS.listedFilesMax) throw new Fault('RN-FILE-001', `${path} has more than ${String(LIMITS.listedFilesMax)} entries`);
-    const { children, ...entry } = await inspect(parent, basename(name), recursive, ancestors).catch((error: unknown) => {
-      if (!isFault(error)) throw error;
-      return { kind: 'skipped' as const, detail: error.message, mode: 0, children: [] };
-    });
+    if ((count += 1) > LIMITS.listedFilesMax)
+      throw new Fault('RN-FILE-001', `${path} has more than ${String(LIMITS.listedFilesMax)} entries`);
+    const { children, ...entry } = await inspect(parent, basename(name), recursive, ancestors).catch(
+      (error: unknown) => {
+        if (!isFault(error)) throw error;
+        return { kind: 'skipped' as const, detail: error.message, mode: 0, children: [] };
+      },
+    );
     yield { name, ...entry };
     for (const child of children) yield* visit(entry.detail, `${name}/${child}`, [...ancestors, entry.detail]);
   }
@@ -48,7 +57,8 @@ async function inspect(
   if (stats.isFile()) return { ...entry, kind: 'file', children: [] };
   if (!stats.isDirectory()) throw new Fault('RN-FILE-001', `${path} is not a regular file`);
   if (!recursive) throw new Fault('RN-FILE-001', `${path} is a folder; add -r to copy it`);
-  if (ancestors.includes(path)) throw new Fault('RN-FILE-001', `${join(parent, name)} links to a folder that contains it`);
+  if (ancestors.includes(path))
+    throw new Fault('RN-FILE-001', `${join(parent, name)} links to a folder that contains it`);
   return { ...entry, kind: 'folder', children: await namesIn(path) };
 }
 
@@ -97,7 +107,9 @@ export function matches(pattern: string, name: string): boolean {
     ends =
       symbol === '*'
         ? Array.from({ length: letters.length - first + 1 }, (_, index) => first + index)
-        : ends.filter((end) => end < letters.length && (symbol === '?' || symbol === letters[end])).map((end) => end + 1);
+        : ends
+            .filter((end) => end < letters.length && (symbol === '?' || symbol === letters[end]))
+            .map((end) => end + 1);
   }
   return ends.includes(letters.length);
 }

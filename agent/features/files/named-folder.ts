@@ -13,7 +13,11 @@ export interface ListedFile {
 export const LISTED_NAME = /^[^./\\\p{Cc}][^/\\\p{Cc}]{0,199}$/u;
 
 /** The files after `after`, sorted by name, as many as fit into `bytesMax`. */
-export function listFolder(path: string, after: string, bytesMax: number): { readonly files: ListedFile[]; readonly isEnd: boolean } {
+export function listFolder(
+  path: string,
+  after: string,
+  bytesMax: number,
+): { readonly files: ListedFile[]; readonly isEnd: boolean } {
   const names = namesOf(path)
     .filter((name) => name > after)
     .sort((a, b) => (a < b ? -1 : 1));
@@ -31,9 +35,15 @@ export function listFolder(path: string, after: string, bytesMax: number): { rea
 
 function namesOf(path: string): readonly string[] {
   try {
-    return readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isFile() && LISTED_NAME.test(entry.name) ? [entry.name] : []));
+    return readdirSync(path, { withFileTypes: true }).flatMap((entry) =>
+      entry.isFile() && LISTED_NAME.test(entry.name) ? [entry.name] : [],
+    );
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-    throw new Fault('RN-FILE-001', code === 'ENOENT' ? `there is no folder ${path}` : `${path} cannot be read: ${code}`, { cause: error });
+    throw new Fault(
+      'RN-FILE-001',
+      code === 'ENOENT' ? `there is no folder ${path}` : `${path} cannot be read: ${code}`,
+      { cause: error },
+    );
   }
 }

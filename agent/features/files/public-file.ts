@@ -35,7 +35,8 @@ export async function* readPublicFile({ path, offset, version }: FileRange): Asy
       const { bytesRead } = await readAt(fd, buffer, 0, buffer.length, at);
       const now = fstatSync(fd);
       // A writer can restore the modification time, but not the change time.
-      if (versionOf(now) !== version || now.ctimeMs !== ctimeMs || (bytesRead === 0 && at < size)) throw fileChanged(path);
+      if (versionOf(now) !== version || now.ctimeMs !== ctimeMs || (bytesRead === 0 && at < size))
+        throw fileChanged(path);
       at += bytesRead;
       yield buffer.subarray(0, bytesRead);
     } while (at < size);
@@ -49,7 +50,10 @@ export function fileChanged(path: string): Fault {
 }
 
 /** Runs `work` on the open file. Throws a fault if the file cannot be served. */
-export async function withPublicFile<Value>(path: string, work: (fd: number, stats: Stats) => Promise<Value> | Value): Promise<Value> {
+export async function withPublicFile<Value>(
+  path: string,
+  work: (fd: number, stats: Stats) => Promise<Value> | Value,
+): Promise<Value> {
   const fd = openPublic(path);
   try {
     return await work(fd, fstatSync(fd));
@@ -66,21 +70,29 @@ export function versionOf({ dev, ino, size, mtimeMs }: Stats): string {
 export function readPiece(fd: number, offset: number, bytesMax: number): Uint8Array {
   const piece = Buffer.allocUnsafe(bytesMax);
   let length = 0;
-  for (let count = -1; count !== 0 && length < bytesMax; length += count) count = readSync(fd, piece, length, bytesMax - length, offset + length);
+  for (let count = -1; count !== 0 && length < bytesMax; length += count)
+    count = readSync(fd, piece, length, bytesMax - length, offset + length);
   return piece.subarray(0, length);
 }
 
 function openPublic(path: string): number {
   const names = path.split('/').slice(1);
   const last = names.pop() ?? '';
-  if (!path.startsWith('/') || [...names, last].some((name) => name === '' || name === '.' || name === '..') || KERNEL.has(names[0] ?? ''))
+  if (
+    !path.startsWith('/') ||
+    [...names, last].some((name) => name === '' || name === '.' || name === '..') ||
+    KERNEL.has(names[0] ?? '')
+  )
     throw new Fault('RN-FILE-001', `${path} is not an absolute path to a file on disk`);
   let folder = openSync('/', O_RDONLY | O_DIRECTORY);
   let way = '';
   const enter = (name: string, flags: number): number => {
     way = `${way}/${name}`;
     try {
-      return openSync(way === '/tmp' ? hostPath(way) : `/proc/self/fd/${String(folder)}/${name}`, O_RDONLY | O_NOFOLLOW | flags);
+      return openSync(
+        way === '/tmp' ? hostPath(way) : `/proc/self/fd/${String(folder)}/${name}`,
+        O_RDONLY | O_NOFOLLOW | flags,
+      );
     } catch (error) {
       throw new Fault('RN-FILE-001', wordsFor(error, way));
     } finally {
@@ -89,7 +101,8 @@ function openPublic(path: string): number {
   };
   for (const name of names) {
     folder = enter(name, O_DIRECTORY);
-    if ((fstatSync(folder).mode & EVERYBODY_ENTERS) === 0) return refuse(folder, `the folder ${way} is not world-accessible`);
+    if ((fstatSync(folder).mode & EVERYBODY_ENTERS) === 0)
+      return refuse(folder, `the folder ${way} is not world-accessible`);
   }
   const file = enter(last, O_NONBLOCK);
   const stats = fstatSync(file);
@@ -106,5 +119,7 @@ export function wordsFor(error: unknown, way: string): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (code === 'ENOENT') return `${way} does not exist`;
   // A link where a folder was expected says "not a directory".
-  return code === 'ELOOP' || code === 'ENOTDIR' ? `${way} is a symbolic link or not a folder; give the real path` : `${way} cannot be read: ${code}`;
+  return code === 'ELOOP' || code === 'ENOTDIR'
+    ? `${way} is a symbolic link or not a folder; give the real path`
+    : `${way} cannot be read: ${code}`;
 }

@@ -17,7 +17,8 @@ export class Retry {
   /** Waits for the next attempt. Throws if the error is permanent, or if there has been no progress for too long. */
   async after(error: unknown, signal?: AbortSignal): Promise<void> {
     if (!isFault(error) || !TRANSIENT.has(error.code) || signal?.aborted === true) throw error;
-    if (performance.now() - this.#progressAt > LIMITS.patienceMs) throw new Fault('RN-FILE-003', error.message, { cause: error });
+    if (performance.now() - this.#progressAt > LIMITS.patienceMs)
+      throw new Fault('RN-FILE-003', error.message, { cause: error });
     await delay(RETRY_MS);
   }
 

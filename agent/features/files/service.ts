@@ -31,7 +31,9 @@ export function start({ node, streams, settings, stateDirectory }: Platform): Se
         there: await transfers.bring(to, { ...piece, data: Buffer.from(data, 'base64') }),
       }),
     },
-    wire: wireHandlers(['file.read', 'file.digest', 'file.bring', 'folder.list'], (name, body, from) => transfers.answer(name, body, from)),
+    wire: wireHandlers(['file.read', 'file.digest', 'file.bring', 'folder.list'], (name, body, from) =>
+      transfers.answer(name, body, from),
+    ),
     provides: { staging, transfers },
   };
 }

@@ -2,7 +2,16 @@
  * Holds uploads that await approval. They are stored by checksum and appended in chunks, so an interrupted upload resumes. Only the agent reads them, and no
  * member can touch another's upload.
  */
-import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -42,7 +51,8 @@ export class StagingArea {
     // A file longer than the declared size is invalid.
     if (length > size) rmSync(path);
     if (length > size || offset !== length || data.length === 0) return length > size ? 0 : length;
-    if (offset + data.length > size) throw new Fault('RN-FILE-002', `received more than the announced ${formatBytes(size)}`);
+    if (offset + data.length > size)
+      throw new Fault('RN-FILE-002', `received more than the announced ${formatBytes(size)}`);
     this.#makeRoom(size, length);
     appendFileSync(path, data, { mode: 0o600 });
     return length + data.length;
@@ -71,9 +81,13 @@ export class StagingArea {
       throw new Fault('RN-FILE-002', `${String(files.length)} other uploads are awaiting approval on that node`);
     const waiting = files.reduce((sum, { bytes }) => sum + bytes, 0) - length;
     if (size > LIMITS.fileBytesMax || waiting + size > LIMITS.waitingBytesMax)
-      throw new Fault('RN-FILE-002', `${formatBytes(size)} exceeds the upload limit, with ${formatBytes(waiting)} already awaiting approval on that node`);
+      throw new Fault(
+        'RN-FILE-002',
+        `${formatBytes(size)} exceeds the upload limit, with ${formatBytes(waiting)} already awaiting approval on that node`,
+      );
     const { bavail, blocks, bsize } = statfsSync(this.#folder);
-    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size - length) throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
+    if ((bavail - blocks * LIMITS.freeShareMin) * bsize < size - length)
+      throw new Fault('RN-FILE-002', `not enough disk space for ${formatBytes(size)}`);
   }
 
   #cleanUp(): void {

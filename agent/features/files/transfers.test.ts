@@ -21,7 +21,8 @@ afterEach(() => void vi.restoreAllMocks());
 async function download(disturb) {
   const { version } = await attic.client.call('files.stat', { node: 'shed', path });
   const chunks = [];
-  for await (const chunk of attic.client.stream('files.download', { node: 'shed', path, offset: 0, version })) if (chunks.push(chunk) === 1) await disturb();
+  for await (const chunk of attic.client.stream('files.download', { node: 'shed', path, offset: 0, version }))
+    if (chunks.push(chunk) === 1) await disturb();
   return Buffer.concat(chunks);
 }
 
@@ -38,7 +39,10 @@ describe.each([
   it.each([0, 1_100_000])('get copies %i bytes, and a refusal leaves the target alone', async (size) => {
     const [to, digest] = [join(mesh.folder, 'got'), sha256(data.subarray(0, size))];
     writeFileSync(path, data.subarray(0, size));
-    expect(JSON.parse((await attic.robonet(['file', 'get', `shed:${path}`, to, '--json'])).out)).toMatchObject({ size, digest });
+    expect(JSON.parse((await attic.robonet(['file', 'get', `shed:${path}`, to, '--json'])).out)).toMatchObject({
+      size,
+      digest,
+    });
     expect(await attic.robonet(['file', 'get', `shed:${path}-missing`, to])).toMatchObject({ code: 65 });
     expect(sha256(readFileSync(to))).toBe(digest);
     expect(readdirSync(mesh.folder).filter((name) => name.includes('.part-'))).toEqual([]);
@@ -54,11 +58,14 @@ describe.each([
 
   it('an upload resumes at its offset, and cannot exceed its size', async () => {
     const file = { node: 'shed', digest: sha256(data), size: 1_000_000 };
-    const upload = (offset, end) => attic.client.call('files.upload', { ...file, offset }, { body: [data.subarray(offset, end)] });
+    const upload = (offset, end) =>
+      attic.client.call('files.upload', { ...file, offset }, { body: [data.subarray(offset, end)] });
     expect(await upload(0, 400_000)).toEqual({ length: 400_000 });
     expect(await upload(400_000, file.size)).toEqual({ length: file.size });
     await expect(upload(file.size, file.size + 1)).rejects.toMatchObject({ code: 'RN-FILE-002' });
-    const stored = readFileSync(join(shed.directory, 'state/arrivals', `${file.digest}-${attic.node.status().self.aid}`));
+    const stored = readFileSync(
+      join(shed.directory, 'state/arrivals', `${file.digest}-${attic.node.status().self.aid}`),
+    );
     expect(stored.equals(data.subarray(0, file.size))).toBe(true);
   });
 });

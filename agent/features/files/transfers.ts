@@ -28,12 +28,26 @@ const MESSAGES = {
     request: z.strictObject({ path, offset: count, bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
     response: z.strictObject({ size: count, version: z.string().max(200), data: bytes }),
   },
-  'file.digest': { request: z.strictObject({ path }), response: z.strictObject({ digest, version: z.string().max(200) }) },
-  'folder.list': {
-    request: z.strictObject({ folder: z.string().max(63), after: z.string().max(200), bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax) }),
-    response: z.strictObject({ path, files: z.array(z.strictObject({ name: z.string().regex(LISTED_NAME), size: count })), isEnd: z.boolean() }),
+  'file.digest': {
+    request: z.strictObject({ path }),
+    response: z.strictObject({ digest, version: z.string().max(200) }),
   },
-  'file.bring': { request: z.strictObject({ digest, size: count, offset: count, data: bytes }), response: z.strictObject({ there: count }) },
+  'folder.list': {
+    request: z.strictObject({
+      folder: z.string().max(63),
+      after: z.string().max(200),
+      bytesMax: z.int().min(1).max(LIMITS.pieceBytesMax),
+    }),
+    response: z.strictObject({
+      path,
+      files: z.array(z.strictObject({ name: z.string().regex(LISTED_NAME), size: count })),
+      isEnd: z.boolean(),
+    }),
+  },
+  'file.bring': {
+    request: z.strictObject({ digest, size: count, offset: count, data: bytes }),
+    response: z.strictObject({ there: count }),
+  },
 } as const;
 
 /** The peer's refusals that keep their own error code. */
@@ -54,7 +68,12 @@ export class Transfers {
   readonly #sizes = new Map<string, number>();
 
   /** `folders`: this node's named folders. */
-  constructor(mesh: Pick<MeshNode, 'status' | 'request'>, streams: StreamClient, staging: StagingArea, folders: Readonly<Record<string, string>> = {}) {
+  constructor(
+    mesh: Pick<MeshNode, 'status' | 'request'>,
+    streams: StreamClient,
+    staging: StagingArea,
+    folders: Readonly<Record<string, string>> = {},
+  ) {
     this.#folders = folders;
     this.#mesh = mesh;
     this.#streams = streams;
@@ -136,7 +155,12 @@ export class Transfers {
   }
 
   async digest(node: string, file: string): Promise<ResponseOf<'file.digest'>> {
-    return this.#ask(findMember(membersOf(this.#mesh.status()), node), 'file.digest', { path: file }, LIMITS.digestMsMax);
+    return this.#ask(
+      findMember(membersOf(this.#mesh.status()), node),
+      'file.digest',
+      { path: file },
+      LIMITS.digestMsMax,
+    );
   }
 
   /** Lists all files in one of the node's named folders. */
@@ -145,18 +169,24 @@ export class Transfers {
     const files: ListedFile[] = [];
     for (;;) {
       const after = files.at(-1)?.name ?? '';
-      const answer = await this.#fitting(member, (bytesMax) => this.#ask(member, 'folder.list', { folder, after, bytesMax }, PIECE_MS_MAX));
+      const answer = await this.#fitting(member, (bytesMax) =>
+        this.#ask(member, 'folder.list', { folder, after, bytesMax }, PIECE_MS_MAX),
+      );
       files.push(...answer.files);
       if (answer.isEnd) return { path: answer.path, files };
       if (answer.files.length === 0 || files.length > LIMITS.listedFilesMax)
-        throw new Fault('RN-FILE-001', `${member.name}: ${answer.path} has more files than can be listed (${String(LIMITS.listedFilesMax)})`);
+        throw new Fault(
+          'RN-FILE-001',
+          `${member.name}: ${answer.path} has more files than can be listed (${String(LIMITS.listedFilesMax)})`,
+        );
     }
   }
 
   /** Uploads a chunk and returns the file's length there. */
   async bring(node: string, piece: RequestOf<'file.bring'>): Promise<number> {
     const member = findMember(membersOf(this.#mesh.status()), node);
-    const bring = (bytesMax: number) => this.#ask(member, 'file.bring', { ...piece, data: piece.data.subarray(0, bytesMax) }, PIECE_MS_MAX);
+    const bring = (bytesMax: number) =>
+      this.#ask(member, 'file.bring', { ...piece, data: piece.data.subarray(0, bytesMax) }, PIECE_MS_MAX);
     return (await this.#fitting(member, bring)).there;
   }
 
@@ -174,7 +204,12 @@ export class Transfers {
     }
   }
 
-  async #ask<Method extends FileMethod>(member: NodeView, method: Method, request: RequestOf<Method>, timeoutMs: number): Promise<ResponseOf<Method>> {
+  async #ask<Method extends FileMethod>(
+    member: NodeView,
+    method: Method,
+    request: RequestOf<Method>,
+    timeoutMs: number,
+  ): Promise<ResponseOf<Method>> {
     if (member.self) return this.#here(method, request, member.aid);
     const answer = await this.#mesh.request(member.aid, method, encodeMessage(request), timeoutMs);
     const said = decodeMessage(z.union([refused, MESSAGES[method].response]), answer);
@@ -182,10 +217,18 @@ export class Transfers {
     return said as ResponseOf<Method>; // the schema is the method's own
   }
 
-  async #here<Method extends FileMethod>(method: Method, request: RequestOf<Method>, from: string): Promise<ResponseOf<Method>> {
+  async #here<Method extends FileMethod>(
+    method: Method,
+    request: RequestOf<Method>,
+    from: string,
+  ): Promise<ResponseOf<Method>> {
     const does: { readonly [One in FileMethod]: (asked: RequestOf<One>) => Promise<ResponseOf<One>> } = {
       'file.read': ({ path: file, offset, bytesMax }) =>
-        withPublicFile(file, (fd, stats) => ({ size: stats.size, version: versionOf(stats), data: readPiece(fd, offset, bytesMax) })),
+        withPublicFile(file, (fd, stats) => ({
+          size: stats.size,
+          version: versionOf(stats),
+          data: readPiece(fd, offset, bytesMax),
+        })),
       'file.digest': ({ path: file }) =>
         withPublicFile(file, async (fd, stats) => {
           const hash = createHash('sha256');

@@ -14,12 +14,21 @@ export async function api(invocation: Invocation, context: VerbContext): Promise
   const client = clientFor(invocation);
   const user = invocation.text('user') ?? ((await client.remote()) === undefined ? localUser(invocation) : undefined);
   const current = await client.call('forge.endpoint', { user }, { signal });
-  const isMoved = LISTEN_OPTIONS.some((option) => invocation.value(option) !== undefined) || invocation.texts('allowHost').length > 0;
-  const listen = invocation.flag('off') ? null : isMoved || current.urls.length === 0 ? listenSettings(invocation, ENDPOINT_PORT) : undefined;
+  const isMoved =
+    LISTEN_OPTIONS.some((option) => invocation.value(option) !== undefined) || invocation.texts('allowHost').length > 0;
+  const listen = invocation.flag('off')
+    ? null
+    : isMoved || current.urls.length === 0
+      ? listenSettings(invocation, ENDPOINT_PORT)
+      : undefined;
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
-      listen === null ? 'stop the endpoint and revoke its keys' : listen === undefined ? 'change nothing' : `listen on ${listen.host}:${String(listen.port)}`,
+      listen === null
+        ? 'stop the endpoint and revoke its keys'
+        : listen === undefined
+          ? 'change nothing'
+          : `listen on ${listen.host}:${String(listen.port)}`,
     );
   const endpoint = listen === undefined ? current : await client.call('forge.endpoint', { listen, user }, { signal });
   output.document('forge-api', endpoint);
@@ -27,7 +36,8 @@ export async function api(invocation: Invocation, context: VerbContext): Promise
   if (url === undefined) output.line('The endpoint is off, and its keys are revoked.');
   else output.line(`OPENAI_BASE_URL=${url}`, `OPENAI_API_KEY=${endpoint.key ?? ''}`);
   const member = (await client.remote())?.member;
-  if (url !== undefined && member !== undefined) output.note(`The endpoint runs on ${member}. To reach it from here, use --listen :${String(ENDPOINT_PORT)}.`);
+  if (url !== undefined && member !== undefined)
+    output.note(`The endpoint runs on ${member}. To reach it from here, use --listen :${String(ENDPOINT_PORT)}.`);
   output.note(...others.map((other) => `Also at ${other}`), ...securityNotes(endpoint));
   return undefined;
 }

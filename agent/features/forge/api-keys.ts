@@ -8,5 +8,9 @@ export function keyFor(token: string, user: string): string {
 export function userOfKey(tokenOf: (user: string) => string | undefined, key = ''): string | undefined {
   const user = /^rn-([\w.@-]{1,64})-[0-9a-f]{40}$/.exec(key)?.[1];
   const token = user === undefined ? undefined : tokenOf(user);
-  return token !== undefined && user !== undefined && timingSafeEqual(Buffer.from(key), Buffer.from(keyFor(token, user))) ? user : undefined;
+  return token !== undefined &&
+    user !== undefined &&
+    timingSafeEqual(Buffer.from(key), Buffer.from(keyFor(token, user)))
+    ? user
+    : undefined;
 }

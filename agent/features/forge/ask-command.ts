@@ -48,8 +48,12 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const [file, size] = [invocation.text('file'), invocation.number('jury')];
   // Reading it unasked would take the lines of a `while read` loop.
-  if (file === undefined && isInputRedirected()) output.note('Standard input is not part of the prompt; `--file -` adds it.');
-  const prompt = [invocation.arguments.join(' '), ...(file === undefined ? [] : [readText(file, LIMITS.requestBytesMax)])].join('\n\n');
+  if (file === undefined && isInputRedirected())
+    output.note('Standard input is not part of the prompt; `--file -` adds it.');
+  const prompt = [
+    invocation.arguments.join(' '),
+    ...(file === undefined ? [] : [readText(file, LIMITS.requestBytesMax)]),
+  ].join('\n\n');
   const question = { ...optionsOf(invocation), prompt, private: invocation.flag('private') };
   if (size !== undefined) return askJury(invocation, { ...question, size }, context);
   const { on, maxMs, maxJoules, user } = question;
@@ -73,7 +77,9 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
       holds ||= event.canContinue !== true;
     } else if (event.kind === 'failover') {
       if (event.restarts && hasWritten)
-        throw new Fault(errors['RN-FORGE-006'], `${event.why}, and no other striker can continue the answer`, { next: 'Ask again.' });
+        throw new Fault(errors['RN-FORGE-006'], `${event.why}, and no other striker can continue the answer`, {
+          next: 'Ask again.',
+        });
       note(`[${event.why}; the answer ${event.restarts ? 'starts again' : 'continues'}]`);
       if (event.restarts) held = '';
     } else if (event.isReasoning) holds = true;
@@ -96,11 +102,19 @@ function finish(answer: Answer, { output }: VerbContext): number {
   return EXIT.partlyFailed;
 }
 
-async function askJury(invocation: Invocation, question: Question & { readonly size: number }, { output, signal }: VerbContext): Promise<number> {
+async function askJury(
+  invocation: Invocation,
+  question: Question & { readonly size: number },
+  { output, signal }: VerbContext,
+): Promise<number> {
   const verdict = await clientFor(invocation).call('forge.jury', question, { signal, timeoutMs: 0 });
   const { text, jurors } = verdict;
   output.document('forge-verdict', verdict);
-  output.line(text === null ? 'No majority.' : `${String(jurors.filter(({ agrees }) => agrees).length)} of ${String(jurors.length)} agree: ${oneLine(text)}`);
+  output.line(
+    text === null
+      ? 'No majority.'
+      : `${String(jurors.filter(({ agrees }) => agrees).length)} of ${String(jurors.length)} agree: ${oneLine(text)}`,
+  );
   for (const { node, striker, text: own, agrees, error } of jurors)
     output.line(
       `  ${printable(`${striker} on ${node}`)} ${own === null ? `failed: ${oneLine(error ?? '')}` : `${agrees ? 'agrees' : 'dissents'}: ${oneLine(own)}`}`,
@@ -113,12 +127,19 @@ export async function batch(invocation: Invocation, { output, signal }: VerbCont
   const prompts = readText(path, LIMITS.batchBytesMax)
     .split(/\r\n?|\n/)
     .filter((line) => line.trim() !== '');
-  if (prompts.length === 0) throw new Fault(errors['RN-FORGE-007'], `${path} has no prompts`, { next: 'Write one prompt per line.' });
+  if (prompts.length === 0)
+    throw new Fault(errors['RN-FORGE-007'], `${path} has no prompts`, { next: 'Write one prompt per line.' });
   const id = invocation.text('resume') ?? randomBytes(4).toString('hex');
-  output.note(printable(`Batch ${id} has ${String(prompts.length)} prompts. After an interruption, add --resume ${id}.`));
+  output.note(
+    printable(`Batch ${id} has ${String(prompts.length)} prompts. After an interruption, add --resume ${id}.`),
+  );
   const body = Readable.from([Buffer.from(prompts.map((prompt) => JSON.stringify(prompt)).join('\n'))]);
   let [failures, shownAt] = [0, performance.now()];
-  for await (const item of clientFor(invocation).stream('forge.batch', { ...optionsOf(invocation), id }, { signal, body })) {
+  for await (const item of clientFor(invocation).stream(
+    'forge.batch',
+    { ...optionsOf(invocation), id },
+    { signal, body },
+  )) {
     output.document('forge-item', item);
     output.line(oneLine(item.answer?.text ?? ''));
     const limit = LIMIT_NAMES[item.answer?.finishReason ?? ''];

@@ -32,25 +32,43 @@ export class Batches {
     this.#directory = directory;
   }
 
-  async *run({ id, ...options }: Batch, body: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncGenerator<BatchItem> {
+  async *run(
+    { id, ...options }: Batch,
+    body: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): AsyncGenerator<BatchItem> {
     const prompts = await readPrompts(body);
     await this.#directory.refresh(true);
-    const strikers = route(this.#directory.list(), this.#router.needsOf(requestOf({ ...options, prompt: '' }), options));
-    const concurrency = Math.min(LIMITS.queueMax, JOBS_PER_SLOT * strikers.reduce((slots, { striker }) => slots + striker.slots, 0));
+    const strikers = route(
+      this.#directory.list(),
+      this.#router.needsOf(requestOf({ ...options, prompt: '' }), options),
+    );
+    const concurrency = Math.min(
+      LIMITS.queueMax,
+      JOBS_PER_SLOT * strikers.reduce((slots, { striker }) => slots + striker.slots, 0),
+    );
     const pools = await this.#platform.use('pools');
     const runItem = async (prompt: string, index: number): Promise<BatchItem> => {
       const input = { ...options, prompt };
       const jobId = `${id}-${String(index)}-${hash('sha256', JSON.stringify(input)).slice(0, 12)}`;
       try {
-        const { state, output, failures } = await pools.run(POOL, { id: jobId, input }, { owner: options.user, signal });
-        return state === 'succeeded' ? { index, answer: answer.parse(output), error: null } : { index, answer: null, error: failures?.at(-1)?.reason ?? state };
+        const { state, output, failures } = await pools.run(
+          POOL,
+          { id: jobId, input },
+          { owner: options.user, signal },
+        );
+        return state === 'succeeded'
+          ? { index, answer: answer.parse(output), error: null }
+          : { index, answer: null, error: failures?.at(-1)?.reason ?? state };
       } catch (error) {
         if (!isFault(error) && !signal.aborted) throw error;
         return { index, answer: null, error: isFault(error) ? error.message : 'interrupted' };
       }
     };
     this.#running += 1;
-    this.#worker ??= pools.work(POOL, ({ input, signal: cancelled }) => this.#answer(input, cancelled), { concurrency });
+    this.#worker ??= pools.work(POOL, ({ input, signal: cancelled }) => this.#answer(input, cancelled), {
+      concurrency,
+    });
     try {
       const window: Promise<BatchItem>[] = [];
       for (const [index, prompt] of prompts.entries()) {
@@ -61,7 +79,9 @@ export class Batches {
     } finally {
       this.#running -= 1;
       if (this.#running === 0) {
-        void this.#worker?.drain().catch((error: unknown) => this.#platform.log('warning', `the batch worker did not stop: ${String(error)}`));
+        void this.#worker
+          ?.drain()
+          .catch((error: unknown) => this.#platform.log('warning', `the batch worker did not stop: ${String(error)}`));
         this.#worker = undefined;
       }
     }
@@ -79,12 +99,16 @@ async function readPrompts(body: AsyncIterable<Uint8Array>): Promise<readonly st
   for await (const chunk of body) {
     bytes += chunk.length;
     if (bytes > LIMITS.batchBytesMax)
-      throw new Fault(errors['RN-FORGE-007'], `a batch has at most ${String(LIMITS.batchBytesMax)} bytes`, { next: 'Split it.' });
+      throw new Fault(errors['RN-FORGE-007'], `a batch has at most ${String(LIMITS.batchBytesMax)} bytes`, {
+        next: 'Split it.',
+      });
     chunks.push(chunk);
   }
   const lines = Buffer.concat(chunks).toString().split('\n').filter(Boolean);
   if (lines.length > LIMITS.batchItemsMax)
-    throw new Fault(errors['RN-FORGE-007'], `a batch has at most ${String(LIMITS.batchItemsMax)} prompts`, { next: 'Split it.' });
+    throw new Fault(errors['RN-FORGE-007'], `a batch has at most ${String(LIMITS.batchItemsMax)} prompts`, {
+      next: 'Split it.',
+    });
   try {
     return lines.map((line) => question.shape.prompt.parse(JSON.parse(line)));
   } catch (cause) {

@@ -9,15 +9,25 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { ENDPOINT_PORT } from './names.ts';
 
-const parseAmount = (text: string): Parsed<number> => (/^\d+(?:\.\d+)?$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a number`));
-const parseTokens = (text: string): Parsed<number> => (/^[1-9]\d{0,8}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a number of tokens`));
+const parseAmount = (text: string): Parsed<number> =>
+  /^\d+(?:\.\d+)?$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a number`);
+const parseTokens = (text: string): Parsed<number> =>
+  /^[1-9]\d{0,8}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a number of tokens`);
 const on = (text: string): OptionSpec => ({ flags: '--on <node>', text, complete: nodeNames });
 
 const strikerOptions: readonly OptionSpec[] = [
   on('the node (default: this one)'),
   { flags: '--name <name>', text: "the striker's name on that node" },
-  { flags: '--context-size <tokens>', text: 'context of one request (default: 4096, unless the server states it)', parse: parseTokens },
-  { flags: '--slots <number>', text: 'requests at one time (default: 1, unless the server states it)', parse: parseCount },
+  {
+    flags: '--context-size <tokens>',
+    text: 'context of one request (default: 4096, unless the server states it)',
+    parse: parseTokens,
+  },
+  {
+    flags: '--slots <number>',
+    text: 'requests at one time (default: 1, unless the server states it)',
+    parse: parseCount,
+  },
   { flags: '--watts <number>', text: 'power while it answers, for energy limits and usage', parse: parseAmount },
   dryRunOption,
 ];
@@ -43,7 +53,10 @@ const verbs: readonly VerbSpec[] = [
     arguments: [{ form: '<url>', text: 'as the node reaches it' }],
     options: [
       { flags: '--key-file <file>', text: "the server's API key; - for standard input" },
-      { flags: '--model <name>', text: 'answers when no model is named (default: the newest local one now; later ones do not replace it)' },
+      {
+        flags: '--model <name>',
+        text: 'answers when no model is named (default: the newest local one now; later ones do not replace it)',
+      },
       { flags: '--embedding-model <name>', text: 'the same for embeddings' },
       { flags: '--speed <tokens>', text: 'expected tokens a second; a lower measurement is noted', parse: parseAmount },
       ...strikerOptions,
@@ -55,12 +68,20 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'serve',
     summary: 'store a model file and run llama-server with it as a mesh service',
-    description: "The node needs llama.cpp's llama-server on its PATH. A file that is already in the store under models/ need not exist here.",
+    description:
+      "The node needs llama.cpp's llama-server on its PATH. A file that is already in the store under models/ need not exist here.",
     arguments: [
       { form: '<file>', text: 'a model in GGUF format' },
       { form: '[arguments...]', text: 'after --, further arguments for llama-server', isForeign: true },
     ],
-    options: [{ flags: '--port <number>', text: 'loopback port of llama-server (default: derived from the name)', parse: parsePort }, ...strikerOptions],
+    options: [
+      {
+        flags: '--port <number>',
+        text: 'loopback port of llama-server (default: derived from the name)',
+        parse: parsePort,
+      },
+      ...strikerOptions,
+    ],
     examples: [['robonet forge serve qwen3-4b.gguf --on nas', 'wait until it answers']],
     exits: [[EXIT.unavailable, 'llama-server does not start'], [EXIT.badInput, 'not a GGUF file'], agentSilent],
     run: async (invocation, context) => (await import('./serve-command.ts')).serve(invocation, context),
@@ -107,8 +128,13 @@ const verbs: readonly VerbSpec[] = [
     name: 'batch',
     summary: 'answer one prompt per line on all strikers, in input order',
     arguments: [{ form: '<file>', text: 'one prompt per line; - for standard input' }],
-    options: [{ flags: '--resume <id>', text: 'keep the finished answers of an interrupted batch' }, ...questionOptions],
-    examples: [['robonet forge batch reviews.txt --system "Answer positive or negative."', 'one line of output per prompt']],
+    options: [
+      { flags: '--resume <id>', text: 'keep the finished answers of an interrupted batch' },
+      ...questionOptions,
+    ],
+    examples: [
+      ['robonet forge batch reviews.txt --system "Answer positive or negative."', 'one line of output per prompt'],
+    ],
     exits: [[EXIT.partlyFailed, 'some prompts failed'], ...exits],
     run: async (invocation, context) => (await import('./ask-command.ts')).batch(invocation, context),
   },
@@ -145,13 +171,21 @@ const verbs: readonly VerbSpec[] = [
       { form: '<bytes>', text: 'its size' },
     ],
     examples: [['robonet forge fetch-model VERSION BYTES', 'as shown by `robonet service list`']],
-    run: async ({ arguments: [version = '', bytes] }) => (await import('./model-files.ts')).fetchModelFile(version, Number(bytes)),
+    run: async ({ arguments: [version = '', bytes] }) =>
+      (await import('./model-files.ts')).fetchModelFile(version, Number(bytes)),
   },
 ];
 
 export const commands: readonly CommandGroup[] = [
   {
     topic: 'Run work',
-    commands: [{ name: 'forge', summary: 'serve language models, and use them from any node', examples: [['robonet forge list', 'what is available']], verbs }],
+    commands: [
+      {
+        name: 'forge',
+        summary: 'serve language models, and use them from any node',
+        examples: [['robonet forge list', 'what is available']],
+        verbs,
+      },
+    ],
   },
 ];

@@ -7,7 +7,9 @@ import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
 import { answerPart, chatRequest, embeddingRequest, embeddingResponse, toolCall } from './messages.ts';
 
-export const strikerName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, { error: 'expected at most 32 lowercase letters, digits and dashes' });
+export const strikerName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, { error: 'expected at most 32 lowercase letters, digits and dashes' });
 const userName = z.string().regex(/^[\w.@-]{1,64}$/, { error: 'expected at most 64 letters, digits and . _ @ -' });
 const count = z.int().min(1);
 
@@ -116,21 +118,39 @@ export type ChatEvent =
 
 export const verdict = z.object({
   text: z.string().nullable().describe("the majority's answer; null without a majority"),
-  jurors: z.array(z.object({ node: z.string(), striker: z.string(), text: z.string().nullable(), agrees: z.boolean(), error: z.string().nullable() })),
+  jurors: z.array(
+    z.object({
+      node: z.string(),
+      striker: z.string(),
+      text: z.string().nullable(),
+      agrees: z.boolean(),
+      error: z.string().nullable(),
+    }),
+  ),
 });
 export type Verdict = z.infer<typeof verdict>;
 
 export const batchItem = z.object({ index: z.int(), answer: answer.nullable(), error: z.string().nullable() });
 export type BatchItem = z.infer<typeof batchItem>;
 
-const usageRow = z.object({ user: z.string(), node: z.string(), requests: z.int(), promptTokens: z.int(), completionTokens: z.int(), joules: z.number() });
+const usageRow = z.object({
+  user: z.string(),
+  node: z.string(),
+  requests: z.int(),
+  promptTokens: z.int(),
+  completionTokens: z.int(),
+  joules: z.number(),
+});
 export type UsageRow = z.infer<typeof usageRow>;
 export const usageReport = z.object({ rows: z.array(usageRow), unreachable: z.array(z.string()) });
 export type UsageReport = z.infer<typeof usageReport>;
 export const endpointView = endpointStatusSchema.extend({ key: z.string().nullable() });
 
 const days = z.int().min(1).max(400).default(30);
-const progress = z.object({ kind: z.literal('progress'), ahead: z.int().nullable().describe('null once the request has a slot') });
+const progress = z.object({
+  kind: z.literal('progress'),
+  ahead: z.int().nullable().describe('null once the request has a slot'),
+});
 const workerEvent = z.union([
   answerPart,
   progress,
@@ -139,19 +159,33 @@ const workerEvent = z.union([
 ]);
 export type WorkerEvent = z.infer<typeof workerEvent>;
 /** `expectsLocal`: the model was local when it was chosen, so it must not answer if it has become remote. */
-const target = z.object({ striker: strikerName, isPrivate: z.boolean().optional(), expectsLocal: z.boolean().optional() });
+const target = z.object({
+  striker: strikerName,
+  isPrivate: z.boolean().optional(),
+  expectsLocal: z.boolean().optional(),
+});
 export const work = z.union([target.extend({ chat: chatRequest }), target.extend({ embed: embeddingRequest })]);
 export type Work = z.infer<typeof work>;
 
 export const contract = {
   api: {
     'forge.dependants': dependantsMethod,
-    'forge.list': { summary: 'The strikers of all nodes.', role: 'viewer', risk: 'read', input: nothing, output: strikerList },
+    'forge.list': {
+      summary: 'The strikers of all nodes.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: strikerList,
+    },
     'forge.add': {
       summary: 'Probe a model server and register it on a node.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ node: nodeReference.optional(), config: strikerConfig, dryRun: z.boolean().default(false) }),
+      input: z.strictObject({
+        node: nodeReference.optional(),
+        config: strikerConfig,
+        dryRun: z.boolean().default(false),
+      }),
       output: strikerView,
     },
     'forge.remove': {
@@ -161,7 +195,13 @@ export const contract = {
       input: z.strictObject({ node: nodeReference, name: strikerName }),
       output: z.null(),
     },
-    'forge.ask': { summary: 'Ask a language model and return its whole answer.', role: 'user', risk: 'write', input: question.strict(), output: answer },
+    'forge.ask': {
+      summary: 'Ask a language model and return its whole answer.',
+      role: 'user',
+      risk: 'write',
+      input: question.strict(),
+      output: answer,
+    },
     'forge.chat': {
       summary: "Stream the answer to a request in OpenAI's chat format.",
       role: 'user',
@@ -178,15 +218,25 @@ export const contract = {
       output: verdict,
     },
     'forge.batch': {
-      summary: 'Answer prompts on a worker pool, in input order. The body has one JSON string per line. The same id resumes a batch.',
+      summary:
+        'Answer prompts on a worker pool, in input order. The body has one JSON string per line. The same id resumes a batch.',
       role: 'user',
       risk: 'write',
       upload: true,
-      input: z.strictObject({ id: z.string().regex(/^[0-9a-f]{8}$/), ...question.omit({ prompt: true, private: true }).shape }),
+      input: z.strictObject({
+        id: z.string().regex(/^[0-9a-f]{8}$/),
+        ...question.omit({ prompt: true, private: true }).shape,
+      }),
       output: batchItem,
       streams: 'items',
     },
-    'forge.usage': { summary: 'Tokens and energy by user and node.', role: 'viewer', risk: 'read', input: z.strictObject({ days }), output: usageReport },
+    'forge.usage': {
+      summary: 'Tokens and energy by user and node.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ days }),
+      output: usageReport,
+    },
     'forge.endpoint': {
       summary: "Show, start or stop this node's OpenAI-compatible endpoint, with the key of a user.",
       role: 'admin',
@@ -196,18 +246,38 @@ export const contract = {
     },
   },
   rpc: {
-    'forge.describe': { summary: 'The strikers of this node.', access: 'read', input: z.object({}), output: z.array(strikerReport) },
+    'forge.describe': {
+      summary: 'The strikers of this node.',
+      access: 'read',
+      input: z.object({}),
+      output: z.array(strikerReport),
+    },
     'forge.register': {
       summary: 'Probe a server and register it here.',
       access: 'work',
       input: z.object({ config: strikerConfig, dryRun: z.boolean() }),
       output: strikerReport,
     },
-    'forge.unregister': { summary: 'Remove a striker here.', access: 'work', input: z.object({ name: strikerName }), output: strikerReport },
-    'forge.used': { summary: 'Usage of the requests made at this node.', access: 'read', input: z.object({ days }), output: z.array(usageRow) },
+    'forge.unregister': {
+      summary: 'Remove a striker here.',
+      access: 'work',
+      input: z.object({ name: strikerName }),
+      output: strikerReport,
+    },
+    'forge.used': {
+      summary: 'Usage of the requests made at this node.',
+      access: 'read',
+      input: z.object({ days }),
+      output: z.array(usageRow),
+    },
   },
   streams: {
-    'forge.work': { summary: 'Run one request on a striker of this node.', access: 'work', input: work, output: workerEvent },
+    'forge.work': {
+      summary: 'Run one request on a striker of this node.',
+      access: 'work',
+      input: work,
+      output: workerEvent,
+    },
     'forge.work-large': {
       summary: 'The same for a request that is uploaded as JSON.',
       access: 'work',

@@ -50,9 +50,12 @@ export class Directory {
 
   list(): StrikerList {
     const nodes = this.#nodes();
-    const isSilent = (node: NodeView): boolean => (nodes.includes(node) ? this.#reports.get(node.aid)?.reports == null : hasStriker(node));
+    const isSilent = (node: NodeView): boolean =>
+      nodes.includes(node) ? this.#reports.get(node.aid)?.reports == null : hasStriker(node);
     return {
-      strikers: nodes.flatMap((node) => (this.#reports.get(node.aid)?.reports ?? []).map((report) => this.view(node, report))),
+      strikers: nodes.flatMap((node) =>
+        (this.#reports.get(node.aid)?.reports ?? []).map((report) => this.view(node, report)),
+      ),
       unreachable: this.#platform.members
         .list()
         .filter(isSilent)
@@ -76,7 +79,8 @@ export class Directory {
 
   /** Counts a request towards the striker's load until the returned function is called. */
   begin(striker: StrikerView): () => void {
-    const add = (count: number): void => void this.#inFlight.set(keyOf(striker), (this.#inFlight.get(keyOf(striker)) ?? 0) + count);
+    const add = (count: number): void =>
+      void this.#inFlight.set(keyOf(striker), (this.#inFlight.get(keyOf(striker)) ?? 0) + count);
     let isCounted = true;
     add(1);
     return () => {
@@ -89,7 +93,10 @@ export class Directory {
   async judge(striker: StrikerView, hasAgreed: boolean): Promise<void> {
     if (hasAgreed && striker.rank === 1) return;
     try {
-      await this.#ranks.put(keyOf(striker), { rank: rankAfter(striker.rank, hasAgreed), at: this.#platform.clock.now().wall });
+      await this.#ranks.put(keyOf(striker), {
+        rank: rankAfter(striker.rank, hasAgreed),
+        at: this.#platform.clock.now().wall,
+      });
     } catch (error) {
       if (!isFault(error)) throw error;
       this.#platform.log('info', `the rank of ${striker.name} on ${striker.node} was not saved: ${error.message}`);
@@ -97,7 +104,9 @@ export class Directory {
   }
 
   #nodes(): readonly NodeView[] {
-    return this.#platform.members.online().filter((node) => node.self || (hasStriker(node) && node.access?.rights.host === true));
+    return this.#platform.members
+      .online()
+      .filter((node) => node.self || (hasStriker(node) && node.access?.rights.host === true));
   }
 
   async #ask(aid: string): Promise<void> {
@@ -105,7 +114,10 @@ export class Directory {
     const own = (key: string): number => Math.max(before.get(key) ?? 0, this.#inFlight.get(key) ?? 0);
     try {
       const reports = await this.#platform.rpc.call(aid, 'forge.describe', {}, { timeoutMs: LIMITS.silenceMsMax });
-      const ofOthers = reports.map((report) => ({ ...report, load: Math.max(0, report.load - own(keyOf({ aid, name: report.name }))) }));
+      const ofOthers = reports.map((report) => ({
+        ...report,
+        load: Math.max(0, report.load - own(keyOf({ aid, name: report.name }))),
+      }));
       this.#reports.set(aid, { at: performance.now(), reports: ofOthers });
     } catch (error) {
       if (!isFault(error)) throw error;

@@ -14,5 +14,6 @@ export const forge: Feature = {
   service: () => import('./service.ts'),
   panels: () => import('./panels.ts'),
   vocabulary: () => import('./vocabulary.ts'),
-  background: ({ directory, state }, wake) => void ((state.file({ name: STRIKERS_FILE }).isInUse || isEndpointEnabled(directory, ENDPOINT_NAME)) && wake()),
+  background: ({ directory, state }, wake) =>
+    void ((state.file({ name: STRIKERS_FILE }).isInUse || isEndpointEnabled(directory, ENDPOINT_NAME)) && wake()),
 };

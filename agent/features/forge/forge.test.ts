@@ -14,7 +14,9 @@ const servers = [];
 beforeAll(async () => {
   mesh = await startAgents(['a', 'b']);
   [a] = mesh.agents;
-  const { urls, key } = JSON.parse((await a.robonet(['forge', 'api', '--user', 'editor', '--listen', `127.0.0.1:${await freePort()}`, '--json'])).out);
+  const { urls, key } = JSON.parse(
+    (await a.robonet(['forge', 'api', '--user', 'editor', '--listen', `127.0.0.1:${await freePort()}`, '--json'])).out,
+  );
   openai = new OpenAI({ baseURL: `${urls[0]}/v1`, apiKey: key, maxRetries: 0 });
 });
 afterEach(async () => {
@@ -41,17 +43,28 @@ async function add(name, options = {}, ...words) {
 }
 async function streamed(request = {}) {
   const deltas = [];
-  for await (const { choices } of await openai.chat.completions.create({ model: 'tiny', messages, stream: true, ...request })) deltas.push(choices[0].delta);
+  for await (const { choices } of await openai.chat.completions.create({
+    model: 'tiny',
+    messages,
+    stream: true,
+    ...request,
+  }))
+    deltas.push(choices[0].delta);
   return deltas;
 }
 
 test('a server is added only if it answers, with its key', async () => {
   const server = await startModelServer({ key: 'sesame' });
   servers.push(server);
-  expect(await forge('add', `localhost:${await freePort()}`)).toMatchObject({ code: 69, err: expect.stringContaining('Nothing was added') });
+  expect(await forge('add', `localhost:${await freePort()}`)).toMatchObject({
+    code: 69,
+    err: expect.stringContaining('Nothing was added'),
+  });
   expect((await forge('add', server.url)).err).toContain('--key-file');
   writeFileSync(join(mesh.folder, 'key'), 'sesame\r\n');
-  expect((await forge('add', `${server.url}/v1/`, '--key-file', join(mesh.folder, 'key'), '--dry-run')).out).toMatch(/^would add .* with tiny/);
+  expect((await forge('add', `${server.url}/v1/`, '--key-file', join(mesh.folder, 'key'), '--dry-run')).out).toMatch(
+    /^would add .* with tiny/,
+  );
   expect(await strikers()).toEqual([]);
   await forge('add', server.url, '--key-file', join(mesh.folder, 'key'));
   expect((await forge('ask', 'Hello')).out).toBe(`${SENTENCE}\n`);
@@ -68,7 +81,9 @@ test('FORGE-03 FORGE-08 a stream that closes halfway continues on another strike
   expect(deltas.map(({ content = '' }) => content).join('')).toBe(SENTENCE);
   expect(deltas.flatMap(({ tool_calls: calls = [] }) => calls)).toMatchObject([{ function: toolCall }]);
   const { rows } = await a.client.call('forge.usage', {});
-  expect(rows.filter(({ user }) => user === 'editor')).toMatchObject([{ requests: 1, promptTokens: 10, completionTokens: 6 }]);
+  expect(rows.filter(({ user }) => user === 'editor')).toMatchObject([
+    { requests: 1, promptTokens: 10, completionTokens: 6 },
+  ]);
 });
 
 test('FORGE-08 a server that cannot continue restarts the answer, or fails a stream that has begun', async () => {
@@ -87,10 +102,18 @@ test("each refusal has its own status and code in OpenAI's format", async () => 
   await expect(create({ stream: true })).rejects.toMatchObject({ status: 503, code: 'model_loading' });
   server.options.isLoading = false;
   await eventually(() => create({}));
-  await expect(create({ model: 'tinny' })).rejects.toMatchObject({ status: 404, message: expect.stringContaining('did you mean tiny') });
-  await expect(create({ messages: [{ role: 'user', content: 'x'.repeat(70_000) }] })).rejects.toMatchObject({ status: 400, code: 'context_length_exceeded' });
+  await expect(create({ model: 'tinny' })).rejects.toMatchObject({
+    status: 404,
+    message: expect.stringContaining('did you mean tiny'),
+  });
+  await expect(create({ messages: [{ role: 'user', content: 'x'.repeat(70_000) }] })).rejects.toMatchObject({
+    status: 400,
+    code: 'context_length_exceeded',
+  });
   await expect(create({ n: 2 })).rejects.toMatchObject({ status: 400 });
-  await expect(openai.withOptions({ apiKey: openai.apiKey.replace('editor', 'admin') }).models.list()).rejects.toMatchObject({
+  await expect(
+    openai.withOptions({ apiKey: openai.apiKey.replace('editor', 'admin') }).models.list(),
+  ).rejects.toMatchObject({
     status: 401,
     code: 'invalid_api_key',
   });
@@ -98,7 +121,9 @@ test("each refusal has its own status and code in OpenAI's format", async () => 
 
 test('an embedding request for any model says why a chat model is not chosen', async () => {
   await add('chat');
-  await expect(openai.embeddings.create({ model: 'auto', input: 'Hello' })).rejects.toThrow('no model has "embed" in its name');
+  await expect(openai.embeddings.create({ model: 'auto', input: 'Hello' })).rejects.toThrow(
+    'no model has "embed" in its name',
+  );
 });
 
 test('a full queue refuses, a waiting request says why, and clients that disconnect free their slots', async () => {
@@ -109,7 +134,10 @@ test('a full queue refuses, a waiting request says why, and clients that disconn
   const load = (count) => eventually(async () => expect((await strikers())[0].load).toBe(count));
   const waiting = [create()];
   await load(1);
-  expect(await forge('ask', 'Hello', '--max-time', '2s')).toMatchObject({ code: 2, err: expect.stringContaining('Waiting: all 1 slots on b are in use') });
+  expect(await forge('ask', 'Hello', '--max-time', '2s')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('Waiting: all 1 slots on b are in use'),
+  });
   await load(1);
   waiting.push(...Array.from({ length: FORGE_LIMITS.queueMax }, create));
   const settled = Promise.allSettled(waiting);
@@ -132,12 +160,23 @@ test('a conversation stays on its striker when a faster one appears', async () =
 });
 
 test('a sentence goes to the grammar, then the smallest model, then a larger one', async () => {
-  const plan = [{ kind: 'query', needs: [], on: [] }, { kind: 'scatter', questions: ['load'] }, { kind: 'gather' }, { kind: 'synthesize', as: 'table' }];
+  const plan = [
+    { kind: 'query', needs: [], on: [] },
+    { kind: 'scatter', questions: ['load'] },
+    { kind: 'gather' },
+    { kind: 'synthesize', as: 'table' },
+  ];
   const large = await add('large', { model: 'large', parameters: 8e9, text: JSON.stringify(plan) });
-  const small = await add('small', { model: 'small', text: JSON.stringify([plan[0], { kind: 'act', action: 'wipe', words: [] }]) });
+  const small = await add('small', {
+    model: 'small',
+    text: JSON.stringify([plan[0], { kind: 'act', action: 'wipe', words: [] }]),
+  });
   await a.robonet(['do', 'which nodes are hot?', '--plan']);
   expect([small.requests, large.requests]).toEqual([[], []]);
   const { code, err } = await a.robonet(['do', 'who is sweating?', '--plan']);
-  expect([code, err]).toEqual([0, expect.stringMatching(/small did not help: its plan fails the type check[^]*The language model large proposed/)]);
+  expect([code, err]).toEqual([
+    0,
+    expect.stringMatching(/small did not help: its plan fails the type check[^]*The language model large proposed/),
+  ]);
   expect(large.requests[0].response_format.json_schema.schema.type).toBe('array');
 });

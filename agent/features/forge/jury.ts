@@ -15,7 +15,10 @@ export async function askJury(router: Router, directory: Directory, { size, ...a
   await directory.refresh(true);
   const jurors = route(directory.list(), router.needsOf(request, asked)).slice(0, size);
   if (jurors.length < size)
-    throw new Fault(errors['RN-FORGE-001'], `a jury of ${String(size)} needs as many strikers, but ${String(jurors.length)} are suitable`);
+    throw new Fault(
+      errors['RN-FORGE-001'],
+      `a jury of ${String(size)} needs as many strikers, but ${String(jurors.length)} are suitable`,
+    );
   const beganAt = performance.now();
   const late = new AbortController();
   const texts: string[] = [];
@@ -23,9 +26,14 @@ export async function askJury(router: Router, directory: Directory, { size, ...a
   const ballots = await Promise.all(
     jurors.map(async ({ striker }) => {
       try {
-        const { text } = await router.answer(request, { ...asked, pinned: striker, signal: AbortSignal.any([asked.signal, late.signal]) });
+        const { text } = await router.answer(request, {
+          ...asked,
+          pinned: striker,
+          signal: AbortSignal.any([asked.signal, late.signal]),
+        });
         texts.push(text);
-        if (majorityOf(texts, size) !== null) timer ??= setTimeout(() => late.abort(), Math.max(LIMITS.juryGraceMs, performance.now() - beganAt));
+        if (majorityOf(texts, size) !== null)
+          timer ??= setTimeout(() => late.abort(), Math.max(LIMITS.juryGraceMs, performance.now() - beganAt));
         return { striker, text, error: null };
       } catch (error) {
         if (late.signal.aborted) return { striker, text: null, error: 'too late' };
@@ -35,11 +43,18 @@ export async function askJury(router: Router, directory: Directory, { size, ...a
     }),
   ).finally(() => clearTimeout(timer));
   const majority = majorityOf(texts, size);
-  const agrees = (text: string | null): boolean => text !== null && majority !== null && comparable(text) === comparable(majority);
+  const agrees = (text: string | null): boolean =>
+    text !== null && majority !== null && comparable(text) === comparable(majority);
   if (majority !== null) await Promise.all(ballots.map(({ striker, text }) => directory.judge(striker, agrees(text))));
   return {
     text: majority,
-    jurors: ballots.map(({ striker, text, error }) => ({ node: striker.node, striker: striker.name, text, agrees: agrees(text), error })),
+    jurors: ballots.map(({ striker, text, error }) => ({
+      node: striker.node,
+      striker: striker.name,
+      text,
+      agrees: agrees(text),
+      error,
+    })),
   };
 }
 

@@ -26,7 +26,8 @@ export class LocalStrikers {
 
   find(name: string): Striker {
     const striker = this.#strikers.get(name);
-    if (striker === undefined) throw new Fault(errors['RN-FORGE-002'], `${this.#platform.members.self().name} has no striker '${name}'`);
+    if (striker === undefined)
+      throw new Fault(errors['RN-FORGE-002'], `${this.#platform.members.self().name} has no striker '${name}'`);
     return striker;
   }
 
@@ -37,17 +38,24 @@ export class LocalStrikers {
     const config = { ...given, defaults: { ...(earlier?.url === given.url && earlier.defaults), ...chosen } };
     const others = this.all.map((striker) => striker.config).filter(({ name }) => name !== config.name);
     const twin = others.find(({ url }) => url === config.url);
-    if (twin !== undefined) throw new Fault(errors['RN-FORGE-007'], `${config.url} is already registered as ${twin.name}`, { next: 'Remove that first.' });
-    if (others.length >= LIMITS.strikersMax) throw new Fault(errors['RN-FORGE-007'], `a node has at most ${String(LIMITS.strikersMax)} strikers`);
+    if (twin !== undefined)
+      throw new Fault(errors['RN-FORGE-007'], `${config.url} is already registered as ${twin.name}`, {
+        next: 'Remove that first.',
+      });
+    if (others.length >= LIMITS.strikersMax)
+      throw new Fault(errors['RN-FORGE-007'], `a node has at most ${String(LIMITS.strikersMax)} strikers`);
     const trial = new Striker(config);
     if (config.file === undefined) await trial.check();
     for (const purpose of trial.report.state === 'ready' ? (['chat', 'embedding'] as const) : []) {
       const name = given.defaults?.[purpose];
       if (name === undefined) continue;
       const model = trial.report.models.find((each) => isNamed(each, name) && serves(each, purpose));
-      if (model === undefined) throw new Fault(errors['RN-FORGE-002'], `${config.url} has no ${purpose} model '${name}'`);
+      if (model === undefined)
+        throw new Fault(errors['RN-FORGE-002'], `${config.url} has no ${purpose} model '${name}'`);
       if (model.isDefault !== true)
-        throw new Fault(errors['RN-FORGE-007'], `'${name}' stands for a remote model`, { next: 'To make it the default, give its name that ends in "cloud".' });
+        throw new Fault(errors['RN-FORGE-007'], `'${name}' stands for a remote model`, {
+          next: 'To make it the default, give its name that ends in "cloud".',
+        });
     }
     if (trial.failure?.code === 'RN-FORGE-004' || trial.failure === undefined) {
       if (isDryRun) return trial.report;
@@ -57,7 +65,11 @@ export class LocalStrikers {
       return this.find(config.name).report;
     }
     const next = `Start the server, and give its URL as ${this.#platform.members.self().name} reaches it.`;
-    throw new Fault(errors['RN-FORGE-006'], trial.failure.message, { effect: 'Nothing was added.', changedNothing: true, next });
+    throw new Fault(errors['RN-FORGE-006'], trial.failure.message, {
+      effect: 'Nothing was added.',
+      changedNothing: true,
+      next,
+    });
   }
 
   remove(name: string): StrikerReport {
@@ -101,7 +113,9 @@ export class LocalStrikers {
 
   #announce(): void {
     const isReady = this.all.some(({ report }) => report.state === 'ready');
-    this.#platform.announce({ skills: [...(this.#strikers.size > 0 ? [STRIKER_SKILL] : []), ...(isReady ? ['ai-inference'] : [])] });
+    this.#platform.announce({
+      skills: [...(this.#strikers.size > 0 ? [STRIKER_SKILL] : []), ...(isReady ? ['ai-inference'] : [])],
+    });
   }
 
   #save(configs: readonly StrikerConfig[]): void {

@@ -22,10 +22,15 @@ export const completionRequest = chatRequest.omit({ messages: true }).extend({
 
 /** Bytes as JSON, without images, which are not tokenised as text. */
 export function textLength(value: unknown): number {
-  return Buffer.byteLength(JSON.stringify(value, (key, each: unknown) => (key === 'image_url' || key === 'input_audio' ? undefined : each)));
+  return Buffer.byteLength(
+    JSON.stringify(value, (key, each: unknown) => (key === 'image_url' || key === 'input_audio' ? undefined : each)),
+  );
 }
 
-export const embeddingRequest = z.looseObject({ model: z.string().max(300).optional(), input: z.union([z.string(), z.array(z.unknown()).min(1)]) });
+export const embeddingRequest = z.looseObject({
+  model: z.string().max(300).optional(),
+  input: z.union([z.string(), z.array(z.unknown()).min(1)]),
+});
 export type EmbeddingRequest = z.infer<typeof embeddingRequest>;
 
 const toolCallPart = z.object({
@@ -45,21 +50,40 @@ const tokenCounts = z.object({ prompt_tokens: z.int().min(0), completion_tokens:
 /** One event of a stream, or a whole response. */
 export const serverChunk = z.object({
   choices: z
-    .array(z.object({ delta: delta.optional(), message: delta.optional(), text: z.string().nullish(), finish_reason: z.string().nullish() }))
+    .array(
+      z.object({
+        delta: delta.optional(),
+        message: delta.optional(),
+        text: z.string().nullish(),
+        finish_reason: z.string().nullish(),
+      }),
+    )
     .default([]),
   usage: tokenCounts.nullish(),
   error: z.unknown().optional(),
 });
 
-export const embeddingResponse = z.looseObject({ data: z.array(z.unknown()), usage: z.looseObject({ prompt_tokens: z.int().min(0) }).optional() });
+export const embeddingResponse = z.looseObject({
+  data: z.array(z.unknown()),
+  usage: z.looseObject({ prompt_tokens: z.int().min(0) }).optional(),
+});
 export type EmbeddingResponse = z.infer<typeof embeddingResponse>;
 
-export const toolCall = z.object({ id: z.string(), type: z.literal('function'), function: z.object({ name: z.string(), arguments: z.string() }) });
+export const toolCall = z.object({
+  id: z.string(),
+  type: z.literal('function'),
+  function: z.object({ name: z.string(), arguments: z.string() }),
+});
 export type ToolCall = z.infer<typeof toolCall>;
 
 /** What a server's answer consists of. Tool calls come whole and only at the end, so that a failover cannot repeat one. */
 export const answerPart = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('text'), text: z.string(), isReasoning: z.boolean() }),
-  z.object({ kind: z.literal('end'), finishReason: z.string(), toolCalls: z.array(toolCall), usage: tokenCounts.nullable() }),
+  z.object({
+    kind: z.literal('end'),
+    finishReason: z.string(),
+    toolCalls: z.array(toolCall),
+    usage: tokenCounts.nullable(),
+  }),
 ]);
 export type AnswerPart = z.infer<typeof answerPart>;

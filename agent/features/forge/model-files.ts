@@ -20,7 +20,9 @@ export function serveModelFiles({ api, log }: Platform, configs: () => readonly 
     const file = configs().find((config) => config.file !== undefined && config.file.version === version)?.file;
     if (file === undefined) return void response.writeHead(404).end();
     const chunks = api.stream('objects.get', { name: file.name, version: file.version, offset: Number(offset) });
-    pipeline(chunks, response).catch((error: unknown) => log('warning', `the model ${file.name} was not delivered: ${messageOf(error)}`));
+    pipeline(chunks, response).catch((error: unknown) =>
+      log('warning', `the model ${file.name} was not delivered: ${messageOf(error)}`),
+    );
   })
     .on('error', (error) => log('warning', `model files cannot be served: ${error.message}`))
     .listen(SOCKET);
@@ -29,18 +31,24 @@ export function serveModelFiles({ api, log }: Platform, configs: () => readonly 
 /** Runs in the service's folder. Leaves `VERSION.gguf` there, resuming a partial copy and deleting other versions. */
 export async function fetchModelFile(version: string, size: number): Promise<undefined> {
   const [whole, part] = [`${version}.gguf`, `${version}.gguf.part`];
-  for (const name of readdirSync('.')) if (/\.gguf(?:\.part)?$/.test(name) && name !== whole && name !== part) rmSync(name);
+  for (const name of readdirSync('.'))
+    if (/\.gguf(?:\.part)?$/.test(name) && name !== whole && name !== part) rmSync(name);
   const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (sizeOf(whole) === size) return;
   try {
     if (sizeOf(part) < size) {
-      const [response] = (await once(get({ socketPath: SOCKET, path: `/${version}/${String(sizeOf(part))}` }), 'response')) as [IncomingMessage];
+      const [response] = (await once(
+        get({ socketPath: SOCKET, path: `/${version}/${String(sizeOf(part))}` }),
+        'response',
+      )) as [IncomingMessage];
       if (response.statusCode !== 200) throw new Error('no striker on this node uses it');
       await pipeline(response, createWriteStream(part, { flags: 'a', flush: true }));
     }
     if (sizeOf(part) !== size) throw new Error(`it has ${String(sizeOf(part))} bytes instead of ${String(size)}`);
   } catch (error) {
-    throw new Fault(errors['RN-FORGE-006'], `the model was not copied from the store: ${messageOf(error)}`, { effect: 'The service tries again.' });
+    throw new Fault(errors['RN-FORGE-006'], `the model was not copied from the store: ${messageOf(error)}`, {
+      effect: 'The service tries again.',
+    });
   }
   renameSync(part, whole);
 }

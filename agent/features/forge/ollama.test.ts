@@ -14,22 +14,31 @@ let [context, isLoaded] = [4_096, true];
 /** Answers as Ollama 0.24 does, with one token for each character. */
 async function ollama(request, response) {
   const body = JSON.parse((await text(request)) || '{}');
-  const reply = (value, status = 200) => response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value));
-  const unlessLong = (length, value) => (length > context ? reply({ error: 'the input length exceeds the context length' }, 400) : reply(value));
+  const reply = (value, status = 200) =>
+    response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value));
+  const unlessLong = (length, value) =>
+    length > context ? reply({ error: 'the input length exceeds the context length' }, 400) : reply(value);
   const send = (choice) => response.write(`data: ${JSON.stringify({ choices: [choice] })}\n\n`);
-  if (request.url === '/v1/models') return reply({ data: models.map(({ name }) => ({ id: name, owned_by: 'library' })) });
+  if (request.url === '/v1/models')
+    return reply({ data: models.map(({ name }) => ({ id: name, owned_by: 'library' })) });
   if (request.url === '/api/tags') return reply({ models });
-  if (request.url === '/api/ps') return reply({ models: isLoaded ? models.map(({ name }) => ({ name, context_length: context })) : [] });
+  if (request.url === '/api/ps')
+    return reply({ models: isLoaded ? models.map(({ name }) => ({ name, context_length: context })) : [] });
   if (request.url === '/api/show') return reply({ capabilities: [body.model === 'bge' ? 'embedding' : 'completion'] });
-  if (request.url === '/api/chat') return unlessLong(body.messages.map(({ content }) => content).join('').length, { prompt_eval_count: 1 });
+  if (request.url === '/api/chat')
+    return unlessLong(body.messages.map(({ content }) => content).join('').length, { prompt_eval_count: 1 });
   if (request.url === '/api/embed')
-    return unlessLong(Math.max(...body.input.map(({ length }) => length)), { embeddings: body.input.map(({ length }) => [length]), prompt_eval_count: 1 });
+    return unlessLong(Math.max(...body.input.map(({ length }) => length)), {
+      embeddings: body.input.map(({ length }) => [length]),
+      prompt_eval_count: 1,
+    });
   chats.push(body);
   response.writeHead(200, { 'content-type': 'text/event-stream' });
   for (const word of ['The', ' sky']) send(body.prompt === undefined ? { delta: { content: word } } : { text: word });
   if (breaksOff) return void ((breaksOff = false), response.end());
   if (body.reasoning_effort) send({ delta: { reasoning: 'Hm.' } });
-  if (body.tools) send({ delta: { tool_calls: [{ id: 'c1', function: { name: body.tools[0].function.name, arguments: '{}' } }] } });
+  if (body.tools)
+    send({ delta: { tool_calls: [{ id: 'c1', function: { name: body.tools[0].function.name, arguments: '{}' } }] } });
   send({ finish_reason: 'stop' });
   return response.end();
 }
@@ -59,9 +68,14 @@ test('a private prompt goes to no remote model, even if the name was local at th
   delete models.at(-1).remote_host;
   await forge('add', url);
   const headers = { 'X-Robonet-Private': 'yes' };
-  const asking = openai.chat.completions.create({ model: 'big', messages: [{ role: 'user', content: 'diagnosis' }] }, { headers });
+  const asking = openai.chat.completions.create(
+    { model: 'big', messages: [{ role: 'user', content: 'diagnosis' }] },
+    { headers },
+  );
   await expect(asking).rejects.toMatchObject({ code: 'private_prompt' });
-  expect(chats.filter(({ messages }) => messages[0].content === 'diagnosis').map(({ model }) => model)).toEqual(['small']);
+  expect(chats.filter(({ messages }) => messages[0].content === 'diagnosis').map(({ model }) => model)).toEqual([
+    'small',
+  ]);
 });
 
 test('a default model that has become remote answers no prompt that does not name it', async () => {
@@ -85,7 +99,9 @@ test('only the owner changes the default model', async () => {
 
 test('input beyond the loaded context is refused', async () => {
   const messages = ['1'.repeat(3_000), '2'.repeat(3_000)].map((content) => ({ role: 'user', content }));
-  await expect(openai.chat.completions.create({ model: 'auto', messages })).rejects.toMatchObject({ code: 'context_length_exceeded' });
+  await expect(openai.chat.completions.create({ model: 'auto', messages })).rejects.toMatchObject({
+    code: 'context_length_exceeded',
+  });
   await expect(openai.embeddings.create({ model: 'auto', input: 'x'.repeat(5_000) })).rejects.toThrow('4096 tokens');
 });
 
@@ -98,15 +114,25 @@ test('a restart with a smaller context cuts no prompt', async () => {
 
 test('redirected output holds one answer after a restart', async () => {
   breaksOff = true;
-  expect(await forge('ask', 'Hello')).toMatchObject({ code: 0, out: 'The sky\n', err: expect.stringContaining('starts again') });
+  expect(await forge('ask', 'Hello')).toMatchObject({
+    code: 0,
+    out: 'The sky\n',
+    err: expect.stringContaining('starts again'),
+  });
 });
 
 test('photos, reasoning, completions and large embedding batches pass', async () => {
   const content = [{ type: 'image_url', image_url: { url: `data:image/jpeg;base64,${'A'.repeat(3_000_000)}` } }];
-  const { choices } = await openai.chat.completions.create({ model: 'auto', messages: [{ role: 'user', content }], reasoning_effort: 'low' });
+  const { choices } = await openai.chat.completions.create({
+    model: 'auto',
+    messages: [{ role: 'user', content }],
+    reasoning_effort: 'low',
+  });
   expect(choices[0].message).toMatchObject({ content: 'The sky', reasoning: 'Hm.' });
   expect(chats.at(-1).messages[0].content[0].image_url.url).toHaveLength(content[0].image_url.url.length);
-  expect((await openai.completions.create({ model: 'auto', prompt: 'a', suffix: 'b' })).choices[0].text).toBe('The sky');
+  expect((await openai.completions.create({ model: 'auto', prompt: 'a', suffix: 'b' })).choices[0].text).toBe(
+    'The sky',
+  );
   expect(chats.at(-1)).toMatchObject({ prompt: 'a', suffix: 'b' });
   const input = Array.from({ length: 40 }, (_, index) => 'x'.repeat(index));
   const { data } = await openai.embeddings.create({ model: 'auto', input });
@@ -114,8 +140,17 @@ test('photos, reasoning, completions and large embedding batches pass', async ()
 });
 
 test('responses are plain or streamed, with tools', async () => {
-  const request = { model: 'auto', input: 'Hello', reasoning: { effort: 'low' }, tools: [{ type: 'function', name: 'note', parameters: {} }] };
-  const output = [{ content: [{ text: 'The sky' }] }, { summary: [{ text: 'Hm.' }] }, { type: 'function_call', call_id: 'c1', name: 'note' }];
+  const request = {
+    model: 'auto',
+    input: 'Hello',
+    reasoning: { effort: 'low' },
+    tools: [{ type: 'function', name: 'note', parameters: {} }],
+  };
+  const output = [
+    { content: [{ text: 'The sky' }] },
+    { summary: [{ text: 'Hm.' }] },
+    { type: 'function_call', call_id: 'c1', name: 'note' },
+  ];
   expect((await openai.responses.stream(request).finalResponse()).output).toMatchObject(output);
   expect((await openai.responses.create(request)).output_text).toBe('The sky');
   await expect(openai.responses.create({ ...request, previous_response_id: 'resp_1' })).rejects.toThrow('not stored');
@@ -123,7 +158,10 @@ test('responses are plain or streamed, with tools', async () => {
 
 test('the item of a response that the token limit cut off is incomplete', () => {
   const call = { id: 'c1', function: { name: 'note', arguments: '{"te' } };
-  const statuses = (toolCalls) => new ResponseWriter({}, 0).whole({ text: 'The', toolCalls, finishReason: 'length' }).output.map(({ status }) => status);
+  const statuses = (toolCalls) =>
+    new ResponseWriter({}, 0)
+      .whole({ text: 'The', toolCalls, finishReason: 'length' })
+      .output.map(({ status }) => status);
   expect(statuses([])).toEqual(['incomplete']);
   expect(statuses([call, call])).toEqual(['completed', 'completed', 'incomplete']);
 });

@@ -17,7 +17,9 @@ const loadedList = z.object({ models: z.array(z.object({ name: z.string(), conte
 const details = z.object({ ...origin, model_info: z.record(z.string(), z.unknown()).nullish() });
 const trial = z.object({ prompt_eval_count: z.number().default(0) });
 const embedded = trial.extend({ embeddings: z.array(z.array(z.number())) });
-const contentParts = z.array(z.object({ text: z.string().optional(), image_url: z.union([z.string(), z.object({ url: z.string() })]).optional() }));
+const contentParts = z.array(
+  z.object({ text: z.string().optional(), image_url: z.union([z.string(), z.object({ url: z.string() })]).optional() }),
+);
 const toolCalls = z.array(z.object({ function: z.object({ name: z.string(), arguments: z.string() }) }));
 
 type Model = Omit<ModelReport, 'tokensPerSecond'>;
@@ -37,7 +39,11 @@ export class Ollama {
   async describe(models: readonly Model[], signal: AbortSignal): Promise<readonly Model[] | undefined> {
     const tags = tagList.safeParse(await this.#fetch('tags', undefined, signal)).data?.models;
     if (tags?.some(({ name }) => models.some(({ id }) => id === name)) !== true) {
-      if (this.#isRecognised) throw new Fault(errors['RN-FORGE-006'], `${this.#server.url}: Ollama does not say which of its models are remote`);
+      if (this.#isRecognised)
+        throw new Fault(
+          errors['RN-FORGE-006'],
+          `${this.#server.url}: Ollama does not say which of its models are remote`,
+        );
       return undefined;
     }
     this.#isRecognised = true;
@@ -49,14 +55,19 @@ export class Ollama {
       const isRemote = isRemoteModel(model) || Boolean(tag.remote_host);
       // Ollama would forward a request for the details of a remote model to the internet.
       if (!isRemote && (!this.#details.has(tag.name) || this.#details.get(tag.name)?.digest !== tag.digest)) {
-        const value = details.safeParse(await this.#fetch('show', { model: tag.name }, signal).catch(unlessAborted(signal))).data ?? {};
+        const value =
+          details.safeParse(await this.#fetch('show', { model: tag.name }, signal).catch(unlessAborted(signal))).data ??
+          {};
         this.#details.set(tag.name, { digest: tag.digest, value });
       }
       const capabilities = this.#details.get(tag.name)?.value.capabilities ?? tag.capabilities;
       described.push({
         ...model,
         isRemote,
-        ...(capabilities && { canChat: capabilities.includes('completion'), canEmbed: capabilities.includes('embedding') }),
+        ...(capabilities && {
+          canChat: capabilities.includes('completion'),
+          canEmbed: capabilities.includes('embedding'),
+        }),
         contextTokens: this.#contexts.get(model.id) ?? Math.min(model.contextTokens, this.#trained(model.id)),
         parameters: this.#fact(model.id, 'general.parameter_count') ?? null,
       });
@@ -66,7 +77,9 @@ export class Ollama {
 
   /** Asks anew, because a name can come to stand for a remote model between two probes. */
   async isLocal(model: string, signal: AbortSignal): Promise<boolean> {
-    const tag = tagList.safeParse(await this.#fetch('tags', undefined, signal)).data?.models.find(({ name }) => name === model);
+    const tag = tagList
+      .safeParse(await this.#fetch('tags', undefined, signal))
+      .data?.models.find(({ name }) => name === model);
     return tag !== undefined && !tag.remote_host;
   }
 
@@ -79,10 +92,16 @@ export class Ollama {
     const context = Math.min((await this.#readContexts(signal)).get(model) ?? 0, CONTEXT_TOKENS_MIN);
     // A token has at least one byte. The other half is left for the model's template.
     if (bytes < context / 2 && messages.every(({ images }) => images.length === 0)) return;
-    const response = await this.#fetch('chat', { model, messages, tools, stream: false, truncate: false, options: { num_predict: 1 } }, signal).catch(
-      (error: unknown) => this.#explain(error, model, signal),
+    const response = await this.#fetch(
+      'chat',
+      { model, messages, tools, stream: false, truncate: false, options: { num_predict: 1 } },
+      signal,
+    ).catch((error: unknown) => this.#explain(error, model, signal));
+    await this.refuseIfCut(
+      model,
+      trial.safeParse(response).data?.prompt_eval_count ?? bytes / LIMITS.bytesPerToken,
+      signal,
     );
-    await this.refuseIfCut(model, trial.safeParse(response).data?.prompt_eval_count ?? bytes / LIMITS.bytesPerToken, signal);
   }
 
   /** A prompt that fills the whole context was cut to it. */
@@ -92,16 +111,20 @@ export class Ollama {
   }
 
   /** Undefined if only the OpenAI API is reachable. */
-  async embed({ model = '', input, dimensions, encoding_format: format }: EmbeddingRequest, signal: AbortSignal): Promise<EmbeddingResponse | undefined> {
-    const response = await this.#fetch('embed', { model, input, dimensions, truncate: false }, signal).catch((error: unknown) =>
-      this.#explain(error, model, signal),
+  async embed(
+    { model = '', input, dimensions, encoding_format: format }: EmbeddingRequest,
+    signal: AbortSignal,
+  ): Promise<EmbeddingResponse | undefined> {
+    const response = await this.#fetch('embed', { model, input, dimensions, truncate: false }, signal).catch(
+      (error: unknown) => this.#explain(error, model, signal),
     );
     const { embeddings, prompt_eval_count: tokens = 0 } = embedded.safeParse(response).data ?? {};
     if (embeddings === undefined) {
       await this.refuseIfCut(model, Math.max(...[input].flat().map(textLength)) / LIMITS.bytesPerToken, signal);
       return undefined;
     }
-    const encode = (values: number[]): number[] | string => (format === 'base64' ? Buffer.from(Float32Array.from(values).buffer).toString('base64') : values);
+    const encode = (values: number[]): number[] | string =>
+      format === 'base64' ? Buffer.from(Float32Array.from(values).buffer).toString('base64') : values;
     const data = embeddings.map((values, index) => ({ object: 'embedding', index, embedding: encode(values) }));
     return { object: 'list', model, data, usage: { prompt_tokens: tokens, total_tokens: tokens } };
   }
@@ -127,7 +150,8 @@ export class Ollama {
   /** Returns the contexts of the models that are loaded now. */
   async #readContexts(signal: AbortSignal): Promise<ReadonlyMap<string, number>> {
     const loaded = new Map<string, number>();
-    for (const { name, context_length: tokens } of loadedList.safeParse(await this.#fetch('ps', undefined, signal)).data?.models ?? [])
+    for (const { name, context_length: tokens } of loadedList.safeParse(await this.#fetch('ps', undefined, signal)).data
+      ?.models ?? [])
       if (tokens) loaded.set(name, Math.min(tokens, this.#trained(name)));
     for (const [name, tokens] of loaded) this.#contexts.set(name, tokens);
     return loaded;
@@ -138,7 +162,9 @@ export class Ollama {
   }
 
   #fact(model: string, suffix: string): number | undefined {
-    const value = Object.entries(this.#details.get(model)?.value.model_info ?? {}).find(([name]) => name.endsWith(suffix))?.[1];
+    const value = Object.entries(this.#details.get(model)?.value.model_info ?? {}).find(([name]) =>
+      name.endsWith(suffix),
+    )?.[1];
     return typeof value === 'number' && value > 0 ? value : undefined;
   }
 
@@ -165,7 +191,11 @@ function nativeMessage({ role, content, reasoning, tool_calls: calls }: ChatRequ
     role,
     content: parts.map(({ text = '' }) => text).join(''),
     thinking: reasoning,
-    images: parts.flatMap(({ image_url: image }) => (image === undefined ? [] : (typeof image === 'string' ? image : image.url).replace(/^data:[^,]*,/, ''))),
-    tool_calls: toolCalls.safeParse(calls).data?.map(({ function: { name, arguments: text } }) => ({ function: { name, arguments: jsonOf(text) } })),
+    images: parts.flatMap(({ image_url: image }) =>
+      image === undefined ? [] : (typeof image === 'string' ? image : image.url).replace(/^data:[^,]*,/, ''),
+    ),
+    tool_calls: toolCalls
+      .safeParse(calls)
+      .data?.map(({ function: { name, arguments: text } }) => ({ function: { name, arguments: jsonOf(text) } })),
   };
 }

@@ -31,7 +31,11 @@ const STATUSES: Readonly<Record<string, readonly [Status, code: string]>> = {
 };
 
 /** `userOf` returns the user whom a key belongs to. */
-export function application(router: Router, directory: Directory, userOf: (key: string | undefined) => string | undefined): EndpointApplication {
+export function application(
+  router: Router,
+  directory: Directory,
+  userOf: (key: string | undefined) => string | undefined,
+): EndpointApplication {
   const routingOf = ({ req, env }: Context<HttpEnv>): Routing => ({
     user: userOf(bearerOf(env.incoming.headers)) ?? '',
     private: !/^(?:|0|false|no|off)$/i.test(req.header('x-robonet-private') ?? ''),
@@ -40,7 +44,11 @@ export function application(router: Router, directory: Directory, userOf: (key: 
   });
   const models = async (): Promise<readonly { readonly id: string }[]> => {
     await directory.refresh(true);
-    const ids = new Set(directory.list().strikers.flatMap((striker) => (striker.state === 'down' ? [] : striker.models.map(({ id }) => id))));
+    const ids = new Set(
+      directory
+        .list()
+        .strikers.flatMap((striker) => (striker.state === 'down' ? [] : striker.models.map(({ id }) => id))),
+    );
     return [...ids].sort().map((id) => ({ id, object: 'model', created: 0, owned_by: 'robonet' }));
   };
   const whole = async (c: Context<HttpEnv>, request: ChatRequest): Promise<Answer> => {
@@ -61,8 +69,13 @@ export function application(router: Router, directory: Directory, userOf: (key: 
     const head = { id: `chatcmpl-${randomUUID()}`, created: nowInSeconds() };
     if (stream === true) {
       let chunks = 0;
-      const chunksFor = (event: ChatEvent): readonly object[] => chunksOf(event, chunks++ === 0 ? { role: 'assistant' } : {});
-      return streamed(c, router.chat(request, routingOf(c)), chunkFormat({ ...head, object: 'chat.completion.chunk' }, options, chunksFor));
+      const chunksFor = (event: ChatEvent): readonly object[] =>
+        chunksOf(event, chunks++ === 0 ? { role: 'assistant' } : {});
+      return streamed(
+        c,
+        router.chat(request, routingOf(c)),
+        chunkFormat({ ...head, object: 'chat.completion.chunk' }, options, chunksFor),
+      );
     }
     const answer = await whole(c, request);
     const message = {
@@ -78,9 +91,15 @@ export function application(router: Router, directory: Directory, userOf: (key: 
     const { stream, stream_options: options, prompt, suffix, ...rest } = await bodyOf(c, completionRequest);
     const request = { ...rest, messages: [{ role: 'user', content: String(prompt) }], [COMPLETION]: suffix ?? '' };
     const head = { id: `cmpl-${randomUUID()}`, created: nowInSeconds(), object: 'text_completion' };
-    const chunk = (text: string, finishReason: string | null): object => ({ choices: [{ index: 0, text, logprobs: null, finish_reason: finishReason }] });
+    const chunk = (text: string, finishReason: string | null): object => ({
+      choices: [{ index: 0, text, logprobs: null, finish_reason: finishReason }],
+    });
     const chunksFor = (event: ChatEvent): object[] =>
-      event.kind === 'done' ? [chunk('', event.answer.finishReason)] : event.kind === 'text' && !event.isReasoning ? [chunk(event.text, null)] : [];
+      event.kind === 'done'
+        ? [chunk('', event.answer.finishReason)]
+        : event.kind === 'text' && !event.isReasoning
+          ? [chunk(event.text, null)]
+          : [];
     if (stream === true) return streamed(c, router.chat(request, routingOf(c)), chunkFormat(head, options, chunksFor));
     const answer = await whole(c, request);
     return c.json({ ...head, model: answer.model, ...chunk(answer.text, answer.finishReason), usage: usageOf(answer) });
@@ -127,7 +146,11 @@ interface StreamFormat {
 }
 
 /** The status is sent with the first output, so that errors before it get their own. */
-async function streamed(c: Context<HttpEnv>, events: AsyncGenerator<ChatEvent>, format: StreamFormat): Promise<Response> {
+async function streamed(
+  c: Context<HttpEnv>,
+  events: AsyncGenerator<ChatEvent>,
+  format: StreamFormat,
+): Promise<Response> {
   let origin = { node: '', model: '' };
   let first = await events.next();
   for (; first.done !== true && first.value.kind !== 'text' && first.value.kind !== 'done'; first = await events.next())
@@ -152,8 +175,14 @@ function chunkFormat(head: object, options: unknown, chunksFor: (event: ChatEven
   const wantsUsage = (options as { include_usage?: unknown } | null | undefined)?.include_usage === true;
   return {
     messagesOf: (event, model) => {
-      const chunks = [...chunksFor(event), ...(event.kind === 'done' && wantsUsage ? [{ choices: [], usage: usageOf(event.answer) }] : [])];
-      return [...chunks.map((chunk) => ({ data: JSON.stringify({ ...head, model, ...chunk }) })), ...(event.kind === 'done' ? [{ data: '[DONE]' }] : [])];
+      const chunks = [
+        ...chunksFor(event),
+        ...(event.kind === 'done' && wantsUsage ? [{ choices: [], usage: usageOf(event.answer) }] : []),
+      ];
+      return [
+        ...chunks.map((chunk) => ({ data: JSON.stringify({ ...head, model, ...chunk }) })),
+        ...(event.kind === 'done' ? [{ data: '[DONE]' }] : []),
+      ];
     },
     failure: (body) => ({ data: JSON.stringify(body) }),
   };
@@ -162,7 +191,8 @@ function chunkFormat(head: object, options: unknown, chunksFor: (event: ChatEven
 const nowInSeconds = (): number => Math.floor(Date.now() / 1_000);
 
 /** Ollama's clients read the first field, and those of llama.cpp the second. */
-const reasoningOf = (text: string | undefined): object => (text === undefined ? {} : { reasoning: text, reasoning_content: text });
+const reasoningOf = (text: string | undefined): object =>
+  text === undefined ? {} : { reasoning: text, reasoning_content: text };
 
 function chunksOf(event: ChatEvent, role: object): readonly object[] {
   const chunk = (delta: object, finishReason: string | null = null): object => ({
@@ -171,11 +201,18 @@ function chunksOf(event: ChatEvent, role: object): readonly object[] {
   if (event.kind === 'text') return [chunk(event.isReasoning ? reasoningOf(event.text) : { content: event.text })];
   if (event.kind !== 'done') return [];
   const { toolCalls, finishReason } = event.answer;
-  return [...(toolCalls.length === 0 ? [] : [chunk({ tool_calls: toolCalls.map((call, index) => ({ index, ...call })) })]), chunk({}, finishReason)];
+  return [
+    ...(toolCalls.length === 0 ? [] : [chunk({ tool_calls: toolCalls.map((call, index) => ({ index, ...call })) })]),
+    chunk({}, finishReason),
+  ];
 }
 
 function usageOf({ promptTokens, completionTokens }: Answer): object {
-  return { prompt_tokens: promptTokens, completion_tokens: completionTokens, total_tokens: promptTokens + completionTokens };
+  return {
+    prompt_tokens: promptTokens,
+    completion_tokens: completionTokens,
+    total_tokens: promptTokens + completionTokens,
+  };
 }
 
 async function bodyOf<Body>({ req, env }: Context<HttpEnv>, schema: z.ZodType<Body>): Promise<Body> {
@@ -200,5 +237,12 @@ interface ErrorBody {
 }
 
 function errorBody(status: number, message: string, code: string | null): ErrorBody {
-  return { error: { message, type: status >= 500 ? 'server_error' : status === 429 ? 'rate_limit_error' : 'invalid_request_error', param: null, code } };
+  return {
+    error: {
+      message,
+      type: status >= 500 ? 'server_error' : status === 429 ? 'rate_limit_error' : 'invalid_request_error',
+      param: null,
+      code,
+    },
+  };
 }

@@ -6,10 +6,19 @@ export const panels: readonly Panel[] = [
     id: 'forge',
     title: 'Models',
     load: async ({ api }) => {
-      const [{ strikers }, usage] = await Promise.all([api.call('forge.list', {}), api.call('forge.usage', { days: 30 })]);
+      const [{ strikers }, usage] = await Promise.all([
+        api.call('forge.list', {}),
+        api.call('forge.usage', { days: 30 }),
+      ]);
       const rows = strikers.flatMap(strikerRows).map((cells) => ({ cells }));
       return [
-        { kind: 'table', title: 'Strikers', columns: STRIKER_COLUMNS, rows, empty: 'No node serves a model. Add one with `robonet forge add URL`.' },
+        {
+          kind: 'table',
+          title: 'Strikers',
+          columns: STRIKER_COLUMNS,
+          rows,
+          empty: 'No node serves a model. Add one with `robonet forge add URL`.',
+        },
         {
           kind: 'table',
           title: 'Usage in 30 days',

@@ -13,7 +13,12 @@ import { fetchJson, streamChat } from './server-client.ts';
 const size = z.number().positive().nullish().catch(null);
 const modelList = z.object({
   data: z.array(
-    z.object({ id: z.string().max(300), owned_by: z.string().nullish(), max_model_len: size, meta: z.object({ n_ctx: size, n_params: size }).nullish() }),
+    z.object({
+      id: z.string().max(300),
+      owned_by: z.string().nullish(),
+      max_model_len: size,
+      meta: z.object({ n_ctx: size, n_params: size }).nullish(),
+    }),
   ),
 });
 const llamaProperties = z.object({ total_slots: z.int().min(1) });
@@ -45,7 +50,9 @@ export async function probe(config: StrikerConfig, ollama: Ollama): Promise<Serv
   const { data } = modelList.safeParse(await fetchJson(config, 'models', undefined, signal)).data ?? {};
   if (data === undefined || data.length === 0) throw new Fault(errors['RN-FORGE-006'], `${config.url} lists no models`);
   const isLlamaCpp = data.every((model) => model.owned_by === 'llamacpp');
-  const properties = isLlamaCpp ? llamaProperties.safeParse(await fetchJson(config, '../props', undefined, signal).catch(ignoreFault)).data : undefined;
+  const properties = isLlamaCpp
+    ? llamaProperties.safeParse(await fetchJson(config, '../props', undefined, signal).catch(ignoreFault)).data
+    : undefined;
   const models = data.slice(0, LIMITS.modelsMax).map(({ id, meta, max_model_len: length }) => ({
     id,
     contextTokens: Math.ceil(meta?.n_ctx ?? length ?? config.contextTokens ?? LIMITS.contextTokensDefault),
@@ -53,7 +60,13 @@ export async function probe(config: StrikerConfig, ollama: Ollama): Promise<Serv
   }));
   const described = isLlamaCpp ? undefined : await ollama.describe(models, signal);
   const slots = properties?.total_slots ?? config.slots ?? 1;
-  return { isLlamaCpp, isOllama: described !== undefined, isRemote: !(await isOnLocalNetwork(config.url)), models: described ?? models, slots };
+  return {
+    isLlamaCpp,
+    isOllama: described !== undefined,
+    isRemote: !(await isOnLocalNetwork(config.url)),
+    models: described ?? models,
+    slots,
+  };
 }
 
 /** Whether all its addresses are private, or in a subnet of this node. */
@@ -61,18 +74,26 @@ async function isOnLocalNetwork(url: string): Promise<boolean> {
   const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
   const own = Object.values(networkInterfaces()).flatMap((list = []) => list.flatMap(({ cidr }) => cidr ?? []));
   const local = new BlockList();
-  for (const [address = '', bits] of [...PRIVATE_NETWORKS, ...own].map((cidr) => cidr.split('/'))) local.addSubnet(address, Number(bits), familyOf(address));
-  const addresses = await lookup(new URL(url).hostname.replaceAll(/[[\]]/g, ''), { all: true }).catch((cause: unknown) => {
-    throw new Fault(errors['RN-FORGE-006'], `${url}: its name cannot be resolved`, { cause });
-  });
+  for (const [address = '', bits] of [...PRIVATE_NETWORKS, ...own].map((cidr) => cidr.split('/')))
+    local.addSubnet(address, Number(bits), familyOf(address));
+  const addresses = await lookup(new URL(url).hostname.replaceAll(/[[\]]/g, ''), { all: true }).catch(
+    (cause: unknown) => {
+      throw new Fault(errors['RN-FORGE-006'], `${url}: its name cannot be resolved`, { cause });
+    },
+  );
   return addresses.every(({ address }) => local.check(address, familyOf(address)));
 }
 
 /** Tokens per second; undefined for a model that does not chat. */
-export async function measureSpeed(config: StrikerConfig, model: string, signal: AbortSignal): Promise<number | undefined> {
+export async function measureSpeed(
+  config: StrikerConfig,
+  model: string,
+  signal: AbortSignal,
+): Promise<number | undefined> {
   const meter = new SpeedMeter();
   try {
-    for await (const part of streamChat(config, { ...SPEED_TEST, model }, signal)) if (part.kind === 'text') meter.count();
+    for await (const part of streamChat(config, { ...SPEED_TEST, model }, signal))
+      if (part.kind === 'text') meter.count();
   } catch (error) {
     return ignoreFault(error);
   }
@@ -101,8 +122,12 @@ export function corrections(config: StrikerConfig, model: ModelReport | undefine
   if (model === undefined) return [];
   const speed = model.tokensPerSecond ?? Infinity;
   return [
-    ...(contextTokens > model.contextTokens ? [`claimed a context of ${String(contextTokens)} tokens, but has ${String(model.contextTokens)}`] : []),
-    ...(tokensPerSecond > 1.25 * speed ? [`claimed ${String(tokensPerSecond)} tokens/s, but measured ${speed.toFixed(0)}`] : []),
+    ...(contextTokens > model.contextTokens
+      ? [`claimed a context of ${String(contextTokens)} tokens, but has ${String(model.contextTokens)}`]
+      : []),
+    ...(tokensPerSecond > 1.25 * speed
+      ? [`claimed ${String(tokensPerSecond)} tokens/s, but measured ${speed.toFixed(0)}`]
+      : []),
   ];
 }
 

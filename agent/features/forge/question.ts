@@ -2,7 +2,10 @@ import type { Question } from './contract.ts';
 import type { ChatRequest } from './messages.ts';
 
 export function requestOf({ prompt, system, model, maxTokens, temperature }: Question): ChatRequest {
-  const messages = [...(system === undefined ? [] : [{ role: 'system', content: system }]), { role: 'user', content: prompt }];
+  const messages = [
+    ...(system === undefined ? [] : [{ role: 'system', content: system }]),
+    { role: 'user', content: prompt },
+  ];
   return {
     messages,
     ...(model !== undefined && { model }),

@@ -30,7 +30,9 @@ export const responsesRequest = z.object({
   top_p: z.number().nullish(),
   reasoning: z.object({ effort: z.string().nullish() }).nullish(),
   text: z.object({ format: z.looseObject({ type: z.string() }).nullish() }).nullish(),
-  tools: z.array(z.looseObject({ type: z.literal('function', { error: 'only function tools are supported' }) })).nullish(),
+  tools: z
+    .array(z.looseObject({ type: z.literal('function', { error: 'only function tools are supported' }) }))
+    .nullish(),
   tool_choice: z.union([z.string(), z.object({ type: z.literal('function'), name: z.string() })]).nullish(),
   previous_response_id: stateless,
   conversation: stateless,
@@ -45,9 +47,15 @@ export function chatOf(request: ResponsesRequest): ChatRequest {
     if (item.type === 'function_call') {
       if (messages.at(-1)?.role !== 'assistant') messages.push({ role: 'assistant', content: '' });
       const last = messages.at(-1) as { tool_calls?: object[] };
-      (last.tool_calls ??= []).push({ id: item.call_id, type: 'function', function: { name: item.name, arguments: item.arguments } });
-    } else if (item.type === 'function_call_output') messages.push({ role: 'tool', tool_call_id: item.call_id, content: chatContent(item.output) });
-    else if (item.type !== 'reasoning') messages.push({ role: item.role === 'developer' ? 'system' : item.role, content: chatContent(item.content) });
+      (last.tool_calls ??= []).push({
+        id: item.call_id,
+        type: 'function',
+        function: { name: item.name, arguments: item.arguments },
+      });
+    } else if (item.type === 'function_call_output')
+      messages.push({ role: 'tool', tool_call_id: item.call_id, content: chatContent(item.output) });
+    else if (item.type !== 'reasoning')
+      messages.push({ role: item.role === 'developer' ? 'system' : item.role, content: chatContent(item.content) });
   }
   const { type = 'text', ...schema } = request.text?.format ?? {};
   const options = {
@@ -58,7 +66,8 @@ export function chatOf(request: ResponsesRequest): ChatRequest {
     reasoning_effort: request.reasoning?.effort,
     response_format: type === 'text' ? undefined : { type, ...(type === 'json_schema' && { json_schema: schema }) },
     tools: tools?.map(({ type: kind, ...definition }) => ({ type: kind, function: definition })),
-    tool_choice: typeof choice === 'object' && choice !== null ? { type: 'function', function: { name: choice.name } } : choice,
+    tool_choice:
+      typeof choice === 'object' && choice !== null ? { type: 'function', function: { name: choice.name } } : choice,
   };
   return { ...Object.fromEntries(Object.entries(options).filter(([, value]) => value != null)), messages };
 }
@@ -66,7 +75,9 @@ export function chatOf(request: ResponsesRequest): ChatRequest {
 function chatContent(given: z.infer<typeof content>): unknown {
   if (typeof given === 'string') return given;
   if (given.every((each) => 'text' in each)) return given.map(({ text }) => text).join('\n');
-  return given.map((each) => ('text' in each ? { type: 'text', text: each.text } : { type: 'image_url', image_url: { url: each.image_url } }));
+  return given.map((each) =>
+    'text' in each ? { type: 'text', text: each.text } : { type: 'image_url', image_url: { url: each.image_url } },
+  );
 }
 
 export interface ResponseEvent {
@@ -83,13 +94,27 @@ export class ResponseWriter {
 
   constructor({ instructions = null, tools, tool_choice: choice }: ResponsesRequest, createdAt: number) {
     const echoed = { instructions, tools: tools ?? [], tool_choice: choice ?? 'auto', parallel_tool_calls: true };
-    this.#head = { id: idOf('resp'), object: 'response', created_at: createdAt, error: null, incomplete_details: null, store: false, ...echoed };
+    this.#head = {
+      id: idOf('resp'),
+      object: 'response',
+      created_at: createdAt,
+      error: null,
+      incomplete_details: null,
+      store: false,
+      ...echoed,
+    };
   }
 
   events(event: ChatEvent, model: string): ResponseEvent[] {
     const response = { ...this.#head, model, status: 'in_progress', output: [] };
-    const opening = this.#sequence > 0 ? [] : ['response.created', 'response.in_progress'].map((type) => ({ type, response }));
-    const rest = event.kind === 'text' ? this.#text(event.text, event.isReasoning) : event.kind === 'done' ? this.#end(event.answer) : [];
+    const opening =
+      this.#sequence > 0 ? [] : ['response.created', 'response.in_progress'].map((type) => ({ type, response }));
+    const rest =
+      event.kind === 'text'
+        ? this.#text(event.text, event.isReasoning)
+        : event.kind === 'done'
+          ? this.#end(event.answer)
+          : [];
     return [...opening, ...rest].map((each) => ({ ...each, sequence_number: this.#sequence++ }));
   }
 
@@ -100,7 +125,11 @@ export class ResponseWriter {
   }
 
   failure(error: object): ResponseEvent {
-    return { type: 'response.failed', sequence_number: this.#sequence++, response: { ...this.#head, status: 'failed', output: this.#output, error } };
+    return {
+      type: 'response.failed',
+      sequence_number: this.#sequence++,
+      response: { ...this.#head, status: 'failed', output: this.#output, error },
+    };
   }
 
   #text(delta: string, isReasoning: boolean): ResponseEvent[] {
@@ -133,10 +162,20 @@ export class ResponseWriter {
     // A limit cuts off only the last item.
     const events = this.#close(toolCalls.length === 0 ? status : 'completed');
     for (const [index, { id, function: call }] of toolCalls.entries()) {
-      const item = { id: idOf('fc'), type: 'function_call', status: index === toolCalls.length - 1 ? status : 'completed', call_id: id, ...call };
+      const item = {
+        id: idOf('fc'),
+        type: 'function_call',
+        status: index === toolCalls.length - 1 ? status : 'completed',
+        call_id: id,
+        ...call,
+      };
       const place = { item_id: item.id, output_index: this.#output.length };
       events.push(
-        { type: 'response.output_item.added', output_index: place.output_index, item: { ...item, status: 'in_progress', arguments: '' } },
+        {
+          type: 'response.output_item.added',
+          output_index: place.output_index,
+          item: { ...item, status: 'in_progress', arguments: '' },
+        },
         { type: 'response.function_call_arguments.delta', ...place, delta: call.arguments },
         { type: 'response.function_call_arguments.done', ...place, ...call },
         this.#finished(item),
@@ -150,15 +189,33 @@ export class ResponseWriter {
       output_tokens_details: { reasoning_tokens: 0 },
     };
     const details = status === 'incomplete' ? { reason: 'max_output_tokens' } : null;
-    return [...events, { type: `response.${status}`, response: { ...this.#head, model, status, incomplete_details: details, output: this.#output, usage } }];
+    return [
+      ...events,
+      {
+        type: `response.${status}`,
+        response: { ...this.#head, model, status, incomplete_details: details, output: this.#output, usage },
+      },
+    ];
   }
 
   #finished(item: object): ResponseEvent {
     return { type: 'response.output_item.done', output_index: this.#output.push(item) - 1, item };
   }
 
-  #shape({ id, isReasoning, text }: { readonly id: string; readonly isReasoning: boolean; readonly text: string }): TextShape {
-    const place = { item_id: id, output_index: this.#output.length, [isReasoning ? 'summary_index' : 'content_index']: 0 };
+  #shape({
+    id,
+    isReasoning,
+    text,
+  }: {
+    readonly id: string;
+    readonly isReasoning: boolean;
+    readonly text: string;
+  }): TextShape {
+    const place = {
+      item_id: id,
+      output_index: this.#output.length,
+      [isReasoning ? 'summary_index' : 'content_index']: 0,
+    };
     return isReasoning
       ? {
           place,

@@ -6,7 +6,13 @@ import type { Answer, ChatEvent, RequestOptions, StrikerView, Work, WorkerEvent 
 import type { Directory } from './directory.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { type AnswerPart, type ChatRequest, type EmbeddingRequest, type EmbeddingResponse, textLength } from './messages.ts';
+import {
+  type AnswerPart,
+  type ChatRequest,
+  type EmbeddingRequest,
+  type EmbeddingResponse,
+  textLength,
+} from './messages.ts';
 import { type Candidate, keyOf, type Needs, route } from './routing.ts';
 import type { Usage } from './usage.ts';
 
@@ -56,10 +62,18 @@ export class Router {
   }
 
   async *chat(request: ChatRequest, routing: Routing): AsyncGenerator<ChatEvent> {
-    const conversation = hash('sha256', JSON.stringify(request.messages.slice(0, request.messages.findIndex(({ role }) => role === 'user') + 1)));
-    const cachedOn = request.messages.some(({ role }) => role === 'assistant') ? this.#conversations.get(conversation) : undefined;
+    const conversation = hash(
+      'sha256',
+      JSON.stringify(request.messages.slice(0, request.messages.findIndex(({ role }) => role === 'user') + 1)),
+    );
+    const cachedOn = request.messages.some(({ role }) => role === 'assistant')
+      ? this.#conversations.get(conversation)
+      : undefined;
     const attempts: Attempts = { needs: { ...this.needsOf(request, routing), cachedOn }, failed: [] };
-    const tokensMax = Math.min(request.max_completion_tokens ?? request.max_tokens ?? Infinity, await this.#usage.allowance(routing.user));
+    const tokensMax = Math.min(
+      request.max_completion_tokens ?? request.max_tokens ?? Infinity,
+      await this.#usage.allowance(routing.user),
+    );
     const deadline = performance.now() + (routing.maxMs ?? Infinity);
     const partial: Progress = { text: '', tokens: 0, reasoning: '', joules: 0 };
     let chosen = await this.#choose(attempts, routing);
@@ -71,14 +85,18 @@ export class Router {
         try {
           const body = continuation(request, chosen.model.id, partial.text, tokensMax - partial.tokens);
           ending = yield* this.#attempt(chosen, body, partial, deadline, routing);
-          const { prompt_tokens: prompt = 0, completion_tokens: completion = partial.tokens - resumedTokens } = ending.usage ?? {};
+          const { prompt_tokens: prompt = 0, completion_tokens: completion = partial.tokens - resumedTokens } =
+            ending.usage ?? {};
           usage = { promptTokens: Math.max(0, prompt - resumedTokens), completionTokens: resumedTokens + completion };
           break;
         } catch (error) {
           const [failed, why] = [chosen.striker, this.#note(error, chosen, attempts, routing)];
           if (partial.tokens > 0) attempts.needs = { ...attempts.needs, model: chosen.model.id };
           chosen = await this.#choose(attempts, routing, why);
-          const canContinue = chosen.striker.isLlamaCpp && partial.reasoning === '' && (request.response_format?.type ?? 'text') === 'text';
+          const canContinue =
+            chosen.striker.isLlamaCpp &&
+            partial.reasoning === '' &&
+            (request.response_format?.type ?? 'text') === 'text';
           const restarts = partial.tokens > 0 && !canContinue;
           if (restarts && !routing.mayRestart) throw why;
           if (restarts) Object.assign(partial, { text: '', tokens: 0, reasoning: '' });
@@ -109,7 +127,8 @@ export class Router {
   }
 
   async answer(request: ChatRequest, routing: Omit<Routing, 'mayRestart'>): Promise<Answer> {
-    for await (const event of this.chat(request, { ...routing, mayRestart: true })) if (event.kind === 'done') return event.answer;
+    for await (const event of this.chat(request, { ...routing, mayRestart: true }))
+      if (event.kind === 'done') return event.answer;
     throw new Fault(errors['RN-FORGE-006'], 'the answer has no end');
   }
 
@@ -118,7 +137,8 @@ export class Router {
     await this.#usage.allowance(routing.user);
     const { input } = request;
     const inputs = typeof input === 'string' || typeof input[0] === 'number' ? [input] : input;
-    if (inputs.length > LIMITS.embeddingInputsMax) throw new Fault(errors['RN-FORGE-007'], `a request has at most ${String(LIMITS.embeddingInputsMax)} inputs`);
+    if (inputs.length > LIMITS.embeddingInputsMax)
+      throw new Fault(errors['RN-FORGE-007'], `a request has at most ${String(LIMITS.embeddingInputsMax)} inputs`);
     const data: unknown[] = [];
     let [model, promptTokens] = [request.model, 0];
     let last: Candidate | undefined;
@@ -127,7 +147,12 @@ export class Router {
         const slice = inputs.slice(data.length, data.length + LIMITS.embeddingSliceInputs);
         const { response, chosen } = await this.#embedSlice({ ...request, model, input: slice }, routing);
         const offset = data.length;
-        data.push(...(response.data as { index?: number }[]).map((item, at) => ({ ...item, index: offset + (item.index ?? at) })));
+        data.push(
+          ...(response.data as { index?: number }[]).map((item, at) => ({
+            ...item,
+            index: offset + (item.index ?? at),
+          })),
+        );
         [last, model] = [chosen, chosen.model.id];
         promptTokens += response.usage?.prompt_tokens ?? 0;
       }
@@ -137,14 +162,21 @@ export class Router {
     return { object: 'list', model, data, usage: { prompt_tokens: promptTokens, total_tokens: promptTokens } };
   }
 
-  async #embedSlice(request: EmbeddingRequest & { input: unknown[] }, routing: Routing): Promise<{ response: EmbeddingResponse; chosen: Candidate }> {
+  async #embedSlice(
+    request: EmbeddingRequest & { input: unknown[] },
+    routing: Routing,
+  ): Promise<{ response: EmbeddingResponse; chosen: Candidate }> {
     const longest = request.input.toSorted((a, b) => textLength(b) - textLength(a)).slice(0, 1);
-    const attempts: Attempts = { needs: { ...this.needsOf({ model: request.model, input: longest }, routing), isEmbedding: true }, failed: [] };
+    const attempts: Attempts = {
+      needs: { ...this.needsOf({ model: request.model, input: longest }, routing), isEmbedding: true },
+      failed: [],
+    };
     for (let chosen = await this.#choose(attempts, routing); ;) {
       try {
         const work = { ...targetOf(chosen, routing), embed: { ...request, model: chosen.model.id } };
         for await (const event of this.#open(chosen, work, routing.signal))
-          if (event.kind === 'embeddings' && event.response.data.length === request.input.length) return { response: event.response, chosen };
+          if (event.kind === 'embeddings' && event.response.data.length === request.input.length)
+            return { response: event.response, chosen };
         throw new Fault(errors['RN-FORGE-006'], 'the striker did not return one embedding for each input');
       } catch (error) {
         chosen = await this.#choose(attempts, routing, this.#note(error, chosen, attempts, routing));
@@ -154,7 +186,8 @@ export class Router {
 
   needsOf(request: ChatRequest | EmbeddingRequest, options: RequestOptions): Needs {
     const characters = textLength(request);
-    if (characters > LIMITS.requestBytesMax) throw new Fault(errors['RN-FORGE-003'], `a request has at most ${String(LIMITS.requestBytesMax)} bytes of text`);
+    if (characters > LIMITS.requestBytesMax)
+      throw new Fault(errors['RN-FORGE-003'], `a request has at most ${String(LIMITS.requestBytesMax)} bytes of text`);
     return {
       model: request.model,
       characters,
@@ -165,7 +198,13 @@ export class Router {
   }
 
   /** One attempt, which ends early at the time or energy limit. */
-  async *#attempt(chosen: Chosen, chat: ChatRequest, partial: Progress, deadline: number, routing: Routing): AsyncGenerator<ChatEvent, Ending> {
+  async *#attempt(
+    chosen: Chosen,
+    chat: ChatRequest,
+    partial: Progress,
+    deadline: number,
+    routing: Routing,
+  ): AsyncGenerator<ChatEvent, Ending> {
     const { node, watts, slots } = chosen.striker;
     const limit = new AbortController();
     const timers: NodeJS.Timeout[] = [];
@@ -175,7 +214,11 @@ export class Router {
     let startedAt: number | undefined;
     let shown: number | undefined;
     try {
-      for await (const event of this.#open(chosen, { ...targetOf(chosen, routing), chat }, AbortSignal.any([routing.signal, limit.signal]))) {
+      for await (const event of this.#open(
+        chosen,
+        { ...targetOf(chosen, routing), chat },
+        AbortSignal.any([routing.signal, limit.signal]),
+      )) {
         if (event.kind === 'end') return event;
         if (event.kind === 'text') {
           partial.tokens += 1;
@@ -188,12 +231,16 @@ export class Router {
           yield { kind: 'start', node, model: chosen.model.id, canContinue: chosen.striker.isLlamaCpp };
         } else if (event.kind === 'progress' && event.ahead !== null && event.ahead !== shown) {
           shown = event.ahead;
-          yield { kind: 'waiting', reason: `all ${String(slots)} slots on ${node} are in use; ${String(shown)} requests are ahead in the queue` };
+          yield {
+            kind: 'waiting',
+            reason: `all ${String(slots)} slots on ${node} are in use; ${String(shown)} requests are ahead in the queue`,
+          };
         }
       }
       throw new Fault(errors['RN-FORGE-006'], 'the striker stopped before the end of the answer');
     } catch (error) {
-      if (limit.signal.aborted) return { kind: 'end', finishReason: String(limit.signal.reason), toolCalls: [], usage: null };
+      if (limit.signal.aborted)
+        return { kind: 'end', finishReason: String(limit.signal.reason), toolCalls: [], usage: null };
       throw error;
     } finally {
       timers.forEach(clearTimeout);
@@ -205,7 +252,8 @@ export class Router {
     try {
       const { streams } = this.#platform;
       const [json, options] = [JSON.stringify(work), { signal, idleTimeoutMs: LIMITS.silenceMsMax }];
-      if (Buffer.byteLength(json) <= LIMITS.requestBytesMax) yield* streams.open(striker.aid, 'forge.work', work, options);
+      if (Buffer.byteLength(json) <= LIMITS.requestBytesMax)
+        yield* streams.open(striker.aid, 'forge.work', work, options);
       else yield* streams.open(striker.aid, 'forge.work-large', {}, { ...options, upload: [Buffer.from(json)] });
     } finally {
       release();
@@ -216,7 +264,10 @@ export class Router {
   async #choose({ needs, failed }: Attempts, { pinned }: Routing, failure?: Fault): Promise<Chosen> {
     const best = (): Candidate => {
       const { strikers, unreachable } = this.#directory.list();
-      const candidates = route({ strikers: strikers.filter((striker) => keyOf(pinned ?? striker) === keyOf(striker)), unreachable }, needs);
+      const candidates = route(
+        { strikers: strikers.filter((striker) => keyOf(pinned ?? striker) === keyOf(striker)), unreachable },
+        needs,
+      );
       return candidates.find(({ striker }) => !failed.includes(keyOf(striker))) ?? candidates[0];
     };
     for (let isStrict = false; ; isStrict = true) {
@@ -233,14 +284,22 @@ export class Router {
   /** Records a failed attempt. Throws if another attempt cannot help. */
   #note(error: unknown, { striker, model }: Candidate, attempts: Attempts, { signal }: Routing): Fault {
     if (!isFault(error) || signal.aborted || error.code === 'RN-FORGE-007') throw error;
-    const fault = error.code.startsWith('RN-FORGE') || error.retry === 'never' ? error : new Fault(errors['RN-FORGE-006'], error.message);
+    const fault =
+      error.code.startsWith('RN-FORGE') || error.retry === 'never'
+        ? error
+        : new Fault(errors['RN-FORGE-006'], error.message);
     if (fault.code === 'RN-FORGE-003') attempts.needs = { ...attempts.needs, refusedContext: model.contextTokens };
     if (attempts.failed.push(keyOf(striker)) >= LIMITS.attemptsMax) throw fault;
     this.totals.failovers += 1;
     return fault;
   }
 
-  #record(user: string, { striker }: Candidate, tokens: Pick<Answer, 'promptTokens' | 'completionTokens'>, joules: number): void {
+  #record(
+    user: string,
+    { striker }: Candidate,
+    tokens: Pick<Answer, 'promptTokens' | 'completionTokens'>,
+    joules: number,
+  ): void {
     this.totals.requests += 1;
     this.totals.tokens += tokens.completionTokens;
     this.#usage.record({ user, node: striker.node, requests: 1, ...tokens, joules });
@@ -249,11 +308,15 @@ export class Router {
   #remember(conversation: string, { striker }: Candidate): void {
     this.#conversations.delete(conversation);
     this.#conversations.set(conversation, keyOf(striker));
-    if (this.#conversations.size > CONVERSATIONS_MAX) this.#conversations.delete(this.#conversations.keys().next().value ?? '');
+    if (this.#conversations.size > CONVERSATIONS_MAX)
+      this.#conversations.delete(this.#conversations.keys().next().value ?? '');
   }
 }
 
-function targetOf({ striker, model }: Candidate, routing: Routing): Pick<Work, 'striker' | 'isPrivate' | 'expectsLocal'> {
+function targetOf(
+  { striker, model }: Candidate,
+  routing: Routing,
+): Pick<Work, 'striker' | 'isPrivate' | 'expectsLocal'> {
   return { striker: striker.name, isPrivate: routing.private, expectsLocal: model.isRemote === false };
 }
 
@@ -263,6 +326,8 @@ function continuation(request: ChatRequest, model: string, text: string, tokensL
   const prefix = last?.role === 'assistant' && typeof last.content === 'string' ? last.content : undefined;
   const earlier = prefix === undefined ? request.messages : request.messages.slice(0, -1);
   const messages = text === '' ? request.messages : [...earlier, { role: 'assistant', content: (prefix ?? '') + text }];
-  const rest = Object.fromEntries(Object.entries(request).filter(([field]) => !/^max_(?:completion_)?tokens$/.test(field)));
+  const rest = Object.fromEntries(
+    Object.entries(request).filter(([field]) => !/^max_(?:completion_)?tokens$/.test(field)),
+  );
   return { ...rest, model, messages, ...(Number.isFinite(tokensLeft) && { max_tokens: Math.max(1, tokensLeft) }) };
 }

@@ -35,7 +35,9 @@ export const keyOf = ({ aid, name }: Pick<StrikerView, 'aid' | 'name'>): string 
 export function route({ strikers, unreachable }: StrikerList, needs: Needs): readonly [Candidate, ...Candidate[]] {
   const wanted = needs.model === 'auto' ? undefined : needs.model;
   const placed = strikers.filter(({ aid }) => (needs.aid ?? aid) === aid);
-  const all = placed.flatMap((striker) => modelsOf(striker, wanted, needs.isEmbedding === true).map((model) => ({ striker, model })));
+  const all = placed.flatMap((striker) =>
+    modelsOf(striker, wanted, needs.isEmbedding === true).map((model) => ({ striker, model })),
+  );
   let left = all.filter(({ striker }) => striker.state === 'ready');
   if (left.length === 0) throw whyNone({ strikers: placed, unreachable }, all, wanted, needs.isEmbedding === true);
   const keep = (isSuitable: (candidate: Candidate) => boolean, fault: () => Fault): void => {
@@ -53,7 +55,10 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
   );
   keep(
     ({ striker }) => needs.needsWatts !== true || striker.watts !== null,
-    () => new Fault(errors['RN-FORGE-007'], `the power of ${nodes()} is unknown`, { next: 'For an energy limit, add the striker with --watts.' }),
+    () =>
+      new Fault(errors['RN-FORGE-007'], `the power of ${nodes()} is unknown`, {
+        next: 'For an energy limit, add the striker with --watts.',
+      }),
   );
   keep(
     (candidate) => fits(candidate, needs),
@@ -67,48 +72,80 @@ export function route({ strikers, unreachable }: StrikerList, needs: Needs): rea
   );
   keep(
     ({ striker }) => striker.load < striker.slots + LIMITS.queueMax,
-    () => new Fault(errors['RN-FORGE-005'], `all slots on ${nodes()} are in use, and ${String(LIMITS.queueMax)} requests wait for each striker`),
+    () =>
+      new Fault(
+        errors['RN-FORGE-005'],
+        `all slots on ${nodes()} are in use, and ${String(LIMITS.queueMax)} requests wait for each striker`,
+      ),
   );
-  const cost = (candidate: Candidate): number => (needs.cachedOn === keyOf(candidate.striker) && hasFreeSlot(candidate) ? 0 : costOf(candidate));
+  const cost = (candidate: Candidate): number =>
+    needs.cachedOn === keyOf(candidate.striker) && hasFreeSlot(candidate) ? 0 : costOf(candidate);
   return left.toSorted((a, b) => cost(a) - cost(b)) as [Candidate, ...Candidate[]];
 }
 
 export function remoteFault(model: string): Fault {
-  return new Fault(errors['RN-FORGE-008'], printable(`the prompt is private, and the model ${model} runs outside the local network`), {
-    next: 'Choose a model that `robonet forge list` does not show as remote.',
-  });
+  return new Fault(
+    errors['RN-FORGE-008'],
+    printable(`the prompt is private, and the model ${model} runs outside the local network`),
+    {
+      next: 'Choose a model that `robonet forge list` does not show as remote.',
+    },
+  );
 }
 
 /** Proportional to the time until the answer would be complete. Rank weighs heavily, trust by at most a tenth. */
 function costOf({ striker, model }: Candidate): number {
   const rounds = Math.floor(striker.load / striker.slots) + 1 + (0.25 * (striker.load % striker.slots)) / striker.slots;
-  return (rounds * (1.1 - 0.1 * striker.trust)) / (model.tokensPerSecond ?? TOKENS_PER_SECOND_DEFAULT) / Math.max(0.01, striker.rank) ** 2;
+  return (
+    (rounds * (1.1 - 0.1 * striker.trust)) /
+    (model.tokensPerSecond ?? TOKENS_PER_SECOND_DEFAULT) /
+    Math.max(0.01, striker.rank) ** 2
+  );
 }
 
 const hasFreeSlot = ({ striker }: Candidate): boolean => striker.load < striker.slots;
 
 /** llama.cpp and Ollama count the tokens themselves. Other servers may truncate silently, so the tokens are estimated. */
 function fits({ striker, model }: Candidate, { characters, refusedContext = 0 }: Needs): boolean {
-  return model.contextTokens > refusedContext && (striker.isLlamaCpp || striker.isOllama === true || characters / LIMITS.bytesPerToken <= model.contextTokens);
+  return (
+    model.contextTokens > refusedContext &&
+    (striker.isLlamaCpp || striker.isOllama === true || characters / LIMITS.bytesPerToken <= model.contextTokens)
+  );
 }
 
 /** At most one model for each striker. */
 function modelsOf({ models }: StrikerView, wanted: string | undefined, isEmbedding: boolean): readonly ModelReport[] {
-  const model = wanted === undefined ? defaultOf(models, isEmbedding ? 'embedding' : 'chat') : models.find((each) => isNamed(each, wanted));
+  const model =
+    wanted === undefined
+      ? defaultOf(models, isEmbedding ? 'embedding' : 'chat')
+      : models.find((each) => isNamed(each, wanted));
   return model === undefined ? [] : [model];
 }
 
-function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Candidate[], wanted: string | undefined, isEmbedding: boolean): Fault {
-  const relevant = strikers.filter((striker) => striker.models.length === 0 || offering.some((candidate) => candidate.striker === striker));
+function whyNone(
+  { strikers, unreachable }: StrikerList,
+  offering: readonly Candidate[],
+  wanted: string | undefined,
+  isEmbedding: boolean,
+): Fault {
+  const relevant = strikers.filter(
+    (striker) => striker.models.length === 0 || offering.some((candidate) => candidate.striker === striker),
+  );
   const loading = relevant.find(({ state }) => state === 'loading');
-  if (loading !== undefined) return new Fault(errors['RN-FORGE-004'], `${loading.name} on ${loading.node} is still loading its model`);
+  if (loading !== undefined)
+    return new Fault(errors['RN-FORGE-004'], `${loading.name} on ${loading.node} is still loading its model`);
   const known = [...new Set(strikers.flatMap(({ models }) => models.map(({ id }) => id)))];
-  const outages = [...relevant.map(({ name, node }) => `${name} on ${node} is down`), ...unreachable.map((node) => `${node} is unreachable`)];
+  const outages = [
+    ...relevant.map(({ name, node }) => `${name} on ${node} is down`),
+    ...unreachable.map((node) => `${node} is unreachable`),
+  ];
   if (wanted !== undefined && known.length > 0 && outages.length === 0) {
     const near = nearest(wanted, known);
     return new Fault(
       errors['RN-FORGE-002'],
-      printable(`no striker has the model '${wanted}'; ${near === undefined ? `there are ${known.join(', ')}` : `did you mean ${near}?`}`),
+      printable(
+        `no striker has the model '${wanted}'; ${near === undefined ? `there are ${known.join(', ')}` : `did you mean ${near}?`}`,
+      ),
     );
   }
   if (wanted === undefined && isEmbedding && outages.length === 0)
@@ -116,7 +153,9 @@ function whyNone({ strikers, unreachable }: StrikerList, offering: readonly Cand
       next: 'Name an embedding model instead of "auto".',
     });
   if (wanted === undefined && outages.length === 0 && strikers.some(({ models }) => models.some(isRemote)))
-    return new Fault(errors['RN-FORGE-001'], 'no local model can chat', { next: 'Pull one. A remote model answers only if you name it with --model.' });
+    return new Fault(errors['RN-FORGE-001'], 'no local model can chat', {
+      next: 'Pull one. A remote model answers only if you name it with --model.',
+    });
   const missing = wanted === undefined ? 'a suitable model (capability ai-inference)' : `the model '${wanted}'`;
   return new Fault(errors['RN-FORGE-001'], printable([`no node serves ${missing}`, ...outages].join('; ')));
 }

@@ -34,27 +34,63 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
   const status = await client.call('status', {}, { signal });
   const node = findNode(status, invocation.text('on') ?? status.self.aid);
   const model = basename(path).replace(/\.gguf$/i, '');
-  const name = invocation.text('name') ?? `${nameFrom(model).slice(0, 20)}-${nameFrom(node.name).slice(-11)}`.replaceAll(/-+/g, '-').replace(/^-/, '');
+  const name =
+    invocation.text('name') ??
+    `${nameFrom(model).slice(0, 20)}-${nameFrom(node.name).slice(-11)}`.replaceAll(/-+/g, '-').replace(/^-/, '');
   const port = String(invocation.number('port') ?? PORTS.first + (crc32(name) % PORTS.count));
   const config = { name, url: `http://127.0.0.1:${port}/v1`, watts: invocation.number('watts') };
   const objectName = `models/${basename(path)}`;
   const stored = await client.call('objects.stat', { name: objectName }, { signal });
   const local = await inspect(path, stored !== null);
-  const isStored = stored !== null && (local === undefined || (stored.size === local.size && stored.metadata['source-mtime'] === local.mtime));
-  await client.call('forge.add', { node: node.aid, config: { ...config, file: { name: objectName, version: '', size: 0 } }, dryRun: true }, { signal });
+  const isStored =
+    stored !== null &&
+    (local === undefined || (stored.size === local.size && stored.metadata['source-mtime'] === local.mtime));
+  await client.call(
+    'forge.add',
+    { node: node.aid, config: { ...config, file: { name: objectName, version: '', size: 0 } }, dryRun: true },
+    { signal },
+  );
   if (node.access?.rights.work === false && !node.self)
-    throw new Fault(errors['RN-FORGE-007'], `${node.name} may not read the store`, { next: `Run \`robonet node verify ${node.name}\`.` });
+    throw new Fault(errors['RN-FORGE-007'], `${node.name} may not read the store`, {
+      next: `Run \`robonet node verify ${node.name}\`.`,
+    });
   if (invocation.flag('dryRun'))
-    return sayWould(context, ...(isStored ? [] : [`store ${path} as ${objectName}`]), `run llama-server on ${node.name} as the service ${serviceOf(name)}`);
+    return sayWould(
+      context,
+      ...(isStored ? [] : [`store ${path} as ${objectName}`]),
+      `run llama-server on ${node.name} as the service ${serviceOf(name)}`,
+    );
 
-  const { version, size } = isStored ? stored : await upload(client, { path, name: objectName, size: local?.size ?? 0, mtime: local?.mtime ?? '' }, context);
+  const { version, size } = isStored
+    ? stored
+    : await upload(client, { path, name: objectName, size: local?.size ?? 0, mtime: local?.mtime ?? '' }, context);
   const slots = invocation.number('slots') ?? 1;
   const contextTokens = slots * (invocation.number('contextSize') ?? LIMITS.contextTokensDefault);
-  const options = ['--alias', model, '--host', '127.0.0.1', '--port', port, '--offline', '--ctx-size', String(contextTokens), '--parallel', String(slots)];
+  const options = [
+    '--alias',
+    model,
+    '--host',
+    '127.0.0.1',
+    '--port',
+    port,
+    '--offline',
+    '--ctx-size',
+    String(contextTokens),
+    '--parallel',
+    String(slots),
+  ];
   const command = ['sh', '-c', LAUNCH, 'sh', version, String(size), ...options, ...extra];
-  await client.call('forge.add', { node: node.aid, config: { ...config, file: { name: objectName, version, size } } }, { signal });
+  await client.call(
+    'forge.add',
+    { node: node.aid, config: { ...config, file: { name: objectName, version, size } } },
+    { signal },
+  );
   const memoryBytes = node.capabilities === null ? undefined : Math.floor(0.9 * node.capabilities.memoryBytes);
-  const applied = await client.call('services.apply', { name: serviceOf(name), spec: { command, on: [node.aid], memoryBytes } }, { signal });
+  const applied = await client.call(
+    'services.apply',
+    { name: serviceOf(name), spec: { command, on: [node.aid], memoryBytes } },
+    { signal },
+  );
   output.note(printable(`Waiting for ${node.name} to copy and load the model. It continues if you press Ctrl-C.`));
   const striker = await awaitReady(client, { name, aid: node.aid, version: applied.version }, context);
   output.document('striker', striker);
@@ -63,10 +99,15 @@ export async function serve(invocation: Invocation, context: VerbContext): Promi
 }
 
 /** Undefined if the file is only in the store. */
-async function inspect(path: string, isInStore: boolean): Promise<{ readonly size: number; readonly mtime: string } | undefined> {
+async function inspect(
+  path: string,
+  isInStore: boolean,
+): Promise<{ readonly size: number; readonly mtime: string } | undefined> {
   try {
     const file = await open(path);
-    const [{ buffer }, { size, mtimeMs }] = await Promise.all([file.read(Buffer.alloc(4)), file.stat()]).finally(() => void file.close());
+    const [{ buffer }, { size, mtimeMs }] = await Promise.all([file.read(Buffer.alloc(4)), file.stat()]).finally(
+      () => void file.close(),
+    );
     if (buffer.toString() !== 'GGUF') throw new Error('it is not in GGUF format');
     return { size, mtime: String(Math.floor(mtimeMs)) };
   } catch (error) {
@@ -107,13 +148,20 @@ async function awaitReady(
     const [service] = await client.call('services.list', { name: serviceOf(name) }, { signal });
     const replica = service?.replicas.find((each) => each.version === version);
     if (replica?.state === 'failing' || replica?.state === 'unreachable') {
-      for await (const { text } of client.stream('services.logs', { name: serviceOf(name), lines: 10 }, { signal })) output.note(printable(text));
-      throw new Fault(errors['RN-FORGE-006'], printable(`llama-server does not run on ${replica.node}: ${replica.detail ?? replica.state}`), {
-        effect: 'The model is stored, and its service keeps retrying.',
-        next: `Remove the cause, or run \`robonet forge remove ${name}\`.`,
-      });
+      for await (const { text } of client.stream('services.logs', { name: serviceOf(name), lines: 10 }, { signal }))
+        output.note(printable(text));
+      throw new Fault(
+        errors['RN-FORGE-006'],
+        printable(`llama-server does not run on ${replica.node}: ${replica.detail ?? replica.state}`),
+        {
+          effect: 'The model is stored, and its service keeps retrying.',
+          next: `Remove the cause, or run \`robonet forge remove ${name}\`.`,
+        },
+      );
     }
-    const striker = (await client.call('forge.list', {}, { signal })).strikers.find((each) => each.aid === aid && each.name === name);
+    const striker = (await client.call('forge.list', {}, { signal })).strikers.find(
+      (each) => each.aid === aid && each.name === name,
+    );
     if (replica !== undefined && striker?.state === 'ready') return striker;
   }
 }

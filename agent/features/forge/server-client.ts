@@ -17,10 +17,20 @@ export interface Server {
   readonly key?: string | undefined;
 }
 
-const errorBody = z.object({ error: z.union([z.string(), z.object({ message: z.string(), type: z.string().nullish(), code: z.unknown().optional() })]) });
+const errorBody = z.object({
+  error: z.union([
+    z.string(),
+    z.object({ message: z.string(), type: z.string().nullish(), code: z.unknown().optional() }),
+  ]),
+});
 
 /** `path` is relative to the server's URL. Without a body it is a GET. */
-export async function fetchJson(server: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+export async function fetchJson(
+  server: Server,
+  path: string,
+  body: object | undefined,
+  signal: AbortSignal,
+): Promise<unknown> {
   try {
     return JSON.parse(await textOf(await send(server, path, body, signal)));
   } catch (error) {
@@ -29,7 +39,12 @@ export async function fetchJson(server: Server, path: string, body: object | und
 }
 
 /** Undefined if the server answers, but does not have this route. */
-export async function fetchIfOffered(server: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
+export async function fetchIfOffered(
+  server: Server,
+  path: string,
+  body: object | undefined,
+  signal: AbortSignal,
+): Promise<unknown> {
   try {
     const response = await open(server, path, body, signal);
     const [status = 0, text] = [response.statusCode, await textOf(response)];
@@ -53,20 +68,31 @@ export async function* streamChat(
   { path = 'chat/completions', stallMs = LIMITS.stallMsMax }: StreamOptions = {},
 ): AsyncGenerator<AnswerPart> {
   const stalled = new AbortController();
-  const watch = (ms: number): NodeJS.Timeout => setTimeout(() => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)), ms);
+  const watch = (ms: number): NodeJS.Timeout =>
+    setTimeout(() => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)), ms);
   const either = AbortSignal.any([signal, stalled.signal]);
   let timer = watch(Math.max(LIMITS.firstTokenMsMax, stallMs));
   const calls = new ToolCalls();
   let finishReason: string | undefined;
   let usage: Extract<AnswerPart, { kind: 'end' }>['usage'] = null;
   try {
-    const response = await send(server, path, { ...request, stream: true, stream_options: { include_usage: true } }, either);
+    const response = await send(
+      server,
+      path,
+      { ...request, stream: true, stream_options: { include_usage: true } },
+      either,
+    );
     const isStream = response.headers['content-type']?.startsWith('text/event-stream') === true;
     for await (const data of isStream ? eventsOf(response) : [await textOf(response)]) {
       const chunk = serverChunk.parse(JSON.parse(data));
       if (chunk.error !== undefined) throw refusal(500, data);
       const [choice] = chunk.choices;
-      const { content = choice?.text, reasoning, reasoning_content: thought = reasoning, tool_calls: parts } = choice?.delta ?? choice?.message ?? {};
+      const {
+        content = choice?.text,
+        reasoning,
+        reasoning_content: thought = reasoning,
+        tool_calls: parts,
+      } = choice?.delta ?? choice?.message ?? {};
       finishReason = choice?.finish_reason ?? (isStream ? finishReason : 'stop');
       usage = chunk.usage ?? usage;
       calls.add(parts ?? []);
@@ -84,7 +110,12 @@ export async function* streamChat(
     clearTimeout(timer);
   }
   // Some servers end with `stop`, and clients run tools only after `tool_calls`.
-  yield { kind: 'end', finishReason: finishReason === 'stop' && calls.all.length > 0 ? 'tool_calls' : finishReason, toolCalls: calls.all, usage };
+  yield {
+    kind: 'end',
+    finishReason: finishReason === 'stop' && calls.all.length > 0 ? 'tool_calls' : finishReason,
+    toolCalls: calls.all,
+    usage,
+  };
 }
 
 /** Joins the streamed parts of tool calls. Some servers give every call the index 0, or none, so the index alone does not tell calls apart. */
@@ -97,7 +128,11 @@ class ToolCalls {
       const index = part.index ?? at;
       let call = this.#latest.get(index);
       if (call === undefined || beginsAnother(part, call)) {
-        call = { id: part.id ?? `call_${String(this.all.length)}`, type: 'function', function: { name: '', arguments: '' } };
+        call = {
+          id: part.id ?? `call_${String(this.all.length)}`,
+          type: 'function',
+          function: { name: '', arguments: '' },
+        };
         this.all.push(call);
         this.#latest.set(index, call);
       }
@@ -113,14 +148,27 @@ function beginsAnother({ id, function: piece }: ToolCallPart, call: ToolCall): b
   return Boolean(piece.arguments?.trim()) && jsonOf(call.function.arguments) !== undefined;
 }
 
-async function send(server: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
+async function send(
+  server: Server,
+  path: string,
+  body: object | undefined,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
   const response = await open(server, path, body, signal);
   if (response.statusCode !== 200) throw refusal(response.statusCode ?? 0, await textOf(response));
   return response;
 }
 
-function open({ url, key }: Server, path: string, body: object | undefined, signal: AbortSignal): Promise<IncomingMessage> {
-  const headers = { 'content-type': 'application/json', ...(key === undefined ? {} : { authorization: `Bearer ${key}` }) };
+function open(
+  { url, key }: Server,
+  path: string,
+  body: object | undefined,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
+  const headers = {
+    'content-type': 'application/json',
+    ...(key === undefined ? {} : { authorization: `Bearer ${key}` }),
+  };
   const request = body === undefined ? { method: 'GET' } : { method: 'POST', body: JSON.stringify(body) };
   return sendOutgoing(new URL(path, `${url}/`), { ...request, headers, signal, isDirect: true });
 }
@@ -144,17 +192,24 @@ async function textOf(response: IncomingMessage): Promise<string> {
   let all = '';
   for await (const text of response.setEncoding('utf8') as AsyncIterable<string>) {
     all += text;
-    if (all.length > LIMITS.responseBytesMax) throw new Fault(errors['RN-FORGE-007'], 'the response is too large', { next: 'Ask for less in one request.' });
+    if (all.length > LIMITS.responseBytesMax)
+      throw new Fault(errors['RN-FORGE-007'], 'the response is too large', { next: 'Ask for less in one request.' });
   }
   return all;
 }
 
 function refusal(status: number, body: string): Error {
   const { error = '' } = errorBody.safeParse(jsonOf(body)).data ?? {};
-  const text = printable(typeof error === 'string' ? error : error.message).slice(0, 300) || `HTTP status ${String(status)}`;
-  if (/exceed_context_size|context_length_exceeded|maximum context length|(?:exceeds|longer than) the context length/.test(body))
+  const text =
+    printable(typeof error === 'string' ? error : error.message).slice(0, 300) || `HTTP status ${String(status)}`;
+  if (
+    /exceed_context_size|context_length_exceeded|maximum context length|(?:exceeds|longer than) the context length/.test(
+      body,
+    )
+  )
     return new Fault(errors['RN-FORGE-003'], text);
-  if (status === 503 && /loading/i.test(text)) return new Fault(errors['RN-FORGE-004'], 'the server is loading its model');
+  if (status === 503 && /loading/i.test(text))
+    return new Fault(errors['RN-FORGE-004'], 'the server is loading its model');
   if (status === 401 || status === 403) return new Error('the server refuses the key; give it with --key-file');
   return [400, 413, 422, 501].includes(status) ? new Fault(errors['RN-FORGE-007'], text) : new Error(text);
 }
@@ -162,7 +217,11 @@ function refusal(status: number, body: string): Error {
 function asFault(error: unknown, { url }: Server, signal: AbortSignal): Fault {
   if (isFault(error)) return error;
   const isMalformed = error instanceof SyntaxError || error instanceof z.ZodError;
-  const why = signal.aborted ? messageOf(signal.reason) : isMalformed ? "the response is not in OpenAI's format" : messageOf(error);
+  const why = signal.aborted
+    ? messageOf(signal.reason)
+    : isMalformed
+      ? "the response is not in OpenAI's format"
+      : messageOf(error);
   return new Fault(errors['RN-FORGE-006'], `${url}: ${why}`);
 }
 

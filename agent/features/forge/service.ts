@@ -28,14 +28,19 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
   const router = new Router(platform, directory, usage);
   const batches = new Batches(platform, router, directory);
   const endpoint: HttpEndpoint = new HttpEndpoint(platform, ENDPOINT_NAME, async () =>
-    (await import('./openai-app.ts')).application(router, directory, (key) => userOfKey((user) => endpoint.tokenOf(user), key)),
+    (await import('./openai-app.ts')).application(router, directory, (key) =>
+      userOfKey((user) => endpoint.tokenOf(user), key),
+    ),
   );
   let modelFiles: Server | undefined;
   const offerModelFiles = (): void => {
     const configs = (): readonly StrikerConfig[] => local.all.map(({ config }) => config);
     if (configs().some(({ file }) => file !== undefined)) modelFiles ??= serveModelFiles(platform, configs);
   };
-  const callerOf = ({ user = 'local' }: RequestOptions, { principal, signal }: ApiContext): { user: string; signal: AbortSignal } => ({
+  const callerOf = (
+    { user = 'local' }: RequestOptions,
+    { principal, signal }: ApiContext,
+  ): { user: string; signal: AbortSignal } => ({
     user: fixedName(principal) ?? user,
     signal,
   });
@@ -53,7 +58,10 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
       },
       'forge.add': async ({ node, config, dryRun }, { signal }) => {
         const member = node === undefined ? members.self() : members.find(node);
-        return directory.view(member, await rpc.call(member.aid, 'forge.register', { config, dryRun }, { signal, timeoutMs: 4 * LIMITS.probeMs }));
+        return directory.view(
+          member,
+          await rpc.call(member.aid, 'forge.register', { config, dryRun }, { signal, timeoutMs: 4 * LIMITS.probeMs }),
+        );
       },
       'forge.remove': async ({ node, name }, { signal }) => {
         const { service } = await rpc.call(node, 'forge.unregister', { name }, { signal });
@@ -64,13 +72,19 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
         await directory.refresh(true);
         return null;
       },
-      'forge.ask': (question, context) => router.answer(requestOf(question), { ...question, ...callerOf(question, context) }),
-      'forge.chat': ({ request, ...options }, context) => router.chat(request as ChatRequest, { ...options, ...callerOf(options, context), mayRestart: true }),
+      'forge.ask': (question, context) =>
+        router.answer(requestOf(question), { ...question, ...callerOf(question, context) }),
+      'forge.chat': ({ request, ...options }, context) =>
+        router.chat(request as ChatRequest, { ...options, ...callerOf(options, context), mayRestart: true }),
       'forge.jury': (question, context) => askJury(router, directory, { ...question, ...callerOf(question, context) }),
-      'forge.batch': (batch, context) => batches.run({ ...batch, user: callerOf(batch, context).user }, context.body, context.signal),
+      'forge.batch': (batch, context) =>
+        batches.run({ ...batch, user: callerOf(batch, context).user }, context.body, context.signal),
       'forge.usage': ({ days }) => usage.meshWide(days),
       'forge.endpoint': async ({ listen, user }, { principal }) => {
-        const status = listen === undefined ? endpoint.status() : await (listen === null ? endpoint.disable() : endpoint.enable(listen));
+        const status =
+          listen === undefined
+            ? endpoint.status()
+            : await (listen === null ? endpoint.disable() : endpoint.enable(listen));
         const name = user ?? fixedName(principal) ?? 'local';
         const token = endpoint.issue(principal, name);
         return { ...status, key: token === undefined ? null : keyFor(token, name) };
@@ -99,7 +113,8 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
         let bytes = 0;
         for await (const piece of upload) {
           bytes += piece.length;
-          if (bytes > LIMITS.bodyBytesMax + LIMITS.requestBytesMax) throw new Fault(errors['RN-FORGE-007'], 'the request is too large');
+          if (bytes > LIMITS.bodyBytesMax + LIMITS.requestBytesMax)
+            throw new Fault(errors['RN-FORGE-007'], 'the request is too large');
           pieces.push(piece);
           yield { kind: 'receiving' };
         }
@@ -110,12 +125,39 @@ export async function start(platform: Platform): Promise<Service<'forge'>> {
     },
     problems: () => [...local.problems(), ...endpoint.problems()],
     metrics: (): readonly Sample[] => [
-      { name: 'robonet_forge_requests_total', help: 'Answered requests that were made at this node.', type: 'counter', value: router.totals.requests },
-      { name: 'robonet_forge_tokens_total', help: 'Tokens generated for those requests.', type: 'counter', value: router.totals.tokens },
-      { name: 'robonet_forge_failovers_total', help: 'Attempts that failed and were repeated.', type: 'counter', value: router.totals.failovers },
+      {
+        name: 'robonet_forge_requests_total',
+        help: 'Answered requests that were made at this node.',
+        type: 'counter',
+        value: router.totals.requests,
+      },
+      {
+        name: 'robonet_forge_tokens_total',
+        help: 'Tokens generated for those requests.',
+        type: 'counter',
+        value: router.totals.tokens,
+      },
+      {
+        name: 'robonet_forge_failovers_total',
+        help: 'Attempts that failed and were repeated.',
+        type: 'counter',
+        value: router.totals.failovers,
+      },
       ...local.all.flatMap(({ report: { name: striker, state, load } }): Sample[] => [
-        { name: 'robonet_forge_striker_up', help: 'Whether the model server is ready.', type: 'gauge', value: Number(state === 'ready'), labels: { striker } },
-        { name: 'robonet_forge_striker_requests', help: 'Running and waiting requests.', type: 'gauge', value: load, labels: { striker } },
+        {
+          name: 'robonet_forge_striker_up',
+          help: 'Whether the model server is ready.',
+          type: 'gauge',
+          value: Number(state === 'ready'),
+          labels: { striker },
+        },
+        {
+          name: 'robonet_forge_striker_requests',
+          help: 'Running and waiting requests.',
+          type: 'gauge',
+          value: load,
+          labels: { striker },
+        },
       ]),
     ],
     stop: async () => {

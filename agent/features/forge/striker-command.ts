@@ -26,9 +26,16 @@ export async function add(invocation: Invocation, context: VerbContext): Promise
     defaults: { chat: invocation.text('model'), embedding: invocation.text('embeddingModel') },
   };
   const dryRun = invocation.flag('dryRun');
-  const striker = await clientFor(invocation).call('forge.add', { node: invocation.text('on'), config, dryRun }, { signal: context.signal, timeoutMs: MINUTE });
+  const striker = await clientFor(invocation).call(
+    'forge.add',
+    { node: invocation.text('on'), config, dryRun },
+    { signal: context.signal, timeoutMs: MINUTE },
+  );
   if (dryRun)
-    return sayWould(context, `add ${striker.name} on ${striker.node} with ${striker.models.map(({ id }) => id).join(', ') || 'a model that is loading'}`);
+    return sayWould(
+      context,
+      `add ${striker.name} on ${striker.node} with ${striker.models.map(({ id }) => id).join(', ') || 'a model that is loading'}`,
+    );
   context.output.document('striker', striker);
   printStrikers([striker], context);
   return undefined;
@@ -38,7 +45,9 @@ export async function add(invocation: Invocation, context: VerbContext): Promise
 function serverUrl(typed: string): string {
   const url = URL.parse(typed.includes('://') ? typed : `http://${typed}`);
   if (url === null || !/^https?:$/.test(url.protocol) || url.username !== '' || url.password !== '')
-    throw new Fault('RN-CLI-001', 'expected a URL such as http://localhost:11434, without a password', { next: 'Give a key with --key-file.' });
+    throw new Fault('RN-CLI-001', 'expected a URL such as http://localhost:11434, without a password', {
+      next: 'Give a key with --key-file.',
+    });
   return url.origin + (url.pathname.replace(/(?:\/chat\/completions)?\/*$/, '') || '/v1');
 }
 
@@ -54,7 +63,9 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
 
 export function printStrikers(strikers: readonly StrikerView[], context: VerbContext): void {
   printTable(STRIKER_COLUMNS, strikers.flatMap(strikerRows), context);
-  context.output.line(...strikers.flatMap(({ name, node, notes }) => notes.map((note) => printable(`${name} on ${node}: ${note}`))));
+  context.output.line(
+    ...strikers.flatMap(({ name, node, notes }) => notes.map((note) => printable(`${name} on ${node}: ${note}`))),
+  );
 }
 
 export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -63,8 +74,12 @@ export async function remove(invocation: Invocation, context: VerbContext): Prom
   const [name = '', on] = [invocation.argument(0), invocation.text('on')];
   const { strikers } = await client.call('forge.list', {}, { signal });
   const [striker, ...others] = strikers.filter((each) => each.name === name && (on ?? each.node) === each.node);
-  if (striker === undefined) throw new Fault(errors['RN-FORGE-002'], printable(`there is no striker '${name}' on ${on ?? 'a reachable node'}`));
-  if (others.length > 0) throw new Fault('RN-CLI-001', `several nodes have a striker '${name}'`, { next: `Choose one, as in --on ${striker.node}.` });
+  if (striker === undefined)
+    throw new Fault(errors['RN-FORGE-002'], printable(`there is no striker '${name}' on ${on ?? 'a reachable node'}`));
+  if (others.length > 0)
+    throw new Fault('RN-CLI-001', `several nodes have a striker '${name}'`, {
+      next: `Choose one, as in --on ${striker.node}.`,
+    });
   const what = `${name} on ${striker.node}${striker.service === null ? '' : ` and its service ${striker.service}`}`;
   if (invocation.flag('dryRun')) return sayWould(context, `remove ${what}`);
   await client.call('forge.remove', { node: striker.aid, name }, { signal, timeoutMs: MINUTE });

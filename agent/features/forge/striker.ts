@@ -4,7 +4,13 @@ import { SECOND } from '#core/time/time.ts';
 import type { ModelReport, StrikerConfig, StrikerReport, Work, WorkerEvent } from './contract.ts';
 import { errors } from './errors.ts';
 import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { type ChatRequest, COMPLETION, type EmbeddingRequest, type EmbeddingResponse, embeddingResponse } from './messages.ts';
+import {
+  type ChatRequest,
+  COMPLETION,
+  type EmbeddingRequest,
+  type EmbeddingResponse,
+  embeddingResponse,
+} from './messages.ts';
 import { canBeDefault, defaultOf, isNamed, isRemote, type Purpose, serves } from './models.ts';
 import { serviceOf } from './names.ts';
 import { Ollama } from './ollama.ts';
@@ -38,7 +44,8 @@ export class Striker {
   get report(): StrikerReport {
     const { config } = this;
     const isStarting = this.#facts === undefined && (config.file !== undefined || this.#failure === undefined);
-    const state = isStarting || this.#failure?.code === 'RN-FORGE-004' ? 'loading' : this.#failure === undefined ? 'ready' : 'down';
+    const state =
+      isStarting || this.#failure?.code === 'RN-FORGE-004' ? 'loading' : this.#failure === undefined ? 'ready' : 'down';
     const models = this.#models();
     return {
       name: config.name,
@@ -50,7 +57,11 @@ export class Striker {
       load: this.#slots.load,
       watts: config.watts ?? null,
       service: config.file === undefined ? null : serviceOf(config.name),
-      notes: [...(state === 'down' ? [this.#failure?.message ?? ''] : []), ...corrections(config, defaultOf(models, 'chat')), ...this.#missingDefaults(models)],
+      notes: [
+        ...(state === 'down' ? [this.#failure?.message ?? ''] : []),
+        ...corrections(config, defaultOf(models, 'chat')),
+        ...this.#missingDefaults(models),
+      ],
     };
   }
 
@@ -88,7 +99,10 @@ export class Striker {
   /** Reports progress while nothing else happens, so that the caller can tell a slow model from a dead node. */
   async *serve(work: Work, signal: AbortSignal): AsyncGenerator<WorkerEvent> {
     if (this.#slots.load >= this.#slots.size + LIMITS.queueMax)
-      throw new Fault(errors['RN-FORGE-005'], `${String(LIMITS.queueMax)} requests already wait for ${this.config.name}`);
+      throw new Fault(
+        errors['RN-FORGE-005'],
+        `${String(LIMITS.queueMax)} requests already wait for ${this.config.name}`,
+      );
     const ticket = this.#slots.take();
     signal.addEventListener('abort', ticket.release, { once: true });
     const events = this.#run(work, ticket, signal);
@@ -121,9 +135,15 @@ export class Striker {
     const mustBeLocal = work.isPrivate === true || work.expectsLocal === true;
     if (mustBeLocal && (model?.isRemote === true || (isOllama && !(await this.#ollama.isLocal(name, deadline)))))
       throw new Fault(errors['RN-FORGE-006'], `${this.config.url} no longer has ${name} as a local model`);
-    const ollama = isOllama && !isRemote(this.#facts?.models.find(({ id }) => id === name) ?? { id: name }) ? this.#ollama : undefined;
+    const ollama =
+      isOllama && !isRemote(this.#facts?.models.find(({ id }) => id === name) ?? { id: name })
+        ? this.#ollama
+        : undefined;
     if ('embed' in work) {
-      yield { kind: 'embeddings', response: (await ollama?.embed(work.embed, deadline)) ?? (await this.#embed(work.embed, deadline)) };
+      yield {
+        kind: 'embeddings',
+        response: (await ollama?.embed(work.embed, deadline)) ?? (await this.#embed(work.embed, deadline)),
+      };
       return;
     }
     await ollama?.refuseOverlong(work.chat, deadline);
@@ -132,7 +152,11 @@ export class Striker {
       if (part.kind === 'text') meter.count();
       else {
         this.#learn(name, meter.tokensPerSecond);
-        await ollama?.refuseIfCut(name, part.usage?.prompt_tokens ?? 0, AbortSignal.any([signal, AbortSignal.timeout(LIMITS.stallMsMax)]));
+        await ollama?.refuseIfCut(
+          name,
+          part.usage?.prompt_tokens ?? 0,
+          AbortSignal.any([signal, AbortSignal.timeout(LIMITS.stallMsMax)]),
+        );
       }
       yield part;
     }
@@ -142,7 +166,9 @@ export class Striker {
     const { messages, ...options } = chat;
     if (typeof suffix === 'string') {
       const prompt = messages.map(({ content }) => String(content)).join('');
-      return streamChat(this.config, { ...options, prompt, ...(suffix !== '' && { suffix }) }, signal, { path: 'completions' });
+      return streamChat(this.config, { ...options, prompt, ...(suffix !== '' && { suffix }) }, signal, {
+        path: 'completions',
+      });
     }
     const holdsCallsBack = chat['tools'] != null && this.#facts?.isLlamaCpp !== true;
     return streamChat(this.config, chat, signal, holdsCallsBack ? { stallMs: LIMITS.toolCallMsMax } : {});
@@ -161,7 +187,8 @@ export class Striker {
       const name = this.config.defaults?.[purpose];
       return name === undefined
         ? defaultOf(models, purpose)
-        : (models.find((model) => isNamed(model, name) && canBeDefault(model)) ?? defaultOf(models.toReversed(), purpose));
+        : (models.find((model) => isNamed(model, name) && canBeDefault(model)) ??
+            defaultOf(models.toReversed(), purpose));
     });
     return models
       .map((model) => ({
@@ -184,7 +211,11 @@ export class Striker {
   #missingDefaults(models: readonly ModelReport[]): string[] {
     return PURPOSES.flatMap((purpose) => {
       const name = this.config.defaults?.[purpose];
-      if (name === undefined || models.length === 0 || models.some((model) => isNamed(model, name) && model.isDefault === true && serves(model, purpose)))
+      if (
+        name === undefined ||
+        models.length === 0 ||
+        models.some((model) => isNamed(model, name) && model.isDefault === true && serves(model, purpose))
+      )
         return [];
       return `its default ${purpose} model ${name} is gone or has become remote, and ${defaultOf(models, purpose)?.id ?? 'none'} answers instead; choose one with \`robonet forge add URL --model NAME\``;
     });
@@ -205,7 +236,10 @@ export class Striker {
 export async function within<Value>(promise: Promise<Value>, ms: number): Promise<Value | undefined> {
   let timer: NodeJS.Timeout | undefined;
   try {
-    return await Promise.race([promise, new Promise<undefined>((resolve) => (timer = setTimeout(resolve, ms, undefined)))]);
+    return await Promise.race([
+      promise,
+      new Promise<undefined>((resolve) => (timer = setTimeout(resolve, ms, undefined))),
+    ]);
   } finally {
     clearTimeout(timer);
   }

@@ -6,7 +6,11 @@ export const STRIKER_COLUMNS = ['Node', 'Striker', 'State', 'Model', 'Context', 
 export const USAGE_COLUMNS = ['User', 'Node', 'Requests', 'Prompt tokens', 'Answer tokens', 'Wh'];
 
 export function strikerRows({ node, name, state, models, load, slots, rank }: StrikerView): readonly string[][] {
-  const figures = models.map((model) => [labelOf(model, models.length > 1), String(model.contextTokens), model.tokensPerSecond?.toFixed(0) ?? '-']);
+  const figures = models.map((model) => [
+    labelOf(model, models.length > 1),
+    String(model.contextTokens),
+    model.tokensPerSecond?.toFixed(0) ?? '-',
+  ]);
   return (figures.length === 0 ? [['-', '-', '-']] : figures).map((model) => [
     node,
     name,
@@ -18,10 +22,21 @@ export function strikerRows({ node, name, state, models, load, slots, rank }: St
 }
 
 function labelOf(model: ModelReport, hasOthers: boolean): string {
-  const marks = [model.isDefault === true && hasOthers && 'default', serves(model, 'embedding') && 'embeds', isRemote(model) && 'remote'].filter(Boolean);
+  const marks = [
+    model.isDefault === true && hasOthers && 'default',
+    serves(model, 'embedding') && 'embeds',
+    isRemote(model) && 'remote',
+  ].filter(Boolean);
   return marks.length === 0 ? model.id : `${model.id} (${marks.join(', ')})`;
 }
 
-export function usageRow({ user, node, requests, promptTokens, completionTokens, joules }: UsageRow): readonly string[] {
+export function usageRow({
+  user,
+  node,
+  requests,
+  promptTokens,
+  completionTokens,
+  joules,
+}: UsageRow): readonly string[] {
   return [user, node, ...[requests, promptTokens, completionTokens].map(String), (joules / 3_600).toFixed(2)];
 }

@@ -37,9 +37,14 @@ export class Usage {
     await health.loop('recording model usage').run(async () => {
       const database = await this.#open();
       const sums = FIGURES.map((figure) => `${figure} = ${figure} + excluded.${figure}`).join(', ');
-      const add = database.prepare(`INSERT INTO usage VALUES (:day, :user, :node, :${FIGURES.join(', :')}) ON CONFLICT DO UPDATE SET ${sums}`);
-      database.prepare('DELETE FROM usage WHERE day < ?').run(Math.floor(this.#platform.state.retention.cutoff(LIMITS.usageMsMax) / DAY));
-      for (this.#pending = sum(this.#pending); this.#pending.length > 0; this.#pending.shift()) add.run({ ...this.#pending[0], day: this.#today() });
+      const add = database.prepare(
+        `INSERT INTO usage VALUES (:day, :user, :node, :${FIGURES.join(', :')}) ON CONFLICT DO UPDATE SET ${sums}`,
+      );
+      database
+        .prepare('DELETE FROM usage WHERE day < ?')
+        .run(Math.floor(this.#platform.state.retention.cutoff(LIMITS.usageMsMax) / DAY));
+      for (this.#pending = sum(this.#pending); this.#pending.length > 0; this.#pending.shift())
+        add.run({ ...this.#pending[0], day: this.#today() });
     });
     if (this.#pending.length > 0 && !signal.aborted) this.#schedule();
   }
@@ -50,7 +55,10 @@ export class Usage {
 
   async local(days: number): Promise<UsageRow[]> {
     const database = this.#platform.state.file({ name: DATABASE_NAME }).isInUse ? await this.#open() : undefined;
-    const saved = database?.prepare(`SELECT user, node, ${FIGURES.join(', ')} FROM usage WHERE day > ?`).all(this.#today() - days) ?? [];
+    const saved =
+      database
+        ?.prepare(`SELECT user, node, ${FIGURES.join(', ')} FROM usage WHERE day > ?`)
+        .all(this.#today() - days) ?? [];
     return sum([...(saved as UsageRow[]), ...this.#pending]);
   }
 
@@ -59,7 +67,8 @@ export class Usage {
     const unreachable: string[] = [];
     const parts = members.list().map(async ({ aid, name, self, liveness }) => {
       try {
-        if (self || liveness === 'up') return await rpc.call(aid, 'forge.used', { days }, { timeoutMs: LIMITS.silenceMsMax });
+        if (self || liveness === 'up')
+          return await rpc.call(aid, 'forge.used', { days }, { timeoutMs: LIMITS.silenceMsMax });
       } catch (error) {
         if (!isFault(error)) throw error;
       }
@@ -76,7 +85,8 @@ export class Usage {
     if (limit === undefined) return Infinity;
     const rows = (await this.meshWide(1)).rows.filter((row) => row.user === user);
     const used = rows.reduce((total, row) => total + row.promptTokens + row.completionTokens, 0);
-    if (used >= limit) throw new Fault(errors['RN-FORGE-009'], `${user} has used ${String(used)} of ${String(limit)} tokens today`);
+    if (used >= limit)
+      throw new Fault(errors['RN-FORGE-009'], `${user} has used ${String(used)} of ${String(limit)} tokens today`);
     return limit - used;
   }
 
@@ -85,10 +95,12 @@ export class Usage {
   }
 
   #open(): Promise<DatabaseSync> {
-    return (this.#database ??= this.#platform.state.database({ migrations: MIGRATIONS, salvages: true }).catch((error: unknown) => {
-      this.#database = undefined;
-      throw error;
-    }));
+    return (this.#database ??= this.#platform.state
+      .database({ migrations: MIGRATIONS, salvages: true })
+      .catch((error: unknown) => {
+        this.#database = undefined;
+        throw error;
+      }));
   }
 }
 

@@ -49,7 +49,13 @@ describe('the hardware watch', () => {
     await open();
     stageFacts(join(folder, 'facts'), stagings['less-memory']);
     const watch = await open();
-    expect(events).toEqual([expect.objectContaining({ code: 'HARDWARE_CHANGED', severity: 'warning', text: expect.stringContaining('memory') })]);
+    expect(events).toEqual([
+      expect.objectContaining({
+        code: 'HARDWARE_CHANGED',
+        severity: 'warning',
+        text: expect.stringContaining('memory'),
+      }),
+    ]);
     expect(Object.keys(events[0]?.data ?? {})).toEqual(expect.arrayContaining(['memory: before', 'memory: after']));
     expect(watch.conditions.map((condition) => condition.kind)).toContain('hardware-changed');
     expect(await open().then(() => events.length)).toBe(1);
@@ -78,11 +84,15 @@ describe('the hardware watch', () => {
     stageFacts(join(folder, 'facts'), stagings['under-voltage']);
     await vi.advanceTimersByTimeAsync(5_000);
     expect(events.map((event) => event.code)).toContain('CONDITION_BEGAN');
-    expect(announced.at(-1)?.some((condition) => condition.kind === 'under-voltage' && condition.until === null)).toBe(true);
+    expect(announced.at(-1)?.some((condition) => condition.kind === 'under-voltage' && condition.until === null)).toBe(
+      true,
+    );
     stageFacts(join(folder, 'facts'), stagings['under-voltage-over']);
     await vi.advanceTimersByTimeAsync(10_000);
     watch.stop();
     expect(events.map((event) => event.code)).toContain('CONDITION_ENDED');
-    expect(announced.at(-1)?.some((condition) => condition.kind === 'under-voltage' && condition.until !== null)).toBe(true);
+    expect(announced.at(-1)?.some((condition) => condition.kind === 'under-voltage' && condition.until !== null)).toBe(
+      true,
+    );
   });
 });

@@ -7,7 +7,11 @@ import type { FactsRoot } from '#agent/features/hardware/facts/facts-root.ts';
 import type { HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 import { hasSlept } from '#agent/features/hardware/facts/sleep.ts';
 import { readCapabilities, readConditions, readHardware } from '#agent/features/hardware/hardware.ts';
-import { compareHardware, type HardwareDifference, hardwareChangedCondition } from '#agent/features/hardware/judge/compare-hardware.ts';
+import {
+  compareHardware,
+  type HardwareDifference,
+  hardwareChangedCondition,
+} from '#agent/features/hardware/judge/compare-hardware.ts';
 import { conditionChanges } from '#agent/features/hardware/judge/conditions.ts';
 import { identifyProfile } from '#agent/features/hardware/profiles/identify-profile.ts';
 import type { Loop } from '#agent/platform/health.ts';
@@ -52,7 +56,12 @@ export class HardwareWatch {
   #capabilities: Capabilities;
   #conditions: readonly Condition[];
 
-  private constructor(options: HardwareWatchOptions, record: HardwareRecord, capabilities: Capabilities, conditions: readonly Condition[]) {
+  private constructor(
+    options: HardwareWatchOptions,
+    record: HardwareRecord,
+    capabilities: Capabilities,
+    conditions: readonly Condition[],
+  ) {
     this.#options = options;
     this.#record = record;
     this.#capabilities = capabilities;
@@ -107,7 +116,9 @@ export class HardwareWatch {
   acknowledge(): void {
     const now = Date.now();
     this.#adopt(
-      this.#conditions.map((condition) => (condition.kind === 'hardware-changed' && condition.until === null ? { ...condition, until: now } : condition)),
+      this.#conditions.map((condition) =>
+        condition.kind === 'hardware-changed' && condition.until === null ? { ...condition, until: now } : condition,
+      ),
     );
   }
 
@@ -117,7 +128,9 @@ export class HardwareWatch {
       this.#options.onChange(this.#capabilities, this.#conditions);
     }
     const now = Date.now();
-    const before = this.#conditions.filter((condition) => condition.kind !== 'hardware-changed' || now - condition.since < CHANGE_SHOWN_MS);
+    const before = this.#conditions.filter(
+      (condition) => condition.kind !== 'hardware-changed' || now - condition.since < CHANGE_SHOWN_MS,
+    );
     this.#adopt(readConditions(this.#options.facts, identifyProfile(this.#record).profile, before, now));
   }
 
@@ -137,7 +150,10 @@ export class HardwareWatch {
 }
 
 /** The status needs this feature, so a disk that cannot be written must not stop it. */
-function compareWithLast({ stateDirectory, state, log }: HardwareWatchOptions, record: HardwareRecord): HardwareDifference | null {
+function compareWithLast(
+  { stateDirectory, state, log }: HardwareWatchOptions,
+  record: HardwareRecord,
+): HardwareDifference | null {
   const file = state.file({ name: RECORD_NAME, path: join(stateDirectory, RECORD_NAME), isCache: true });
   try {
     const before = file.readJson((json) => json as HardwareRecord).value;
@@ -157,10 +173,20 @@ function changeEvent(difference: HardwareDifference): OwnEvent {
       [`${what}: after`, after],
     ]),
   );
-  return { code: 'HARDWARE_CHANGED', severity: difference.identityChanged ? 'critical' : 'warning', text: difference.text.replaceAll('\n', '; '), data };
+  return {
+    code: 'HARDWARE_CHANGED',
+    severity: difference.identityChanged ? 'critical' : 'warning',
+    text: difference.text.replaceAll('\n', '; '),
+    data,
+  };
 }
 
 function conditionEvent(code: string, condition: Condition): OwnEvent {
   const { kind, value, worst, unit, since, until } = condition;
-  return { code, severity: code === 'CONDITION_ENDED' ? 'info' : condition.severity, text: condition.text, data: { kind, value, worst, unit, since, until } };
+  return {
+    code,
+    severity: code === 'CONDITION_ENDED' ? 'info' : condition.severity,
+    text: condition.text,
+    data: { kind, value, worst, unit, since, until },
+  };
 }

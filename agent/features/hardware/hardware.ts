@@ -23,7 +23,12 @@ export function readHardware(root: FactsRoot): HardwareRecord {
 export async function readCapabilities(root: FactsRoot, agentVersion: string): Promise<Capabilities> {
   const record = await describeMachine(root, readRecord(root));
   const space = root.space(root.exists(root.statePath) ? root.statePath : '/');
-  const capabilities = judgeCapabilities(record, { profile: identifyProfile(record).profile.id, agentVersion, space, allowance: readAllowance(root) });
+  const capabilities = judgeCapabilities(record, {
+    profile: identifyProfile(record).profile.id,
+    agentVersion,
+    space,
+    allowance: readAllowance(root),
+  });
   return sleeps(root) ? { ...capabilities, sleeps: true } : capabilities;
 }
 
@@ -31,7 +36,12 @@ export async function readCapabilities(root: FactsRoot, agentVersion: string): P
  * The open and recently cleared conditions. Pass the previous result, or `[]` at first. `now` is wall time. Conditions that no sensor reports
  * (`hardware-changed`) pass through unchanged.
  */
-export function readConditions(root: FactsRoot, profile: HardwareProfile, previous: readonly Condition[], now: Millis): readonly Condition[] {
+export function readConditions(
+  root: FactsRoot,
+  profile: HardwareProfile,
+  previous: readonly Condition[],
+  now: Millis,
+): readonly Condition[] {
   return judgeConditions({ facts: sensorsOf(root, now).read(), profile, previous, now });
 }
 
@@ -41,7 +51,8 @@ const known = new WeakMap<FactsRoot, { readonly sensors: Sensors; readonly found
 
 function sensorsOf(root: FactsRoot, now: Millis): Sensors {
   const entry = known.get(root);
-  if (entry !== undefined && !root.staged && Math.abs(now - entry.foundAt) < limits.sensorSearchMs) return entry.sensors;
+  if (entry !== undefined && !root.staged && Math.abs(now - entry.foundAt) < limits.sensorSearchMs)
+    return entry.sensors;
   const sensors = new Sensors(root);
   known.set(root, { sensors, foundAt: now });
   return sensors;

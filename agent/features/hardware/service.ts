@@ -5,7 +5,15 @@ import { buildIdentity } from '#core/node/build-identity.ts';
 import { HardwareWatch } from './hardware-watch.ts';
 import { diskProblems } from './judge/disk-problems.ts';
 
-export async function start({ node, settings, stateDirectory, state, announce, log, health }: Platform): Promise<Service<'hardware'>> {
+export async function start({
+  node,
+  settings,
+  stateDirectory,
+  state,
+  announce,
+  log,
+  health,
+}: Platform): Promise<Service<'hardware'>> {
   const facts = openFacts(settings.facts ?? null);
   const listeners: (() => void)[] = [];
   const watch = await HardwareWatch.open({

@@ -5,7 +5,10 @@ import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';
 
-const nextKeyOption: OptionSpec = { flags: '--next-key <file>', text: 'file with the next key or an escrow file, - for standard input' };
+const nextKeyOption: OptionSpec = {
+  flags: '--next-key <file>',
+  text: 'file with the next key or an escrow file, - for standard input',
+};
 
 const identityVerb: VerbSpec = {
   name: 'identity',
@@ -45,9 +48,16 @@ const identityVerb: VerbSpec = {
       options: [nextKeyOption, dryRunOption],
       examples: [
         ['robonet identity rotate', 'if the next key is still on this device'],
-        ['provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -', 'with the key from escrow'],
+        [
+          'provision escrow show attic | ssh attic sudo robonet identity rotate --next-key -',
+          'with the key from escrow',
+        ],
       ],
-      exits: [agentSilent, [EXIT.badInput, 'not the next key of this identity'], [EXIT.tryAgain, 'no member was reached yet']],
+      exits: [
+        agentSilent,
+        [EXIT.badInput, 'not the next key of this identity'],
+        [EXIT.tryAgain, 'no member was reached yet'],
+      ],
       run: async (invocation, context) => (await import('./identity-command.ts')).rotateIdentity(invocation, context),
     },
     {
@@ -57,13 +67,23 @@ const identityVerb: VerbSpec = {
         "Use this when a device's key is lost or may be stolen. On the same device, the next key is enough. On another device you also need a fresh identity document from a member. Members then refuse the old key.",
       options: [
         nextKeyOption,
-        { flags: '--identity <file>', text: 'on another device: the output of `robonet identity document NAME` on a member' },
-        { flags: '--alone', text: 'on another device, when no member is left: assume that the escrow file is up to date', conflicts: ['identity'] },
+        {
+          flags: '--identity <file>',
+          text: 'on another device: the output of `robonet identity document NAME` on a member',
+        },
+        {
+          flags: '--alone',
+          text: 'on another device, when no member is left: assume that the escrow file is up to date',
+          conflicts: ['identity'],
+        },
         dryRunOption,
       ],
       examples: [
         ['robonet identity recover --next-key attic.key', 'on the device itself, after its card was copied'],
-        ['robonet identity recover --next-key attic.escrow --identity attic.json', 'on a new device, after the old one was lost'],
+        [
+          'robonet identity recover --next-key attic.escrow --identity attic.json',
+          'on a new device, after the old one was lost',
+        ],
       ],
       exits: [agentSilent, refused, [EXIT.badInput, 'not the next key of this identity']],
       run: async (invocation, context) => (await import('./identity-command.ts')).recoverIdentity(invocation, context),
@@ -93,14 +113,18 @@ const identityVerb: VerbSpec = {
         { flags: '--place <text>', text: 'where it is, for `identity show`' },
         dryRunOption,
       ],
-      examples: [['robonet identity forget-next 3fa9… --place "the safe"', 'stealing this device no longer exposes the key']],
+      examples: [
+        ['robonet identity forget-next 3fa9… --place "the safe"', 'stealing this device no longer exposes the key'],
+      ],
       exits: [agentSilent, [EXIT.badInput, 'not the next key of this device']],
       run: async (invocation, context) => (await import('./identity-command.ts')).forgetNextKey(invocation, context),
     },
     {
       name: 'document',
       summary: 'print the public part of an identity, for recovery on another device',
-      arguments: [{ form: '[node]', text: 'name, fingerprint or identity of a member; default: this node', complete: nodeNames }],
+      arguments: [
+        { form: '[node]', text: 'name, fingerprint or identity of a member; default: this node', complete: nodeNames },
+      ],
       examples: [['robonet identity document attic > attic.json', 'works on any member; contains no secret']],
       exits: [agentSilent, [EXIT.badInput, 'no such node']],
       run: async (invocation, context) => (await import('./identity-command.ts')).printDocument(invocation, context),
@@ -119,7 +143,10 @@ export const commands: readonly CommandGroup[] = [
         arguments: [nodeArgument],
         options: [{ flags: '--reason <text>', text: 'shown wherever it is refused' }, dryRunOption],
         examples: [
-          ['robonet node bar attic-pi --reason "stolen from the shed"', 'closes its connections; with a TPM or OTP key, the hardware is banned too'],
+          [
+            'robonet node bar attic-pi --reason "stolen from the shed"',
+            'closes its connections; with a TPM or OTP key, the hardware is banned too',
+          ],
           ['robonet node bar attic-pi --dry-run', 'show what would happen'],
         ],
         exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],

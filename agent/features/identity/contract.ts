@@ -13,7 +13,11 @@ export interface IdentityView {
   readonly aid: string;
   readonly fingerprint: string;
   readonly name: string;
-  readonly binding: { readonly kind: string; readonly reason: string; readonly facts: Readonly<Record<string, string>> };
+  readonly binding: {
+    readonly kind: string;
+    readonly reason: string;
+    readonly facts: Readonly<Record<string, string>>;
+  };
   readonly incarnation: number | null;
   /** The number of key rotations so far. */
   readonly rotation: number;
@@ -71,7 +75,11 @@ export const contract = {
       summary: 'Delete the local copy of the next key.',
       role: 'local',
       risk: 'write',
-      input: z.strictObject({ digest: z.string().regex(/^[0-9a-f]{64}$/), how: z.enum(['escrowed', 'exported']), place: z.string().min(1).max(200) }),
+      input: z.strictObject({
+        digest: z.string().regex(/^[0-9a-f]{64}$/),
+        how: z.enum(['escrowed', 'exported']),
+        place: z.string().min(1).max(200),
+      }),
       output: nothing,
     },
     bar: {

@@ -2,10 +2,22 @@
 import * as z from 'zod';
 import { closed } from '#agent/platform/documents/mesh.ts';
 import { defineOutputs, namedIdentity, requested } from '#agent/platform/documents/outputs.ts';
-import { aid, count, documentOf, fieldsOf, fingerprint, flag, name, text, wall } from '#agent/platform/documents/shared.ts';
+import {
+  aid,
+  count,
+  documentOf,
+  fieldsOf,
+  fingerprint,
+  flag,
+  name,
+  text,
+  wall,
+} from '#agent/platform/documents/shared.ts';
 
 export const documents = {
-  barred: documentOf('barred', { node: z.strictObject({ aid, fingerprint, name }), reason: text }).describe('`node bar`'),
+  barred: documentOf('barred', { node: z.strictObject({ aid, fingerprint, name }), reason: text }).describe(
+    '`node bar`',
+  ),
   unbarred: documentOf('unbarred', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`node unbar`'),
   settled: documentOf('settled', {
     node: z.strictObject({ aid, fingerprint, name }),
@@ -15,7 +27,11 @@ export const documents = {
     aid,
     fingerprint,
     name: text,
-    binding: z.strictObject({ kind: text.describe('`none`, `soft`, `otp`, `tpm`'), reason: text, facts: z.record(text, text) }),
+    binding: z.strictObject({
+      kind: text.describe('`none`, `soft`, `otp`, `tpm`'),
+      reason: text,
+      facts: z.record(text, text),
+    }),
     incarnation: count.nullable(),
     rotation: count.describe('number of key rotations'),
     nextKey: z
@@ -51,7 +67,12 @@ export const documents = {
   }).describe('`identity document`, `identity export-next -`; what `identity recover --identity` takes'),
   'next-key': z
     .union([
-      documentOf('next-key', { file: text, fingerprint, rotation: count.describe('the rotation that it is for'), kept: flag.describe('also on the device') }),
+      documentOf('next-key', {
+        file: text,
+        fingerprint,
+        rotation: count.describe('the rotation that it is for'),
+        kept: flag.describe('also on the device'),
+      }),
       documentOf('next-key', { digest: text, how: z.enum(['escrowed', 'exported']), place: text }),
     ])
     .describe('`identity export-next FILE`, `identity forget-next`'),

@@ -25,7 +25,9 @@ export async function showIdentity(invocation: Invocation, { output, signal }: V
       ['fingerprint', output.palette.bold(identity.fingerprint)],
       ['identity', identity.aid],
       ['bound to', printable(`${identity.binding.kind}: ${identity.binding.reason}`)],
-      ...Object.entries(identity.binding.facts).map(([name, value]) => [`  ${printable(name)}`, printable(value)] as const),
+      ...Object.entries(identity.binding.facts).map(
+        ([name, value]) => [`  ${printable(name)}`, printable(value)] as const,
+      ),
       ['incarnation', identity.incarnation === null ? '-' : String(identity.incarnation)],
       ['key', identity.rotation === 0 ? 'original' : `rotation ${String(identity.rotation)}`],
       ['next key', nextKeyWords(identity, output)],
@@ -33,7 +35,9 @@ export async function showIdentity(invocation: Invocation, { output, signal }: V
     ]),
   );
   if (identity.nextKey.where === 'device')
-    output.note('Anyone who steals this device also gets the next key. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.');
+    output.note(
+      'Anyone who steals this device also gets the next key. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.',
+    );
   output.note('Compare this fingerprint before approving this machine.');
   return undefined;
 }
@@ -51,9 +55,14 @@ export async function rotateIdentity(invocation: Invocation, context: VerbContex
   const request = { nextKey: given?.text ?? null, recovery: false, document: null, dryRun };
   const done = await client.call('rotate', request, { signal: context.signal, timeoutMs: ROTATE_MS_MAX });
   if (dryRun)
-    return sayWould(context, `replace this node's key with its next key (rotation ${String(done.rotation)}), signed by both, and notify every member`);
+    return sayWould(
+      context,
+      `replace this node's key with its next key (rotation ${String(done.rotation)}), signed by both, and notify every member`,
+    );
   context.output.document('rotation', done);
-  context.output.line(`This node has a new key (rotation ${String(done.rotation)}). Its name, membership and trust are unchanged.`);
+  context.output.line(
+    `This node has a new key (rotation ${String(done.rotation)}). Its name, membership and trust are unchanged.`,
+  );
   sayNextKey(context.output);
   return undefined;
 }
@@ -68,9 +77,15 @@ export async function recoverIdentity(invocation: Invocation, context: VerbConte
   const request = { nextKey: given.text, recovery: true, document, dryRun };
   const done = await client.call('rotate', request, { signal: context.signal, timeoutMs: ROTATE_MS_MAX });
   const who = done.aid === own.aid || document === null ? 'this node' : describeIdentity(document);
-  if (dryRun) return sayWould(context, `recover the identity of ${who} using only its next key (rotation ${String(done.rotation)}), and notify every member`);
+  if (dryRun)
+    return sayWould(
+      context,
+      `recover the identity of ${who} using only its next key (rotation ${String(done.rotation)}), and notify every member`,
+    );
   context.output.document('rotation', { ...done, recovered: true });
-  context.output.line(`Recovered the identity of ${who} on this device with a new key (rotation ${String(done.rotation)}). The old key is now refused.`);
+  context.output.line(
+    `Recovered the identity of ${who} on this device with a new key (rotation ${String(done.rotation)}). The old key is now refused.`,
+  );
   sayNextKey(context.output);
   return undefined;
 }
@@ -87,15 +102,21 @@ function documentFor(invocation: Invocation, given: GivenKey, ownAid: string): s
   if (file !== undefined) return readSecretText(file, 'the identity document');
   if (given.document === null || given.document.aid === ownAid) return null;
   if (invocation.flag('alone')) return given.json;
-  throw new Fault('RN-CLI-001', `the next key belongs to ${printable(String(given.document.fingerprint))}, which is not this device`, {
-    effect: 'Nothing was changed. Two conflicting rotations would ban that identity permanently.',
-    changedNothing: true,
-    next: 'Run `robonet identity document NAME > FILE` on a member and pass --identity FILE here. If no member is left, pass --alone.',
-  });
+  throw new Fault(
+    'RN-CLI-001',
+    `the next key belongs to ${printable(String(given.document.fingerprint))}, which is not this device`,
+    {
+      effect: 'Nothing was changed. Two conflicting rotations would ban that identity permanently.',
+      changedNothing: true,
+      next: 'Run `robonet identity document NAME > FILE` on a member and pass --identity FILE here. If no member is left, pass --alone.',
+    },
+  );
 }
 
 function sayNextKey(output: Output): void {
-  output.note('The new next key is on this device. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.');
+  output.note(
+    'The new next key is on this device. Move it with `provision escrow pull HOST` or `robonet identity export-next FILE`.',
+  );
 }
 
 interface GivenKey {
@@ -123,7 +144,8 @@ function givenKey(invocation: Invocation): GivenKey | null {
     throw new Fault('RN-MESH-060', `${file} is neither a next key nor an escrow file`, { cause: error });
   }
   const document = value as Partial<IdentityDocument> | null;
-  if (typeof document?.nextKey !== 'string' || typeof document.aid !== 'string') throw new Fault('RN-MESH-060', `${file} contains no next key`);
+  if (typeof document?.nextKey !== 'string' || typeof document.aid !== 'string')
+    throw new Fault('RN-MESH-060', `${file} contains no next key`);
   return { text: document.nextKey, document: document as IdentityDocument, json: text };
 }
 
@@ -132,11 +154,18 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
   const file = invocation.argument(0) ?? '';
   const toPipe = file === '-';
   const keep = toPipe ? !invocation.flag('delete') : invocation.flag('keep');
-  if (toPipe && invocation.flag('keep') && invocation.flag('delete')) throw new Fault('RN-CLI-001', '--keep and --delete cannot be used together');
+  if (toPipe && invocation.flag('keep') && invocation.flag('delete'))
+    throw new Fault('RN-CLI-001', '--keep and --delete cannot be used together');
   if (!toPipe && invocation.flag('delete'))
-    throw new Fault('RN-CLI-001', '--delete applies only to standard output; with a file, the local copy is deleted automatically');
+    throw new Fault(
+      'RN-CLI-001',
+      '--delete applies only to standard output; with a file, the local copy is deleted automatically',
+    );
   if (invocation.flag('dryRun'))
-    return sayWould(context, `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this device'}`);
+    return sayWould(
+      context,
+      `write the next key to ${toPipe ? 'standard output' : file}${keep ? '' : ', and delete the copy on this device'}`,
+    );
   const client = localClient(invocation);
   const document = await client.call('export-next-key', {}, { signal });
   const { nextKey: where } = await client.call('identity', {}, { signal });
@@ -145,8 +174,15 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
     output.line(document.nextKey ?? '');
   } else {
     writeSecretFile(file, keyFile(document));
-    output.document('next-key', { file, fingerprint: document.fingerprint, rotation: document.rotation + 1, kept: keep });
-    output.line(`The next key of ${printable(document.name)} (${document.fingerprint}) is in ${file}, for rotation ${String(document.rotation + 1)}.`);
+    output.document('next-key', {
+      file,
+      fingerprint: document.fingerprint,
+      rotation: document.rotation + 1,
+      kept: keep,
+    });
+    output.line(
+      `The next key of ${printable(document.name)} (${document.fingerprint}) is in ${file}, for rotation ${String(document.rotation + 1)}.`,
+    );
   }
   if (keep) {
     output.note(
@@ -156,7 +192,11 @@ export async function exportNextKey(invocation: Invocation, context: VerbContext
     );
     return undefined;
   }
-  await client.call('forget-next-key', { digest: where.digest, how: 'exported', place: toPipe ? 'standard output' : file }, { signal });
+  await client.call(
+    'forget-next-key',
+    { digest: where.digest, how: 'exported', place: toPipe ? 'standard output' : file },
+    { signal },
+  );
   output.note(
     'The local copy is deleted. Keep the file off this device: anyone who has it can take over the identity, and you need it to recover from a stolen key.',
   );
@@ -183,9 +223,15 @@ export async function forgetNextKey(invocation: Invocation, context: VerbContext
 }
 
 export async function printDocument(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const document = await localClient(invocation).call('identity-document', { node: invocation.argument(0) ?? null }, { signal });
+  const document = await localClient(invocation).call(
+    'identity-document',
+    { node: invocation.argument(0) ?? null },
+    { signal },
+  );
   output.document('identity-document', document);
   output.line(JSON.stringify(document, undefined, 1));
-  output.note('This document is not secret. With the next key, it recovers the identity on another device: `robonet identity recover --identity FILE`.');
+  output.note(
+    'This document is not secret. With the next key, it recovers the identity on another device: `robonet identity recover --identity FILE`.',
+  );
   return undefined;
 }

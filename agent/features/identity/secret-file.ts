@@ -15,7 +15,8 @@ export function readSecretText(file: string, what: string): string {
   } catch (error) {
     throw new Fault('RN-AGENT-012', `${what} cannot be read from ${place}: ${messageOf(error)}`, { cause: error });
   }
-  if (text.length > IDENTITY_DOCUMENT_CHARACTERS_MAX) throw new Fault('RN-AGENT-012', `${place} is too large to be ${what}`);
+  if (text.length > IDENTITY_DOCUMENT_CHARACTERS_MAX)
+    throw new Fault('RN-AGENT-012', `${place} is too large to be ${what}`);
   if (text.trim() === '') throw new Fault('RN-AGENT-012', `${place} is empty`);
   return text;
 }
@@ -38,5 +39,7 @@ export function writeSecretFile(file: string, text: string): void {
       next: 'Name a new file in a folder that you may write to.',
     });
   }
-  throw new Fault('RN-AGENT-012', `${file} read back differs from what was written`, { effect: 'The next key is still on this device.' });
+  throw new Fault('RN-AGENT-012', `${file} read back differs from what was written`, {
+    effect: 'The next key is still on this device.',
+  });
 }

@@ -17,7 +17,9 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
   const typed = invocation.argument(0) ?? '';
   const reason = invocation.text('reason') ?? 'banned by the owner';
   // A non-member needs its full AID; a member can be given by name.
-  const node = typed.startsWith('rn1') ? null : findNode(await client.call('status', {}, { signal: context.signal }), typed);
+  const node = typed.startsWith('rn1')
+    ? null
+    : findNode(await client.call('status', {}, { signal: context.signal }), typed);
   const what = node === null ? typed : `${node.name} (${node.fingerprint})`;
   const hasVote = node !== null && node.voter && !node.self;
   const dependants = await dependantsOf(client, { node: node?.aid ?? typed, isBan: true }, context);
@@ -32,7 +34,9 @@ export async function barNode(invocation: Invocation, context: VerbContext): Pro
   if (hasVote) await removeVote(client, node, context);
   const barred = await approved(client, await client.call('bar', { node: node?.aid ?? typed, reason }), context);
   context.output.document('barred', { node: barred, reason });
-  context.output.line(`${printable(barred.name)} (${barred.fingerprint}) is banned: ${printable(reason)}. Every member refuses it from now on.`);
+  context.output.line(
+    `${printable(barred.name)} (${barred.fingerprint}) is banned: ${printable(reason)}. Every member refuses it from now on.`,
+  );
   noteDependants(dependants, context);
   context.output.note(`To lift the ban, run \`robonet node unbar ${printable(barred.name)}\`. It restarts at trust 0.`);
   return undefined;
@@ -42,7 +46,12 @@ export async function unbarNode(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
   if (invocation.flag('dryRun'))
-    return dryRun(client, { kind: 'unbar', who: typed }, context, `lift the ban on ${typed}; it becomes a member again at trust 0`);
+    return dryRun(
+      client,
+      { kind: 'unbar', who: typed },
+      context,
+      `lift the ban on ${typed}; it becomes a member again at trust 0`,
+    );
   const node = await approved(client, await client.call('unbar', { node: typed }), context);
   context.output.document('unbarred', { node });
   context.output.line(`${printable(node.name)} (${node.fingerprint}) may rejoin; it restarts at trust 0.`);
@@ -85,7 +94,9 @@ function historyEffect({ mesh }: StatusView, node: NodeView): readonly string[] 
   if (mesh === null || mesh.parting === null || mesh.voters !== 1 || !node.voter) return [];
   const { entry, theirs, differences, with: holder } = mesh.parting;
   const lost = differences.length === 0 ? 'no visible change' : `in that log, ${differences.join(', ')}`;
-  return [`discard the other mesh log, held by ${holder}, on all nodes: ${String(theirs)} entries starting at entry ${String(entry)} (${lost})`];
+  return [
+    `discard the other mesh log, held by ${holder}, on all nodes: ${String(theirs)} entries starting at entry ${String(entry)} (${lost})`,
+  ];
 }
 
 function machinesOf(contest: ConflictView): readonly string[] {

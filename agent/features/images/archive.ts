@@ -11,8 +11,12 @@ import { errors } from './errors.ts';
 import { type Descriptor, digestOf, parseDocument, plainManifest } from './manifests.ts';
 
 const MAGIC = { '1f8b': 'gzip', '28b5': 'zstd' } as Readonly<Record<string, string>>;
-const dockerManifest = z.array(z.object({ Config: z.string(), RepoTags: z.array(z.string()).nullish(), Layers: z.array(z.string()) }));
-const ociIndex = z.object({ manifests: z.array(z.object({ digest: z.string(), annotations: z.record(z.string(), z.string()).default({}) })) });
+const dockerManifest = z.array(
+  z.object({ Config: z.string(), RepoTags: z.array(z.string()).nullish(), Layers: z.array(z.string()) }),
+);
+const ociIndex = z.object({
+  manifests: z.array(z.object({ digest: z.string(), annotations: z.record(z.string(), z.string()).default({}) })),
+});
 
 export interface Blob extends Descriptor {
   readonly file: string;
@@ -29,7 +33,9 @@ export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string
   const named = (path: string): Blob => {
     const found = files.get(links.get(posix.normalize(path)) ?? posix.normalize(path));
     if (found === undefined)
-      throw new Fault(errors['RN-IMAGE-006'], `the archive has no ${path}`, { next: 'Create it with `docker save` or `podman save`, not with `export`.' });
+      throw new Fault(errors['RN-IMAGE-006'], `the archive has no ${path}`, {
+        next: 'Create it with `docker save` or `podman save`, not with `export`.',
+      });
     return found;
   };
   if (!files.has('manifest.json') && files.has('index.json')) {
@@ -38,13 +44,20 @@ export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string
       annotations['io.containerd.image.name'] ?? annotations['org.opencontainers.image.ref.name'] ?? '';
     return {
       // The annotation may be a bare tag.
-      images: manifests.map(({ digest, annotations }) => ({ digest, names: [nameOf(annotations)].filter((name) => /[/:]/.test(name)) })),
+      images: manifests.map(({ digest, annotations }) => ({
+        digest,
+        names: [nameOf(annotations)].filter((name) => /[/:]/.test(name)),
+      })),
       blobs: [...files].flatMap(([path, blob]) => (path.startsWith('blobs/') ? [blob] : [])),
     };
   }
   const images: Archive['images'][number][] = [];
   const blobs: Blob[] = [];
-  for (const { Config, RepoTags, Layers } of parseDocument(dockerManifest, await readFile(named('manifest.json').file), 'manifest.json')) {
+  for (const { Config, RepoTags, Layers } of parseDocument(
+    dockerManifest,
+    await readFile(named('manifest.json').file),
+    'manifest.json',
+  )) {
     const [config, layers] = [named(Config), Layers.map(named)];
     const manifest = plainManifest({ config, layers });
     const file = join(folder, `manifest-${String(images.length)}`);
@@ -55,7 +68,10 @@ export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string
   return { images, blobs };
 }
 
-async function unpack(tar: AsyncIterable<Uint8Array>, folder: string): Promise<{ files: Map<string, Blob>; links: Map<string, string> }> {
+async function unpack(
+  tar: AsyncIterable<Uint8Array>,
+  folder: string,
+): Promise<{ files: Map<string, Blob>; links: Map<string, string> }> {
   const [files, links] = [new Map<string, Blob>(), new Map<string, string>()];
   const entries = extract();
   const save = async (): Promise<void> => {
@@ -72,8 +88,15 @@ async function unpack(tar: AsyncIterable<Uint8Array>, folder: string): Promise<{
         }
       };
       await writeFile(file, content());
-      if (type === 'file') files.set(path, { file, size, digest: `sha256:${sum.digest('hex')}`, mediaType: `tar+${MAGIC[start.slice(0, 4)] ?? ''}` });
-      else if (type === 'symlink' || type === 'link') links.set(path, posix.join(type === 'link' ? '' : posix.dirname(path), linkname));
+      if (type === 'file')
+        files.set(path, {
+          file,
+          size,
+          digest: `sha256:${sum.digest('hex')}`,
+          mediaType: `tar+${MAGIC[start.slice(0, 4)] ?? ''}`,
+        });
+      else if (type === 'symlink' || type === 'link')
+        links.set(path, posix.join(type === 'link' ? '' : posix.dirname(path), linkname));
     }
   };
   await Promise.all([pipeline(tar, entries as unknown as NodeJS.WritableStream), save()]).catch((cause: unknown) => {

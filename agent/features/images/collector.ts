@@ -33,9 +33,15 @@ export class Collector {
     let chosen = (await this.#unused()).filter((entry) => (image === undefined ? isReplaceable(entry) : true));
     if (image !== undefined) {
       const found = this.#library.find(image);
-      if (found === undefined) throw new Fault(errors['RN-IMAGE-001'], `the mesh has no image ${image}`, { next: 'Run `robonet image list`.' });
+      if (found === undefined)
+        throw new Fault(errors['RN-IMAGE-001'], `the mesh has no image ${image}`, {
+          next: 'Run `robonet image list`.',
+        });
       chosen = chosen.filter(({ key }) => key === found.key);
-      if (chosen.length === 0) throw new Fault('RN-CLI-001', `${image} is in use, or needed for a rollback`, { next: 'Run `robonet image list`.' });
+      if (chosen.length === 0)
+        throw new Fault('RN-CLI-001', `${image} is in use, or needed for a rollback`, {
+          next: 'Run `robonet image list`.',
+        });
     }
     return viewsOf(dryRun ? chosen : await this.#remove(chosen), []);
   }
@@ -48,11 +54,18 @@ export class Collector {
     const earlier = file.readJson((json) => z.record(z.string(), z.number()).parse(json)).value ?? {};
     const unused = (await this.#unused()).filter(isReplaceable);
     const idOf = ({ key, revision }: Entry<ImageRecord>): string => `${key} ${String(revision)}`;
-    const since = Object.fromEntries(unused.map((entry) => [idOf(entry), earlier[idOf(entry)] ?? state.retention.elapsed()]));
+    const since = Object.fromEntries(
+      unused.map((entry) => [idOf(entry), earlier[idOf(entry)] ?? state.retention.elapsed()]),
+    );
     if (JSON.stringify(since) !== JSON.stringify(earlier)) file.writeJson(since);
     if (!members.self().leader) return;
     await this.#remove(
-      unused.filter((entry) => state.retention.hasExpired({ at: entry.value.usedAt, seenAt: since[idOf(entry)] ?? Infinity }, LIMITS.unusedMsMax)),
+      unused.filter((entry) =>
+        state.retention.hasExpired(
+          { at: entry.value.usedAt, seenAt: since[idOf(entry)] ?? Infinity },
+          LIMITS.unusedMsMax,
+        ),
+      ),
     );
   }
 
@@ -95,7 +108,11 @@ export class Collector {
   async #blobsOf(objects: ObjectStore, entries: readonly Entry<ImageRecord>[]): Promise<Set<string>> {
     const blobs = new Set(entries.map(({ key }) => key));
     for (const { key, value } of entries.filter((entry) => entry.value.name !== '')) {
-      const { variants } = await variantsOf(key, value.architectures, (digest) => (blobs.add(digest), this.#library.document(objects, digest)));
+      const { variants } = await variantsOf(
+        key,
+        value.architectures,
+        (digest) => (blobs.add(digest), this.#library.document(objects, digest)),
+      );
       for (const { digest } of variants.flatMap(({ layers }) => layers)) blobs.add(digest);
     }
     return blobs;

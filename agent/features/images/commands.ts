@@ -13,7 +13,10 @@ const verbs: readonly VerbSpec[] = [
     summary: 'install Podman, so that nodes can run containers',
     description:
       'It installs the packages of Debian 12 or later with apt, and btrfs-progs for the copies of volumes. By default it does so on every online node that lacks one of them and does not sleep.',
-    options: [{ flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames }, ...operationOptions],
+    options: [
+      { flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames },
+      ...operationOptions,
+    ],
     examples: [['robonet image setup --on attic-pi', 'the node then has the skill `containers`']],
     exits: [notApproved, agentSilent],
     run: async (invocation, context) => (await import('./image-command.ts')).setUp(invocation, context),
@@ -38,7 +41,10 @@ const verbs: readonly VerbSpec[] = [
     name: 'push',
     summary: 'copy an image from this computer into the mesh, without a registry',
     arguments: [
-      { form: '<source>', text: 'an image of the local Docker or Podman, an archive from `docker save`, or - for standard input' },
+      {
+        form: '<source>',
+        text: 'an image of the local Docker or Podman, an archive from `docker save`, or - for standard input',
+      },
       { form: '[name]', text: 'its name in the mesh (default: its own)' },
     ],
     options: [dryRunOption],
@@ -59,7 +65,9 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'prune',
     summary: 'remove unused images now, instead of after a week',
-    arguments: [{ form: '[image]', text: 'only this image; a pushed one is removed only if it is named or was replaced' }],
+    arguments: [
+      { form: '[image]', text: 'only this image; a pushed one is removed only if it is named or was replaced' },
+    ],
     options: [dryRunOption],
     examples: [['robonet image prune --dry-run', 'see what would be removed']],
     exits: [[EXIT.badInput, 'no such image'], agentSilent],
@@ -67,4 +75,6 @@ const verbs: readonly VerbSpec[] = [
   },
 ];
 
-export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [{ name: 'image', summary: 'keep container images in the mesh', verbs }] }];
+export const commands: readonly CommandGroup[] = [
+  { topic: 'Run work', commands: [{ name: 'image', summary: 'keep container images in the mesh', verbs }] },
+];

@@ -11,7 +11,9 @@ export const bundle = z
     z.strictObject({
       path: z
         .string()
-        .refine((path) => path === '' || path.split('/').every((part) => /^(?!\.\.?$)[^\0]+$/.test(part)), { error: 'expected a relative path without ".."' }),
+        .refine((path) => path === '' || path.split('/').every((part) => /^(?!\.\.?$)[^\0]+$/.test(part)), {
+          error: 'expected a relative path without ".."',
+        }),
       mode: z.int().transform((mode) => mode & 0o777),
       content: z.base64().nullable().describe('null for a folder'),
     }),
@@ -44,7 +46,9 @@ export const imagesInUseMethod = {
   output: z.array(z.object({ digest: digestSchema, user: z.string() })),
 } as const satisfies ApiMethodSpec;
 
-export const settings = z.object({ insecure: z.string().default('').describe('registries without TLS, as HOST:PORT, separated by commas') });
+export const settings = z.object({
+  insecure: z.string().default('').describe('registries without TLS, as HOST:PORT, separated by commas'),
+});
 
 export const contract = {
   api: {
@@ -63,7 +67,13 @@ export const contract = {
       output: progress,
       streams: 'items',
     },
-    'images.list': { summary: 'The images in the mesh.', role: 'viewer', risk: 'read', input: nothing, output: z.array(imageView) },
+    'images.list': {
+      summary: 'The images in the mesh.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(imageView),
+    },
     'images.missing': {
       summary: 'Which of these layers and manifests the mesh lacks.',
       role: 'admin',

@@ -26,12 +26,22 @@ export async function setUp(invocation: Invocation, context: VerbContext): Promi
   const nodes = invocation.texts('on').length > 0 ? invocation.texts('on') : lacking.map(({ name }) => name);
   if (
     nodes.length > 0 &&
-    (await runOperation(invocation, context, { name: 'images.setup', input: {}, nodes, what: `install Podman and btrfs-progs on ${nodes.join(', ')}` })) ===
-      null
+    (await runOperation(invocation, context, {
+      name: 'images.setup',
+      input: {},
+      nodes,
+      what: `install Podman and btrfs-progs on ${nodes.join(', ')}`,
+    })) === null
   )
     return;
   output.document('image-setup', { nodes });
-  output.line(printable(nodes.length === 0 ? 'Every online node that does not sleep has Podman.' : `Podman is installed on ${nodes.join(', ')}.`));
+  output.line(
+    printable(
+      nodes.length === 0
+        ? 'Every online node that does not sleep has Podman.'
+        : `Podman is installed on ${nodes.join(', ')}.`,
+    ),
+  );
 }
 
 export async function pull(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
@@ -62,7 +72,11 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
 
 export async function prune(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const dryRun = invocation.flag('dryRun');
-  const images = await clientFor(invocation).call('images.prune', { image: invocation.argument(0), dryRun }, { signal: context.signal, timeoutMs: 0 });
+  const images = await clientFor(invocation).call(
+    'images.prune',
+    { image: invocation.argument(0), dryRun },
+    { signal: context.signal, timeoutMs: 0 },
+  );
   const names = printable(images.map(({ name, digest }) => `${name} (${short(digest)})`).join(', ')) || 'no image';
   if (dryRun) return sayWould(context, `remove ${names}`);
   context.output.document('image-prune', { images });

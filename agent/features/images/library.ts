@@ -11,7 +11,16 @@ import { DAY } from '#core/time/time.ts';
 import { type PullProgress, settings } from './contract.ts';
 import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './limits.ts';
-import { type Descriptor, digestOf, hexOf, readAll, type ReadDocument, type Variant, variantsOf, verified } from './manifests.ts';
+import {
+  type Descriptor,
+  digestOf,
+  hexOf,
+  readAll,
+  type ReadDocument,
+  type Variant,
+  variantsOf,
+  verified,
+} from './manifests.ts';
 import { parseReference, type Reference, secretOf } from './reference.ts';
 import { RegistryClient } from './registry-client.ts';
 
@@ -40,7 +49,8 @@ interface Freshness {
 }
 
 /** A pushed image may be in no registry, or be another image there. */
-const isEnough = ({ isPushed }: ImageRecord, { refresh = false, replace = false }: Freshness): boolean => !replace && (!refresh || isPushed);
+const isEnough = ({ isPushed }: ImageRecord, { refresh = false, replace = false }: Freshness): boolean =>
+  !replace && (!refresh || isPushed);
 
 export class Library {
   /** By digest. */
@@ -60,7 +70,10 @@ export class Library {
   find(image: string): { readonly key: string; readonly value: ImageRecord; readonly revision: number } | undefined {
     const { name, target } = parseReference(image);
     const { entries } = this.records.local.list('');
-    return entries.find(({ key, value }) => key === target || value.tags.includes(name)) ?? entries.find(({ value }) => value.tags.includes(localName(image)));
+    return (
+      entries.find(({ key, value }) => key === target || value.tags.includes(name)) ??
+      entries.find(({ value }) => value.tags.includes(localName(image)))
+    );
   }
 
   pusherOf(image: string, digest: string): string | undefined {
@@ -71,11 +84,13 @@ export class Library {
 
   async resolve(image: string, freshness: Freshness, signal: AbortSignal): Promise<ImagePin> {
     const known = this.find(image);
-    if (known !== undefined && isEnough(known.value, freshness)) return { digest: known.key, architectures: known.value.architectures };
+    if (known !== undefined && isEnough(known.value, freshness))
+      return { digest: known.key, architectures: known.value.architectures };
     const client = this.#clientFor(parseReference(image), signal);
     const digest = await client.resolve(known?.key);
     const objects = digest === known?.key ? await this.objects() : undefined;
-    const read: ReadDocument = (each, kind) => (objects?.has(objectOf(each)) === true ? this.document(objects, each) : client.document(each, kind));
+    const read: ReadDocument = (each, kind) =>
+      objects?.has(objectOf(each)) === true ? this.document(objects, each) : client.document(each, kind);
     return this.#pinOf(digest, await this.#variantsFor(image, digest, read));
   }
 
@@ -88,7 +103,10 @@ export class Library {
           const current = this.find(image);
           if (current !== undefined) await this.#register(current.key, current.value);
         });
-      return yield { text: `${known.value.name} is in the mesh`, pin: { digest: known.key, architectures: known.value.architectures } };
+      return yield {
+        text: `${known.value.name} is in the mesh`,
+        pin: { digest: known.key, architectures: known.value.architectures },
+      };
     }
     const reference = parseReference(image);
     const client = this.#clientFor(reference, signal);
@@ -96,13 +114,17 @@ export class Library {
     const objects = await this.objects();
     const documents = new Map<string, Uint8Array>();
     const variants = await this.#variantsFor(image, digest, async (each, kind) => {
-      const bytes = objects.has(objectOf(each)) ? await this.document(objects, each) : await client.document(each, kind);
+      const bytes = objects.has(objectOf(each))
+        ? await this.document(objects, each)
+        : await client.document(each, kind);
       documents.set(each, bytes);
       return bytes;
     });
     const missing = layersOf(variants).filter((layer) => !objects.has(objectOf(layer.digest)));
     for (const [index, layer] of missing.entries()) {
-      yield { text: `${reference.name}: fetching layer ${String(index + 1)} of ${String(missing.length)} (${formatBytes(layer.size)})` };
+      yield {
+        text: `${reference.name}: fetching layer ${String(index + 1)} of ${String(missing.length)} (${formatBytes(layer.size)})`,
+      };
       await this.#fetch(client, layer);
     }
     for (const [each, bytes] of documents) if (!objects.has(objectOf(each))) await objects.put(objectOf(each), [bytes]);
@@ -114,7 +136,8 @@ export class Library {
     const objects = await this.objects();
     const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
     const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
-    if (missing !== undefined) throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
+    if (missing !== undefined)
+      throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
     return this.#name(parseReference(image), digest, variants, true, pusher);
   }
 
@@ -123,7 +146,13 @@ export class Library {
   }
 
   async putFiles(files: readonly BundledFile[], dryRun: boolean): Promise<string> {
-    const bytes = Buffer.from(JSON.stringify(files.toSorted((a, b) => (a.path < b.path ? -1 : 1)).map(({ path, mode, content }) => ({ path, mode, content }))));
+    const bytes = Buffer.from(
+      JSON.stringify(
+        files
+          .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+          .map(({ path, mode, content }) => ({ path, mode, content })),
+      ),
+    );
     const digest = digestOf(bytes);
     if (dryRun) return digest;
     const objects = await this.objects();
@@ -157,10 +186,16 @@ export class Library {
 
   /** For the nodes that run containers; before there are any, for all. */
   async #variantsFor(image: string, digest: string, read: ReadDocument): Promise<readonly Variant[]> {
-    const machines = this.#platform.members.list().flatMap(({ capabilities, liveness }) => (liveness === 'left' ? [] : (capabilities ?? [])));
+    const machines = this.#platform.members
+      .list()
+      .flatMap(({ capabilities, liveness }) => (liveness === 'left' ? [] : (capabilities ?? [])));
     const able = machines.filter(({ skills }) => skills.includes(CONTAINERS_SKILL));
     const wanted = [...new Set((able.length > 0 ? able : machines).map(({ arch }) => arch))];
-    const { variants, offered } = await variantsOf(digest, [...wanted, ...(this.records.local.get(digest)?.value.architectures ?? [])], read);
+    const { variants, offered } = await variantsOf(
+      digest,
+      [...wanted, ...(this.records.local.get(digest)?.value.architectures ?? [])],
+      read,
+    );
     if (variants.length > 0) return variants;
     throw new Fault(
       errors['RN-IMAGE-002'],
@@ -172,11 +207,24 @@ export class Library {
     return { digest, architectures: variants.map(({ architecture }) => architecture).sort() };
   }
 
-  async #name({ name, target }: Reference, digest: string, variants: readonly Variant[], isPushed: boolean, pusher?: string): Promise<ImagePin> {
+  async #name(
+    { name, target }: Reference,
+    digest: string,
+    variants: readonly Variant[],
+    isPushed: boolean,
+    pusher?: string,
+  ): Promise<ImagePin> {
     const pin = this.#pinOf(digest, variants);
     const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
     const pushers = pusher === undefined ? {} : { [name]: pusher };
-    await this.#register(digest, { name, tags: target === digest ? [] : [name], architectures: pin.architectures, bytes, isPushed, pushers });
+    await this.#register(digest, {
+      name,
+      tags: target === digest ? [] : [name],
+      architectures: pin.architectures,
+      bytes,
+      isPushed,
+      pushers,
+    });
     return pin;
   }
 
@@ -184,21 +232,36 @@ export class Library {
   async #register(digest: string, given: Omit<ImageRecord, 'usedAt'>): Promise<void> {
     for (;;) {
       const own = await this.records.get(digest);
-      const others = this.records.local.list('').entries.filter(({ key, value }) => key !== digest && value.tags.some((tag) => given.tags.includes(tag)));
+      const others = this.records.local
+        .list('')
+        .entries.filter(({ key, value }) => key !== digest && value.tags.some((tag) => given.tags.includes(tag)));
       const tags = [...new Set([...(own?.value.tags ?? []), ...given.tags])];
       const value = {
         ...given,
         tags,
-        pushers: { ...Object.fromEntries(Object.entries(own?.value.pushers ?? {}).filter(([tag]) => !given.tags.includes(tag))), ...given.pushers },
-        isPushed: given.isPushed || (own?.value.isPushed === true && own.value.tags.some((tag) => !given.tags.includes(tag))),
+        pushers: {
+          ...Object.fromEntries(Object.entries(own?.value.pushers ?? {}).filter(([tag]) => !given.tags.includes(tag))),
+          ...given.pushers,
+        },
+        isPushed:
+          given.isPushed || (own?.value.isPushed === true && own.value.tags.some((tag) => !given.tags.includes(tag))),
         usedAt: this.#platform.clock.now().wall,
       };
       const { succeeded } = await this.records.transact({
-        checks: [{ key: digest, revision: own?.revision ?? 0 }, ...others].map(({ key, revision }) => ({ kind: 'revision', key, equals: revision })),
+        checks: [{ key: digest, revision: own?.revision ?? 0 }, ...others].map(({ key, revision }) => ({
+          kind: 'revision',
+          key,
+          equals: revision,
+        })),
         writes: [
           { kind: 'put', key: digest, value },
           ...others.map(
-            ({ key, value: other }) => ({ kind: 'put', key, value: { ...other, tags: other.tags.filter((tag) => !given.tags.includes(tag)) } }) as const,
+            ({ key, value: other }) =>
+              ({
+                kind: 'put',
+                key,
+                value: { ...other, tags: other.tags.filter((tag) => !given.tags.includes(tag)) },
+              }) as const,
           ),
         ],
       });
@@ -214,7 +277,11 @@ export class Library {
       const isReader = secrets.readers(secretOf(reference)).includes(platform.members.self().aid);
       return isReader ? secrets.read(secretOf(reference), `images from ${reference.registry}`) : undefined;
     };
-    return new RegistryClient(reference, { insecure: platform.config.read(settings).insecure.split(/[\s,]+/), credentials, signal });
+    return new RegistryClient(reference, {
+      insecure: platform.config.read(settings).insecure.split(/[\s,]+/),
+      credentials,
+      signal,
+    });
   }
 }
 

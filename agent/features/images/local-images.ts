@@ -16,8 +16,16 @@ import { IMAGE_LIMITS as LIMITS } from './limits.ts';
 import { digestOf, hexOf, OCI, parseDocument, plainManifest, variantsOf } from './manifests.ts';
 
 const PODMAN_STORAGE = '/var/lib/containers';
-const check = z.object({ command: z.array(z.string()), intervalMs: z.number(), timeoutMs: z.number(), startPeriodMs: z.number(), retries: z.number() });
-const saved = z.array(z.object({ digest: z.string(), volumes: z.array(z.string()), healthCheck: check.partial().optional() }));
+const check = z.object({
+  command: z.array(z.string()),
+  intervalMs: z.number(),
+  timeoutMs: z.number(),
+  startPeriodMs: z.number(),
+  retries: z.number(),
+});
+const saved = z.array(
+  z.object({ digest: z.string(), volumes: z.array(z.string()), healthCheck: check.partial().optional() }),
+);
 
 export class LocalImages {
   readonly #platform: Platform;
@@ -31,7 +39,9 @@ export class LocalImages {
     this.#platform = platform;
     this.#library = library;
     this.#file = platform.state.file({ name: 'loaded.json', isCache: true });
-    this.#loaded = new Map((this.#file.readJson((json) => saved.parse(json)).value ?? []).map((image) => [image.digest, image]));
+    this.#loaded = new Map(
+      (this.#file.readJson((json) => saved.parse(json)).value ?? []).map((image) => [image.digest, image]),
+    );
   }
 
   /** Somebody may have removed an image from Podman, so it asks. */
@@ -52,7 +62,11 @@ export class LocalImages {
       await this.#loadOnce(digest);
       this.#failures.delete(digest);
     } catch (error) {
-      this.#failures.set(digest, { error, at: now(), delayMs: Math.min(LIMITS.collectMs, 2 * (failed?.delayMs ?? 0) || LIMITS.preloadRetryMs) });
+      this.#failures.set(digest, {
+        error,
+        at: now(),
+        delayMs: Math.min(LIMITS.collectMs, 2 * (failed?.delayMs ?? 0) || LIMITS.preloadRetryMs),
+      });
       throw error;
     }
   }
@@ -99,24 +113,33 @@ export class LocalImages {
     const { name: node, capabilities } = members.self();
     const name = this.#library.records.local.get(digest)?.value.name ?? digest;
     const objects = await this.#library.objects();
-    const [variant] = (await variantsOf(digest, [capabilities?.arch ?? process.arch], (each) => this.#library.document(objects, each))).variants;
-    if (variant === undefined) throw new Fault(errors['RN-IMAGE-002'], `the image ${name} is not for the architecture of ${node}`);
-    const needed = variant.layers.reduce((sum, { size }) => sum + size, 0) * LIMITS.unpackedFactor + LIMITS.reserveBytes;
+    const [variant] = (
+      await variantsOf(digest, [capabilities?.arch ?? process.arch], (each) => this.#library.document(objects, each))
+    ).variants;
+    if (variant === undefined)
+      throw new Fault(errors['RN-IMAGE-002'], `the image ${name} is not for the architecture of ${node}`);
+    const needed =
+      variant.layers.reduce((sum, { size }) => sum + size, 0) * LIMITS.unpackedFactor + LIMITS.reserveBytes;
     const { bavail, bsize } = await statfs(existsSync(PODMAN_STORAGE) ? PODMAN_STORAGE : '/var/lib');
-    const full = (detail: string): Fault => new Fault(errors['RN-IMAGE-007'], `the disk of ${node} is too full for the image ${name}: ${detail}`);
-    if (bavail * bsize < needed) throw full(`it needs ${formatBytes(needed)}, and ${formatBytes(bavail * bsize)} are free`);
+    const full = (detail: string): Fault =>
+      new Fault(errors['RN-IMAGE-007'], `the disk of ${node} is too full for the image ${name}: ${detail}`);
+    if (bavail * bsize < needed)
+      throw full(`it needs ${formatBytes(needed)}, and ${formatBytes(bavail * bsize)} are free`);
 
     const layout = join(dataDisk.folder('images') ?? directory, `loading-${hexOf(digest)}`);
     const blob = (each: string): string => join(layout, 'blobs/sha256', hexOf(each));
     const manifest = plainManifest(variant);
     const annotations = { 'org.opencontainers.image.ref.name': localImage(digest) };
-    const manifests = [{ mediaType: `${OCI}.manifest.v1+json`, digest: digestOf(manifest), size: manifest.length, annotations }];
+    const manifests = [
+      { mediaType: `${OCI}.manifest.v1+json`, digest: digestOf(manifest), size: manifest.length, annotations },
+    ];
     try {
       await mkdir(join(layout, 'blobs/sha256'), { recursive: true });
       await writeFile(join(layout, 'oci-layout'), '{"imageLayoutVersion":"1.0.0"}');
       await writeFile(join(layout, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests }));
       await writeFile(blob(digestOf(manifest)), manifest);
-      for (const each of [variant.config, ...variant.layers]) await writeFile(blob(each.digest), this.#library.content(objects, each.digest, each.size));
+      for (const each of [variant.config, ...variant.layers])
+        await writeFile(blob(each.digest), this.#library.content(objects, each.digest, each.size));
       await (await workloads.containers()).load(layout, digest);
     } catch (error) {
       throw /no space left/i.test(messageOf(error)) ? full('no space is left') : error;

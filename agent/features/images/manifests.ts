@@ -17,7 +17,12 @@ export const MANIFEST_TYPES = [
 const NANOSECONDS_PER_MS = 1e6;
 
 const platform = z.object({ os: z.string(), architecture: z.string(), variant: z.string().optional() });
-const descriptor = z.object({ mediaType: z.string().default(''), digest: digestSchema, size: z.int().min(0), platform: platform.optional() });
+const descriptor = z.object({
+  mediaType: z.string().default(''),
+  digest: digestSchema,
+  size: z.int().min(0),
+  platform: platform.optional(),
+});
 export type Descriptor = z.infer<typeof descriptor>;
 
 const manifest = z.object({ config: descriptor, layers: z.array(descriptor) });
@@ -28,7 +33,13 @@ const configuration = platform.extend({
     .object({
       Volumes: z.record(z.string(), z.unknown()).nullish(),
       Healthcheck: z
-        .object({ Test: z.array(z.string()), Interval: z.number(), Timeout: z.number(), StartPeriod: z.number(), Retries: z.number() })
+        .object({
+          Test: z.array(z.string()),
+          Interval: z.number(),
+          Timeout: z.number(),
+          StartPeriod: z.number(),
+          Retries: z.number(),
+        })
         .partial()
         .nullish(),
     })
@@ -47,22 +58,32 @@ export function parseDocument<Document>(schema: z.ZodType<Document>, bytes: Uint
 }
 
 /** Throws before its end unless the content has the digest. */
-export async function* verified(content: AsyncIterable<Uint8Array>, digest: string, bytesMax: number): AsyncGenerator<Uint8Array> {
+export async function* verified(
+  content: AsyncIterable<Uint8Array>,
+  digest: string,
+  bytesMax: number,
+): AsyncGenerator<Uint8Array> {
   const sum = createHash('sha256');
   let bytes = 0;
   for await (const chunk of content) {
-    if ((bytes += chunk.length) > bytesMax) throw new Fault(errors['RN-IMAGE-006'], `${digest} is larger than ${String(bytesMax)} bytes`);
+    if ((bytes += chunk.length) > bytesMax)
+      throw new Fault(errors['RN-IMAGE-006'], `${digest} is larger than ${String(bytesMax)} bytes`);
     sum.update(chunk);
     yield chunk;
   }
-  if (sum.digest('hex') !== hexOf(digest)) throw new Fault(errors['RN-IMAGE-006'], `the content of ${digest} does not match its digest`);
+  if (sum.digest('hex') !== hexOf(digest))
+    throw new Fault(errors['RN-IMAGE-006'], `the content of ${digest} does not match its digest`);
 }
 
-export async function readAll(content: AsyncIterable<Uint8Array>, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {
+export async function readAll(
+  content: AsyncIterable<Uint8Array>,
+  bytesMax: number = LIMITS.documentBytesMax,
+): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of content) {
-    if ((bytes += chunk.length) > bytesMax) throw new Fault(errors['RN-IMAGE-006'], `a document is larger than ${String(bytesMax)} bytes`);
+    if ((bytes += chunk.length) > bytesMax)
+      throw new Fault(errors['RN-IMAGE-006'], `a document is larger than ${String(bytesMax)} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
@@ -93,14 +114,25 @@ export async function variantsOf(
 ): Promise<{ readonly variants: readonly Variant[]; readonly offered: readonly string[] }> {
   const document = parseDocument(manifestOrIndex, await read(digest, 'manifests'), 'the manifest');
   if ('config' in document) {
-    const { config, ...built } = parseDocument(configuration, await read(document.config.digest, 'blobs'), "the image's configuration");
+    const { config, ...built } = parseDocument(
+      configuration,
+      await read(document.config.digest, 'blobs'),
+      "the image's configuration",
+    );
     const architecture = architectureOf(built);
-    return { variants: wanted.includes(architecture) ? [{ ...document, architecture, digest, settings: settingsOf(config) }] : [], offered: [architecture] };
+    return {
+      variants: wanted.includes(architecture)
+        ? [{ ...document, architecture, digest, settings: settingsOf(config) }]
+        : [],
+      offered: [architecture],
+    };
   }
   if (depth > 2) throw new Fault(errors['RN-IMAGE-006'], "the image's indexes are nested too deeply");
   const [variants, offered] = [new Map<string, Variant>(), new Set<string>()];
   // The baseline of an architecture comes before variants such as amd64/v3.
-  for (const entry of document.manifests.toSorted((a, b) => (a.platform?.variant ?? '').localeCompare(b.platform?.variant ?? ''))) {
+  for (const entry of document.manifests.toSorted((a, b) =>
+    (a.platform?.variant ?? '').localeCompare(b.platform?.variant ?? ''),
+  )) {
     const architecture = entry.platform && architectureOf(entry.platform);
     // Signatures and other attestations have the system "unknown".
     if (entry.platform?.os === 'unknown') continue;
@@ -108,25 +140,47 @@ export async function variantsOf(
     if (architecture !== undefined && (!wanted.includes(architecture) || variants.has(architecture))) continue;
     const inner = await variantsOf(entry.digest, wanted, read, depth + 1);
     for (const name of inner.offered) offered.add(name);
-    for (const variant of inner.variants) if (!variants.has(variant.architecture)) variants.set(variant.architecture, variant);
+    for (const variant of inner.variants)
+      if (!variants.has(variant.architecture)) variants.set(variant.architecture, variant);
   }
   return { variants: [...variants.values()], offered: [...offered] };
 }
 
 function settingsOf(config: z.infer<typeof configuration>['config']): Variant['settings'] {
-  const { Test: [kind, ...words] = [], Interval = 0, Timeout = 0, StartPeriod = 0, Retries: retries = 0 } = config?.Healthcheck ?? {};
-  const [intervalMs, timeoutMs, startPeriodMs] = [Interval, Timeout, StartPeriod].map((time) => Math.ceil(time / NANOSECONDS_PER_MS));
+  const {
+    Test: [kind, ...words] = [],
+    Interval = 0,
+    Timeout = 0,
+    StartPeriod = 0,
+    Retries: retries = 0,
+  } = config?.Healthcheck ?? {};
+  const [intervalMs, timeoutMs, startPeriodMs] = [Interval, Timeout, StartPeriod].map((time) =>
+    Math.ceil(time / NANOSECONDS_PER_MS),
+  );
   const command = kind === 'CMD' ? words : kind === 'CMD-SHELL' ? ['/bin/sh', '-c', ...words] : [];
   return {
-    volumes: [...new Set(Object.keys(config?.Volumes ?? {}).flatMap((path) => containerPath.safeParse(`/${path}`).data ?? []))],
+    volumes: [
+      ...new Set(Object.keys(config?.Volumes ?? {}).flatMap((path) => containerPath.safeParse(`/${path}`).data ?? [])),
+    ],
     healthCheck: { command, intervalMs, timeoutMs, startPeriodMs, retries },
   };
 }
 
 /** An OCI manifest without annotations, which Podman would pass to the runtime, and without other addresses for the layers. */
-export function plainManifest({ config, layers }: { readonly config: Descriptor; readonly layers: readonly Descriptor[] }): Buffer {
-  const plain = ({ digest, size }: Descriptor, type: string): Descriptor => ({ mediaType: `${OCI}.${type}`, digest, size });
-  const compressionOf = ({ mediaType }: Descriptor): string => /[+.](gzip|zstd)$/.exec(mediaType)?.[0].replace('.', '+') ?? '';
+export function plainManifest({
+  config,
+  layers,
+}: {
+  readonly config: Descriptor;
+  readonly layers: readonly Descriptor[];
+}): Buffer {
+  const plain = ({ digest, size }: Descriptor, type: string): Descriptor => ({
+    mediaType: `${OCI}.${type}`,
+    digest,
+    size,
+  });
+  const compressionOf = ({ mediaType }: Descriptor): string =>
+    /[+.](gzip|zstd)$/.exec(mediaType)?.[0].replace('.', '+') ?? '';
   return Buffer.from(
     JSON.stringify({
       schemaVersion: 2,

@@ -31,12 +31,18 @@ export async function pullImage(
 }
 
 /** Pins the containers that have no pin; with `refresh`, all. */
-export async function pullImages(client: AgentClient, containers: Containers, context: VerbContext, options: PullOptions = {}): Promise<Containers> {
+export async function pullImages(
+  client: AgentClient,
+  containers: Containers,
+  context: VerbContext,
+  options: PullOptions = {},
+): Promise<Containers> {
   const pins = new Map<string, ImagePin>();
   const pinned: Record<string, ContainerSpec> = {};
   for (const [name, container] of Object.entries(containers)) {
     const kept = options.refresh === true ? undefined : container.pin;
-    if (kept === undefined && !pins.has(container.image)) pins.set(container.image, await pullImage(client, container.image, context, options));
+    if (kept === undefined && !pins.has(container.image))
+      pins.set(container.image, await pullImage(client, container.image, context, options));
     pinned[name] = { ...container, pin: kept ?? pins.get(container.image) };
   }
   return pinned;

@@ -23,18 +23,25 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
   const source = invocation.argument(0) ?? '';
   const isFile = source === '-' || existsSync(source);
   // /tmp may be in memory.
-  const folder = await mkdtemp(join(process.env['TMPDIR'] ?? (existsSync('/var/tmp') ? '/var/tmp' : tmpdir()), 'robonet-image-'));
+  const folder = await mkdtemp(
+    join(process.env['TMPDIR'] ?? (existsSync('/var/tmp') ? '/var/tmp' : tmpdir()), 'robonet-image-'),
+  );
   try {
     const stream = source === '-' ? process.stdin : createReadStream(isFile ? source : saved(source, folder));
     const { images, blobs } = await readArchive(uncompressed(stream), folder);
     const given = invocation.argument(1) ?? (isFile ? undefined : source);
     if (given !== undefined && images.length !== 1)
       throw new Fault('RN-CLI-001', `the archive has ${String(images.length)} images, so they keep their own names`);
-    const tags = images.flatMap(({ digest, names }) => (given === undefined ? names : [given]).map((image) => ({ image, digest })));
-    if (tags.length === 0) throw new Fault('RN-CLI-001', `the image has no name: run \`robonet image push ${source} NAME:TAG\``);
+    const tags = images.flatMap(({ digest, names }) =>
+      (given === undefined ? names : [given]).map((image) => ({ image, digest })),
+    );
+    if (tags.length === 0)
+      throw new Fault('RN-CLI-001', `the image has no name: run \`robonet image push ${source} NAME:TAG\``);
     const names = tags.map(({ image }) => parseReference(image).name);
     if (invocation.flag('dryRun')) return sayWould(context, printable(`store ${names.join(', ')} in the mesh`));
-    const missing = new Set(await client.call('images.missing', { digests: blobs.map(({ digest }) => digest) }, { signal }));
+    const missing = new Set(
+      await client.call('images.missing', { digests: blobs.map(({ digest }) => digest) }, { signal }),
+    );
     for (const { digest, size, file } of blobs) {
       if (!missing.delete(digest)) continue;
       output.note(output.notePalette.dim(`sending ${digest.slice(0, 19)} (${formatBytes(size)})`));
@@ -43,7 +50,9 @@ export async function pushImage(invocation: Invocation, context: VerbContext): P
     for (const tag of tags) {
       const pin = await client.call('images.tag', tag, { signal });
       output.document('image', { name: tag.image, ...pin });
-      output.line(printable(`${tag.image} is in the mesh for ${pin.architectures.join(', ')} (${pin.digest.slice(0, 19)}).`));
+      output.line(
+        printable(`${tag.image} is in the mesh for ${pin.architectures.join(', ')} (${pin.digest.slice(0, 19)}).`),
+      );
     }
     return undefined;
   } finally {
@@ -56,9 +65,14 @@ function saved(image: string, folder: string): string {
   const file = join(folder, 'saved.tar');
   const reasons = [`there is no file ${image}`];
   for (const engine of ['docker', 'podman']) {
-    const { status, error, stderr } = spawnSync(engine, ['save', '--output', file, '--', image], { encoding: 'utf8', stdio: ['ignore', 'ignore', 'pipe'] });
+    const { status, error, stderr } = spawnSync(engine, ['save', '--output', file, '--', image], {
+      encoding: 'utf8',
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
     if (status === 0) return file;
-    reasons.push(error === undefined ? `${engine}: ${stderr.trim().split('\n').at(-1) ?? ''}` : `${engine} is not installed`);
+    reasons.push(
+      error === undefined ? `${engine}: ${stderr.trim().split('\n').at(-1) ?? ''}` : `${engine} is not installed`,
+    );
   }
   throw new Fault(errors['RN-IMAGE-001'], printable(reasons.join('; ')), {
     next: 'Name an archive, or an image that `docker images` or `podman images` lists.',
@@ -74,5 +88,7 @@ async function* uncompressed(stream: AsyncIterable<Buffer>): AsyncGenerator<Buff
     yield* { [Symbol.asyncIterator]: () => chunks };
   })();
   // A failure destroys the last stream, and so reaches the reader.
-  yield* first.value.toString('hex', 0, 2) === '1f8b' ? (pipeline(whole, createGunzip(), () => undefined) as AsyncIterable<Buffer>) : whole;
+  yield* first.value.toString('hex', 0, 2) === '1f8b'
+    ? (pipeline(whole, createGunzip(), () => undefined) as AsyncIterable<Buffer>)
+    : whole;
 }

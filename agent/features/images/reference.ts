@@ -19,14 +19,21 @@ export interface Reference {
 export function parseReference(text: string): Reference {
   const [first = '', ...rest] = text.split('/');
   const hasRegistry = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost');
-  const registry = hasRegistry ? first.toLowerCase().replace(/^(?:index|registry-1)\.docker\.io$/, DOCKER_HUB) : DOCKER_HUB;
+  const registry = hasRegistry
+    ? first.toLowerCase().replace(/^(?:index|registry-1)\.docker\.io$/, DOCKER_HUB)
+    : DOCKER_HUB;
   const [, path, tag = 'latest', digest] = REPOSITORY.exec(hasRegistry ? rest.join('/') : text) ?? [];
   if (path === undefined || !REGISTRY.test(registry))
     throw new Fault(errors['RN-IMAGE-006'], `'${text}' is not the name of an image`, {
       next: 'Write it in lower case, as in nginx:1.27 or ghcr.io/owner/app:2.',
     });
   const repository = registry === DOCKER_HUB && !path.includes('/') ? `library/${path}` : path;
-  return { registry, repository, target: digest ?? tag, name: `${registry}/${repository}${digest === undefined ? `:${tag}` : `@${digest}`}` };
+  return {
+    registry,
+    repository,
+    target: digest ?? tag,
+    name: `${registry}/${repository}${digest === undefined ? `:${tag}` : `@${digest}`}`,
+  };
 }
 
 /** The secret that holds `USER:PASSWORD` for a registry. */

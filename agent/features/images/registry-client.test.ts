@@ -13,7 +13,11 @@ async function serve(handle) {
 }
 
 const clientFor = (image, credentials?) =>
-  new RegistryClient(parseReference(image), { insecure: [], credentials: async () => credentials, signal: new AbortController().signal });
+  new RegistryClient(parseReference(image), {
+    insecure: [],
+    credentials: async () => credentials,
+    signal: new AbortController().signal,
+  });
 
 test.each([
   ['nginx', 'docker.io/library/nginx:latest'],
@@ -35,8 +39,14 @@ test('it gets a token, picks from an index, and follows a redirect without its c
     return { digest: digestOf(bytes), size: bytes.length, ...more };
   };
   const imageFor = (architecture, os = 'linux') => {
-    const config = { Volumes: { '/data/': {}, '/a:/b': {} }, Healthcheck: { Test: ['CMD-SHELL', 'true'], Interval: 5e9 } };
-    return add({ config: add({ os, architecture, config }), layers: [add(architecture)] }, { platform: { os, architecture } });
+    const config = {
+      Volumes: { '/data/': {}, '/a:/b': {} },
+      Healthcheck: { Test: ['CMD-SHELL', 'true'], Interval: 5e9 },
+    };
+    return add(
+      { config: add({ os, architecture, config }), layers: [add(architecture)] },
+      { platform: { os, architecture } },
+    );
   };
   const index = add({ manifests: [imageFor('unknown', 'unknown'), imageFor('amd64'), imageFor('arm64')] });
   const seen = [];
@@ -46,12 +56,15 @@ test('it gets a token, picks from an index, and follows a redirect without its c
   });
   let token = 'first';
   const tokens = await serve((request, response) => {
-    const isKnown = request.headers.authorization === `Basic ${btoa('kim:pw')}` && request.url === '/?service=hub&scope=repository%3Ao%2Fapp%3Apull';
+    const isKnown =
+      request.headers.authorization === `Basic ${btoa('kim:pw')}` &&
+      request.url === '/?service=hub&scope=repository%3Ao%2Fapp%3Apull';
     response.writeHead(isKnown ? 200 : 401).end(JSON.stringify({ access_token: token }));
   });
   const registry = await serve(({ url, headers }, response) => {
     const [, kind, target] = /^\/v2\/o\/app\/(\w+)\/(.+)/.exec(url);
-    if (headers.authorization !== `Bearer ${token}`) response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${tokens}/",service="hub"` }).end();
+    if (headers.authorization !== `Bearer ${token}`)
+      response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${tokens}/",service="hub"` }).end();
     else if (kind === 'blobs') response.writeHead(307, { location: `http://${storage}/${target}` }).end();
     else response.end(content.get(target === '1' ? index.digest : target));
   });
@@ -61,7 +74,10 @@ test('it gets a token, picks from an index, and follows a redirect without its c
   const { variants, offered } = await variantsOf(index.digest, ['arm64'], (...which) => client.document(...which));
   expect(offered).toEqual(['x64', 'arm64']);
   expect(variants).toMatchObject([
-    { architecture: 'arm64', settings: { volumes: ['/data'], healthCheck: { command: ['/bin/sh', '-c', 'true'], intervalMs: 5_000 } } },
+    {
+      architecture: 'arm64',
+      settings: { volumes: ['/data'], healthCheck: { command: ['/bin/sh', '-c', 'true'], intervalMs: 5_000 } },
+    },
   ]);
   token = 'second';
   const [layer] = variants[0].layers;
@@ -86,7 +102,9 @@ test.each([
 
 test('an unchanged tag is confirmed without a download, also when the rate limit is reached', async () => {
   const [known, other] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
-  const registry = await serve(({ method }, response) => response.writeHead(method === 'HEAD' ? 200 : 429, { 'docker-content-digest': known }).end());
+  const registry = await serve(({ method }, response) =>
+    response.writeHead(method === 'HEAD' ? 200 : 429, { 'docker-content-digest': known }).end(),
+  );
   expect(await clientFor(`${registry}/app`).resolve(known)).toBe(known);
   await expect(clientFor(`${registry}/app`).resolve(other)).rejects.toMatchObject({ code: 'RN-IMAGE-003' });
 });

@@ -52,7 +52,9 @@ export class RegistryClient {
   }
 
   async document(digest: string, kind: 'manifests' | 'blobs'): Promise<Buffer> {
-    const bytes = this.#documents.get(digest) ?? (await readAll(verified(this.#read(`${kind}/${digest}`), digest, LIMITS.documentBytesMax)));
+    const bytes =
+      this.#documents.get(digest) ??
+      (await readAll(verified(this.#read(`${kind}/${digest}`), digest, LIMITS.documentBytesMax)));
     this.#documents.set(digest, bytes);
     return bytes;
   }
@@ -90,12 +92,21 @@ export class RegistryClient {
     const credentials = await this.#options.credentials();
     const basic = credentials === undefined ? undefined : `Basic ${Buffer.from(credentials.trim()).toString('base64')}`;
     if (!/^bearer\s/i.test(challenge)) return void (this.#authorization = basic);
-    const parameters = new Map([...challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g)].map(([, key = '', a, b]) => [key.toLowerCase(), a ?? b ?? '']));
+    const parameters = new Map(
+      [...challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g)].map(([, key = '', a, b]) => [
+        key.toLowerCase(),
+        a ?? b ?? '',
+      ]),
+    );
     const realm = new URL(parameters.get('realm') ?? '');
     if (parameters.has('service')) realm.searchParams.set('service', parameters.get('service') ?? '');
     realm.searchParams.set('scope', `repository:${this.#reference.repository}:pull`);
     const { response } = await this.#follow(realm, basic);
-    const { token, access_token: other } = parseDocument(tokenResponse, await readAll(this.#accepted(response)), "the registry's token");
+    const { token, access_token: other } = parseDocument(
+      tokenResponse,
+      await readAll(this.#accepted(response)),
+      "the registry's token",
+    );
     this.#authorization = `Bearer ${token ?? other ?? ''}`;
   }
 
@@ -107,13 +118,19 @@ export class RegistryClient {
   ): Promise<{ readonly response: IncomingMessage; readonly origin: string }> {
     let url = first;
     for (let redirects = 0; redirects <= LIMITS.redirectsMax; redirects += 1) {
-      if (url.protocol !== 'https:' && this.#origin.startsWith('https:')) throw new Error(`it refers to ${url.origin}, which has no TLS`);
+      if (url.protocol !== 'https:' && this.#origin.startsWith('https:'))
+        throw new Error(`it refers to ${url.origin}, which has no TLS`);
       const headers = {
         accept: MANIFEST_TYPES.join(', '),
         'user-agent': 'roboNet',
         ...(authorization !== undefined && url.origin === first.origin && { authorization }),
       };
-      const response = await sendOutgoing(url, { method, headers, signal: this.#options.signal, idleMs: LIMITS.idleMsMax });
+      const response = await sendOutgoing(url, {
+        method,
+        headers,
+        signal: this.#options.signal,
+        idleMs: LIMITS.idleMsMax,
+      });
       const { statusCode = 0, headers: received } = response;
       if (!REDIRECTS.includes(statusCode) || received.location === undefined) return { response, origin: url.origin };
       response.destroy();
@@ -134,7 +151,10 @@ export class RegistryClient {
         next: `Check the name. For a private image, ${store}. For one that you built, run \`robonet image push\`.`,
       });
     const wait = /^\d+$/.test(headers['retry-after'] ?? '') ? `in ${headers['retry-after'] ?? ''} seconds` : 'later';
-    if (statusCode === 429) throw new Fault(errors['RN-IMAGE-003'], `the rate limit of ${registry} is reached`, { next: `Try again ${wait}, or ${store}.` });
+    if (statusCode === 429)
+      throw new Fault(errors['RN-IMAGE-003'], `the rate limit of ${registry} is reached`, {
+        next: `Try again ${wait}, or ${store}.`,
+      });
     throw new Error(`HTTP status ${String(statusCode)}`);
   }
 }

@@ -21,9 +21,12 @@ export function start(platform: Platform): Service<'images'> {
   const collector = new Collector(platform, library);
   const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs });
   let unloaded: Promise<unknown> = Promise.resolve();
-  const unload = (): void => void (unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum))));
+  const unload = (): void =>
+    void (unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum))));
   const unsubscribe = store.onChange('trusted/images/', unload);
-  health.every('removing unused images', LIMITS.collectMs, () => collector.round().then(unload, ignoreLostQuorum), { graceMs: LIMITS.collectMs });
+  health.every('removing unused images', LIMITS.collectMs, () => collector.round().then(unload, ignoreLostQuorum), {
+    graceMs: LIMITS.collectMs,
+  });
   return {
     api: {
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
@@ -35,17 +38,33 @@ export function start(platform: Platform): Service<'images'> {
       },
       'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
       'images.tag': async ({ image, digest }, { principal }) => {
-        const pin = await library.tag(image, digest, authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal));
-        authority.record(principal, { code: 'IMAGE_CHANGED', severity: 'info', text: `the image ${image} was pushed`, data: { digest } });
+        const pin = await library.tag(
+          image,
+          digest,
+          authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal),
+        );
+        authority.record(principal, {
+          code: 'IMAGE_CHANGED',
+          severity: 'info',
+          text: `the image ${image} was pushed`,
+          data: { digest },
+        });
         return pin;
       },
       'images.put-files': async ({ files, dryRun }, { body }) => ({
-        digest: await library.putFiles(files ?? validate(bundle, JSON.parse((await readAll(body, LIMITS.bundleBytesMax)).toString() || 'null')), dryRun),
+        digest: await library.putFiles(
+          files ?? validate(bundle, JSON.parse((await readAll(body, LIMITS.bundleBytesMax)).toString() || 'null')),
+          dryRun,
+        ),
       }),
       'images.prune': async ({ image, dryRun }, { principal }) => {
         const removed = await collector.prune(image, dryRun);
         for (const { name, digest } of dryRun ? [] : removed)
-          authority.record(principal, { code: 'IMAGE_CHANGED', text: `the image ${name} was removed`, data: { digest } });
+          authority.record(principal, {
+            code: 'IMAGE_CHANGED',
+            text: `the image ${name} was removed`,
+            data: { digest },
+          });
         return removed;
       },
     },

@@ -33,7 +33,11 @@ export const vocabulary: Vocabulary = {
         const note = idle.length === 0 ? '' : ` Unused: ${listOf(idle.map(({ name }) => name))}.`;
         return {
           text: unused === undefined ? listing('image', sizes) + note : listing('unused image', sizes),
-          rows: images.map(({ name, bytes, usedBy }) => ({ image: name, size: formatBytes(bytes), 'used by': usedBy.join(', ') })),
+          rows: images.map(({ name, bytes, usedBy }) => ({
+            image: name,
+            size: formatBytes(bytes),
+            'used by': usedBy.join(', '),
+          })),
         };
       },
     }),
@@ -42,14 +46,17 @@ export const vocabulary: Vocabulary = {
       commands: ['image pull'],
       examples: ['pull the image {image}'],
       verbs: 'pull, docker pull',
-      slots: { image: { type: { ...IMAGE, unlisted: /^[a-z0-9][\w./-]*:[\w.-]+$/ }, isRequired: true, after: 'image' } },
+      slots: {
+        image: { type: { ...IMAGE, unlisted: /^[a-z0-9][\w./-]*:[\w.-]+$/ }, isRequired: true, after: 'image' },
+      },
       command: ({ image }) => ['image', 'pull', image],
     }),
     commandFrame({
       method: 'images.prune',
       commands: ['image prune'],
       examples: ['prune the unused images'],
-      verbs: 'prune, clean up, cleanup, clean, clean out, tidy up, free up, free, reclaim, gc, garbage collect, docker prune',
+      verbs:
+        'prune, clean up, cleanup, clean, clean out, tidy up, free up, free, reclaim, gc, garbage collect, docker prune',
       nouns: ['image'],
       also: 'unused, old, dangling, stale, unneeded, container, docker, podman, all, space, disk space, from, by, leftover, used by',
       command: () => ['image', 'prune'],

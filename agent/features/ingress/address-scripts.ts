@@ -30,7 +30,12 @@ while read -r expiry; do
   [ "$rounds" -ge 3 ] || { rounds=$((rounds + 1)); echo held; arping -q -U -c 1 -I "$2" "$1" </dev/null >/dev/null 2>&1 & }
 done`;
 
-async function asRoot({ workloads }: Platform, name: string, command: readonly string[], timeoutMs: number): Promise<Spawned> {
+async function asRoot(
+  { workloads }: Platform,
+  name: string,
+  command: readonly string[],
+  timeoutMs: number,
+): Promise<Spawned> {
   const id = randomBytes(16).toString('hex');
   return (await workloads.launcher())({
     kind: 'action',
@@ -51,14 +56,24 @@ export function holdAddress(platform: Platform, address: string, device: string)
 
 /** Who has the address, or null. Rejects if that cannot be checked. */
 export async function checkAddress(platform: Platform, address: string, device: string): Promise<string | null> {
-  const check = await asRoot(platform, `check of ${address}`, ['/bin/sh', '-c', CHECK, 'sh', address, device], 10 * SECOND);
+  const check = await asRoot(
+    platform,
+    `check of ${address}`,
+    ['/bin/sh', '-c', CHECK, 'sh', address, device],
+    10 * SECOND,
+  );
   const [code, why] = await Promise.all([check.exited, text(check.stderr), text(check.stdout)]);
   if (code !== 0 && code !== TAKEN) throw new Error(why.trim() || `arping ${check.describeExit()}`);
   return code === 0 ? null : why.trim();
 }
 
 export async function programOn(platform: Platform, port: number, protocol: string): Promise<string | undefined> {
-  const ss = await asRoot(platform, `check of port ${String(port)}`, ['ss', '-Hlnp', `--${protocol}`, `sport = :${String(port)}`], 10 * SECOND);
+  const ss = await asRoot(
+    platform,
+    `check of port ${String(port)}`,
+    ['ss', '-Hlnp', `--${protocol}`, `sport = :${String(port)}`],
+    10 * SECOND,
+  );
   const [listing] = await Promise.all([text(ss.stdout), text(ss.stderr), ss.exited]);
   return /users:\(\("([^"]+)"/.exec(listing)?.[1];
 }

@@ -68,7 +68,15 @@ class Connection {
   constructor(host: string, port: number, onIdle: () => void) {
     this.#onIdle = onIdle;
     const onread = { buffer: readBuffer, callback: (size: number) => this.#read(readBuffer.subarray(0, size)) };
-    this.socket = connect({ host, port, onread, noDelay: true, keepAlive: true, keepAliveInitialDelay: SECOND, timeout: IDLE_MS });
+    this.socket = connect({
+      host,
+      port,
+      onread,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: SECOND,
+      timeout: IDLE_MS,
+    });
     limitConnect(this.socket, LIMITS.connectMs);
     this.socket
       .on('timeout', () => this.#receiver ?? this.socket.destroy())

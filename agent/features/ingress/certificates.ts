@@ -18,7 +18,10 @@ interface Loaded {
 }
 
 /** Public authorities sign no `.local` name, so a name with domains needs only those. */
-export function uncoveredHosts(certificate: X509Certificate, publication: Pick<Publication, 'name' | 'domains'>): readonly string[] {
+export function uncoveredHosts(
+  certificate: X509Certificate,
+  publication: Pick<Publication, 'name' | 'domains'>,
+): readonly string[] {
   const isCovered = (host: string): boolean => certificate.checkHost(host) !== undefined;
   if (publication.domains.length > 0) return publication.domains.filter((host) => !isCovered(host));
   return hostsOf(publication).some(isCovered) ? [] : hostsOf(publication);
@@ -31,7 +34,12 @@ export class Certificates {
   readonly #failures = new Map<string, string>();
   readonly #server: Server;
 
-  constructor(platform: Platform, secrets: Secrets, nameOf: (host: string) => string | undefined, onConnection: (socket: Socket) => void) {
+  constructor(
+    platform: Platform,
+    secrets: Secrets,
+    nameOf: (host: string) => string | undefined,
+    onConnection: (socket: Socket) => void,
+  ) {
     this.#platform = platform;
     this.#secrets = secrets;
     this.#server = createServer(
@@ -71,14 +79,18 @@ export class Certificates {
 
   async refresh(publications: readonly Publication[]): Promise<void> {
     const wanted = publications.filter((each) => this.isOn(each));
-    for (const map of [this.#loaded, this.#failures]) for (const name of map.keys()) if (!wanted.some((each) => each.name === name)) map.delete(name);
+    for (const map of [this.#loaded, this.#failures])
+      for (const name of map.keys()) if (!wanted.some((each) => each.name === name)) map.delete(name);
     for (const publication of wanted)
       try {
         await this.#load(publication);
         this.#failures.delete(publication.name);
       } catch (error) {
         this.#loaded.delete(publication.name);
-        this.#failures.set(publication.name, `the secret ${certificateSecret(publication.name)} gives no certificate and key: ${messageOf(error)}`);
+        this.#failures.set(
+          publication.name,
+          `the secret ${certificateSecret(publication.name)} gives no certificate and key: ${messageOf(error)}`,
+        );
       }
   }
 
@@ -88,13 +100,24 @@ export class Certificates {
 
   /** A secret with an authority's certificate signs a new one each day. */
   async #load(publication: Publication): Promise<void> {
-    const [pem, hosts, now] = [await this.#read(publication.name), hostsOf(publication), this.#platform.clock.now().wall];
+    const [pem, hosts, now] = [
+      await this.#read(publication.name),
+      hostsOf(publication),
+      this.#platform.clock.now().wall,
+    ];
     const source = [pem, ...hosts, Math.floor(now / DAY)].join(' ');
     if (this.#loaded.get(publication.name)?.source === source) return;
     const first = new X509Certificate(pem);
     const isAuthority = first.ca && first.subjectAltName === undefined;
-    const pair = isAuthority ? (await import('#agent/platform/http/certificate.ts')).issueCertificate(pem, hosts, now) : { cert: pem, key: pem };
+    const pair = isAuthority
+      ? (await import('#agent/platform/http/certificate.ts')).issueCertificate(pem, hosts, now)
+      : { cert: pem, key: pem };
     const uncovered = isAuthority ? [] : uncoveredHosts(first, publication);
-    this.#loaded.set(publication.name, { source, context: createSecureContext(pair), expiresAt: first.validToDate.getTime(), uncovered });
+    this.#loaded.set(publication.name, {
+      source,
+      context: createSecureContext(pair),
+      expiresAt: first.validToDate.getTime(),
+      uncovered,
+    });
   }
 }

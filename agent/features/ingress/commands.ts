@@ -21,11 +21,17 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'add',
     summary: 'give a name to an HTTP port of a node, such as the web page or S3',
-    description: 'Everybody on your local networks can then reach that port, also if it listens on loopback only. For a service, use its option --publish.',
+    description:
+      'Everybody on your local networks can then reach that port, also if it listens on loopback only. For a service, use its option --publish.',
     arguments: [nameArgument],
     options: [
       { flags: '--port <number>', text: 'a plain HTTP port on 127.0.0.1 of the node', parse: parsePort },
-      { flags: '--on <node>', text: 'a node that has the port (repeatable; default: this one)', repeatable: true, complete: nodeNames },
+      {
+        flags: '--on <node>',
+        text: 'a node that has the port (repeatable; default: this one)',
+        repeatable: true,
+        complete: nodeNames,
+      },
       allowOption,
       dryRunOption,
     ],
@@ -45,11 +51,17 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'certificate',
     summary: 'turn on HTTPS for a name, and print the certificate that clients must trust',
-    description: 'The certificate is valid only for the host names of this name. To use your own, store its chain and key as the secret https-NAME.',
+    description:
+      'The certificate is valid only for the host names of this name. To use your own, store its chain and key as the secret https-NAME.',
     arguments: [nameArgument],
     options: [
       { flags: '--renew', text: 'replace it, for example after adding a domain or a node' },
-      { flags: '--on <node>', text: 'only this node gets the key and answers for the name (repeatable)', repeatable: true, complete: nodeNames },
+      {
+        flags: '--on <node>',
+        text: 'only this node gets the key and answers for the name (repeatable)',
+        repeatable: true,
+        complete: nodeNames,
+      },
       dryRunOption,
     ],
     examples: [['robonet name certificate web > web.pem', 'then `curl --cacert web.pem https://web.local`']],
@@ -58,4 +70,6 @@ const verbs: readonly VerbSpec[] = [
   },
 ];
 
-export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [{ name: 'name', summary: 'reach services at NAME.local', verbs }] }];
+export const commands: readonly CommandGroup[] = [
+  { topic: 'Run work', commands: [{ name: 'name', summary: 'reach services at NAME.local', verbs }] },
+];

@@ -17,32 +17,47 @@ const PROBE_MS_MAX = 13_000;
 
 const refused = (text: string): Fault => new Fault(errors['RN-INGRESS-001'], text);
 
-export async function checkPublication({ members, rpc, streams }: Platform, directory: Directory, wanted: Publication): Promise<void> {
+export async function checkPublication(
+  { members, rpc, streams }: Platform,
+  directory: Directory,
+  wanted: Publication,
+): Promise<void> {
   const all = directory.publications();
-  const before = all.find(({ service, name }) => service === wanted.service && (service !== null || name === wanted.name));
+  const before = all.find(
+    ({ service, name }) => service === wanted.service && (service !== null || name === wanted.name),
+  );
   const others = all.filter((each) => each !== before);
   if (others.length >= LIMITS.namesMax) throw refused(`a mesh has at most ${String(LIMITS.namesMax)} names`);
   for (const other of others) {
     const overlap = overlapOf(wanted, other);
     if (overlap !== undefined) throw refused(`${overlap} is taken by ${holderOf(other)}`);
   }
-  const namesake = members.list().find(({ name, liveness }) => name.toLowerCase() === wanted.name && liveness !== 'left');
+  const namesake = members
+    .list()
+    .find(({ name, liveness }) => name.toLowerCase() === wanted.name && liveness !== 'left');
   if (namesake !== undefined && before?.name !== wanted.name)
     throw refused(`${wanted.name}.local is taken by the node ${namesake.name}; choose another with --name`);
   const web = wanted.ports.find(({ port, protocol }) => protocol === 'tcp' && [HTTP_PORT, HTTPS_PORT].includes(port));
-  if (web !== undefined) throw refused(`port ${String(web.port)}/tcp is taken by the HTTP proxy; use --publish for a web server`);
+  if (web !== undefined)
+    throw refused(`port ${String(web.port)}/tcp is taken by the HTTP proxy; use --publish for a web server`);
 
   const input = {
     service: wanted.service,
     name: before?.name === wanted.name ? undefined : wanted.name,
-    ports: wanted.ports.filter((each) => before?.ports.some(({ port, protocol }) => port === each.port && protocol === each.protocol) !== true),
+    ports: wanted.ports.filter(
+      (each) => before?.ports.some(({ port, protocol }) => port === each.port && protocol === each.protocol) !== true,
+    ),
     hasHttp: wanted.hasHttp && before?.hasHttp !== true,
     address: before?.address === wanted.address ? undefined : wanted.address,
   };
   if (input.name === undefined && input.address === undefined && input.ports.length === 0 && !input.hasHttp) return;
   const asked = members
     .online()
-    .filter(({ aid, self }) => (self || streams.isSupportedBy(aid)) && (wanted.service !== null || wanted.backends.some(({ node }) => node === aid)));
+    .filter(
+      ({ aid, self }) =>
+        (self || streams.isSupportedBy(aid)) &&
+        (wanted.service !== null || wanted.backends.some(({ node }) => node === aid)),
+    );
   const answers = await Promise.all(
     asked.slice(0, PROBED_NODES_MAX).map(async ({ aid, name }) => {
       // A node that cannot answer reports its conflicts later, as problems.
@@ -53,11 +68,14 @@ export async function checkPublication({ members, rpc, streams }: Platform, dire
     }),
   ).then((lists) => lists.flat());
   if (answers.length === 0)
-    throw refused(`no node can answer for ${wanted.name}.local: they are offline or too busy, run an older version, or have ingress.proxy off`);
+    throw refused(
+      `no node can answer for ${wanted.name}.local: they are offline or too busy, run an older version, or have ingress.proxy off`,
+    );
   const taken = answers.find((answer) => answer.taken !== null)?.taken;
   if (taken != null) throw refused(taken);
   for (const field of ['noHttp', 'noAddress'] as const)
-    if (answers.every((answer) => answer[field] !== null)) throw refused(answers.map((answer) => `${answer.node}: ${answer[field] ?? ''}`).join('; '));
+    if (answers.every((answer) => answer[field] !== null))
+      throw refused(answers.map((answer) => `${answer.node}: ${answer[field] ?? ''}`).join('; '));
 }
 
 export async function probeHere(
@@ -71,7 +89,8 @@ export async function probeHere(
   gateway.networks.refresh();
   const { lans, addresses } = gateway.networks;
   const portHolder = async (port: number, protocol: 'tcp' | 'udp'): Promise<string | null> => {
-    const takenBy = (holder: string): string => `port ${String(port)}/${protocol} is taken by ${holder} on ${self.name}`;
+    const takenBy = (holder: string): string =>
+      `port ${String(port)}/${protocol} is taken by ${holder} on ${self.name}`;
     const occupant = occupied.find((each) => each.port === port && each.protocol === protocol)?.service;
     if (occupant !== undefined) return occupant === service ? null : takenBy(`service ${occupant}`);
     if (port === DNS_PORT && gateway.servesDns) return takenBy('the setting ingress.dns');
@@ -93,7 +112,9 @@ export async function probeHere(
   };
   const nameHolder = async (): Promise<string | null> => {
     const holder = name === undefined ? undefined : await gateway.names.probe(lans, `${name}.local`);
-    return holder === undefined ? null : `${name ?? ''}.local is taken by the device at ${holder}; choose another with --name`;
+    return holder === undefined
+      ? null
+      : `${name ?? ''}.local is taken by the device at ${holder}; choose another with --name`;
   };
   const [noHttp, ...holders] = await Promise.all([
     hasHttp ? portHolder(HTTP_PORT, 'tcp') : null,

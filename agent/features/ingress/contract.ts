@@ -23,15 +23,30 @@ export type NameView = z.infer<typeof nameView>;
 export const contract = {
   settings: z.object({
     dns: z.boolean().default(false).describe('whether the node answers DNS queries for published names on port 53'),
-    proxy: z.boolean().default(true).describe('whether the node answers for published names and forwards their connections'),
+    proxy: z
+      .boolean()
+      .default(true)
+      .describe('whether the node answers for published names and forwards their connections'),
   }),
   api: {
-    'ingress.list': { summary: 'The published names. Needs no quorum.', role: 'viewer', risk: 'read', input: nothing, output: z.array(nameView) },
+    'ingress.list': {
+      summary: 'The published names. Needs no quorum.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(nameView),
+    },
     'ingress.add': {
       summary: 'Give a name to an HTTP port of some nodes, such as the S3 endpoint. Returns its link.',
       role: 'admin',
       risk: 'write',
-      input: z.strictObject({ name: publishedName, port, on: z.array(nodeReference).max(8), allow: publishSpec.shape.allow, dryRun }),
+      input: z.strictObject({
+        name: publishedName,
+        port,
+        on: z.array(nodeReference).max(8),
+        allow: publishSpec.shape.allow,
+        dryRun,
+      }),
       output: z.object({ link: z.string(), nodes: z.array(z.string()) }),
     },
     'ingress.remove': {
@@ -73,7 +88,9 @@ export const contract = {
         address: z.ipv4().optional(),
         service: z.string().max(64).nullable(),
       }),
-      output: z.object({ taken: z.string().nullable(), noHttp: z.string().nullable(), noAddress: z.string().nullable() }).nullable(),
+      output: z
+        .object({ taken: z.string().nullable(), noHttp: z.string().nullable(), noAddress: z.string().nullable() })
+        .nullable(),
     },
     'ingress.authority': {
       summary: "The last certificate of a name's chain.",

@@ -7,7 +7,12 @@ import type { FeatureStore } from '#agent/platform/store.ts';
 import type { Backend, Candidate, OccupiedPort, Publication } from './publication.ts';
 import { publishedName, publishSpec } from './publish-spec.ts';
 
-const addedName = z.object({ port: z.int().min(1).max(65_535), on: z.array(z.string()).readonly(), allow: publishSpec.shape.allow, author: authorSchema });
+const addedName = z.object({
+  port: z.int().min(1).max(65_535),
+  on: z.array(z.string()).readonly(),
+  allow: publishSpec.shape.allow,
+  author: authorSchema,
+});
 type AddedName = z.infer<typeof addedName>;
 
 /** Why a node cannot serve a name or hold an address, by that name or address. */
@@ -16,7 +21,8 @@ export type Obstacles = Readonly<Record<string, string>>;
 /** `addresses` are its IPv4 addresses on LANs. */
 const proxyRecord = z.object({ obstacles: z.record(z.string(), z.string()), addresses: z.array(z.ipv4()).readonly() });
 
-export const subjectOf = (name: string, { port, on, allow = [] }: Omit<AddedName, 'author'>): string => `name ${name} ${[port, ...on, ...allow].join(' ')}`;
+export const subjectOf = (name: string, { port, on, allow = [] }: Omit<AddedName, 'author'>): string =>
+  `name ${name} ${[port, ...on, ...allow].join(' ')}`;
 
 export class Directory {
   readonly added: FeatureStore<AddedName>;
@@ -40,13 +46,27 @@ export class Directory {
       if (!publishedName.safeParse(name).success) return [];
       const { ended } = authority.rightsOf(value.author, subjectOf(name, value));
       const backends = value.on.map((node): Backend => {
-        const state = ended !== null ? 'failing' : members.online().some(({ aid }) => aid === node) ? 'healthy' : 'offline';
+        const state =
+          ended !== null ? 'failing' : members.online().some(({ aid }) => aid === node) ? 'healthy' : 'offline';
         return { node, state, detail: ended === null ? 'offline' : `${ended}; add the name again`, http: value.port };
       });
-      return [{ name, service: null, hasHttp: true, ports: [], domains: [], address: undefined, allow: value.allow ?? [], backends }];
+      return [
+        {
+          name,
+          service: null,
+          hasHttp: true,
+          ports: [],
+          domains: [],
+          address: undefined,
+          allow: value.allow ?? [],
+          backends,
+        },
+      ];
     });
     // Two commands at the same moment can take one name. The same one wins on every node.
-    return [...this.services, ...added].filter(({ name }, index, all) => all.findIndex((other) => other.name === name) === index);
+    return [...this.services, ...added].filter(
+      ({ name }, index, all) => all.findIndex((other) => other.name === name) === index,
+    );
   }
 
   /** A name from `name add` whose nodes have all been removed. */
@@ -66,7 +86,10 @@ export class Directory {
 
   /** The nodes that can answer for a name, and with `address` also hold that. */
   candidates({ name, service, backends }: Publication, address?: string, online = this.online()): readonly Candidate[] {
-    const isFree = (obstacles: Obstacles): boolean => !Object.hasOwn(obstacles, name) && !Object.hasOwn(obstacles, address ?? name);
-    return online.filter(({ node, obstacles }) => isFree(obstacles) && (service !== null || backends.some((each) => each.node === node)));
+    const isFree = (obstacles: Obstacles): boolean =>
+      !Object.hasOwn(obstacles, name) && !Object.hasOwn(obstacles, address ?? name);
+    return online.filter(
+      ({ node, obstacles }) => isFree(obstacles) && (service !== null || backends.some((each) => each.node === node)),
+    );
   }
 }

@@ -32,8 +32,17 @@ export function answerQuery(bytes: Buffer, resolve: Zone['resolve']): Buffer | u
   const address = resolve(host);
   const unknown = host.endsWith(DNS_SUFFIX) || host.endsWith('.local') ? AUTHORITATIVE_ANSWER | NO_SUCH_NAME : REFUSED;
   const outcome = address === undefined ? unknown : address === null ? SERVER_FAILURE : AUTHORITATIVE_ANSWER;
-  const answers = address != null && question.type === 'A' ? [{ name: question.name, type: 'A', ttl: LIMITS.ttlSeconds, data: address } as const] : [];
-  return encode({ id: query.id, type: 'response', flags: outcome | ((query.flags ?? 0) & RECURSION_DESIRED), questions: [question], answers });
+  const answers =
+    address != null && question.type === 'A'
+      ? [{ name: question.name, type: 'A', ttl: LIMITS.ttlSeconds, data: address } as const]
+      : [];
+  return encode({
+    id: query.id,
+    type: 'response',
+    flags: outcome | ((query.flags ?? 0) & RECURSION_DESIRED),
+    questions: [question],
+    answers,
+  });
 }
 
 export function serveDnsUdp(socket: UdpSocket, zone: Zone): void {

@@ -63,9 +63,16 @@ export class FloatingAddress {
     const voters = (): string[] => members.list().flatMap(({ aid, voter }) => (voter ? [aid] : []));
     const ask = (voter: string, release: boolean): Promise<boolean | undefined> =>
       // A voter that does not answer has promised nothing.
-      rpc.call(voter, 'ingress.lease', { address: this.#address, claim: claim.id, release }, { timeoutMs: LEASE_MS / 2 }).catch(() => undefined);
+      rpc
+        .call(voter, 'ingress.lease', { address: this.#address, claim: claim.id, release }, { timeoutMs: LEASE_MS / 2 })
+        .catch(() => undefined);
     const record = (what: string): void =>
-      node.record({ code: 'ADDRESS_MOVED', severity: 'info', text: `${what} the floating address ${this.#address}`, data: {} });
+      node.record({
+        code: 'ADDRESS_MOVED',
+        severity: 'info',
+        text: `${what} the floating address ${this.#address}`,
+        data: {},
+      });
     let script: Spawned | undefined;
     let ended: Promise<string> | undefined;
     let written = -Infinity;
@@ -85,7 +92,10 @@ export class FloatingAddress {
           return isGranted;
         });
         void Promise.all(answers).then((all) => {
-          this.#refusedSince = all.filter((each) => each !== undefined).length > all.length / 2 ? undefined : (this.#refusedSince ?? askedAt);
+          this.#refusedSince =
+            all.filter((each) => each !== undefined).length > all.length / 2
+              ? undefined
+              : (this.#refusedSince ?? askedAt);
         });
         if (script === undefined) await Promise.race([Promise.all(answers), sleep(RENEW_MS / 4)]);
         // The kernel counts whole seconds, so the address may be gone in the last one, and must then be checked and announced again.
@@ -94,7 +104,10 @@ export class FloatingAddress {
           if (script !== undefined || round >= ROUNDS_MAX) return;
         } else if (script === undefined) {
           const started = (script = await holdAddress(this.#platform, this.#address, device));
-          ended = Promise.all([text(started.stderr), started.exited]).then(([why]) => why.trim() || `its script ${started.describeExit()}`, messageOf);
+          ended = Promise.all([text(started.stderr), started.exited]).then(
+            ([why]) => why.trim() || `its script ${started.describeExit()}`,
+            messageOf,
+          );
           started.stdout.once('data', () => {
             this.isHeld = true;
             record('took');
@@ -114,7 +127,8 @@ export class FloatingAddress {
       if (this.isHeld) record('gave up');
       this.isHeld = false;
       // Only a script that ended by itself has certainly removed the address. Otherwise the promises must run out.
-      if (script === undefined || (await script.exited.catch(() => null)) === 0) for (const voter of voters()) void ask(voter, true);
+      if (script === undefined || (await script.exited.catch(() => null)) === 0)
+        for (const voter of voters()) void ask(voter, true);
     }
   }
 }

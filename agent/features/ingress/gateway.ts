@@ -39,7 +39,10 @@ export class Gateway {
   constructor(platform: Platform, directory: Directory, secrets: Secrets) {
     this.#platform = platform;
     this.#directory = directory;
-    this.networks = new Networks(platform.members, (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? []);
+    this.networks = new Networks(
+      platform.members,
+      (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? [],
+    );
     this.reachability = new Reachability(this.networks);
     this.names = new MulticastNames(() => `robonet=${platform.node.ownStatus().mesh?.id.slice(0, 16) ?? ''}`);
     this.certificates = new Certificates(
@@ -59,8 +62,11 @@ export class Gateway {
     const { members, config } = this.#platform;
     if (members.isRefused()) return false;
     const { aid, access, capabilities } = members.self();
-    const hasWork = this.#directory.occupied.length > 0 || all.some(({ backends }) => backends.some(({ node }) => node === aid));
-    return config.read(contract.settings).proxy && access?.rights.host === true && (capabilities?.sleeps !== true || hasWork);
+    const hasWork =
+      this.#directory.occupied.length > 0 || all.some(({ backends }) => backends.some(({ node }) => node === aid));
+    return (
+      config.read(contract.settings).proxy && access?.rights.host === true && (capabilities?.sleeps !== true || hasWork)
+    );
   }
 
   sync(): void {
@@ -70,15 +76,23 @@ export class Gateway {
     this.networks.refresh();
     const all = this.#directory.publications();
     const isProxy = this.isProxy(all);
-    this.served = isProxy ? all.filter(({ service, backends }) => service !== null || backends.some(({ node }) => node === self)) : [];
+    this.served = isProxy
+      ? all.filter(({ service, backends }) => service !== null || backends.some(({ node }) => node === self))
+      : [];
     this.#updatePools();
-    this.listeners.set([...this.served.flatMap((each) => this.#listenersOf(each)), ...(this.servesDns ? this.#dnsListeners() : [])]);
+    this.listeners.set([
+      ...this.served.flatMap((each) => this.#listenersOf(each)),
+      ...(this.servesDns ? this.#dnsListeners() : []),
+    ]);
     this.#directory.own = isProxy && (all.length > 0 || this.servesDns) ? this.#obstacles() : undefined;
     const online = this.#directory.online();
     const choice = (lan: Lan): Map<string, boolean> => {
-      const neighbours = online.filter(({ node }) => node === self || lan.contains(this.networks.hostOf(node) || '0.0.0.0'));
+      const neighbours = online.filter(
+        ({ node }) => node === self || lan.contains(this.networks.hostOf(node) || '0.0.0.0'),
+      );
       const isChosen = (each: Publication): boolean =>
-        chooseNode(each, this.#directory.candidates(each, undefined, neighbours)) === self && !(each.hasHttp && this.listeners.isOpening(HTTP_PORT, 'tcp'));
+        chooseNode(each, this.#directory.candidates(each, undefined, neighbours)) === self &&
+        !(each.hasHttp && this.listeners.isOpening(HTTP_PORT, 'tcp'));
       return new Map(this.served.map((each) => [`${each.name}.local`, isChosen(each)]));
     };
     void health.loop('answering for names by multicast DNS').run(() => this.names.set(this.networks.lans, choice));
@@ -98,8 +112,15 @@ export class Gateway {
     this.#isClosed = true;
     this.#directory.own = undefined;
     // The others then take over its names and addresses at once. Without a quorum they do when they find it offline.
-    const withdrawn = Promise.race([this.report().catch(() => undefined), sleep(LIMITS.withdrawMs, undefined, { ref: false })]);
-    await Promise.all([withdrawn, this.names.close(), ...[...this.addresses.values()].map((address) => address.want(undefined))]);
+    const withdrawn = Promise.race([
+      this.report().catch(() => undefined),
+      sleep(LIMITS.withdrawMs, undefined, { ref: false }),
+    ]);
+    await Promise.all([
+      withdrawn,
+      this.names.close(),
+      ...[...this.addresses.values()].map((address) => address.want(undefined)),
+    ]);
     this.listeners.close();
     this.#http.close();
   }
@@ -107,14 +128,17 @@ export class Gateway {
   #updatePools(): void {
     // A suspected node is often only slow, so its connections stay.
     const alive = new Set(
-      this.#platform.members.list().flatMap(({ aid, self, liveness }) => (self || liveness === 'up' || liveness === 'suspect' ? [aid] : [])),
+      this.#platform.members
+        .list()
+        .flatMap(({ aid, self, liveness }) => (self || liveness === 'up' || liveness === 'suspect' ? [aid] : [])),
     );
     this.#byHost = new Map();
     for (const publication of this.served) {
       const pool = this.pools.get(publication.name) ?? new Pool(publication, this.networks);
       this.pools.set(publication.name, pool);
       pool.update(publication);
-      if (publication.hasHttp) for (const host of [...hostsOf(publication), publication.address ?? []].flat()) this.#byHost.set(host, pool);
+      if (publication.hasHttp)
+        for (const host of [...hostsOf(publication), publication.address ?? []].flat()) this.#byHost.set(host, pool);
     }
     for (const [name, pool] of this.pools) {
       pool.abortWhere((node) => !alive.has(node));
@@ -123,7 +147,10 @@ export class Gateway {
   }
 
   #webPorts(publication: Publication): readonly Port[] {
-    return [...(publication.hasHttp ? [HTTP_PORT] : []), ...(this.certificates.isOn(publication) ? [HTTPS_PORT] : [])].map((port) => ({
+    return [
+      ...(publication.hasHttp ? [HTTP_PORT] : []),
+      ...(this.certificates.isOn(publication) ? [HTTPS_PORT] : []),
+    ].map((port) => ({
       port,
       protocol: 'tcp',
     }));
@@ -160,7 +187,10 @@ export class Gateway {
 
   #routeOf({ port, protocol }: Port): readonly [Pool, number] | undefined {
     for (const { name, ports } of this.served) {
-      const [pool, found] = [this.pools.get(name), ports.find((each) => each.port === port && each.protocol === protocol)];
+      const [pool, found] = [
+        this.pools.get(name),
+        ports.find((each) => each.port === port && each.protocol === protocol),
+      ];
       if (pool !== undefined && found !== undefined) return [pool, found.target];
     }
     return undefined;
@@ -169,16 +199,24 @@ export class Gateway {
   /** A UDP reply must leave from the address that was asked. Resolvers have port 53 on loopback and on container bridges. */
   #hostsFor({ port, protocol }: Port): readonly (string | undefined)[] {
     if (protocol === 'tcp' && port !== DNS_PORT) return [undefined];
-    const fixed = this.networks.addresses.filter(({ isContainer }) => !isContainer || port !== DNS_PORT).map(({ address }) => address);
+    const fixed = this.networks.addresses
+      .filter(({ isContainer }) => !isContainer || port !== DNS_PORT)
+      .map(({ address }) => address);
     return [...fixed, ...[...this.addresses].flatMap(([address, { isHeld }]) => (isHeld ? [address] : []))];
   }
 
   #dnsListeners(): readonly Listener[] {
-    if (this.#directory.occupied.some(({ port }) => port === DNS_PORT) || this.served.some(({ ports }) => ports.some(({ port }) => port === DNS_PORT)))
+    if (
+      this.#directory.occupied.some(({ port }) => port === DNS_PORT) ||
+      this.served.some(({ ports }) => ports.some(({ port }) => port === DNS_PORT))
+    )
       return [];
     return (['udp', 'tcp'] as const).flatMap((protocol) =>
       this.#hostsFor({ port: DNS_PORT, protocol }).map((host = ''): Listener => {
-        const zone: Zone = { admits: (client) => this.networks.isLocal(client), resolve: (name) => this.#resolve(name, host) };
+        const zone: Zone = {
+          admits: (client) => this.networks.isLocal(client),
+          resolve: (name) => this.#resolve(name, host),
+        };
         return {
           purpose: 'dns',
           protocol,
@@ -197,8 +235,11 @@ export class Gateway {
     if (publication === undefined) return undefined;
     const [self, lan] = [this.#platform.members.self().aid, this.networks.lans.find((each) => each.contains(asked))];
     const isNear = (address = ''): boolean =>
-      /^[\d.]+$/.test(address) && (lan?.contains(address) ?? !this.networks.lans.some((each) => each.contains(address)));
-    const near = this.#directory.candidates(publication).filter(({ node }) => node === self || isNear(this.networks.hostOf(node)));
+      /^[\d.]+$/.test(address) &&
+      (lan?.contains(address) ?? !this.networks.lans.some((each) => each.contains(address)));
+    const near = this.#directory
+      .candidates(publication)
+      .filter(({ node }) => node === self || isNear(this.networks.hostOf(node)));
     const node = chooseNode(publication, near);
     return node === undefined ? null : node === self ? asked : (this.networks.hostOf(node) ?? null);
   }
@@ -212,7 +253,9 @@ export class Gateway {
         return occupant === service ? undefined : `service ${occupant} uses port ${String(port)}`;
       });
       const own: [string, string | undefined] = [name, blocked.find(Boolean) ?? this.certificates.failureOf(name)];
-      return address === undefined ? [own] : [own, [address, this.addressObstacle(address) ?? this.addresses.get(address)?.failure]];
+      return address === undefined
+        ? [own]
+        : [own, [address, this.addressObstacle(address) ?? this.addresses.get(address)?.failure]];
     });
     return Object.fromEntries(found.flatMap(([key, why]) => (why === undefined ? [] : [[key, why.slice(0, 200)]])));
   }
@@ -228,7 +271,8 @@ export class Gateway {
   /** Moving an address ends its connections, so the holder keeps it unless it drains or another node has the only healthy replica. */
   #placeAddresses(self: string): void {
     for (const [address, floating] of this.addresses)
-      if (!this.served.some((each) => each.address === address) && this.addresses.delete(address)) void floating.want(undefined);
+      if (!this.served.some((each) => each.address === address) && this.addresses.delete(address))
+        void floating.want(undefined);
     for (const publication of this.served) {
       const { address, backends } = publication;
       if (address === undefined) continue;
@@ -238,8 +282,11 @@ export class Gateway {
       const chosen = chooseNode(publication, candidates);
       const stateOn = (node: string | undefined): string => backends.find((each) => each.node === node)?.state ?? '';
       const isGoodEnough = ['healthy', 'pending'].includes(stateOn(self)) || stateOn(chosen) !== 'healthy';
-      const stays = floating.isHeld && isGoodEnough && candidates.some(({ node, isDraining }) => node === self && !isDraining);
-      void floating.want(stays || chosen === self ? this.networks.lans.find((lan) => lan.contains(address))?.device : undefined);
+      const stays =
+        floating.isHeld && isGoodEnough && candidates.some(({ node, isDraining }) => node === self && !isDraining);
+      void floating.want(
+        stays || chosen === self ? this.networks.lans.find((lan) => lan.contains(address))?.device : undefined,
+      );
     }
   }
 }

@@ -1,5 +1,14 @@
 /** Forwards HTTP by host name. A request is repeated only if no backend has received it, or if it is a GET, HEAD or OPTIONS without a body. */
-import { Agent, type ClientRequest, createServer, type IncomingMessage, request as send, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
+import {
+  Agent,
+  type ClientRequest,
+  createServer,
+  type IncomingMessage,
+  request as send,
+  type Server,
+  type ServerResponse,
+  STATUS_CODES,
+} from 'node:http';
 import type { Socket } from 'node:net';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { BackendConnections } from './backend-connections.ts';
@@ -8,7 +17,16 @@ import type { Outcome, Pool, Target } from './pool.ts';
 import { clientOf, limitConnect, splice } from './port-proxy.ts';
 import type { ResponseHead } from './response-parser.ts';
 
-const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', 'proxy-authenticate', 'proxy-authorization', 'te', 'upgrade', 'expect']);
+const HOP_BY_HOP = new Set([
+  'connection',
+  'keep-alive',
+  'proxy-connection',
+  'proxy-authenticate',
+  'proxy-authorization',
+  'te',
+  'upgrade',
+  'expect',
+]);
 /** A client must not choose what the backend takes for its address. Some servers read `_` as `-`. */
 const FORWARDING = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/;
 const FRAMING = new Set(['host', 'content-length', 'transfer-encoding']);
@@ -28,7 +46,8 @@ export class HttpProxy {
 
   constructor(find: (host: string) => Pool | undefined) {
     this.#find = find;
-    const shouldUpgradeCallback = (request: IncomingMessage): boolean => !hasBody(request) && request.headers.upgrade !== 'h2c';
+    const shouldUpgradeCallback = (request: IncomingMessage): boolean =>
+      !hasBody(request) && request.headers.upgrade !== 'h2c';
     this.#server = createServer({
       requestTimeout: 0,
       headersTimeout: 30_000,
@@ -76,7 +95,11 @@ export class HttpProxy {
     const refuse: Refuse = (status, text) => {
       if (response.headersSent) return void response.destroy();
       request.unpipe().resume();
-      const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff', ...(status === 503 && { 'retry-after': '5' }) };
+      const headers = {
+        'content-type': 'text/plain; charset=utf-8',
+        'x-content-type-options': 'nosniff',
+        ...(status === 503 && { 'retry-after': '5' }),
+      };
       response.writeHead(status, STATUS_CODES[status], headers).end(`${text}\n`);
     };
     if (SAFE_METHODS.has(request.method ?? '') && !hasBody(request))
@@ -84,7 +107,13 @@ export class HttpProxy {
     else this.#route(request, refuse, (pool, target) => this.#forwardOnce(pool, target, request, response, refuse));
   }
 
-  #forwardRepeatable(pool: Pool, { node, host, http = 80 }: Target, request: IncomingMessage, response: ServerResponse, refuse: Refuse): Promise<Outcome> {
+  #forwardRepeatable(
+    pool: Pool,
+    { node, host, http = 80 }: Target,
+    request: IncomingMessage,
+    response: ServerResponse,
+    refuse: Refuse,
+  ): Promise<Outcome> {
     return new Promise((resolve) => {
       const { method = '', url = '' } = request;
       // The server's parser has refused line breaks and other control characters in all of these.
@@ -118,7 +147,13 @@ export class HttpProxy {
     });
   }
 
-  #forwardOnce(pool: Pool, target: Target, request: IncomingMessage, response: ServerResponse, refuse: Refuse): Promise<Outcome> {
+  #forwardOnce(
+    pool: Pool,
+    target: Target,
+    request: IncomingMessage,
+    response: ServerResponse,
+    refuse: Refuse,
+  ): Promise<Outcome> {
     return new Promise((resolve) => {
       const upstream = open(request, target, this.#fresh, hasBody(request) ? [] : ['Content-Length', '0']);
       let [isSent, isAnswered] = [false, false];
@@ -154,12 +189,18 @@ export class HttpProxy {
 
   #onUpgrade(request: IncomingMessage, client: Socket, head: Buffer): void {
     const refuse: Refuse = (status, text) =>
-      void client.end(`HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n${text}\n`, () =>
-        client.destroy(),
+      void client.end(
+        `HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ''}\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n${text}\n`,
+        () => client.destroy(),
       );
     client.on('error', () => client.destroy());
     this.#route(request, refuse, (pool, target) => {
-      const upstream = open(request, target, this.#fresh, ['Connection', 'Upgrade', 'Upgrade', request.headers.upgrade ?? '']);
+      const upstream = open(request, target, this.#fresh, [
+        'Connection',
+        'Upgrade',
+        'Upgrade',
+        request.headers.upgrade ?? '',
+      ]);
       const abort = (): void => void upstream.destroy(new Error('the connection was lost'));
       upstream.once('close', pool.track(target.node, abort)).end();
       client.once('close', abort);
@@ -173,7 +214,10 @@ export class HttpProxy {
           resolve(null);
         });
         upstream.once('response', (answer) => {
-          client.write(headOf(statusLine(answer), [...endToEnd(answer.rawHeaders, TRANSFER_ENCODING), 'Connection', 'close']), 'latin1');
+          client.write(
+            headOf(statusLine(answer), [...endToEnd(answer.rawHeaders, TRANSFER_ENCODING), 'Connection', 'close']),
+            'latin1',
+          );
           answer.on('error', () => client.destroy()).pipe(client.resume());
           resolve(null);
         });
@@ -186,9 +230,22 @@ function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || headers['content-length'] !== undefined;
 }
 
-function open(request: IncomingMessage, { host, http: port }: Target, agent: Agent, extra: readonly string[]): ClientRequest {
+function open(
+  request: IncomingMessage,
+  { host, http: port }: Target,
+  agent: Agent,
+  extra: readonly string[],
+): ClientRequest {
   const { method, url: path } = request;
-  const upstream = send({ host, port, method, path, agent, maxHeaderSize: LIMITS.headerBytesMax, headers: headersFor(request, extra) });
+  const upstream = send({
+    host,
+    port,
+    method,
+    path,
+    agent,
+    maxHeaderSize: LIMITS.headerBytesMax,
+    headers: headersFor(request, extra),
+  });
   return upstream.once('socket', (backend) => limitConnect(backend, LIMITS.connectMs));
 }
 
@@ -196,12 +253,27 @@ function headersFor({ socket, headers, rawHeaders }: IncomingMessage, extra: rea
   const client = clientOf(socket);
   const scheme = 'encrypted' in socket ? 'https' : 'http';
   const kept = endToEnd(rawHeaders, FORWARDING);
-  kept.push('X-Forwarded-For', client, 'X-Real-IP', client, 'X-Forwarded-Proto', scheme, 'X-Forwarded-Host', headers.host ?? '', ...extra);
+  kept.push(
+    'X-Forwarded-For',
+    client,
+    'X-Real-IP',
+    client,
+    'X-Forwarded-Proto',
+    scheme,
+    'X-Forwarded-Host',
+    headers.host ?? '',
+    ...extra,
+  );
   return kept;
 }
 
 /** False if the head is invalid. The client then has a 502. */
-function relayHead({ statusCode = 502, statusMessage, rawHeaders }: ResponseHead, response: ServerResponse, refuse: Refuse, abort: () => void): boolean {
+function relayHead(
+  { statusCode = 502, statusMessage, rawHeaders }: ResponseHead,
+  response: ServerResponse,
+  refuse: Refuse,
+  abort: () => void,
+): boolean {
   try {
     if (statusCode < 200) throw new Error('the client asked for no upgrade');
     response.writeHead(statusCode, statusMessage, endToEnd(rawHeaders, TRANSFER_ENCODING));
@@ -230,7 +302,8 @@ function endToEnd(headers: readonly string[], dropped: RegExp): string[] {
   return kept.filter((_, at) => !options.has(kept[at - (at % 2)]?.toLowerCase() ?? ''));
 }
 
-const statusLine = ({ statusCode, statusMessage = '' }: ResponseHead): string => `HTTP/1.1 ${String(statusCode)} ${statusMessage}`;
+const statusLine = ({ statusCode, statusMessage = '' }: ResponseHead): string =>
+  `HTTP/1.1 ${String(statusCode)} ${statusMessage}`;
 
 function headOf(firstLine: string, headers: readonly string[]): string {
   let text = firstLine;

@@ -25,10 +25,16 @@ function simulate(seed, size) {
       removedAt: -Infinity,
     };
   });
-  const send = (from, to, deliver) => from.side === to.side && random() > 0.05 && messages.push({ to, deliver, at: now + random() ** 12 * 4_000 });
+  const send = (from, to, deliver) =>
+    from.side === to.side && random() > 0.05 && messages.push({ to, deliver, at: now + random() ** 12 * 4_000 });
   const giveUp = (node) => {
     const { id } = node.claim;
-    Object.assign(node, { removedAt: -Infinity, claim: new Claim(`${claims++}`), rounds: 0, askAt: now + random() * 3_000 });
+    Object.assign(node, {
+      removedAt: -Infinity,
+      claim: new Claim(`${claims++}`),
+      rounds: 0,
+      askAt: now + random() * 3_000,
+    });
     for (const voter of nodes) send(node, voter, () => voter.promises.release('ip', id));
   };
   const holders = [];
@@ -37,21 +43,29 @@ function simulate(seed, size) {
     if (fault < 0.004) for (const node of nodes) node.side = Math.floor(random() * 2);
     else if (fault < 0.01) for (const node of nodes) node.side = 0;
     else if (fault < 0.014) victim.frozenUntil = now + random() * 15_000;
-    else if (fault < 0.018) Object.assign(victim, { promises: new Promises(victim.clock()), claim: new Claim(`${claims++}`) });
+    else if (fault < 0.018)
+      Object.assign(victim, { promises: new Promises(victim.clock()), claim: new Claim(`${claims++}`) });
     else if (fault < 0.022 && victim.frozenUntil <= now) giveUp(victim);
     const due = messages.filter(({ at, to }) => at <= now && to.frozenUntil <= now);
     messages = messages.filter((message) => !due.includes(message));
     for (const { deliver } of due) deliver();
     for (const node of nodes.filter(({ frozenUntil }) => frozenUntil <= now)) {
       const [{ claim }, askedAt] = [node, node.clock()];
-      if (claim.expiry(voters) - askedAt >= 1_000) Object.assign(node, { removedAt: claim.expiry(voters) + 1_000, rounds: 0 });
+      if (claim.expiry(voters) - askedAt >= 1_000)
+        Object.assign(node, { removedAt: claim.expiry(voters) + 1_000, rounds: 0 });
       if (now < node.askAt) continue;
       node.askAt = now + RENEW_MS;
       // A restarted agent cannot remove what the last one added.
       if ((node.rounds += 1) > 4 && node.removedAt < askedAt) giveUp(node);
       else
         for (const voter of nodes)
-          send(node, voter, () => voter.promises.grant('ip', claim.id, voter.clock()) && send(voter, node, () => claim.onGranted(voter.name, askedAt)));
+          send(
+            node,
+            voter,
+            () =>
+              voter.promises.grant('ip', claim.id, voter.clock()) &&
+              send(voter, node, () => claim.onGranted(voter.name, askedAt)),
+          );
     }
     const holding = nodes.filter(({ removedAt, clock }) => removedAt > clock()).map(({ name }) => name);
     if (holding.length > 1) throw new Error(`seed ${seed}: ${holding.join(' and ')} hold the address at ${now} ms`);

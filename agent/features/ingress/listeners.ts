@@ -20,7 +20,8 @@ interface Entry {
   retryAt: number;
 }
 
-const keyOf = ({ purpose, protocol, host = '', port }: Listener): string => `${purpose} ${protocol} ${host} ${String(port)}`;
+const keyOf = ({ purpose, protocol, host = '', port }: Listener): string =>
+  `${purpose} ${protocol} ${host} ${String(port)}`;
 
 export class Listeners {
   readonly #entries = new Map<string, Entry>();
@@ -60,7 +61,9 @@ export class Listeners {
   }
 
   #on(port: number, protocol: Binding['protocol']): readonly Entry[] {
-    return [...this.#entries.values()].filter(({ listener }) => listener.port === port && listener.protocol === protocol);
+    return [...this.#entries.values()].filter(
+      ({ listener }) => listener.port === port && listener.protocol === protocol,
+    );
   }
 
   async #open(key: string, entry: Entry): Promise<void> {

@@ -29,10 +29,15 @@ export class MulticastNames {
     this.#choice = choice;
     const isUsed = this.#probed.size > 0 || lans.some((lan) => choice(lan).size > 0);
     const wanted = isUsed ? lans : [];
-    for (const [address, { socket }] of this.#links) if (!wanted.some((lan) => lan.address === address) && this.#links.delete(address)) socket.close();
+    for (const [address, { socket }] of this.#links)
+      if (!wanted.some((lan) => lan.address === address) && this.#links.delete(address)) socket.close();
     const opened = wanted.filter(({ address }) => !this.#links.has(address)).map((lan) => this.#open(lan));
     this.#assign();
-    if (isUsed) this.#timer ??= setInterval(() => this.#links.forEach(({ responder }) => responder.tick(performance.now())), TICK_MS).unref();
+    if (isUsed)
+      this.#timer ??= setInterval(
+        () => this.#links.forEach(({ responder }) => responder.tick(performance.now())),
+        TICK_MS,
+      ).unref();
     else {
       clearInterval(this.#timer);
       this.#timer = undefined;
@@ -50,8 +55,10 @@ export class MulticastNames {
     this.#probed.add(probe);
     try {
       await this.set(lans, this.#choice);
-      const isOpen = (): boolean => [...this.#links.values()].some(({ responder }) => responder.holderOf(name) === undefined);
-      for (const deadline = performance.now() + PROBE_MS_MAX; isOpen() && performance.now() < deadline;) await sleep(TICK_MS / 2);
+      const isOpen = (): boolean =>
+        [...this.#links.values()].some(({ responder }) => responder.holderOf(name) === undefined);
+      for (const deadline = performance.now() + PROBE_MS_MAX; isOpen() && performance.now() < deadline;)
+        await sleep(TICK_MS / 2);
       return this.holderOf(name);
     } finally {
       this.#probed.delete(probe);
@@ -65,7 +72,8 @@ export class MulticastNames {
 
   #assign(): void {
     const probed = [...this.#probed].map(({ name }) => [name, false] as const);
-    for (const { lan, responder } of this.#links.values()) responder.set(new Map([...probed, ...this.#choice(lan)]), performance.now());
+    for (const { lan, responder } of this.#links.values())
+      responder.set(new Map([...probed, ...this.#choice(lan)]), performance.now());
   }
 
   /** Binding to the group leaves unicast packets to avahi. Such a socket hears every interface, so senders are filtered. */
@@ -76,7 +84,12 @@ export class MulticastNames {
     };
     // After a failed send the link is opened and probed again, as after a change of cable.
     const responder = new Responder(lan.address, this.#tag(), (packet, to) =>
-      socket.send(encode(packet), to?.port ?? MDNS_PORT, to?.address ?? GROUP, (error) => error && to === undefined && drop()),
+      socket.send(
+        encode(packet),
+        to?.port ?? MDNS_PORT,
+        to?.address ?? GROUP,
+        (error) => error && to === undefined && drop(),
+      ),
     );
     this.#links.set(lan.address, { lan, socket, responder });
     socket.on('error', drop).on('message', (bytes, from) => {

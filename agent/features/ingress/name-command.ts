@@ -17,7 +17,9 @@ const nameOf = (invocation: Invocation): string => bareName(invocation.argument(
 export async function listNames(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const names = await clientFor(invocation).call('ingress.list', {}, { signal });
   output.document('name-list', { names });
-  const rows = names.map(({ name, service, node, links }) => [name, service ?? '-', node ?? '(none)', links.join(' ')].map((cell) => printable(cell)));
+  const rows = names.map(({ name, service, node, links }) =>
+    [name, service ?? '-', node ?? '(none)', links.join(' ')].map((cell) => printable(cell)),
+  );
   if (rows.length === 0) output.note('No names. Publish a service with `robonet service update NAME --publish`.');
   else output.line(...renderTable(COLUMNS, rows, output.palette.dim));
   for (const { name, problems } of names) for (const problem of problems) output.line(printable(`${name}: ${problem}`));
@@ -53,11 +55,14 @@ export async function showCertificate(invocation: Invocation, context: VerbConte
   if (certificate === null) {
     const [secret, nodes] = [certificateSecret(name), invocation.texts('on')];
     const readers = await client.call('secrets.readers', { name: secret, nodes, all: nodes.length === 0 }, { signal });
-    if (invocation.flag('dryRun')) return sayWould(context, `make a certificate for ${view.hosts.join(', ')}, and store it as the secret ${secret}`);
+    if (invocation.flag('dryRun'))
+      return sayWould(context, `make a certificate for ${view.hosts.join(', ')}, and store it as the secret ${secret}`);
     const { cert, key } = (await import('#agent/platform/http/certificate.ts')).constrainedAuthority(view.hosts);
     const { request } = await client.call('secrets.set', { name: secret, envelope: seal(secret, cert + key, readers) });
     await approved(client, { request, value: null }, context);
-    output.note(`https://${name}.local will be on within seconds. Add this certificate to the trusted ones of each client.`);
+    output.note(
+      `https://${name}.local will be on within seconds. Add this certificate to the trusted ones of each client.`,
+    );
     certificate = cert;
   }
   output.document('name-certificate', { name, certificate });

@@ -54,8 +54,13 @@ test('the later address wins simultaneous probes, and the name is defended until
 
 test('DNS answers published names, has no AAAA for them, and resolves nothing else', () => {
   const resolve = (host) => (host === 'web.internal' ? '10.0.0.1' : undefined);
-  const ask = (name, type = 'A') => decode(answerQuery(encode({ type: 'query', id: 7, questions: [{ name, type }] }), resolve));
-  expect(ask('WEB.internal')).toMatchObject({ id: 7, rcode: 'NOERROR', answers: [{ name: 'WEB.internal', data: '10.0.0.1' }] });
+  const ask = (name, type = 'A') =>
+    decode(answerQuery(encode({ type: 'query', id: 7, questions: [{ name, type }] }), resolve));
+  expect(ask('WEB.internal')).toMatchObject({
+    id: 7,
+    rcode: 'NOERROR',
+    answers: [{ name: 'WEB.internal', data: '10.0.0.1' }],
+  });
   expect(ask('web.internal', 'AAAA')).toMatchObject({ rcode: 'NOERROR', answers: [] });
   expect([ask('other.internal').rcode, ask('example.org').rcode]).toEqual(['NXDOMAIN', 'REFUSED']);
   const query = encode({ type: 'query', questions: [{ name: 'web.internal', type: 'A' }] });
@@ -85,12 +90,18 @@ test("the mesh's certificate vouches only for its own names", async () => {
 
 test("an owner's certificate must cover each domain, or else one of the name's hosts", () => {
   const { cert, key } = constrainedAuthority([NAME]);
-  const uncovered = (host, domains) => uncoveredHosts(new X509Certificate(issueCertificate(cert + key, [host], Date.now()).cert), { name: 'web', domains });
+  const uncovered = (host, domains) =>
+    uncoveredHosts(new X509Certificate(issueCertificate(cert + key, [host], Date.now()).cert), {
+      name: 'web',
+      domains,
+    });
   expect(uncovered(NAME, [])).toEqual([]);
   expect(uncovered('other.example', [])).toEqual([NAME, 'web.internal']);
   expect(uncovered('*.home.example', ['web.home.example', 'web.example'])).toEqual(['web.example']);
 });
 
 test('the first and last address of a network cannot float', () => {
-  expect(['10.0.0.0', '10.0.0.1', '10.0.0.255', '10.0.1.255'].map((address) => isReserved(address, '10.0.0.7/23'))).toEqual([true, false, false, true]);
+  expect(
+    ['10.0.0.0', '10.0.0.1', '10.0.0.255', '10.0.1.255'].map((address) => isReserved(address, '10.0.0.7/23')),
+  ).toEqual([true, false, false, true]);
 });

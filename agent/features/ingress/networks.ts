@@ -35,13 +35,17 @@ export class Networks implements Network {
 
   refresh(): void {
     const interfaces = Object.entries(fixedInterfaces());
-    const all = interfaces.flatMap(([device, infos]) => infos.filter(({ internal }) => !internal).map((info) => ({ ...info, device })));
+    const all = interfaces.flatMap(([device, infos]) =>
+      infos.filter(({ internal }) => !internal).map((info) => ({ ...info, device })),
+    );
     const four = all.filter(({ family }) => family === 'IPv4');
     this.addresses = four.map(({ address, device }) => ({ address, isContainer: isContainerInterface(device) }));
     this.lans = four
       .filter(({ device, mac }) => !isContainerInterface(device) && mac !== '00:00:00:00:00:00')
       .map(({ device, address, cidr }) => {
-        const six = all.flatMap((other) => (other.device === device && other.family === 'IPv6' ? (other.cidr ?? []) : []));
+        const six = all.flatMap((other) =>
+          other.device === device && other.family === 'IPv6' ? (other.cidr ?? []) : [],
+        );
         return { device, address, cidr: cidr ?? address, contains: inNetworks([cidr ?? address, ...six]) };
       });
     // Devices on a LAN with IPv6 use public addresses.
@@ -52,7 +56,9 @@ export class Networks implements Network {
       const lan = host.includes(':') ? this.lans.find((each) => each.contains(host)) : undefined;
       return (lan && this.#addressesOf(node).find((each) => lan.contains(each))) ?? host;
     };
-    this.#hosts = new Map(this.#members.list().map(({ aid, self, address }) => [aid, self ? '127.0.0.1' : hostOf(aid, address)]));
+    this.#hosts = new Map(
+      this.#members.list().map(({ aid, self, address }) => [aid, self ? '127.0.0.1' : hostOf(aid, address)]),
+    );
   }
 
   hostOf(node: string): string | undefined {

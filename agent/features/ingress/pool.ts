@@ -57,7 +57,9 @@ export class Pool {
   /** The next healthy backend in turn. */
   pick(excluded?: ReadonlySet<string>): Target | undefined {
     const now = performance.now();
-    const usable = this.publication.backends.filter((each) => each.state === 'healthy' && !this.#isStopping(each.node) && excluded?.has(each.node) !== true);
+    const usable = this.publication.backends.filter(
+      (each) => each.state === 'healthy' && !this.#isStopping(each.node) && excluded?.has(each.node) !== true,
+    );
     const preferred = usable.filter(({ node }) => (this.#avoidedUntil.get(node) ?? 0) <= now);
     const choices = preferred.length > 0 ? preferred : usable;
     const backend = choices[(this.#turn += 1) % choices.length];
@@ -72,8 +74,11 @@ export class Pool {
     while (!isCancelled()) {
       const target = this.pick(tried);
       if (target === undefined) {
-        const isWorthWaiting = this.publication.backends.some(({ node, state }) => state === 'pending' || this.#isStopping(node));
-        if (!isWorthWaiting || performance.now() > (deadline ??= performance.now() + LIMITS.holdMs)) return this.#reason(failures);
+        const isWorthWaiting = this.publication.backends.some(
+          ({ node, state }) => state === 'pending' || this.#isStopping(node),
+        );
+        if (!isWorthWaiting || performance.now() > (deadline ??= performance.now() + LIMITS.holdMs))
+          return this.#reason(failures);
         await sleep(POLL_MS);
         tried.clear();
         continue;
@@ -118,7 +123,8 @@ export class Pool {
 
   #reason(failures: ReadonlyMap<string, string>): string {
     const reasons = this.publication.backends.map(
-      ({ node, state, detail }) => `${this.#network.nameOf(node)}: ${state === 'healthy' ? (failures.get(node) ?? 'stopping') : detail}`,
+      ({ node, state, detail }) =>
+        `${this.#network.nameOf(node)}: ${state === 'healthy' ? (failures.get(node) ?? 'stopping') : detail}`,
     );
     return `${holderOf(this.publication)} has no healthy replica (${reasons.join('; ') || 'it runs on no node'})`;
   }

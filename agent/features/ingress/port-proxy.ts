@@ -95,7 +95,8 @@ export function forwardUdp(listener: UdpSocket, route: () => readonly [Pool, num
     if (pool === undefined || port === undefined || from.port === 0 || !pool.admits(from.address)) return;
     const key = `${from.address} ${String(from.port)}`;
     const known = flows.get(key);
-    if (!pool.publication.backends.some(({ node, state }) => node === known?.node && state === 'healthy')) known?.close();
+    if (!pool.publication.backends.some(({ node, state }) => node === known?.node && state === 'healthy'))
+      known?.close();
     const flow = flows.get(key) ?? open(key, from, pool, port);
     flows.delete(key);
     if (flow !== undefined) flows.set(key, flow);

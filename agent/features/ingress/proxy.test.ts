@@ -18,7 +18,11 @@ async function listen(server) {
 }
 
 const poolOf = (backends, isLocal = true) =>
-  new Pool(publicationOf('web', {}, true, backends), { hostOf: () => '127.0.0.1', nameOf: String, isLocal: () => isLocal });
+  new Pool(publicationOf('web', {}, true, backends), {
+    hostOf: () => '127.0.0.1',
+    nameOf: String,
+    isLocal: () => isLocal,
+  });
 
 async function proxyFor(servers, isLocal) {
   const ports = await Promise.all(servers.map(listen));
@@ -29,7 +33,14 @@ async function proxyFor(servers, isLocal) {
   const proxy = new HttpProxy((host) => (host === 'web.local' ? pool : undefined));
   onTestFinished(() => proxy.close());
   const port = await listen(createTcpServer({ allowHalfOpen: true }, (socket) => proxy.accept(socket)));
-  const open = (options = {}) => request({ host: '127.0.0.1', port, agent: false, ...options, headers: { host: 'Web.local:80', ...options.headers } });
+  const open = (options = {}) =>
+    request({
+      host: '127.0.0.1',
+      port,
+      agent: false,
+      ...options,
+      headers: { host: 'Web.local:80', ...options.headers },
+    });
   const ask = async (options, body) => {
     const [response] = await once(open(options).end(body), 'response');
     return `${response.statusCode} ${await text(response)}`;
@@ -38,11 +49,18 @@ async function proxyFor(servers, isLocal) {
 }
 
 test('an upload arrives whole, with forwarded headers that the client cannot choose', async () => {
-  const backend = createServer((got, response) => void text(got).then(({ length }) => response.end(JSON.stringify({ ...got.headers, length }))));
+  const backend = createServer(
+    (got, response) => void text(got).then(({ length }) => response.end(JSON.stringify({ ...got.headers, length }))),
+  );
   const { ask } = await proxyFor([backend]);
   const headers = { 'x-forwarded-for': '8.8.8.8', forwarded: 'for=8.8.8.8', 'transfer-encoding': 'chunked' };
   const seen = JSON.parse((await ask({ method: 'PUT', headers }, Buffer.alloc(20e6))).slice(4));
-  expect(seen).toMatchObject({ length: 20e6, host: 'Web.local:80', 'x-forwarded-for': '127.0.0.1', 'x-forwarded-proto': 'http' });
+  expect(seen).toMatchObject({
+    length: 20e6,
+    host: 'Web.local:80',
+    'x-forwarded-for': '127.0.0.1',
+    'x-forwarded-proto': 'http',
+  });
   expect(seen.forwarded).toBeUndefined();
   expect(await ask({ headers: { host: 'other.local' } })).toMatch(/^404/);
   expect(await (await proxyFor([createServer()], false)).ask()).toMatch(/^403/);
@@ -80,8 +98,14 @@ test('a healthy replica that refuses the proxy is reported after two checks, unt
   expect(await check()).toBeUndefined();
   backend.close();
   expect(await ask()).toMatch(/^503/);
-  expect([await check(), await check()]).toEqual([undefined, expect.stringMatching(/^n0, port \d+: connection refused$/)]);
-  pool.update({ ...pool.publication, backends: [{ node: 'n0', state: 'healthy', http: await listen(createServer()) }] });
+  expect([await check(), await check()]).toEqual([
+    undefined,
+    expect.stringMatching(/^n0, port \d+: connection refused$/),
+  ]);
+  pool.update({
+    ...pool.publication,
+    backends: [{ node: 'n0', state: 'healthy', http: await listen(createServer()) }],
+  });
   expect(await check()).toBeUndefined();
 });
 
@@ -116,16 +140,34 @@ const MANY_HEADERS = Array.from({ length: 70 }, (_, index) => `Set-Cookie: c${in
 
 test.each([
   ['a length', 'GET', OK, '200 ok', 1],
-  ['chunks and a trailer', 'GET', 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n1\r\nb\r\n0\r\nSum: 1\r\n\r\n', '200 ab', 1],
+  [
+    'chunks and a trailer',
+    'GET',
+    'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n1\r\nb\r\n0\r\nSum: 1\r\n\r\n',
+    '200 ab',
+    1,
+  ],
   ['no length', 'GET', 'HTTP/1.0 200 OK\r\n\r\nall<close>', '200 all', 2],
   ['Connection: close', 'GET', OK.replace('\r\n', '\r\nConnection: close\r\n'), '200 ok', 2],
   ['a length but no body', 'HEAD', 'HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n', '200 ', 1],
   ['status 304 and a length', 'GET', 'HTTP/1.1 304 Not Modified\r\nContent-Length: 9\r\n\r\n', '304 ', 1],
-  ['interim responses', 'GET', `HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n${OK}`, '200 ok', 1],
+  [
+    'interim responses',
+    'GET',
+    `HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n${OK}`,
+    '200 ok',
+    1,
+  ],
   ['a second response', 'GET', OK + OK.replace('ok', 'no'), '200 ok', 2],
   ['the start of a second response', 'GET', `${OK}HTTP/1.1 500 `, '200 ok', 2],
   ['a body after HEAD', 'HEAD', OK, '200 ', 2],
-  ['an upgrade that nobody asked for', 'GET', 'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n', /^502/, 2],
+  [
+    'an upgrade that nobody asked for',
+    'GET',
+    'HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n',
+    /^502/,
+    2,
+  ],
   ['an invalid status', 'GET', OK.replace('200', '099'), /^502/, 1],
   ['two lengths', 'GET', OK.replace('\r\n', '\r\nContent-Length: 1\r\n'), /^503.*invalid response/, 2],
   ['too long a header', 'GET', OK.replace('\r\n', `\r\nA: ${'a'.repeat(70_000)}\r\n`), /^503.*invalid response/, 2],
@@ -140,17 +182,33 @@ test.each([
 test('a GET keeps its end-to-end headers in both directions, and a truncated response fails', async () => {
   const echo = await proxyFor([createServer((got, response) => response.end(JSON.stringify(got.headers)))]);
   const headers = { connection: 'Private, Host', private: '1', x_real_ip: '8.8.8.8', cookie: 'a=1' };
-  const forwarded = { 'x-forwarded-for': '127.0.0.1', 'x-real-ip': '127.0.0.1', 'x-forwarded-proto': 'http', 'x-forwarded-host': 'Web.local:80' };
-  expect(JSON.parse((await echo.ask({ headers })).slice(4))).toEqual({ host: 'Web.local:80', cookie: 'a=1', connection: 'keep-alive', ...forwarded });
+  const forwarded = {
+    'x-forwarded-for': '127.0.0.1',
+    'x-real-ip': '127.0.0.1',
+    'x-forwarded-proto': 'http',
+    'x-forwarded-host': 'Web.local:80',
+  };
+  expect(JSON.parse((await echo.ask({ headers })).slice(4))).toEqual({
+    host: 'Web.local:80',
+    cookie: 'a=1',
+    connection: 'keep-alive',
+    ...forwarded,
+  });
   const cut = 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n<close>';
-  const { open, ask } = await proxyFor([rawBackend((path) => (path === '/cut' ? cut : OK.replace('\r\n', `\r\n${MANY_HEADERS}`)))]);
-  for (let count = 0; count < 2; count += 1) expect((await once(open().end(), 'response'))[0].headers['set-cookie']).toHaveLength(70);
+  const { open, ask } = await proxyFor([
+    rawBackend((path) => (path === '/cut' ? cut : OK.replace('\r\n', `\r\n${MANY_HEADERS}`))),
+  ]);
+  for (let count = 0; count < 2; count += 1)
+    expect((await once(open().end(), 'response'))[0].headers['set-cookie']).toHaveLength(70);
   await expect(ask({ path: '/cut' })).rejects.toThrow(/aborted|hang up/);
 });
 
 test('a client that closes its side after the request gets the answer', async () => {
-  const { port } = await proxyFor([createServer((got, response) => void text(got).then((body) => response.end(`ok${body}`)))]);
-  const send = (method, rest) => text(connect(port, '127.0.0.1').end(`${method} / HTTP/1.1\r\nHost: web.local\r\n${rest}`));
+  const { port } = await proxyFor([
+    createServer((got, response) => void text(got).then((body) => response.end(`ok${body}`))),
+  ]);
+  const send = (method, rest) =>
+    text(connect(port, '127.0.0.1').end(`${method} / HTTP/1.1\r\nHost: web.local\r\n${rest}`));
   expect(await send('GET', '\r\n')).toMatch(/\r\nok$/);
   expect(await send('POST', 'Content-Length: 1\r\n\r\n!')).toMatch(/\r\nok!$/);
 });
@@ -158,8 +216,10 @@ test('a client that closes its side after the request gets the answer', async ()
 test('control characters in a request reach no backend', async () => {
   const backend = rawBackend(() => OK);
   const { port } = await proxyFor([backend]);
-  const sendRaw = (path, value) => text(connect(port, '127.0.0.1').end(`GET ${path} HTTP/1.1\r\nHost: web.local\r\nA: ${value}\r\n\r\n`));
-  for (const character of '\0\t\n\v\f\r\x1b\x7f') expect(await sendRaw(`/a${character}b`, 'a')).toMatch(/^HTTP\/1.1 400/);
+  const sendRaw = (path, value) =>
+    text(connect(port, '127.0.0.1').end(`GET ${path} HTTP/1.1\r\nHost: web.local\r\nA: ${value}\r\n\r\n`));
+  for (const character of '\0\t\n\v\f\r\x1b\x7f')
+    expect(await sendRaw(`/a${character}b`, 'a')).toMatch(/^HTTP\/1.1 400/);
   for (const character of '\0\n\v\f\r\x1b\x7f') expect(await sendRaw('/', `a${character}b`)).toMatch(/^HTTP\/1.1 400/);
   expect(backend.connectionCount).toBe(0);
 });
@@ -192,7 +252,10 @@ test('a WebSocket upgrade carries bytes both ways', async () => {
     socket.pipe(socket);
   });
   const { open } = await proxyFor([backend]);
-  const [response, socket] = await once(open({ headers: { connection: 'Upgrade', upgrade: 'websocket' } }).end(), 'upgrade');
+  const [response, socket] = await once(
+    open({ headers: { connection: 'Upgrade', upgrade: 'websocket' } }).end(),
+    'upgrade',
+  );
   socket.write('frame');
   expect([response.headers.upgrade, String(await once(socket, 'data'))]).toEqual(['websocket', 'frame']);
   socket.destroy();
@@ -200,7 +263,11 @@ test('a WebSocket upgrade carries bytes both ways', async () => {
 
 test('TCP keeps a half-closed connection, and UDP replies reach their client', async () => {
   const pool = poolOf([{ node: 'n', state: 'healthy' }]);
-  const target = await listen(createTcpServer({ allowHalfOpen: true }, (socket) => socket.resume().on('end', () => socket.end(`${socket.bytesRead} bytes`))));
+  const target = await listen(
+    createTcpServer({ allowHalfOpen: true }, (socket) =>
+      socket.resume().on('end', () => socket.end(`${socket.bytesRead} bytes`)),
+    ),
+  );
   const port = await listen(createTcpServer({ allowHalfOpen: true }, (socket) => forwardTcp(pool, target, socket)));
   expect(await text(connect(port, '127.0.0.1').end('question'))).toBe('8 bytes');
 

@@ -40,15 +40,25 @@ export interface Candidate {
 
 export const DNS_SUFFIX = '.internal';
 
-export function publicationOf(service: string, spec: PublishSpec, hasHttp: boolean, backends: readonly Backend[] = []): Publication {
+export function publicationOf(
+  service: string,
+  spec: PublishSpec,
+  hasHttp: boolean,
+  backends: readonly Backend[] = [],
+): Publication {
   const { name = service, ports = [], domains = [], address, allow = [] } = spec;
   const forwarded = ports.map(({ port, target = port, protocol = 'tcp' }) => ({ port, target, protocol }));
   return { name, service, hasHttp, ports: forwarded, domains, address, allow, backends };
 }
 
-export const hostsOf = ({ name, domains }: Pick<Publication, 'name' | 'domains'>): readonly string[] => [`${name}.local`, name + DNS_SUFFIX, ...domains];
+export const hostsOf = ({ name, domains }: Pick<Publication, 'name' | 'domains'>): readonly string[] => [
+  `${name}.local`,
+  name + DNS_SUFFIX,
+  ...domains,
+];
 export const isSamePort = (a: Port, b: Port): boolean => a.port === b.port && a.protocol === b.protocol;
-export const holderOf = ({ name, service }: Publication): string => (service === null ? `the name ${name}` : `service ${service}`);
+export const holderOf = ({ name, service }: Publication): string =>
+  service === null ? `the name ${name}` : `service ${service}`;
 /** The secret that holds a name's certificate and key. */
 export const certificateSecret = (name: string): string => `https-${name}`;
 
@@ -77,5 +87,6 @@ export function chooseNode({ name, backends }: Publication, candidates: readonly
       .update(name + node)
       .digest('hex')}`;
   };
-  return candidates.map((each) => ({ node: each.node, key: keyOf(each) })).sort((a, b) => (a.key < b.key ? -1 : 1))[0]?.node;
+  return candidates.map((each) => ({ node: each.node, key: keyOf(each) })).sort((a, b) => (a.key < b.key ? -1 : 1))[0]
+    ?.node;
 }

@@ -4,12 +4,20 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
 import type { PublishSpec } from './publish-spec.ts';
 
-export const allowOption: OptionSpec = { flags: '--allow-from <network>', text: 'also serve clients outside local networks (repeatable)', repeatable: true };
+export const allowOption: OptionSpec = {
+  flags: '--allow-from <network>',
+  text: 'also serve clients outside local networks (repeatable)',
+  repeatable: true,
+};
 
 export const publishOptions: readonly OptionSpec[] = [
   { flags: '--publish', text: 'make it reachable at NAME.local; each of the next five options implies this' },
   { flags: '--name <name>', text: 'publish it under another name than its own' },
-  { flags: '--publish-port <port>', text: 'forward PORT[:TARGET][/udp] from every node (repeatable)', repeatable: true },
+  {
+    flags: '--publish-port <port>',
+    text: 'forward PORT[:TARGET][/udp] from every node (repeatable)',
+    repeatable: true,
+  },
   { flags: '--domain <host>', text: 'also answer to this DNS name (repeatable)', repeatable: true },
   { flags: '--address <ip>', text: 'a free IPv4 address of your network that moves with it' },
   allowOption,
@@ -21,7 +29,11 @@ export const bareName = (text: string): string => text.toLowerCase().replace(/\.
 /** What is left out stays as in `base`. Forwarded ports alone do not turn HTTP on. */
 export function publishOf(base: PublishSpec | undefined, invocation: Invocation): PublishSpec | undefined {
   const [name, address] = [invocation.text('name'), invocation.text('address')];
-  const [ports, domains, allow] = [invocation.texts('publishPort'), invocation.texts('domain'), invocation.texts('allowFrom')];
+  const [ports, domains, allow] = [
+    invocation.texts('publishPort'),
+    invocation.texts('domain'),
+    invocation.texts('allowFrom'),
+  ];
   const given = {
     ...(name !== undefined && { name: bareName(name) }),
     ...(address !== undefined && { address }),

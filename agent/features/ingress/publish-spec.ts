@@ -5,7 +5,9 @@ const port = z.int().min(1).max(65_535);
 
 export const publishedName = z
   .string()
-  .regex(/^[a-z0-9](?:[a-z0-9-]{0,48}[a-z0-9])?$/, { error: 'expected at most 50 lowercase letters, digits and inner dashes, without .local' });
+  .regex(/^[a-z0-9](?:[a-z0-9-]{0,48}[a-z0-9])?$/, {
+    error: 'expected at most 50 lowercase letters, digits and inner dashes, without .local',
+  });
 
 export const publishSpec = z.strictObject({
   name: publishedName.optional().describe("answers at NAME.local; default: the service's name"),
@@ -14,7 +16,13 @@ export const publishSpec = z.strictObject({
     .optional()
     .describe("the replicas' port behind http://NAME.local; default: the first TCP port"),
   ports: z
-    .array(z.strictObject({ port, target: port.optional().describe("the replicas' port; default: the same"), protocol: z.enum(['tcp', 'udp']).optional() }))
+    .array(
+      z.strictObject({
+        port,
+        target: port.optional().describe("the replicas' port; default: the same"),
+        protocol: z.enum(['tcp', 'udp']).optional(),
+      }),
+    )
     .max(32)
     .readonly()
     .optional()
@@ -24,7 +32,9 @@ export const publishSpec = z.strictObject({
       z
         .string()
         .max(253)
-        .regex(/^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?!local$)[a-z][a-z0-9-]{0,62}$/, { error: 'expected a lowercase DNS name outside .local' }),
+        .regex(/^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?!local$)[a-z][a-z0-9-]{0,62}$/, {
+          error: 'expected a lowercase DNS name outside .local',
+        }),
     )
     .max(8)
     .readonly()
@@ -32,7 +42,9 @@ export const publishSpec = z.strictObject({
     .describe('further host names'),
   address: z.ipv4({ error: 'expected an IPv4 address' }).optional().describe('a floating address'),
   allow: z
-    .array(z.union([z.cidrv4(), z.cidrv6(), z.ipv4(), z.ipv6()], { error: 'expected a network such as 203.0.113.0/24' }))
+    .array(
+      z.union([z.cidrv4(), z.cidrv6(), z.ipv4(), z.ipv6()], { error: 'expected a network such as 203.0.113.0/24' }),
+    )
     .max(16)
     .readonly()
     .optional()

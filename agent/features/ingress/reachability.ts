@@ -25,7 +25,9 @@ export class Reachability {
   }
 
   async check(pools: readonly Pool[]): Promise<void> {
-    this.#results = new Map(await Promise.all(pools.map(async (pool) => [pool.publication.name, await this.#check(pool)] as const)));
+    this.#results = new Map(
+      await Promise.all(pools.map(async (pool) => [pool.publication.name, await this.#check(pool)] as const)),
+    );
   }
 
   async #check({ publication: { name, service, ports, backends }, failureCount }: Pool): Promise<Result> {
@@ -43,7 +45,9 @@ export class Reachability {
 
   async #probe(node: string, port: number): Promise<string | undefined> {
     const host = this.#network.hostOf(node);
-    const why = host ? describeFailure(await probePort({ host, port }, { connectMs: LIMITS.connectMs })) : 'its address is unknown';
+    const why = host
+      ? describeFailure(await probePort({ host, port }, { connectMs: LIMITS.connectMs }))
+      : 'its address is unknown';
     return why === null ? undefined : `${this.#network.nameOf(node)}, port ${String(port)}: ${why}`;
   }
 }

@@ -53,7 +53,8 @@ export class Responder {
         announcements: 0,
         sentAt: -Infinity,
       };
-      if (isChosen !== entry.isChosen) Object.assign(entry, { isChosen, announcements: isChosen ? ANNOUNCEMENTS : 0, answersUntil: now + OVERLAP_MS });
+      if (isChosen !== entry.isChosen)
+        Object.assign(entry, { isChosen, announcements: isChosen ? ANNOUNCEMENTS : 0, answersUntil: now + OVERLAP_MS });
       this.#names.set(name, entry);
     }
   }
@@ -68,7 +69,12 @@ export class Responder {
     for (const [name, entry] of this.#names) {
       if (entry.steps > 0 && now >= entry.dueAt) {
         entry.steps -= 1;
-        if (entry.steps > 0) this.#send({ type: 'query', questions: [{ name, type: 'ANY' as RecordType }], authorities: this.#records(name, false) });
+        if (entry.steps > 0)
+          this.#send({
+            type: 'query',
+            questions: [{ name, type: 'ANY' as RecordType }],
+            authorities: this.#records(name, false),
+          });
         else Object.assign(entry, { holder: undefined, announcements: entry.isChosen ? ANNOUNCEMENTS : 0 });
       }
       if (entry.steps > 0 || entry.announcements === 0 || now - entry.sentAt < REPEAT_MS) continue;
@@ -79,20 +85,27 @@ export class Responder {
 
   receive(packet: Packet, from: Sender, now: number): void {
     const { answers = [], authorities = [], additionals = [], questions = [] } = packet;
-    const isOurs = [...answers, ...authorities, ...additionals].some((record) => record.type === 'TXT' && String(record.data) === this.#tag);
+    const isOurs = [...answers, ...authorities, ...additionals].some(
+      (record) => record.type === 'TXT' && String(record.data) === this.#tag,
+    );
     if (isOurs) return;
-    if (packet.type === 'response') return from.port === MDNS_PORT ? this.#onResponse([...answers, ...additionals], now) : undefined;
+    if (packet.type === 'response')
+      return from.port === MDNS_PORT ? this.#onResponse([...answers, ...additionals], now) : undefined;
     for (const question of questions) {
       const name = question.name.toLowerCase();
       const entry = this.#names.get(name);
       if (entry === undefined) continue;
       const proposed = authorities.filter((record) => record.name.toLowerCase() === name);
       if (entry.steps > 0) {
-        if (this.#losesTo(proposed)) Object.assign(entry, { steps: PROBES + 1, dueAt: Math.max(entry.dueAt, now + REPEAT_MS) });
+        if (this.#losesTo(proposed))
+          Object.assign(entry, { steps: PROBES + 1, dueAt: Math.max(entry.dueAt, now + REPEAT_MS) });
       } else if (!entry.isChosen && now >= entry.answersUntil) continue;
       else if (from.port !== MDNS_PORT) {
         const records = this.#records(name, false).filter(({ type }) => [type, 'ANY'].includes(question.type));
-        this.#send({ type: 'response', id: packet.id, flags: AUTHORITATIVE_ANSWER, questions: [question], answers: records }, from);
+        this.#send(
+          { type: 'response', id: packet.id, flags: AUTHORITATIVE_ANSWER, questions: [question], answers: records },
+          from,
+        );
       } else if (now - entry.sentAt >= (proposed.length > 0 ? TICK_MS : REPEAT_MS)) this.#multicast(name, entry, now);
       else if (entry.isChosen) entry.announcements ||= 1;
     }
@@ -104,7 +117,8 @@ export class Responder {
       const entry = this.#names.get(record.name.toLowerCase());
       if (entry === undefined || (record.type !== 'A' && record.type !== 'AAAA') || record.ttl === 0) continue;
       if (entry.steps === 0) Object.assign(entry, { steps: PROBES + 1, dueAt: now });
-      else if (entry.steps <= PROBES) Object.assign(entry, { steps: PROBES + 1, dueAt: now + LIMITS.retryMs, holder: record.data });
+      else if (entry.steps <= PROBES)
+        Object.assign(entry, { steps: PROBES + 1, dueAt: now + LIMITS.retryMs, holder: record.data });
       else if (entry.holder !== undefined && record.type === 'A') entry.holder = record.data;
     }
   }
@@ -112,14 +126,28 @@ export class Responder {
   /** Of simultaneous probes, the one whose first record sorts later wins (section 8.2). Type A sorts first. */
   #losesTo(proposed: readonly Answer[]): boolean {
     const valueOf = (address: string): number => address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-    return proposed.length > 0 && proposed.every((record) => record.type !== 'A' || valueOf(record.data) > valueOf(this.#address));
+    return (
+      proposed.length > 0 &&
+      proposed.every((record) => record.type !== 'A' || valueOf(record.data) > valueOf(this.#address))
+    );
   }
 
   /** NSEC says that there is no AAAA record, for which clients would otherwise wait. */
   #multicast(name: string, entry: Entry, now: number): void {
     entry.sentAt = now;
-    const absent: Answer = { name, type: 'NSEC', ttl: LIMITS.ttlSeconds, flush: true, data: { nextDomain: name, rrtypes: ['A', 'TXT'] } };
-    this.#send({ type: 'response', flags: AUTHORITATIVE_ANSWER, answers: this.#records(name, true), additionals: [absent] });
+    const absent: Answer = {
+      name,
+      type: 'NSEC',
+      ttl: LIMITS.ttlSeconds,
+      flush: true,
+      data: { nextDomain: name, rrtypes: ['A', 'TXT'] },
+    };
+    this.#send({
+      type: 'response',
+      flags: AUTHORITATIVE_ANSWER,
+      answers: this.#records(name, true),
+      additionals: [absent],
+    });
   }
 
   #records(name: string, flush: boolean): Answer[] {

@@ -9,7 +9,9 @@ interface Binding {
   close(): void;
 }
 type Constant = 'RESPONSE' | 'kOnMessageBegin' | 'kOnHeaders' | 'kOnHeadersComplete' | 'kOnBody' | 'kOnMessageComplete';
-const { HTTPParser } = process.getBuiltinModule('_http_common') as { HTTPParser: (new () => Binding) & Record<Constant, number> };
+const { HTTPParser } = process.getBuiltinModule('_http_common') as {
+  HTTPParser: (new () => Binding) & Record<Constant, number>;
+};
 
 type HeadArguments = [
   major: number,
@@ -57,7 +59,9 @@ export class ResponseParser {
     };
     // Long lists of headers arrive here in batches, and so do trailers, which are dropped.
     binding[HTTPParser.kOnHeaders] = (headers: string[]): void => void (this.#headers = this.#headers.concat(headers));
-    binding[HTTPParser.kOnHeadersComplete] = (...[, , headers, , , statusCode, statusMessage, , isPersistent]: HeadArguments): number => {
+    binding[HTTPParser.kOnHeadersComplete] = (
+      ...[, , headers, , , statusCode, statusMessage, , isPersistent]: HeadArguments
+    ): number => {
       if (this.#isComplete) return 0;
       this.#isInterim = statusCode >= 100 && statusCode < 200 && statusCode !== 101;
       if (this.#isInterim) return 0;
@@ -81,9 +85,16 @@ export class ResponseParser {
     const result = bytes === null ? this.#binding.finish() : this.#binding.execute(bytes);
     if (bytes === null || result instanceof Error) {
       this.isReusable = false;
-      if (!this.#isComplete) return new Error(bytes === null ? 'it closed the connection' : 'it sent an invalid response', { cause: result });
+      if (!this.#isComplete)
+        return new Error(bytes === null ? 'it closed the connection' : 'it sent an invalid response', {
+          cause: result,
+        });
     }
-    const part = { head: this.#head, body: this.#chunks.length > 1 ? Buffer.concat(this.#chunks) : this.#chunks[0], isLast: this.#isComplete };
+    const part = {
+      head: this.#head,
+      body: this.#chunks.length > 1 ? Buffer.concat(this.#chunks) : this.#chunks[0],
+      isLast: this.#isComplete,
+    };
     this.#head = undefined;
     this.#chunks = [];
     return part;

@@ -23,7 +23,9 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const subscriptions = [store.onChange('', sync), members.onChange(sync), config.onChange(sync)];
   health.every('loading certificates', 2 * SECOND, () => gateway.certificates.refresh(gateway.served).then(sync));
   health.every('telling the mesh which names this node serves', SECOND, () => gateway.report().catch(ignoreLostQuorum));
-  health.every('checking that backends can be reached', LIMITS.reachMs, () => gateway.reachability.check([...gateway.pools.values()]));
+  health.every('checking that backends can be reached', LIMITS.reachMs, () =>
+    gateway.reachability.check([...gateway.pools.values()]),
+  );
   sync();
 
   return {
@@ -35,7 +37,11 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       check: (wanted) => checkPublication(platform, directory, wanted),
       drain: async (service) => {
         // A proxy that does not answer must not keep the replica from stopping.
-        await Promise.allSettled(directory.online().map(({ node }) => rpc.call(node, 'ingress.drain', { service }, { timeoutMs: LIMITS.drainMs + SECOND })));
+        await Promise.allSettled(
+          directory
+            .online()
+            .map(({ node }) => rpc.call(node, 'ingress.drain', { service }, { timeoutMs: LIMITS.drainMs + SECOND })),
+        );
       },
     },
     api: {
@@ -43,20 +49,38 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       'ingress.dependants': (holder) =>
         directory.added.local
           .list('')
-          .entries.filter(({ value }) => dependsOn(value.author, holder) || value.on.every((node) => node === holder.node))
+          .entries.filter(
+            ({ value }) => dependsOn(value.author, holder) || value.on.every((node) => node === holder.node),
+          )
           .map(({ key, value }) => {
             const staying = value.on.filter((node) => node !== holder.node);
             const nodes = staying.map((node) => ` --on ${gateway.networks.nameOf(node)}`).join('') || ' --on NODE';
-            return { what: `name ${key}`, ends: true, next: `robonet name add ${key} --port ${String(value.port)}${nodes}` };
+            return {
+              what: `name ${key}`,
+              ends: true,
+              next: `robonet name add ${key} --port ${String(value.port)}${nodes}`,
+            };
           }),
       'ingress.add': async ({ name, port, on, allow = [], dryRun }, { principal }) => {
         const nodes = on.length === 0 ? [members.self()] : on.map((node) => members.find(node));
         const backends = nodes.map(({ aid }) => ({ node: aid, state: 'healthy', detail: '', http: port }) as const);
-        await checkPublication(platform, directory, { name, service: null, hasHttp: true, ports: [], domains: [], address: undefined, allow, backends });
+        await checkPublication(platform, directory, {
+          name,
+          service: null,
+          hasHttp: true,
+          ports: [],
+          domains: [],
+          address: undefined,
+          allow,
+          backends,
+        });
         const record = { port, on: nodes.map(({ aid }) => aid), allow };
         if (!dryRun) {
           await directory.added.put(name, { ...record, author: authority.sign(principal, subjectOf(name, record)) });
-          authority.record(principal, { code: 'NAME_CHANGED', text: `${name}.local was pointed to port ${String(port)}` });
+          authority.record(principal, {
+            code: 'NAME_CHANGED',
+            text: `${name}.local was pointed to port ${String(port)}`,
+          });
         }
         return { link: `http://${name}.local`, nodes: nodes.map((node) => node.name) };
       },
@@ -81,7 +105,11 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
     },
     rpc: {
       'ingress.drain': async ({ service }, { from }) => {
-        await Promise.all([...gateway.pools.values()].filter(({ publication }) => publication.service === service).map((pool) => pool.drain(from)));
+        await Promise.all(
+          [...gateway.pools.values()]
+            .filter(({ publication }) => publication.service === service)
+            .map((pool) => pool.drain(from)),
+        );
         return null;
       },
       'ingress.lease': ({ address, claim, release }, { from }) => {
@@ -101,5 +129,6 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
 
 /** A lost quorum is already in the list of problems. */
 function ignoreLostQuorum(error: unknown): void {
-  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome)) throw error;
+  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome))
+    throw error;
 }

@@ -17,9 +17,11 @@ export function listNames(directory: Directory, gateway: Gateway): NameView[] {
       hosts: [...hostsOf(publication)],
       links: linksOf(publication, gateway.certificates.isOn(publication)),
       node: node === undefined ? null : gateway.networks.nameOf(node),
-      problems: [...problemsOf(publication, directory, gateway), ...unreachable(publication, gateway), ...uncovered(publication, gateway)].map(
-        ({ text }) => text,
-      ),
+      problems: [
+        ...problemsOf(publication, directory, gateway),
+        ...unreachable(publication, gateway),
+        ...uncovered(publication, gateway),
+      ].map(({ text }) => text),
     };
   });
 }
@@ -45,10 +47,21 @@ export function listProblems({ clock }: Platform, directory: Directory, gateway:
     const why = Object.entries(directory.own ?? {}).find(([key]) => key === name)?.[1];
     const next = 'Remove the cause, or turn the setting ingress.proxy off on that node.';
     if (why !== undefined)
-      problems.push({ code: 'PROXY_LIMITED', severity: 'notice', subject: name, text: `it does not answer for ${name}.local: ${why}`, next });
+      problems.push({
+        code: 'PROXY_LIMITED',
+        severity: 'notice',
+        subject: name,
+        text: `it does not answer for ${name}.local: ${why}`,
+        next,
+      });
   }
   problems.push(...gateway.served.flatMap((each) => [...unreachable(each, gateway), ...uncovered(each, gateway)]));
-  return [...problems, ...(directory.own === undefined ? [] : directory.publications().flatMap((each) => problemsOf(each, directory, gateway)))];
+  return [
+    ...problems,
+    ...(directory.own === undefined
+      ? []
+      : directory.publications().flatMap((each) => problemsOf(each, directory, gateway))),
+  ];
 }
 
 function uncovered({ name }: Publication, gateway: Gateway): Problem[] {
@@ -66,29 +79,57 @@ function unreachable({ name, service }: Publication, gateway: Gateway): Problem[
     service === null
       ? `Start the program on that port, or run \`robonet name remove ${name}\`.`
       : `Let service ${service} listen on all addresses (0.0.0.0), and open its port in the firewall of its node.`;
-  return [{ code: 'BACKEND_UNREACHABLE', severity: 'warning', subject: name, text: `its proxy cannot serve ${name}.local (${failure})`, next }];
+  return [
+    {
+      code: 'BACKEND_UNREACHABLE',
+      severity: 'warning',
+      subject: name,
+      text: `its proxy cannot serve ${name}.local (${failure})`,
+      next,
+    },
+  ];
 }
 
 function problemsOf(publication: Publication, directory: Directory, gateway: Gateway): Problem[] {
   const { name, address, service, backends } = publication;
   const problems: Problem[] = [];
-  const add = (code: string, text: string, next: string): void => void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, next });
+  const add = (code: string, text: string, next: string): void =>
+    void problems.push({ code, severity: 'warning', scope: 'mesh', subject: name, text, next });
   const reasons = (key: string): string =>
     directory
       .online()
-      .flatMap(({ node, obstacles }) => (Object.hasOwn(obstacles, key) ? [`${gateway.networks.nameOf(node)}: ${obstacles[key] ?? ''}`] : []))
+      .flatMap(({ node, obstacles }) =>
+        Object.hasOwn(obstacles, key) ? [`${gateway.networks.nameOf(node)}: ${obstacles[key] ?? ''}`] : [],
+      )
       .join('; ') || 'its nodes are offline';
   const holder = gateway.names.holderOf(`${name}.local`);
-  if (holder !== undefined) add('NAME_CONFLICT', `${name}.local is taken by the device at ${holder}`, 'Rename that device, or publish under another name.');
+  if (holder !== undefined)
+    add(
+      'NAME_CONFLICT',
+      `${name}.local is taken by the device at ${holder}`,
+      'Rename that device, or publish under another name.',
+    );
   if (directory.isOrphaned(publication))
-    add('NAME_UNSERVED', `${name}.local is off: its nodes are no longer members`, `Add it again on another node, or run \`robonet name remove ${name}\`.`);
+    add(
+      'NAME_UNSERVED',
+      `${name}.local is off: its nodes are no longer members`,
+      `Add it again on another node, or run \`robonet name remove ${name}\`.`,
+    );
   else if (directory.candidates(publication).length === 0)
     add('NAME_UNSERVED', `no node answers for ${name}.local (${reasons(name)})`, 'Remove the cause on one node.');
   else if (service === null && backends[0]?.state === 'failing')
     add('NAME_UNSERVED', `${name}.local is off: ${backends[0].detail}`, `Or run \`robonet name remove ${name}\`.`);
   else if (address !== undefined && directory.candidates(publication, address).length === 0)
-    add('NAME_UNSERVED', `no node can hold ${address} (${reasons(address)})`, 'Remove the cause on one node, or choose another --address.');
+    add(
+      'NAME_UNSERVED',
+      `no node can hold ${address} (${reasons(address)})`,
+      'Remove the cause on one node, or choose another --address.',
+    );
   else if (address !== undefined && gateway.addresses.get(address)?.lacksQuorum === true)
-    add('NAME_UNSERVED', `no node holds ${address}, because most voters do not answer`, 'Bring the voters online, and upgrade older ones.');
+    add(
+      'NAME_UNSERVED',
+      `no node holds ${address}, because most voters do not answer`,
+      'Bring the voters online, and upgrade older ones.',
+    );
   return problems;
 }

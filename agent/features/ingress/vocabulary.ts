@@ -1,6 +1,14 @@
 /** Sentences about published names. */
 import { listing, listOf } from '#agent/platform/answers.ts';
-import { ABOUT_STATE, type Answer, commandFrame, frame, type NameType, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  ABOUT_STATE,
+  type Answer,
+  commandFrame,
+  frame,
+  type NameType,
+  STATE_WORDS,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import type { NameView } from './contract.ts';
 
 const HOST: NameType = {
@@ -55,7 +63,10 @@ export const vocabulary: Vocabulary = {
       method: 'ingress.list',
       commands: ['name list'],
       examples: ['which services have an address'],
-      nouns: ['hostname, host name, address, link, exposed, by name, in browser, from lan, from outside', 'service, app, answer, serve, by name, in browser'],
+      nouns: [
+        'hostname, host name, address, link, exposed, by name, in browser, from lan, from outside',
+        'service, app, answer, serve, by name, in browser',
+      ],
       also: `${ABOUT_NAMES}, i open`,
       precedes: HOST,
       input: () => ({}),
@@ -75,7 +86,10 @@ export const vocabulary: Vocabulary = {
       answer: (names, { host }) => {
         const found = names.find(({ name, hosts }) => hosts.includes(host) || `${name}.internal` === host);
         return {
-          text: found === undefined ? `${host} is not published.` : `${stateOf(found)}${found.service === null ? '' : `; it leads to ${found.service}`}.`,
+          text:
+            found === undefined
+              ? `${host} is not published.`
+              : `${stateOf(found)}${found.service === null ? '' : `; it leads to ${found.service}`}.`,
         };
       },
     }),
@@ -104,7 +118,8 @@ export const vocabulary: Vocabulary = {
       method: 'ingress.remove',
       commands: ['name remove'],
       examples: ['remove the name {host}'],
-      verbs: 'remove, delete, drop, unpublish, take down, withdraw, get rid of, unregister, stop publishing, stop serving, rm',
+      verbs:
+        'remove, delete, drop, unpublish, take down, withdraw, get rid of, unregister, stop publishing, stop serving, rm',
       slots: { host },
       input: ({ host }) => ({ name: nameOf(host) }),
       answer: (_, { host }) => ({ text: `${host} is removed.` }),

@@ -13,10 +13,17 @@ export interface Requester {
   readonly isVerified: boolean;
 }
 
-export async function transactAs(store: Store, { kind, name, proof = '' }: Principal, transaction: Transaction): Promise<Committed> {
+export async function transactAs(
+  store: Store,
+  { kind, name, proof = '' }: Principal,
+  transaction: Transaction,
+): Promise<Committed> {
   if (kind !== 'operator' || transaction.dryRun === true) return store.transact(transaction);
   try {
-    return await store.transact({ ...transaction, writes: [...transaction.writes, { kind: 'put', key: KEY, value: Buffer.from(`${name} ${proof}`) }] });
+    return await store.transact({
+      ...transaction,
+      writes: [...transaction.writes, { kind: 'put', key: KEY, value: Buffer.from(`${name} ${proof}`) }],
+    });
   } catch (error) {
     // Deletions must work even if the whole store is full, which agents without quotas can cause.
     if (!isFault(error, STORE_ERRORS.quota) || transaction.writes.some((write) => write.kind === 'put')) throw error;

@@ -7,25 +7,33 @@ import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { STORE_LIMITS } from '#mesh/store/limits.ts';
 
 function parseRevision(text: string): Parsed<number> {
-  return /^\d{1,15}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a revision; \`robonet kv list\` shows them`);
+  return /^\d{1,15}$/.test(text)
+    ? parsed(Number(text))
+    : problem(`'${text}' is not a revision; \`robonet kv list\` shows them`);
 }
 
 function parseTtl(text: string): Parsed<number> {
   const ttl = parseDuration(text);
-  const isOutside = ttl.kind === 'value' && (ttl.value < STORE_LIMITS.leaseMsMin || ttl.value > STORE_LIMITS.leaseMsMax);
+  const isOutside =
+    ttl.kind === 'value' && (ttl.value < STORE_LIMITS.leaseMsMin || ttl.value > STORE_LIMITS.leaseMsMax);
   return isOutside ? problem(`'${text}' is not between 1s and 24h`) : ttl;
 }
 
 const key: ArgumentSpec = { form: '<key>', text: 'any text, such as garden/pump' };
 const prefix: ArgumentSpec = { form: '[prefix]', text: 'only keys that begin with this' };
 const local: OptionSpec = { flags: '--local', text: "read this node's copy: needs no quorum, but may be out of date" };
-const ifRevision: OptionSpec = { flags: '--if-revision <number>', text: 'only if the key is at this revision; 0 if it must not exist', parse: parseRevision };
+const ifRevision: OptionSpec = {
+  flags: '--if-revision <number>',
+  text: 'only if the key is at this revision; 0 if it must not exist',
+  parse: parseRevision,
+};
 const noQuorum = [EXIT.tryAgain, 'too few voters are reachable'] as const;
 
 const kvCommand: VerbSpec = {
   name: 'kv',
   summary: 'share small values between all nodes',
-  description: 'Every member keeps a copy of all keys, so do not store secrets here. A write returns once a majority of the voters has it on disk.',
+  description:
+    'Every member keeps a copy of all keys, so do not store secrets here. A write returns once a majority of the voters has it on disk.',
   examples: [
     ['robonet kv put garden/pump on', 'set a key'],
     ['robonet kv get garden/pump', 'read it on any node'],
@@ -45,7 +53,12 @@ const kvCommand: VerbSpec = {
         ['robonet kv put garden/pump on', 'create or replace'],
         ['robonet kv put locks/backup kitchen --if-revision 0 --ttl 10m', 'take a lock that expires'],
       ],
-      exits: [[EXIT.failed, 'the key has another revision, or the quota is full'], [EXIT.badInput, 'the value is too large'], agentSilent, noQuorum],
+      exits: [
+        [EXIT.failed, 'the key has another revision, or the quota is full'],
+        [EXIT.badInput, 'the value is too large'],
+        agentSilent,
+        noQuorum,
+      ],
       run: async (invocation, context) => (await import('./kv-command.ts')).put(invocation, context),
     },
     {
@@ -70,7 +83,11 @@ const kvCommand: VerbSpec = {
       name: 'delete',
       summary: 'delete a key, or all keys under a prefix',
       arguments: [key],
-      options: [{ flags: '--prefix', text: 'delete every key that begins with <key>', conflicts: ['ifRevision'] }, ifRevision, dryRunOption],
+      options: [
+        { flags: '--prefix', text: 'delete every key that begins with <key>', conflicts: ['ifRevision'] },
+        ifRevision,
+        dryRunOption,
+      ],
       examples: [['robonet kv delete garden/ --prefix --dry-run', 'count the keys that would be deleted']],
       exits: [[EXIT.failed, 'the key has another revision'], agentSilent, noQuorum],
       run: async (invocation, context) => (await import('./kv-command.ts')).remove(invocation, context),

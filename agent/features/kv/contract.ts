@@ -24,12 +24,18 @@ export const entry = z.strictObject({
   created: revision.describe('the revision that created the key'),
   expires: z.boolean().describe('written with a time to live'),
 });
-export const listing = z.strictObject({ entries: z.array(entry), revision: revision.describe('of the store; pass it to `kv watch --after`') });
+export const listing = z.strictObject({
+  entries: z.array(entry),
+  revision: revision.describe('of the store; pass it to `kv watch --after`'),
+});
 export const change = z.strictObject({
   key: z.string(),
   revision,
   entry: entry.nullable().describe('null for a deletion'),
-  hasMore: z.literal(true).optional().describe('further changes of this revision follow, so do not resume after it yet'),
+  hasMore: z
+    .literal(true)
+    .optional()
+    .describe('further changes of this revision follow, so do not resume after it yet'),
 });
 export const written = z.strictObject({ key: z.string(), revision });
 export const deletion = z.strictObject({ deleted: z.int().describe('number of keys'), revision });
@@ -49,11 +55,23 @@ export const contract = {
           ttlMs: z.int().min(STORE_LIMITS.leaseMsMin).max(STORE_LIMITS.leaseMsMax).optional(),
           dryRun: flag,
         })
-        .refine((input) => input.encoding === 'utf8' || z.base64().safeParse(input.value).success, { path: ['value'], error: 'expected base64' })
-        .refine((input) => input.value.isWellFormed(), { path: ['value'], error: 'expected Unicode text; send other bytes as base64' }),
+        .refine((input) => input.encoding === 'utf8' || z.base64().safeParse(input.value).success, {
+          path: ['value'],
+          error: 'expected base64',
+        })
+        .refine((input) => input.value.isWellFormed(), {
+          path: ['value'],
+          error: 'expected Unicode text; send other bytes as base64',
+        }),
       output: written,
     },
-    'kv.get': { summary: 'Read a key.', role: 'viewer', risk: 'read', input: z.strictObject({ key, local: flag }), output: entry },
+    'kv.get': {
+      summary: 'Read a key.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ key, local: flag }),
+      output: entry,
+    },
     'kv.list': {
       summary: 'List the keys under a prefix.',
       role: 'viewer',

@@ -18,7 +18,13 @@ const PREVIEW_LENGTH = 60;
 export async function put(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [key = ''] = invocation.arguments;
   const value = toJsonValue(await readValue(invocation, signal));
-  const input = { key, ...value, ifRevision: invocation.number('ifRevision'), ttlMs: invocation.number('ttl'), dryRun: invocation.flag('dryRun') };
+  const input = {
+    key,
+    ...value,
+    ifRevision: invocation.number('ifRevision'),
+    ttlMs: invocation.number('ttl'),
+    dryRun: invocation.flag('dryRun'),
+  };
   const result = await clientFor(invocation).call('kv.put', input, { signal, timeoutMs });
   if (input.dryRun) return sayWould({ output }, `set ${key} to ${preview(value)}`);
   output.document('kv-put', result);
@@ -26,7 +32,11 @@ export async function put(invocation: Invocation, { output, signal }: VerbContex
 }
 
 export async function get(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const entry = await clientFor(invocation).call('kv.get', { key: invocation.argument(0) ?? '', local: invocation.flag('local') }, { signal, timeoutMs });
+  const entry = await clientFor(invocation).call(
+    'kv.get',
+    { key: invocation.argument(0) ?? '', local: invocation.flag('local') },
+    { signal, timeoutMs },
+  );
   output.document('kv-entry', entry);
   // A pipe gets the exact bytes. A terminal must not obey control characters that another node wrote.
   if (!output.interactive) output.passOn('stdout', Buffer.from(entry.value, entry.encoding));
@@ -42,14 +52,25 @@ export async function get(invocation: Invocation, { output, signal }: VerbContex
 
 export async function list(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [prefix = ''] = invocation.arguments;
-  const listing = await clientFor(invocation).call('kv.list', { prefix, local: invocation.flag('local') }, { signal, timeoutMs });
+  const listing = await clientFor(invocation).call(
+    'kv.list',
+    { prefix, local: invocation.flag('local') },
+    { signal, timeoutMs },
+  );
   const { entries } = listing;
   if (output.json) output.document('kv-list', listing);
-  else if (entries.length === 0) output.note(prefix === '' ? 'no keys; add one with `robonet kv put KEY VALUE`' : `no keys begin with "${prefix}"`);
+  else if (entries.length === 0)
+    output.note(prefix === '' ? 'no keys; add one with `robonet kv put KEY VALUE`' : `no keys begin with "${prefix}"`);
   else if (invocation.flag('keysOnly')) output.line(entries.map(({ key }) => key).join('\n'));
   else {
     const rows = entries.map((entry) => [printable(entry.key), String(entry.revision), preview(entry)]);
-    output.line(renderTable([{ heading: 'KEY' }, { heading: 'REVISION', align: 'right' }, { heading: 'VALUE' }], rows, output.palette.dim).join('\n'));
+    output.line(
+      renderTable(
+        [{ heading: 'KEY' }, { heading: 'REVISION', align: 'right' }, { heading: 'VALUE' }],
+        rows,
+        output.palette.dim,
+      ).join('\n'),
+    );
   }
 }
 
@@ -79,7 +100,8 @@ export async function watch(invocation: Invocation, { output, signal }: VerbCont
     output.line(printable(entry === null ? `${revision} delete ${key}` : `${revision} put ${key} ${preview(entry)}`));
     left -= 1;
     if (left > 0) continue;
-    if (change.hasMore === true) output.note(`revision ${revision} has more changes; resume with --after ${revision - 1}`);
+    if (change.hasMore === true)
+      output.note(`revision ${revision} has more changes; resume with --after ${revision - 1}`);
     return;
   }
 }
@@ -87,9 +109,11 @@ export async function watch(invocation: Invocation, { output, signal }: VerbCont
 async function readValue(invocation: Invocation, signal: AbortSignal): Promise<Uint8Array> {
   const [text, file] = [invocation.argument(1), invocation.text('file')];
   const next = 'Pass the value in one way: as an argument, with --file, or through a pipe.';
-  if (text !== undefined && file !== undefined) throw new Fault(STORE_ERRORS.invalid, 'both a value and --file were given', { next });
+  if (text !== undefined && file !== undefined)
+    throw new Fault(STORE_ERRORS.invalid, 'both a value and --file were given', { next });
   if (text !== undefined) return Buffer.from(text);
-  if (file === undefined && process.stdin.isTTY) throw new Fault(STORE_ERRORS.invalid, 'the value is missing', { next });
+  if (file === undefined && process.stdin.isTTY)
+    throw new Fault(STORE_ERRORS.invalid, 'the value is missing', { next });
   const source = file ?? 'standard input';
   let value = Buffer.alloc(0);
   try {
@@ -99,14 +123,22 @@ async function readValue(invocation: Invocation, signal: AbortSignal): Promise<U
     }
   } catch (error) {
     signal.throwIfAborted();
-    throw new Fault(STORE_ERRORS.invalid, `${source} cannot be read: ${messageOf(error)}`, { cause: error, next: 'Check the path and its permissions.' });
+    throw new Fault(STORE_ERRORS.invalid, `${source} cannot be read: ${messageOf(error)}`, {
+      cause: error,
+      next: 'Check the path and its permissions.',
+    });
   }
   if (value.length > STORE_LIMITS.valueBytesMax)
-    throw new Fault(STORE_ERRORS.tooLarge, `${source} has more than ${STORE_LIMITS.valueBytesMax} bytes, the limit for a value`);
+    throw new Fault(
+      STORE_ERRORS.tooLarge,
+      `${source} has more than ${STORE_LIMITS.valueBytesMax} bytes, the limit for a value`,
+    );
   return value;
 }
 
 function preview({ value, encoding }: JsonValue): string {
   if (encoding === 'base64') return `(${Buffer.byteLength(value, encoding)} bytes of binary data)`;
-  return printable(value.slice(0, PREVIEW_LENGTH).replaceAll('\n', '\\n')) + (value.length > PREVIEW_LENGTH ? '...' : '');
+  return (
+    printable(value.slice(0, PREVIEW_LENGTH).replaceAll('\n', '\\n')) + (value.length > PREVIEW_LENGTH ? '...' : '')
+  );
 }

@@ -25,7 +25,11 @@ test('the examples of the guide print what it shows, on either node', async () =
 });
 
 test('one of several contenders gets a lock, and a key with a time to live expires', async () => {
-  const tries = await Promise.all([voter, member, member].map((agent) => agent.robonet(['kv', 'put', 'lock', 'x', '--if-revision', '0', '--ttl', '1h'])));
+  const tries = await Promise.all(
+    [voter, member, member].map((agent) =>
+      agent.robonet(['kv', 'put', 'lock', 'x', '--if-revision', '0', '--ttl', '1h']),
+    ),
+  );
   expect(tries.map(({ code }) => code).sort((a, b) => a - b)).toEqual([0, 1, 1]);
   expect(tries.find(({ code }) => code === 1).err).toContain('"lock" already exists at revision');
   const beganAt = performance.now();
@@ -55,7 +59,10 @@ test('values come back byte for byte, up to the limit', async () => {
     expect(Buffer.from(value, encoding).equals(bytes)).toBe(true);
   }
   writeFileSync(path, Buffer.alloc(65_537));
-  expect(await kv('put', 'big', '--file', path)).toMatchObject({ code: 65, err: expect.stringContaining('more than 65536 bytes') });
+  expect(await kv('put', 'big', '--file', path)).toMatchObject({
+    code: 65,
+    err: expect.stringContaining('more than 65536 bytes'),
+  });
 });
 
 test.each([
@@ -84,18 +91,34 @@ test("undo brings back what a member deleted or replaced, and leaves others' lat
   const at = (agent, line) => agent.robonet(line.split(' '));
   for (const key of ['a', 'b', 'c']) await at(voter, `kv put mine/${key} ${key}`);
   const request = { node: member.node.status().self.aid, since: Date.now() };
-  for (const line of ['put mine/a bad', 'delete mine/ --prefix', 'put mine/b bad', 'put mine/new bad', 'put mine/lock x --ttl 1h'])
+  for (const line of [
+    'put mine/a bad',
+    'delete mine/ --prefix',
+    'put mine/b bad',
+    'put mine/new bad',
+    'put mine/lock x --ttl 1h',
+  ])
     await runRobonet(member.client.path, ['kv', ...line.split(' ')], undefined, { HOME: member.directory });
   await at(member, 'kv put signed by-the-admin');
   await at(voter, 'kv put mine/c later');
-  expect(member.node.recentEvents(20).map(({ text }) => text)).toContainEqual(expect.stringContaining('the kv keys under "mine/" (3) were deleted by'));
+  expect(member.node.recentEvents(20).map(({ text }) => text)).toContainEqual(
+    expect.stringContaining('the kv keys under "mine/" (3) were deleted by'),
+  );
   for (const [dryRun, reverted] of [
     [true, 3],
     [false, 3],
     [false, 0],
   ])
-    expect(await voter.client.call('kv.revert-node', { ...request, dryRun })).toMatchObject({ reverted, skips: [{ name: 'mine/c' }] });
-  expect((await json('list', 'mine/')).entries.map(({ key, value }) => `${key}=${value}`)).toEqual(['mine/a=a', 'mine/b=b', 'mine/c=later', 'mine/lock=x']);
+    expect(await voter.client.call('kv.revert-node', { ...request, dryRun })).toMatchObject({
+      reverted,
+      skips: [{ name: 'mine/c' }],
+    });
+  expect((await json('list', 'mine/')).entries.map(({ key, value }) => `${key}=${value}`)).toEqual([
+    'mine/a=a',
+    'mine/b=b',
+    'mine/c=later',
+    'mine/lock=x',
+  ]);
   expect((await kv('get', 'signed')).out).toBe('by-the-admin');
 });
 

@@ -43,7 +43,12 @@ export function start(platform: Platform): Service<'kv'> {
         return { entries: entries.map(viewOf), revision };
       },
       'kv.put': async ({ key, value, encoding, ttlMs, ...options }, { principal }) => {
-        const put = { kind: 'put', key: PREFIX + key, value: Buffer.from(value, encoding), ...(ttlMs === undefined ? {} : { ttlMs }) } as const;
+        const put = {
+          kind: 'put',
+          key: PREFIX + key,
+          value: Buffer.from(value, encoding),
+          ...(ttlMs === undefined ? {} : { ttlMs }),
+        } as const;
         return { key, revision: (await commit(store, principal, key, put, options)).revision };
       },
       'kv.delete': async ({ key, prefix, ...options }, { principal }) => {
@@ -55,7 +60,10 @@ export function start(platform: Platform): Service<'kv'> {
           options,
         );
         if (prefix && deleted > 0 && !options.dryRun)
-          authority.record(principal, { code: 'KV_DELETED', text: `the kv keys under "${key}" (${String(deleted)}) were deleted` });
+          authority.record(principal, {
+            code: 'KV_DELETED',
+            text: `the kv keys under "${key}" (${String(deleted)}) were deleted`,
+          });
         return { deleted, revision };
       },
       'kv.revert-node': async (request, { principal }) => (await undoLog()).revert(request, principal),
@@ -84,8 +92,12 @@ async function commit(
   const result = await transactAs(store, principal, { checks, writes: [write], dryRun });
   if (result.succeeded) return result;
   const current = store.local.get(PREFIX + key)?.revision;
-  const found = current === undefined ? 'does not exist' : `${ifRevision === 0 ? 'already exists' : 'is'} at revision ${current}`;
-  throw new Fault(errors['RN-KV-002'], `"${key}" ${found}${ifRevision === 0 ? '' : `; revision ${String(ifRevision)} was expected`}`);
+  const found =
+    current === undefined ? 'does not exist' : `${ifRevision === 0 ? 'already exists' : 'is'} at revision ${current}`;
+  throw new Fault(
+    errors['RN-KV-002'],
+    `"${key}" ${found}${ifRevision === 0 ? '' : `; revision ${String(ifRevision)} was expected`}`,
+  );
 }
 
 function viewOf({ key, value, revision, created, lease }: Entry): z.output<typeof entrySchema> {

@@ -70,7 +70,10 @@ export class UndoLog {
     this.#flush();
   }
 
-  async revert({ node, since, dryRun, includeUnverified = false }: ParsedInputOf<Api['kv.revert-node']>, by: Principal): Promise<RevertReport> {
+  async revert(
+    { node, since, dryRun, includeUnverified = false }: ParsedInputOf<Api['kv.revert-node']>,
+    by: Principal,
+  ): Promise<RevertReport> {
     const store = this.#platform.store.raw;
     await store.get(PREFIX);
     this.#follow();
@@ -80,20 +83,32 @@ export class UndoLog {
     const rowsOf = this.#database.prepare(
       'SELECT revision, writer, at, isDeletion, operator, isVerified FROM changes LEFT JOIN operators USING (mesh, revision) WHERE mesh = ? AND key = ? ORDER BY revision',
     );
-    const previousOf = this.#database.prepare('SELECT previous FROM changes WHERE mesh = ? AND key = ? AND revision = ?');
+    const previousOf = this.#database.prepare(
+      'SELECT previous FROM changes WHERE mesh = ? AND key = ? AND revision = ?',
+    );
     const mesh = this.#mesh ?? '';
     const isUnsigned = ({ writer, at, isVerified }: Row): boolean => writer === node && at >= since && isVerified !== 1;
     const isSuspect = (row: Row): boolean => isUnsigned(row) && (includeUnverified || row.operator === null);
     const revert = async (key: string): Promise<void> => {
-      const [name, rows, current] = [key.slice(PREFIX.length), rowsOf.all(mesh, key) as unknown as Row[], store.local.get(key)];
+      const [name, rows, current] = [
+        key.slice(PREFIX.length),
+        rowsOf.all(mesh, key) as unknown as Row[],
+        store.local.get(key),
+      ];
       const [last, latest] = [rows.findLastIndex(isSuspect), rows.at(-1)];
       if (latest !== undefined && isUnsigned(latest) && !isSuspect(latest))
-        return void skips.push({ name, reason: `the node states that ${latest.operator ?? ''} asked for it; if that is false, add --unverified` });
+        return void skips.push({
+          name,
+          reason: `the node states that ${latest.operator ?? ''} asked for it; if that is false, add --unverified`,
+        });
       if (last < 0) return;
       const first = rows.findLastIndex((row, index) => index < last && !isSuspect(row)) + 1;
       const value = (previousOf.get(mesh, key, rows[first]?.revision ?? 0)?.['previous'] ?? null) as Row['previous'];
-      if (value === null ? current === undefined : current !== undefined && Buffer.compare(value, current.value) === 0) return;
-      const isUnchanged = last === rows.length - 1 && (current?.revision ?? 0) === (rows[last]?.isDeletion === 1 ? 0 : rows[last]?.revision);
+      if (value === null ? current === undefined : current !== undefined && Buffer.compare(value, current.value) === 0)
+        return;
+      const isUnchanged =
+        last === rows.length - 1 &&
+        (current?.revision ?? 0) === (rows[last]?.isDeletion === 1 ? 0 : rows[last]?.revision);
       const write: Write = value === null ? { kind: 'delete', key } : { kind: 'put', key, value };
       const checks = [{ kind: 'revision', key, equals: current?.revision ?? 0 }] as const;
       if (isUnchanged && (dryRun || (await transactAs(store, by, { checks, writes: [write] })).succeeded))
@@ -101,7 +116,8 @@ export class UndoLog {
       else skips.push({ name, reason: 'it was changed afterwards' });
     };
     // Keys that the node added go first, to make room for the values that return.
-    const query = 'SELECT key FROM changes WHERE mesh = ? AND writer = ? AND at >= ? GROUP BY key ORDER BY max(previous IS NULL) DESC, key';
+    const query =
+      'SELECT key FROM changes WHERE mesh = ? AND writer = ? AND at >= ? GROUP BY key ORDER BY max(previous IS NULL) DESC, key';
     const keys = this.#database.prepare(query).all(mesh, node, since);
     while (keys.length > 0) await Promise.all(keys.splice(0, WRITES_AT_ONCE).map(({ key }) => revert(String(key))));
     return revertReport('kv values', changes, skips);
@@ -112,11 +128,14 @@ export class UndoLog {
     const mesh = node.credentials.meshId();
     if (mesh !== this.#mesh) {
       this.#pending.clear();
-      this.#seen = Number(this.#database.prepare('SELECT max(revision) AS last FROM changes WHERE mesh = ?').get(mesh)?.['last'] ?? 0);
+      this.#seen = Number(
+        this.#database.prepare('SELECT max(revision) AS last FROM changes WHERE mesh = ?').get(mesh)?.['last'] ?? 0,
+      );
       this.#mesh = mesh;
     }
     const requesters = requestersAfter(this.#platform, this.#seen);
-    for (const change of store.raw.recentChanges(PREFIX, this.#seen)) this.#add(change, requesters.get(change.revision));
+    for (const change of store.raw.recentChanges(PREFIX, this.#seen))
+      this.#add(change, requesters.get(change.revision));
   }
 
   #add({ key, revision, writer, entry, previous }: AppliedChange, requester: Requester | undefined): void {
@@ -125,10 +144,26 @@ export class UndoLog {
     const isLasting = previous !== null && previous.lease === 0;
     if (!isLasting && entry?.lease !== 0) return;
     const rows = this.#pending.get(key) ?? [];
-    const [operator, isVerified, latest] = [requester?.name ?? null, Number(requester?.isVerified === true), rows.at(-1)];
-    const last = latest?.writer === writer && latest.operator === operator && latest.isVerified === isVerified ? rows.pop() : undefined;
+    const [operator, isVerified, latest] = [
+      requester?.name ?? null,
+      Number(requester?.isVerified === true),
+      rows.at(-1),
+    ];
+    const last =
+      latest?.writer === writer && latest.operator === operator && latest.isVerified === isVerified
+        ? rows.pop()
+        : undefined;
     const before = last === undefined ? (isLasting ? previous.value : null) : last.previous;
-    rows.push({ key, revision, writer, at: this.#platform.clock.now().wall, isDeletion: Number(entry === null), operator, isVerified, previous: before });
+    rows.push({
+      key,
+      revision,
+      writer,
+      at: this.#platform.clock.now().wall,
+      isDeletion: Number(entry === null),
+      operator,
+      isVerified,
+      previous: before,
+    });
     this.#pending.set(key, rows);
   }
 
@@ -148,7 +183,8 @@ export class UndoLog {
       for (const row of rows) {
         const { key, revision, writer, at, isDeletion, previous } = row;
         const replaced = lastWriter.get(mesh, key);
-        const isOthers = previous !== null && (replaced?.['writer'] !== writer || replaced['operator'] !== row.operator);
+        const isOthers =
+          previous !== null && (replaced?.['writer'] !== writer || replaced['operator'] !== row.operator);
         if (row.operator !== null) insertOperator.run(mesh, revision, row.operator, row.isVerified);
         insert.run(mesh, key, revision, writer, at, isDeletion, Number(isOthers), bytesOf(row), previous);
       }
@@ -164,9 +200,15 @@ export class UndoLog {
   #prune(): void {
     if (!this.#needsPruning) return;
     this.#database.prepare('DELETE FROM changes WHERE at < ?').run(this.#platform.state.retention.cutoff(KEPT_MS));
-    const totals = 'SELECT rowid AS id, sum(bytes) OVER (PARTITION BY writer ORDER BY isOthers DESC, revision DESC, rowid) AS total FROM changes';
-    const isOver = this.#database.prepare('SELECT 1 FROM changes GROUP BY writer HAVING sum(bytes) > ?').get(BYTES_MAX) !== undefined;
-    if (isOver) this.#database.prepare(`DELETE FROM changes WHERE rowid IN (SELECT id FROM (${totals}) WHERE total > ?)`).run(0.9 * BYTES_MAX);
+    const totals =
+      'SELECT rowid AS id, sum(bytes) OVER (PARTITION BY writer ORDER BY isOthers DESC, revision DESC, rowid) AS total FROM changes';
+    const isOver =
+      this.#database.prepare('SELECT 1 FROM changes GROUP BY writer HAVING sum(bytes) > ?').get(BYTES_MAX) !==
+      undefined;
+    if (isOver)
+      this.#database
+        .prepare(`DELETE FROM changes WHERE rowid IN (SELECT id FROM (${totals}) WHERE total > ?)`)
+        .run(0.9 * BYTES_MAX);
     this.#database.exec('DELETE FROM operators WHERE (mesh, revision) NOT IN (SELECT mesh, revision FROM changes)');
     this.#needsPruning = false;
   }

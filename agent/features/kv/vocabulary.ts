@@ -35,11 +35,15 @@ export const vocabulary: Vocabulary = {
       method: 'kv.get',
       commands: ['kv get'],
       examples: ['value of the key {key}'],
-      nouns: [`key, value, set to, get, read, look up, stored under, what is, show, print, ${KV}, say, contain, hold, fetch, lookup`],
+      nouns: [
+        `key, value, set to, get, read, look up, stored under, what is, show, print, ${KV}, say, contain, hold, fetch, lookup`,
+      ],
       also: 'stored, under, store, saved, written',
       slots: { key },
       input: ({ key }) => ({ key }),
-      answer: ({ key, value, encoding }) => ({ text: `${key} is ${encoding === 'utf8' ? `"${value}"` : 'binary data'}.` }),
+      answer: ({ key, value, encoding }) => ({
+        text: `${key} is ${encoding === 'utf8' ? `"${value}"` : 'binary data'}.`,
+      }),
     }),
     frame({
       method: 'kv.put',

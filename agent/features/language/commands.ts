@@ -27,8 +27,14 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
           { ...dryRunOption, text: 'for a change: show the matching nodes and do nothing' },
         ],
         examples: [
-          ['robonet do "which nodes are hot and low on disk?"', 'the nodes that meet both conditions, with their values'],
-          ['robonet do "run a security scan on all nodes with AI capability and report anomalies"', 'how one node differs from the others'],
+          [
+            'robonet do "which nodes are hot and low on disk?"',
+            'the nodes that meet both conditions, with their values',
+          ],
+          [
+            'robonet do "run a security scan on all nodes with AI capability and report anomalies"',
+            'how one node differs from the others',
+          ],
           ['robonet do "what happened last night?"', 'outages and warnings, from the timeline'],
           ['robonet do "roll the wiki back"', 'an app or service by its name; asks for confirmation'],
           ['robonet do "restart nginx on all nodes in the kitchen"', 'shows the nodes and asks for confirmation'],
@@ -36,7 +42,10 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
           ['robonet do "is nginx running on attic?"', 'one sentence, then the details'],
           ['robonet do "run the script ./check.sh on attic and cellar"', 'sandboxed; identical results are grouped'],
           ['robonet do "reboot attic if its memory is over 90 %"', 'checks the condition first'],
-          ['robonet do "every hour tell me if any node is hotter than 70 degrees"', 'asks for confirmation once, then saves a schedule'],
+          [
+            'robonet do "every hour tell me if any node is hotter than 70 degrees"',
+            'asks for confirmation once, then saves a schedule',
+          ],
           ['robonet do --plan "the 3 busiest nodes"', 'query, scatter, gather, rank'],
         ],
         exits: [

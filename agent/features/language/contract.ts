@@ -28,7 +28,11 @@ export type Interpretation =
   /** At most three choices. Each is a whole sentence that has a plan. */
   | { readonly kind: 'choices'; readonly message: string; readonly choices: readonly string[] }
   /** `unsupported`: a change that no sentence makes. `not-an-order`: a prohibition, or a question about a change. */
-  | { readonly kind: 'refusal'; readonly reason: 'unknown-word' | 'incomplete' | 'unsupported' | 'not-an-order'; readonly message: string };
+  | {
+      readonly kind: 'refusal';
+      readonly reason: 'unknown-word' | 'incomplete' | 'unsupported' | 'not-an-order';
+      readonly message: string;
+    };
 
 export interface SentenceResult {
   readonly id: string;
@@ -60,11 +64,15 @@ export const contract = {
       summary: 'Parse a sentence into a plan, choices or a refusal. Nothing runs.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ sentence, previous: sentence.optional().describe('the sentence that this one may correct') }),
+      input: z.strictObject({
+        sentence,
+        previous: sentence.optional().describe('the sentence that this one may correct'),
+      }),
       output: z.custom<Interpretation>(),
     },
     'language.run': {
-      summary: "Run a sentence with the caller's role. A change needs its plan id in `confirm`, and still needs the voters' approval.",
+      summary:
+        "Run a sentence with the caller's role. A change needs its plan id in `confirm`, and still needs the voters' approval.",
       role: 'viewer',
       risk: 'write',
       input: z.strictObject({ sentence, confirm: z.string().max(64).optional() }),
@@ -78,7 +86,9 @@ export const contract = {
       output: z.custom<SpeechGrammar>(),
     },
   },
-  events: { SENTENCE_STOPPED: 'a step of a spoken or web sentence failed or was not approved, so its later steps did not run' },
+  events: {
+    SENTENCE_STOPPED: 'a step of a spoken or web sentence failed or was not approved, so its later steps did not run',
+  },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract.ts' {

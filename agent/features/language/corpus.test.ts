@@ -34,20 +34,36 @@ describe('no word is dropped (K-14, K-15)', () => {
     const words = sentence.trim().split(/\s+/);
     return [0, Math.floor(words.length / 2), words.length].map((place) => words.toSpliced(place, 0, word).join(' '));
   };
-  const planned = (sentences: readonly string[]): readonly string[] => sentences.filter((sentence) => !NO_PLAN.test(meaningOf(sentence)));
+  const planned = (sentences: readonly string[]): readonly string[] =>
+    sentences.filter((sentence) => !NO_PLAN.test(meaningOf(sentence)));
 
   it('an unknown word or a verb of change leaves no plan, wherever it stands', () => {
-    for (const word of ['xyzzy', 'wipe']) expect(planned(graphs.flatMap(({ sentence }) => withWord(sentence, word)))).toEqual([]);
+    for (const word of ['xyzzy', 'wipe'])
+      expect(planned(graphs.flatMap(({ sentence }) => withWord(sentence, word)))).toEqual([]);
   });
 
   it('a prohibition, a doubt or a question is never an order', () => {
-    const frames = ["don't #", 'never #', 'can I #?', 'should we #', 'why did you #', 'maybe #', '#, or not', '#? no', 'I did not say #'];
+    const frames = [
+      "don't #",
+      'never #',
+      'can I #?',
+      'should we #',
+      'why did you #',
+      'maybe #',
+      '#, or not',
+      '#? no',
+      'I did not say #',
+    ];
     const sentences = orders.flatMap(({ sentence }) => frames.map((frame) => frame.replace('#', sentence)));
     expect(planned(sentences).filter((sentence) => meaningOf(sentence).includes(' do '))).toEqual([]);
   });
 
   it('a typo in an order gives the same plan or none', () => {
-    const typos = fc.tuple(fc.constantFrom(...orders.filter(({ meaning }) => !/restart-service|openssl/.test(meaning))), fc.nat(), fc.boolean());
+    const typos = fc.tuple(
+      fc.constantFrom(...orders.filter(({ meaning }) => !/restart-service|openssl/.test(meaning))),
+      fc.nat(),
+      fc.boolean(),
+    );
     const property = fc.property(typos, ([{ sentence, meaning }, place, swaps]) => {
       const at = place % (sentence.length - 1);
       fc.pre(/^[a-z]{2}$/.test(sentence.slice(at, at + 2)));
@@ -73,9 +89,12 @@ describe('no word is dropped (K-14, K-15)', () => {
 });
 
 describe('a sentence', () => {
-  it.each(['the camera on attic', 'the camera', 'gpio on all nodes', 'the camera of the hottest node'])('that turns off %s turns off no machine', (part) => {
-    for (const order of [`turn off ${part}`, `shut down ${part}`]) expect(meaningOf(order)).toMatch(NO_PLAN);
-  });
+  it.each(['the camera on attic', 'the camera', 'gpio on all nodes', 'the camera of the hottest node'])(
+    'that turns off %s turns off no machine',
+    (part) => {
+      for (const order of [`turn off ${part}`, `shut down ${part}`]) expect(meaningOf(order)).toMatch(NO_PLAN);
+    },
+  );
 
   it.each([
     ['reboot attic if its memory is at least 90 %', 'memory.used >= 90'],
@@ -190,9 +209,12 @@ describe('a sentence', () => {
       expect(message(`wipe ${nodes}`)).toMatch(/irreversible\), and no sentence does that$/);
   });
 
-  it.each(['reboot !attic', 'reboot $(attic)', 'reboot attic > shed', 'reboot `attic`', 'reboot attic | shed'])('ignores no sign: %s', (sentence) => {
-    expect(meaningOf(sentence)).toBe('unclear');
-  });
+  it.each(['reboot !attic', 'reboot $(attic)', 'reboot attic > shed', 'reboot `attic`', 'reboot attic | shed'])(
+    'ignores no sign: %s',
+    (sentence) => {
+      expect(meaningOf(sentence)).toBe('unclear');
+    },
+  );
 
   it('has the same plan with the same number wherever it is typed', () => {
     const shuffled = new Lexicon({
@@ -200,16 +222,25 @@ describe('a sentence', () => {
       skills: ['room=cellar', 'room=attic', 'gpio', 'data-processing', 'code-execution', 'camera', 'ai-inference'],
     });
     const numbers = graphs.map(({ sentence }) =>
-      [corpusLexicon, shuffled].map((lexicon) => readSentence(sentence, lexicon)).map((reading) => (reading.kind === 'graph' ? graphId(reading.graph) : '')),
+      [corpusLexicon, shuffled]
+        .map((lexicon) => readSentence(sentence, lexicon))
+        .map((reading) => (reading.kind === 'graph' ? graphId(reading.graph) : '')),
     );
     for (const [here, there] of numbers) expect(here).toBe(there);
     expect(new Set(numbers.map(([here]) => here)).size).toBeGreaterThan(80);
   });
 
   it('means the same whatever members call themselves, and say that they can do', () => {
-    const sentences = ['run a security scan on all nodes', 'which nodes are hot and low on disk?', 'the 3 busiest nodes'];
+    const sentences = [
+      'run a security scan on all nodes',
+      'which nodes are hot and low on disk?',
+      'the 3 busiest nodes',
+    ];
     const words = sentences.flatMap((sentence) => sentence.replace('?', '').split(' '));
-    const taken = new Lexicon({ names: words, skills: [...words, 'all-nodes', 'security-scan', 'busiest-nodes', 'room=nodes'] });
+    const taken = new Lexicon({
+      names: words,
+      skills: [...words, 'all-nodes', 'security-scan', 'busiest-nodes', 'room=nodes'],
+    });
     const fair = new Lexicon({ names: ['attic'], skills: ['gpio'] });
     for (const sentence of sentences) expect(readSentence(sentence, taken)).toEqual(readSentence(sentence, fair));
   });
@@ -227,12 +258,17 @@ describe('a sentence', () => {
       expect(meaningOf(sentence)).toBe(`all | load | - | table | every day at ${at}`);
   });
 
-  it.each(['at half past three', 'at ten past', 'at 13 pm', 'at attic', 'at 8 or 9'])('takes no other time for one: %s', (said) => {
-    expect(['unclear', 'unknown']).toContain(meaningOf(`every day ${said} show the load`));
-  });
+  it.each(['at half past three', 'at ten past', 'at 13 pm', 'at attic', 'at 8 or 9'])(
+    'takes no other time for one: %s',
+    (said) => {
+      expect(['unclear', 'unknown']).toContain(meaningOf(`every day ${said} show the load`));
+    },
+  );
 
   it('with a schedule is a plan that every node can keep (K-26)', () => {
-    const plans = corpus.filter(({ meaning }) => meaning.includes(' | every ')).map(({ sentence }) => readSentence(sentence, corpusLexicon));
+    const plans = corpus
+      .filter(({ meaning }) => meaning.includes(' | every '))
+      .map(({ sentence }) => readSentence(sentence, corpusLexicon));
     expect(plans.length).toBeGreaterThan(60);
     for (const reading of plans) {
       const graph = reading.kind === 'graph' ? reading.graph : [];
@@ -249,8 +285,18 @@ describe('a sentence', () => {
     ['reboot attic at 3', ['reboot attic at 3 am', 'reboot attic at 3 pm']],
     ['load of pi-5', ['load of pi-4']],
     ['disk temperature', ['disk and temperature']],
-    ['nodes with less than 10 % disk space', ['nodes with less than 10 % free disk', 'nodes with less than 10 % disk usage']],
-    ['warn me if attic is hot', ['every 5 minutes warn me if attic is hot', 'every hour warn me if attic is hot', 'every day warn me if attic is hot']],
+    [
+      'nodes with less than 10 % disk space',
+      ['nodes with less than 10 % free disk', 'nodes with less than 10 % disk usage'],
+    ],
+    [
+      'warn me if attic is hot',
+      [
+        'every 5 minutes warn me if attic is hot',
+        'every hour warn me if attic is hot',
+        'every day warn me if attic is hot',
+      ],
+    ],
   ])('that is ambiguous gets choices: %s', (sentence, choices) => {
     expect(readSentence(sentence, corpusLexicon)).toMatchObject({ choices });
   });
@@ -271,9 +317,15 @@ describe('a sentence', () => {
     ['every night run the script a.sh on attic', 'it cannot be scheduled'],
     ['every night', 'what is to happen then?'],
     ['every night tell me if the load', 'tell you if what?'],
-    ['every night copy the shed wedding photos to the attic', 'no node has named a folder "wedding photos". On both nodes, write where it is'],
+    [
+      'every night copy the shed wedding photos to the attic',
+      'no node has named a folder "wedding photos". On both nodes, write where it is',
+    ],
   ])('that leaves something open is asked back for: %s', (sentence, question) => {
-    expect(readSentence(sentence, corpusLexicon)).toMatchObject({ kind: 'unclear', message: expect.stringContaining(question) });
+    expect(readSentence(sentence, corpusLexicon)).toMatchObject({
+      kind: 'unclear',
+      message: expect.stringContaining(question),
+    });
   });
 
   it('of ten thousand words, or of signs that a shell would obey, is answered at once', () => {

@@ -25,9 +25,19 @@ const request = new RegExp(`^(?:${REQUESTS})(?: ,)?(?= )`);
 const tagQuestion = /(?:, )?(?:(?:can|could|would|will) you|ok \?)(?: \?)?$(?<=, .*)/;
 const HESITATION = /^(?:u+[hm]+|e+r+m?|a+h+|h+m+|m+)$/;
 
-export const COURTESY_WORDS: ReadonlySet<string> = new Set(['please', 'thanks', 'thank', 'kindly', 'could', 'would', 'hello']);
+export const COURTESY_WORDS: ReadonlySet<string> = new Set([
+  'please',
+  'thanks',
+  'thank',
+  'kindly',
+  'could',
+  'would',
+  'hello',
+]);
 /** Every word that this module may remove. */
-export const POLITE_WORDS: readonly string[] = [...ANYWHERE, ...GREETINGS, REQUESTS].flatMap((text) => text.match(/[a-z]+/g) ?? []);
+export const POLITE_WORDS: readonly string[] = [...ANYWHERE, ...GREETINGS, REQUESTS].flatMap(
+  (text) => text.match(/[a-z]+/g) ?? [],
+);
 
 export interface Utterance {
   readonly words: readonly Word[];
@@ -41,7 +51,8 @@ export interface Utterance {
 }
 
 export function removeCourtesy(all: readonly Word[], isName: (text: string) => boolean): Utterance {
-  const isHesitation = (word: Word, at: number): boolean => HESITATION.test(word.text) && !isName(word.text) && !/^\d/.test(all[at - 1]?.text ?? '');
+  const isHesitation = (word: Word, at: number): boolean =>
+    HESITATION.test(word.text) && !isName(word.text) && !/^\d/.test(all[at - 1]?.text ?? '');
   // "Nas, uh, attic" may be a correction, so a hesitation between two names stays and is asked about.
   const isBetweenNames = (at: number): boolean =>
     [all.slice(0, at).reverse(), all.slice(at + 1)].every((side) =>
@@ -53,13 +64,17 @@ export function removeCourtesy(all: readonly Word[], isName: (text: string) => b
   let words: readonly Word[] = fluent;
   const leading: string[] = [];
   for (;;) {
-    const match = isName(words[0]?.text ?? '') || isAboutName(words, isName) ? undefined : (findWords(words, greeting) ?? findWords(words, request));
+    const match =
+      isName(words[0]?.text ?? '') || isAboutName(words, isName)
+        ? undefined
+        : (findWords(words, greeting) ?? findWords(words, request));
     const shorter = match === undefined ? replaceAll(replaceAll(words, anywhere, ''), tagQuestion, '') : undefined;
     if (shorter?.length === words.length) break;
     leading.push(...words.slice(0, match?.to ?? 0).map(({ text }) => text));
     words = shorter ?? words.slice(match?.to);
   }
-  const isRequest = leading.includes('you') || leading.includes('mind') || leading.includes('possible') || all[0]?.text === 'please';
+  const isRequest =
+    leading.includes('you') || leading.includes('mind') || leading.includes('possible') || all[0]?.text === 'please';
   const isQuestion = !isRequest && words.some(({ text }) => text === '?');
   return {
     words: trim(words.map((word) => (word.text === '?' ? { ...word, text: ',' } : word))),

@@ -16,7 +16,9 @@ const EACH_MAX = 2;
 
 type Describer = (rows: readonly Row[], value: (row: Row | undefined, column: string) => string) => string;
 
-const column = (rows: readonly Row[], name: string): readonly string[] => [...new Set(rows.map((row) => String(row[name])))];
+const column = (rows: readonly Row[], name: string): readonly string[] => [
+  ...new Set(rows.map((row) => String(row[name]))),
+];
 
 /** Each completes a sentence that begins with the node's name. */
 const DESCRIBERS: Readonly<Record<string, Describer>> = {
@@ -27,14 +29,18 @@ const DESCRIBERS: Readonly<Record<string, Describer>> = {
     const [row] = rankRows(rows, { column: 'used', order: 'top', count: 1 });
     return `has ${value(row, 'free')} of disk space free${rows.length > 1 ? ` on ${value(row, 'mount')}` : ''} (${value(row, 'used')} used)`;
   },
-  memory: ([row], value) => `has ${value(row, 'free')} of ${value(row, 'size')} memory free (${value(row, 'used')} used)`,
+  memory: ([row], value) =>
+    `has ${value(row, 'free')} of ${value(row, 'size')} memory free (${value(row, 'used')} used)`,
   load: ([row], value) =>
     `has been up for ${value(row, 'uptime')}, with ${row?.['busy'] == null ? 'an unknown load' : `a load of ${value(row, 'busy')}`}${row?.['cpu'] == null ? '' : ` and CPU use of ${value(row, 'cpu')}`}`,
-  processes: (rows, value) => `gives the most memory to ${listOf(rows.slice(0, 3).map((row) => `${value(row, 'program')} (${value(row, 'memory')})`))}`,
+  processes: (rows, value) =>
+    `gives the most memory to ${listOf(rows.slice(0, 3).map((row) => `${value(row, 'program')} (${value(row, 'memory')})`))}`,
   ping: (rows, value) =>
     `reaches ${
       listOf(
-        rows.map((row) => (row['time'] === null ? `not ${value(row, 'to')}` : `${value(row, 'to')} in ${value(row, 'time')}`)),
+        rows.map((row) =>
+          row['time'] === null ? `not ${value(row, 'to')}` : `${value(row, 'to')} in ${value(row, 'time')}`,
+        ),
         3,
       ) || 'no other node'
     }`,
@@ -66,13 +72,21 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
   const numeric = question.columns.filter(({ unit }) => unit !== 'text');
   const measure = named(numeric, question.speech === undefined ? numeric[0]?.name : question.speech.measure);
   const isUnknown = ({ rows }: NodeRows): boolean =>
-    rows.length > 0 ? rows.every((row) => Object.values(row).every((one) => one === null)) : measure !== undefined && question.name !== 'ping';
+    rows.length > 0
+      ? rows.every((row) => Object.values(row).every((one) => one === null))
+      : measure !== undefined && question.name !== 'ping';
   const [known, unknown] = [nodes.filter((node) => !isUnknown(node)), nodes.filter(isUnknown)];
   const value = (row: Row | undefined, name: string): string =>
     row?.[name] == null ? 'unknown' : cell(named(question.columns, name) ?? { unit: 'text' }, row[name]);
-  const describe = DESCRIBERS[question.name] ?? (([row]): string => `reports ${listOf(question.columns.map(({ name }) => `${name} ${value(row, name)}`))}`);
+  const describe =
+    DESCRIBERS[question.name] ??
+    (([row]): string => `reports ${listOf(question.columns.map(({ name }) => `${name} ${value(row, name)}`))}`);
   const missing =
-    unknown.length === 0 ? [] : [`the ${question.name} of ${listOf(unknown.map(({ name }) => name))} ${question.name.endsWith('s') ? 'are' : 'is'} unknown`];
+    unknown.length === 0
+      ? []
+      : [
+          `the ${question.name} of ${listOf(unknown.map(({ name }) => name))} ${question.name.endsWith('s') ? 'are' : 'is'} unknown`,
+        ];
   if (known.length <= (measure === undefined && question.name !== 'inventory' ? 2 * EACH_MAX : EACH_MAX))
     return [...known.map(({ name, rows }) => `${name} ${describe(rows, value)}`), ...missing];
   const values = known.flatMap(({ name, rows }) =>
@@ -80,7 +94,8 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
   );
   const ranked = rankRows(values, { column: measure?.name ?? '', order: 'bottom', count: Infinity });
   const [low, high] = [ranked[0], ranked.at(-1)];
-  if (measure === undefined || low === undefined) return [`${counted(known.length, 'node')} reported their ${question.name}`, ...missing];
+  if (measure === undefined || low === undefined)
+    return [`${counted(known.length, 'node')} reported their ${question.name}`, ...missing];
   const range = (name: string, from: Row | undefined, to: Row | undefined): string => {
     const words = measureWords({ question: question.name, column: name });
     return value(from, name) === value(to, name)
@@ -88,7 +103,11 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
       : `${words} ranges from ${value(from, name)} on ${String(from?.['node'])} to ${value(to, name)} on ${String(to?.['node'])}`;
   };
   const uptimes = rankRows(values, { column: 'uptime', order: 'bottom', count: Infinity });
-  return [range(measure.name, low, high), ...(uptimes.length === 0 ? [] : [range('uptime', uptimes[0], uptimes.at(-1))]), ...missing];
+  return [
+    range(measure.name, low, high),
+    ...(uptimes.length === 0 ? [] : [range('uptime', uptimes[0], uptimes.at(-1))]),
+    ...missing,
+  ];
 }
 
 function describeHealth(nodes: readonly NodeRows[], isAll: boolean): readonly string[] {
@@ -98,6 +117,10 @@ function describeHealth(nodes: readonly NodeRows[], isAll: boolean): readonly st
     ...(unwell.length === 0 ? [] : [`${problems} ${unwell.length === 1 ? 'has a problem' : 'have problems'}`]),
     ...(well.length === 0
       ? []
-      : [well.length === 1 ? `${well[0]?.name ?? ''} is healthy` : `${isAll && unwell.length === 0 ? 'all ' : ''}${counted(well.length, 'node')} are healthy`]),
+      : [
+          well.length === 1
+            ? `${well[0]?.name ?? ''} is healthy`
+            : `${isAll && unwell.length === 0 ? 'all ' : ''}${counted(well.length, 'node')} are healthy`,
+        ]),
   ];
 }

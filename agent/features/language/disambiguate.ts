@@ -65,7 +65,11 @@ export function merge(tokens: readonly Token[], parts: readonly Token[], tag: Ta
     ...(not !== undefined && { before: tokens[tokens.indexOf(not) + 1]?.before ?? [] }),
   });
   return tokens.flatMap((token) =>
-    token === ordered[0] ? [...(not === undefined ? [] : [not]), merged(token)] : parts.includes(token) || token === not ? [] : [token],
+    token === ordered[0]
+      ? [...(not === undefined ? [] : [not]), merged(token)]
+      : parts.includes(token) || token === not
+        ? []
+        : [token],
   );
 }
 
@@ -82,7 +86,10 @@ function phraseAround(tokens: readonly Token[], token: Token): readonly Token[] 
   const isBoundary = (other: Token): boolean => has([other], 'and', 'or', 'comma', 'but', 'if', 'nodes', 'node');
   const at = tokens.indexOf(token);
   const end = tokens.findIndex((other, index) => index > at && isBoundary(other));
-  return tokens.slice(tokens.findLastIndex((other, index) => index < at && isBoundary(other)) + 1, end < 0 ? undefined : end);
+  return tokens.slice(
+    tokens.findLastIndex((other, index) => index < at && isBoundary(other)) + 1,
+    end < 0 ? undefined : end,
+  );
 }
 
 const UPTIME = { kind: 'topic', question: 'load', column: 'uptime' } as const;
@@ -92,9 +99,12 @@ const bootTime: Rule = (tokens) => {
   const boot = tokens.find(
     ({ text }) =>
       /^(rebooted|restarted|booted)$/.test(text) ||
-      (/^(reboot|restart|boot|start|started)$/.test(text) && has(tokens, 'past') && (!text.startsWith('start') || has(tokens, 'when'))),
+      (/^(reboot|restart|boot|start|started)$/.test(text) &&
+        has(tokens, 'past') &&
+        (!text.startsWith('start') || has(tokens, 'when'))),
   );
-  if (boot === undefined || tokens.some(({ before }) => before.some((word) => /^(i|you|we)$/.test(word)))) return tokens;
+  if (boot === undefined || tokens.some(({ before }) => before.some((word) => /^(i|you|we)$/.test(word))))
+    return tokens;
   const last = tokens.find(({ text }) => /^(last|past|within)$/.test(text));
   const hour = tokens.find(({ kind, text }) => kind === 'recent' && text.endsWith('hour'));
   if (hour !== undefined)
@@ -104,11 +114,20 @@ const bootTime: Rule = (tokens) => {
     });
   const after = tokens.slice(tokens.indexOf(boot) + 1).find(({ text }) => !/^(last|past|within)$/.test(text));
   if (after?.kind === 'number')
-    return merge(tokens, [boot, ...tokens.filter(({ text }) => /^(last|past|within)$/.test(text))], { kind: 'compare', is: '<', question: 'load' });
-  if (after?.kind === 'compare' && has(tokens, 'not')) return merge(tokens, [boot, after], { kind: 'compare', is: '<=', question: 'load' });
+    return merge(tokens, [boot, ...tokens.filter(({ text }) => /^(last|past|within)$/.test(text))], {
+      kind: 'compare',
+      is: '<',
+      question: 'load',
+    });
+  if (after?.kind === 'compare' && has(tokens, 'not'))
+    return merge(tokens, [boot, after], { kind: 'compare', is: '<=', question: 'load' });
   if (last !== undefined && !has(tokens, 'when'))
     return tokens.map((token) =>
-      token === boot ? retag(token, UPTIME) : token === last ? retag(token, { kind: 'superlative', order: 'bottom', sense: 'length' }) : token,
+      token === boot
+        ? retag(token, UPTIME)
+        : token === last
+          ? retag(token, { kind: 'superlative', order: 'bottom', sense: 'length' })
+          : token,
     );
   const isTime =
     has(tokens, 'when', 'since', 'recent') ||
@@ -126,37 +145,88 @@ const groupsOfNodes: Rule = (tokens, lexicon) =>
       return [retag(token, { kind: 'topic', question: 'inventory' })];
     if (token.kind !== 'number' || has(tokens, 'superlative')) return [token];
     const size =
-      next?.kind === 'name' ? next.names.length : previous?.kind === 'all' && (next === undefined || next.kind === 'nodes') ? lexicon.names.length : 0;
+      next?.kind === 'name'
+        ? next.names.length
+        : previous?.kind === 'all' && (next === undefined || next.kind === 'nodes')
+          ? lexicon.names.length
+          : 0;
     return token.value === size && size > 1 && previous?.kind !== 'compare' ? [] : [token];
   });
 
 /** "Which is hotter, attic or shed?" ranks the two. */
 const comparedNodes: Rule = (tokens) => {
   const names = tokens.filter((token) => token.kind === 'name');
-  const isGroup = names.length === 1 && (names[0]?.names.length ?? 0) > 1 && !has(tokens, 'than') && !tokens.some(({ text }) => text.endsWith(' than'));
+  const isGroup =
+    names.length === 1 &&
+    (names[0]?.names.length ?? 0) > 1 &&
+    !has(tokens, 'than') &&
+    !tokens.some(({ text }) => text.endsWith(' than'));
   if ((names.length !== 2 && !isGroup) || has(tokens, 'number')) return tokens;
   return tokens.flatMap((token) => {
     if (token.kind === 'than') return [];
     if (token.kind === 'more' || token.kind === 'less')
-      return [retag(token, { kind: 'superlative', order: token.kind === 'more' ? 'top' : 'bottom', sense: token.text === 'higher' ? 'level' : 'amount' })];
+      return [
+        retag(token, {
+          kind: 'superlative',
+          order: token.kind === 'more' ? 'top' : 'bottom',
+          sense: token.text === 'higher' ? 'level' : 'amount',
+        }),
+      ];
     if (token.kind !== 'compare' || token.question === undefined) return [token];
-    return [retag(token, { kind: 'superlative', order: token.is === '>' ? 'top' : 'bottom', sense: 'level', question: token.question })];
+    return [
+      retag(token, {
+        kind: 'superlative',
+        order: token.is === '>' ? 'top' : 'bottom',
+        sense: 'level',
+        question: token.question,
+      }),
+    ];
   });
 };
 
 /** "Which nodes are up?" asks who is online, unless something else in the sentence is about time. */
 const upAsOnline: Rule = (tokens) => {
   const [up, ...others] = tokens.filter((token) =>
-    has([token], 'topic', 'condition', 'implied', 'superlative', 'compare', 'number', 'since', 'when', 'past', 'recent'),
+    has(
+      [token],
+      'topic',
+      'condition',
+      'implied',
+      'superlative',
+      'compare',
+      'number',
+      'since',
+      'when',
+      'past',
+      'recent',
+    ),
   );
   const isAboutTime = tokens.some(({ before }) => before.includes('been'));
-  return up?.text === 'up' && others.length === 0 && !isAboutTime ? tokens.map((token) => (token === up ? retag(token, { kind: 'online' }) : token)) : tokens;
+  return up?.text === 'up' && others.length === 0 && !isAboutTime
+    ? tokens.map((token) => (token === up ? retag(token, { kind: 'online' }) : token))
+    : tokens;
 };
 
 const systemAsNode: Rule = (tokens) => {
-  const isNode = has(tokens, 'topic', 'condition', 'implied', 'superlative', 'compare', 'online', 'offline', 'running', 'resources');
+  const isNode = has(
+    tokens,
+    'topic',
+    'condition',
+    'implied',
+    'superlative',
+    'compare',
+    'online',
+    'offline',
+    'running',
+    'resources',
+  );
   return tokens.map((token) =>
-    token.kind === 'system' ? retag(token, isNode ? { kind: token.text === 'system' ? 'node' : 'nodes' } : { kind: 'topic', question: 'inventory' }) : token,
+    token.kind === 'system'
+      ? retag(
+          token,
+          isNode ? { kind: token.text === 'system' ? 'node' : 'nodes' } : { kind: 'topic', question: 'inventory' },
+        )
+      : token,
   );
 };
 
@@ -164,39 +234,66 @@ const systemAsNode: Rule = (tokens) => {
 const serviceState: Rule = (tokens, lexicon, context) => {
   const isServiceNoun = (token: Token | undefined): boolean => token?.kind === 'topic' && token.question === 'services';
   const isState = (token: Token): boolean =>
-    has([token], 'running', 'stopped', 'online', 'offline') || questionOf(token) === 'services' || /^(up|status|state|ok|okay|healthy|fine)$/.test(token.text);
+    has([token], 'running', 'stopped', 'online', 'offline') ||
+    questionOf(token) === 'services' ||
+    /^(up|status|state|ok|okay|healthy|fine)$/.test(token.text);
   const names = tokens.filter((token, at) => {
     if (token.kind === 'service') return true;
-    if (!has([token], 'unknown', 'unsupported') || !/^\w[\w.@-]+$/.test(token.text) || resemblesName(token.text, lexicon)) return false;
+    if (
+      !has([token], 'unknown', 'unsupported') ||
+      !/^\w[\w.@-]+$/.test(token.text) ||
+      resemblesName(token.text, lexicon)
+    )
+      return false;
     if (tokens[at + 1]?.text === 'service' || (tokens[at - 1]?.text === 'service' && token.before.length === 0))
       return tokens[at + 1]?.before.length !== 1 || tokens[at - 1]?.text === 'service';
     const verb = tokens[at + (tokens[at + 1]?.kind === 'not' ? 2 : 1)];
     return (
       token.kind === 'unknown' &&
-      (token.text.endsWith('.service') || (token.before.at(-1) === 'is' && !token.before.includes('what') && verb?.text === 'running'))
+      (token.text.endsWith('.service') ||
+        (token.before.at(-1) === 'is' && !token.before.includes('what') && verb?.text === 'running'))
     );
   });
   const states = tokens.filter(isState);
   const [name] = names;
   if (name !== undefined && names.length === 1 && isAbout(tokens, 'logs'))
-    return merge(tokens, [name, ...tokens.filter(isServiceNoun)], { kind: 'condition', condition: exists('logs', 'message', { program: name.raw }) });
-  const service = name?.raw.replace(/\.service$/, '') ?? (has(tokens, 'pronoun') && !has(tokens, 'topic') ? context.service : undefined);
+    return merge(tokens, [name, ...tokens.filter(isServiceNoun)], {
+      kind: 'condition',
+      condition: exists('logs', 'message', { program: name.raw }),
+    });
+  const service =
+    name?.raw.replace(/\.service$/, '') ??
+    (has(tokens, 'pronoun') && !has(tokens, 'topic') ? context.service : undefined);
   if (service === undefined) {
-    const stopped = tokens.find((token) => has([token], 'stopped', 'offline') || token.text === 'broken' || (token.kind === 'not' && has(tokens, 'running')));
+    const stopped = tokens.find(
+      (token) =>
+        has([token], 'stopped', 'offline') ||
+        token.text === 'broken' ||
+        (token.kind === 'not' && has(tokens, 'running')),
+    );
     if (stopped !== undefined && tokens.some(isServiceNoun))
-      ask('stopped services are not listed. Name one, or ask for those that failed.', spanOf(tokens), 'failed services');
+      ask(
+        'stopped services are not listed. Name one, or ask for those that failed.',
+        spanOf(tokens),
+        'failed services',
+      );
     // "Did it fail?" is about services only if they are mentioned.
     const failed = tokens.find((token) => token.kind === 'condition' && token.condition.question === 'services');
-    if (failed !== undefined && !tokens.some(isServiceNoun) && !has(tokens, 'any')) ask(`what has failed?`, failed, 'failed services', 'problems');
+    if (failed !== undefined && !tokens.some(isServiceNoun) && !has(tokens, 'any'))
+      ask(`what has failed?`, failed, 'failed services', 'problems');
     return tokens;
   }
   if (names.length > 1) ask('ask about one service at a time.');
-  if (states.length === 0 && !has(tokens, 'implied') && !tokens.some(({ before }) => before.includes('run'))) return tokens;
+  if (states.length === 0 && !has(tokens, 'implied') && !tokens.some(({ before }) => before.includes('run')))
+    return tokens;
   const isFailed = states.some(({ kind }) => kind === 'condition');
   const negations = tokens.filter(({ kind }) => kind === 'not');
   const isNegated = (negations.length + (has(states, 'stopped', 'offline') ? 1 : 0)) % 2 === 1;
   const condition = exists('services', 'service', { service, state: isFailed ? 'failed' : 'running' });
-  return merge(tokens, [...names, ...states, ...negations], { kind: 'condition', condition: isNegated ? { ...condition, rows: 'none' } : condition });
+  return merge(tokens, [...names, ...states, ...negations], {
+    kind: 'condition',
+    condition: isNegated ? { ...condition, rows: 'none' } : condition,
+  });
 };
 
 function exists(question: string, column: string, match: Readonly<Record<string, string>>): Condition {
@@ -217,13 +314,16 @@ const textValues: Rule = (tokens) =>
       );
     if (token.kind === 'unknown' && SYSTEMS.test(token.text)) {
       const version = tokens[at + 1]?.kind === 'number' ? tokens[at + 1] : undefined;
-      if (version !== undefined) ask(`ask for the operating systems to see their versions.`, spanOf([token, version]), token.text);
+      if (version !== undefined)
+        ask(`ask for the operating systems to see their versions.`, spanOf([token, version]), token.text);
       return isAbout(tokens, 'inventory') && !has(tokens, 'nodes')
         ? merge(result, [token], { kind: 'topic', question: 'inventory' })
         : condition([token], exists('inventory', 'os', { os: token.text }));
     }
-    if (!/^\d[\w.+-]*$/.test(token.text) || token.kind === 'name' || token.before.some((word) => word !== 'is')) return result;
-    if (noun?.text === 'port') return condition([noun, token], exists('ports', 'port', { port: token.text, state: 'open' }));
+    if (!/^\d[\w.+-]*$/.test(token.text) || token.kind === 'name' || token.before.some((word) => word !== 'is'))
+      return result;
+    if (noun?.text === 'port')
+      return condition([noun, token], exists('ports', 'port', { port: token.text, state: 'open' }));
     return noun?.text === 'kernel' || noun?.text === 'agent'
       ? condition([noun, before, token], exists('inventory', noun.text, { [noun.text]: token.text }))
       : result;
@@ -233,8 +333,17 @@ const textValues: Rule = (tokens) =>
 const running: Rule = (tokens) =>
   tokens.flatMap((token, at) => {
     const next = tokens[at + 1];
-    if (token.kind === 'online' && tokens.some((other) => other.kind === 'topic' && !other.isGeneric) && token.text === 'reachable') return [];
-    if (token.kind === 'online' && (tokens.some(({ text }) => text === 'how long') || next?.before.includes('for') === true)) return [retag(token, UPTIME)];
+    if (
+      token.kind === 'online' &&
+      tokens.some((other) => other.kind === 'topic' && !other.isGeneric) &&
+      token.text === 'reachable'
+    )
+      return [];
+    if (
+      token.kind === 'online' &&
+      (tokens.some(({ text }) => text === 'how long') || next?.before.includes('for') === true)
+    )
+      return [retag(token, UPTIME)];
     if (token.kind !== 'running') return [token];
     if (has(tokens, 'count') && tokens[at - 2]?.kind === 'unit') return [retag(token, UPTIME)];
     const earlier = tokens.slice(0, at);
@@ -245,10 +354,19 @@ const running: Rule = (tokens) =>
       (at === 0 || (at === 1 && /^(anything|something)$/.test(tokens[0]?.text ?? ''))) &&
       /^run(s|ning)$/.test(token.text) &&
       next?.before.includes('on') === true;
-    if ((asksWhat || isHeading) && token.text !== 'working' && !has(tokens.slice(at + 1, at + 2), 'condition', 'superlative', 'level', 'compare'))
+    if (
+      (asksWhat || isHeading) &&
+      token.text !== 'working' &&
+      !has(tokens.slice(at + 1, at + 2), 'condition', 'superlative', 'level', 'compare')
+    )
       return [retag(token, { kind: 'topic', question: 'processes' })];
     if (has(tokens, 'topic', 'condition', 'superlative', 'compare', 'level', 'need')) return [];
-    return [retag(token, token.text === 'working' ? { kind: 'topic', question: 'health', isGeneric: true } : { kind: 'online' })];
+    return [
+      retag(
+        token,
+        token.text === 'working' ? { kind: 'topic', question: 'health', isGeneric: true } : { kind: 'online' },
+      ),
+    ];
   });
 
 /** Memory can be full too, and "a full scan" is just a scan. */
@@ -256,10 +374,20 @@ const full: Rule = (tokens) =>
   tokens.flatMap((token, at) => {
     if (!/\b(full|fullest|filling up)$/.test(token.text)) return [token];
     const next = tokens[at + 1];
-    if (token.text === 'full' && next?.before.length === 0 && has([next], 'topic', 'implied') && !isAbout([next], 'disk', 'memory')) return [];
+    if (
+      token.text === 'full' &&
+      next?.before.length === 0 &&
+      has([next], 'topic', 'implied') &&
+      !isAbout([next], 'disk', 'memory')
+    )
+      return [];
     const others = phraseAround(tokens, token).filter((other) => other !== token);
     if (!isAbout(others, 'memory') || isAbout(others, 'disk')) return [token];
-    return [token.kind === 'condition' ? { ...token, condition: { ...token.condition, question: 'memory' } } : ({ ...token, question: 'memory' } as Token)];
+    return [
+      token.kind === 'condition'
+        ? { ...token, condition: { ...token.condition, question: 'memory' } }
+        : ({ ...token, question: 'memory' } as Token),
+    ];
   });
 
 const PROCESS_MEMORY = { kind: 'topic', question: 'processes', column: 'memory' } as const;
@@ -272,8 +400,12 @@ const processMemory: Rule = (tokens) => {
     first.aspect === 'used' &&
     !/^(usage|utili|consumption|used|use$|in use)/.test(first.text) &&
     first.before.some((word) => /^(what|who)$/.test(word));
-  const asksWhat = isCulprit && !has(tokens, 'nodes', 'node') && (has(tokens, 'name') || (first.before.includes('what') && !has(tokens, 'compare')));
-  if (asksWhat && !isAbout(tokens, 'memory', 'ports')) ask('only the memory of processes is measured, not their CPU or disk use.', spanOf(tokens), 'processes');
+  const asksWhat =
+    isCulprit &&
+    !has(tokens, 'nodes', 'node') &&
+    (has(tokens, 'name') || (first.before.includes('what') && !has(tokens, 'compare')));
+  if (asksWhat && !isAbout(tokens, 'memory', 'ports'))
+    ask('only the memory of processes is measured, not their CPU or disk use.', spanOf(tokens), 'processes');
   return tokens.flatMap((token) => {
     if (asksWhat && token.kind === 'all') return [];
     if (token.kind !== 'topic' || token.question !== 'memory') return [token];
@@ -284,7 +416,8 @@ const processMemory: Rule = (tokens) => {
 const resources: Rule = (tokens) =>
   tokens.flatMap((token) => {
     if (token.kind !== 'resources') return [token];
-    if (has(tokens, 'superlative', 'compare', 'level') || has(phraseAround(tokens, token), 'topic')) return [retag(token, { kind: 'unsupported' })];
+    if (has(tokens, 'superlative', 'compare', 'level') || has(phraseAround(tokens, token), 'topic'))
+      return [retag(token, { kind: 'unsupported' })];
     return ['load', 'memory', 'disk'].map((question) => retag(token, { kind: 'topic', question }));
   });
 
@@ -294,13 +427,23 @@ const genericNouns: Rule = (tokens) =>
     const others = phraseAround(tokens, token).filter((other) => other !== token && questionOf(other) !== undefined);
     if (token.kind === 'bad' || token.kind === 'log') {
       if (token.kind === 'log')
-        return isAbout(tokens, 'logs') ? [] : [retag(token, has(tokens, 'any') ? { kind: 'topic', question: 'logs' } : { kind: 'unknown' })];
+        return isAbout(tokens, 'logs')
+          ? []
+          : [retag(token, has(tokens, 'any') ? { kind: 'topic', question: 'logs' } : { kind: 'unknown' })];
       return has(tokens, 'topic', 'condition') ? [] : [retag(token, { kind: 'topic', question: 'health' })];
     }
     if (token.kind !== 'topic') return [token];
-    if (token.text.startsWith('the other') && !tokens.some((other) => other !== token && questionOf(other) === 'ping') && has(tokens.toSpliced(at, 1), 'topic'))
+    if (
+      token.text.startsWith('the other') &&
+      !tokens.some((other) => other !== token && questionOf(other) === 'ping') &&
+      has(tokens.toSpliced(at, 1), 'topic')
+    )
       ask('other than which node? Say for example "all nodes except attic".');
-    if ((token.question === 'services' && isAbout(others, 'ports')) || (token.text.endsWith('slow') && isAbout(others, 'ping'))) return [];
+    if (
+      (token.question === 'services' && isAbout(others, 'ports')) ||
+      (token.text.endsWith('slow') && isAbout(others, 'ping'))
+    )
+      return [];
     if (token.isGeneric !== true) return [token];
     if (token.question === 'load') {
       if (isAbout(others, 'temperature', 'inventory') && !isAbout(others, 'memory', 'disk')) return [];
@@ -310,10 +453,16 @@ const genericNouns: Rule = (tokens) =>
     }
     if (tokens[at - 1]?.kind === 'not') return [token];
     const isSpecific = (other: Token): boolean =>
-      other.kind === 'topic' && other.question !== token.question && (other.isGeneric !== true || token.question === 'health');
+      other.kind === 'topic' &&
+      other.question !== token.question &&
+      (other.isGeneric !== true || token.question === 'health');
     if (token.text === 'network' && tokens[at + 1]?.kind === 'nodes') return [];
-    if (token.question === 'ping') return others.some((other) => isSpecific(other) && isAbout([other], 'addresses', 'ports', 'security')) ? [] : [token];
-    return token.question === 'health' && others.some((other) => isSpecific(other) || (other.kind === 'condition' && other.condition.is === 'exists'))
+    if (token.question === 'ping')
+      return others.some((other) => isSpecific(other) && isAbout([other], 'addresses', 'ports', 'security'))
+        ? []
+        : [token];
+    return token.question === 'health' &&
+      others.some((other) => isSpecific(other) || (other.kind === 'condition' && other.condition.is === 'exists'))
       ? []
       : [token];
   });
@@ -328,7 +477,10 @@ const tense: Rule = (tokens) =>
         (other.kind === 'condition' && other.condition.column === 'uptime'),
     );
     const isUnderstood = {
-      past: isUptime || isAbout(tokens, 'logs', 'services', 'security') || tokens.some(({ before }) => before.includes('wondering')),
+      past:
+        isUptime ||
+        isAbout(tokens, 'logs', 'services', 'security') ||
+        tokens.some(({ before }) => before.includes('wondering')),
       when: isUptime,
       since: isUptime,
       why: tokens.some(({ text }) => /^(slow|sluggish|laggy)$/.test(text)),
@@ -339,7 +491,8 @@ const tense: Rule = (tokens) =>
         (!token.text.endsWith('hour') && (isUptime || isAbout(tokens, 'security', 'health', 'services'))),
     };
     // "In the past 48 hours" is no comparison.
-    if (token.text === 'past' && token.before.some((word) => /^(the|in|for|this)$/.test(word))) return [retag(token, { kind: 'unsupported' })];
+    if (token.text === 'past' && token.before.some((word) => /^(the|in|for|this)$/.test(word)))
+      return [retag(token, { kind: 'unsupported' })];
     if (/^times?$/.test(token.text) && (isUptime || isAbout(tokens, 'ping')) && !has(tokens, 'count')) return [];
     if (!Object.hasOwn(isUnderstood, token.kind)) return [token];
     return isUnderstood[token.kind as keyof typeof isUnderstood] ? [] : [retag(token, { kind: 'unsupported' })]; // checked above

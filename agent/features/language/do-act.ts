@@ -31,7 +31,8 @@ export function reportTargets(run: StageRun, context: VerbContext): ExitCode {
     return exit;
   }
   const offline = actionTargets(stage, mesh, conclusion).offline.map((name) => ({ name, why: 'offline' }));
-  for (const { name, why } of [...conclusion.unknown, ...offline]) output.note(`${output.notePalette.warn('skipped')} ${printable(`${name}: ${why}`)}`);
+  for (const { name, why } of [...conclusion.unknown, ...offline])
+    output.note(`${output.notePalette.warn('skipped')} ${printable(`${name}: ${why}`)}`);
   return exit;
 }
 
@@ -46,7 +47,10 @@ export async function runAction(
   if (errand !== undefined) {
     const { CARRIERS } = await import('./do-errand.ts');
     const nodes = conclusion.found ?? targetsOf(stage, mesh.status);
-    return CARRIERS[errand.name]({ client, query: queryOf(stage), nodes, words, reason, dryRun: isDryRun, confirm: () => confirm(action) }, context);
+    return CARRIERS[errand.name](
+      { client, query: queryOf(stage), nodes, words, reason, dryRun: isDryRun, confirm: () => confirm(action) },
+      context,
+    );
   }
   const { needs, on } = actionTargets(stage, mesh, conclusion);
   const request = { action, words, needs, on, reason };

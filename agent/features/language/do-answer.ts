@@ -51,7 +51,9 @@ export async function printAnswer(
   if (anomalies !== null && anomalies.length > 0) output.line(...anomalyLines(anomalies, count, output.palette.warn));
   else if (anomalies === null || count < COMPARED_MIN)
     for (const { question, answers } of detailsOf(stage, conclusion, verbs)) {
-      const withValues = answers.filter(({ rows }) => rows.some((row) => Object.values(row).some((value) => value !== null)));
+      const withValues = answers.filter(({ rows }) =>
+        rows.some((row) => Object.values(row).some((value) => value !== null)),
+      );
       const isRanked = stepOf(stage, 'rank') !== undefined;
       if (withValues.length > 0) output.line(...answerLines(question, withValues, output.palette.dim, isRanked));
     }
@@ -73,13 +75,20 @@ export async function callIntent(
   const call = stepOf(plan.steps, 'call');
   assert(call !== undefined, "an intent's plan is one call");
   const commandLine = intent.command === undefined ? undefined : `robonet ${intent.command.join(' ')}`;
-  const lines = [`plan ${plan.id}: ${intent.isReadOnly ? 'reads only, changes nothing' : 'changes something'}`, `  ${commandLine ?? stepWords(call)}`].map(
-    printable,
-  );
+  const lines = [
+    `plan ${plan.id}: ${intent.isReadOnly ? 'reads only, changes nothing' : 'changes something'}`,
+    `  ${commandLine ?? stepWords(call)}`,
+  ].map(printable);
   if (invocation.flag('plan')) {
     output.document('sentence', {
       ...plan,
-      outlook: { targets: [], questionCount: 0, tookMsMax: 0, turnCountMax: 0, risk: intent.isReadOnly ? 'none' : 'change' },
+      outlook: {
+        targets: [],
+        questionCount: 0,
+        tookMsMax: 0,
+        turnCountMax: 0,
+        risk: intent.isReadOnly ? 'none' : 'change',
+      },
     });
     output.line(...lines);
     return EXIT.ok;
@@ -92,9 +101,12 @@ export async function callIntent(
     output.note(...lines.map(output.notePalette.dim));
     await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
   }
-  if (intent.command !== undefined) return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
+  if (intent.command !== undefined)
+    return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
   const startedAt = Date.now();
-  const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent, () => nameOfCaller(client, context));
+  const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent, () =>
+    nameOfCaller(client, context),
+  );
   if (!intent.isReadOnly) await approved(client, { request: requestIn(result), value: null }, context);
   const { text, rows = [] } = await answerFor(intent, result, mesh, bound(client, { signal }), features);
   output.document('sentence', { ...plan, answer: text, rows });
@@ -109,10 +121,21 @@ export async function callIntent(
     output.note(output.notePalette.dim(printable(`plan ${plan.id}: reads only, changes nothing (${intent.phrase})`)));
   if (intent.progress === undefined) return EXIT.ok;
   if (part === undefined) {
-    output.note(output.notePalette.dim('this continues in the background and may still fail; `robonet status` reports that'));
+    output.note(
+      output.notePalette.dim('this continues in the background and may still fail; `robonet status` reports that'),
+    );
     return EXIT.ok;
   }
-  output.note(output.notePalette.dim(`waiting until that is done; Ctrl-C ${part.isLast ? 'ends only the wait' : 'cancels the later steps'}`));
-  await awaitChange(intent, { input: call.input, output: result, startedAt, isLast: part.isLast }, bound(client, { signal }), signal);
+  output.note(
+    output.notePalette.dim(
+      `waiting until that is done; Ctrl-C ${part.isLast ? 'ends only the wait' : 'cancels the later steps'}`,
+    ),
+  );
+  await awaitChange(
+    intent,
+    { input: call.input, output: result, startedAt, isLast: part.isLast },
+    bound(client, { signal }),
+    signal,
+  );
   return EXIT.ok;
 }

@@ -11,7 +11,9 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 
 /** Throws a usage error if the command does not accept these words. */
 export async function parseCommandLine(features: readonly Feature[], words: readonly string[]): Promise<Chosen> {
-  const groups = features.flatMap((feature) => feature.commands?.(features) ?? []).filter((group) => 'topic' in group || group.parent === words[0]);
+  const groups = features
+    .flatMap((feature) => feature.commands?.(features) ?? [])
+    .filter((group) => 'topic' in group || group.parent === words[0]);
   const verbs = commandTree(groups).filter(({ name }) => name === words[0]);
   const chosen: Chosen[] = [];
   const program = buildCommand(
@@ -22,7 +24,8 @@ export async function parseCommandLine(features: readonly Feature[], words: read
   try {
     await program.parseAsync(words, { from: 'user' });
   } catch (error) {
-    if (error instanceof ParseStop) throw new Fault('RN-CLI-001', `robonet ${words.join(' ')}: ${error.message}`, { cause: error });
+    if (error instanceof ParseStop)
+      throw new Fault('RN-CLI-001', `robonet ${words.join(' ')}: ${error.message}`, { cause: error });
     throw error;
   }
   const [choice] = chosen;
@@ -31,7 +34,12 @@ export async function parseCommandLine(features: readonly Feature[], words: read
 }
 
 /** The command goes to the same mesh as `robonet do`. It still asks its own questions, unless a script has confirmed the plan. */
-export async function runCommandLine(features: readonly Feature[], words: readonly string[], outer: Invocation, context: VerbContext): Promise<number> {
+export async function runCommandLine(
+  features: readonly Feature[],
+  words: readonly string[],
+  outer: Invocation,
+  context: VerbContext,
+): Promise<number> {
   const { verb } = await parseCommandLine(features, words);
   const isScripted = outer.flag('yes') || outer.text('confirm') !== undefined;
   const { invocation } = await parseCommandLine(features, [

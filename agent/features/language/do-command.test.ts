@@ -11,9 +11,17 @@ import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 const NAMES = ['attic', 'cellar', 'shed'];
 const values: Record<string, readonly (readonly Row[])[]> = {
   temperature: [[{ temperature: 45 }], [{ temperature: 83.2 }], [{ temperature: 71 }]],
-  disk: [[{ mount: '/', size: 9, free: 1, used: 97 }], [{ mount: '/', size: 9, free: 1, used: 91 }], [{ mount: '/', size: 9, free: 8, used: 20 }]],
+  disk: [
+    [{ mount: '/', size: 9, free: 1, used: 97 }],
+    [{ mount: '/', size: 9, free: 1, used: 91 }],
+    [{ mount: '/', size: 9, free: 8, used: 20 }],
+  ],
   health: [[], [], []],
-  load: [[{ busy: 80, uptime: 60, cpu: 70 }], [{ busy: null, uptime: 7_200, cpu: null }], [{ busy: 5, uptime: 864_000, cpu: 2 }]],
+  load: [
+    [{ busy: 80, uptime: 60, cpu: 70 }],
+    [{ busy: null, uptime: 7_200, cpu: null }],
+    [{ busy: 5, uptime: 864_000, cpu: 2 }],
+  ],
   services: [
     [{ service: 'nginx', state: 'running' }],
     [
@@ -32,9 +40,12 @@ afterEach(() => agent.stop());
 
 /** An unknown word may be a name, so the names are listed before it is refused. */
 const LISTS_NAMES = /^(status\.features|\w+\.list|plugins\.manifests|alerts\.rules|services\.history|pools\.status)$/;
-const callsBesideNames = (): readonly string[] => agent.calls.map(([method]) => method).filter((method) => !LISTS_NAMES.test(method));
+const callsBesideNames = (): readonly string[] =>
+  agent.calls.map(([method]) => method).filter((method) => !LISTS_NAMES.test(method));
 
-async function said(...words: readonly string[]): Promise<{ readonly code: number; readonly out: string; readonly err: string }> {
+async function said(
+  ...words: readonly string[]
+): Promise<{ readonly code: number; readonly out: string; readonly err: string }> {
   agent = await startFakeAgent({
     'status.checked': () => ({ problems }) as StatusAnswer,
     status: () =>
@@ -51,13 +62,27 @@ async function said(...words: readonly string[]): Promise<{ readonly code: numbe
     act: ({ action, dryRun, on }) => {
       const targets = on.map((aid) => ({ aid, name: aid.replace('rn1', ''), voter: false, text: 'ready' }));
       if (!dryRun) throw new Fault('RN-ACT-001', 'the mesh was asked');
-      return { action, what: action, risk: 'service', targets, left: [], needed: 2, voters: 3, person: false, request: null };
+      return {
+        action,
+        what: action,
+        risk: 'service',
+        targets,
+        left: [],
+        needed: 2,
+        voters: 3,
+        person: false,
+        request: null,
+      };
     },
     'run-all': () => ({ tasks: [], refused: [] }),
     ask: ({ question, on }) =>
-      NAMES.map((name, at): Outcome => ({ kind: 'answered', aid: `rn1${name}`, name, left: 0, rows: values[question]![at]! })).filter(
-        ({ aid, name }) => on.length === 0 || on.includes(aid) || on.includes(name),
-      ),
+      NAMES.map((name, at): Outcome => ({
+        kind: 'answered',
+        aid: `rn1${name}`,
+        name,
+        left: 0,
+        rows: values[question]![at]!,
+      })).filter(({ aid, name }) => on.length === 0 || on.includes(aid) || on.includes(name)),
   });
   return agent.robonet(['do', ...words]);
 }
@@ -65,7 +90,10 @@ async function said(...words: readonly string[]): Promise<{ readonly code: numbe
 describe('robonet do', () => {
   it('answers first, gives the plan in one line, and names who fits with the values that speak for it (K-14)', async () => {
     const { code, out, err } = await said('which nodes are hot and low on disk?');
-    expect([code, out.split('\n')[0]]).toEqual([0, '1 of 3 nodes is hot and is low on disk space: cellar (83.2 °C and 91 %).']);
+    expect([code, out.split('\n')[0]]).toEqual([
+      0,
+      '1 of 3 nodes is hot and is low on disk space: cellar (83.2 °C and 91 %).',
+    ]);
     expect(err).toMatch(/^plan \w+: reads only, changes nothing \(check the temperature and disk of 3 nodes: .*\)\n$/);
   });
 
@@ -87,7 +115,11 @@ describe('robonet do', () => {
       /targets +attic, cellar, shed, if they match\n +cost +6 queries, which take up to 2.*s\n +risk +none\n/,
       { questionCount: 6 },
     ],
-    ['reboot the hottest node', /cost +3 queries.*; work for up to 1 machine\n +risk +service\n/, { turnCountMax: 1, risk: 'service' }],
+    [
+      'reboot the hottest node',
+      /cost +3 queries.*; work for up to 1 machine\n +risk +service\n/,
+      { turnCountMax: 1, risk: 'service' },
+    ],
     ['show the load of nodes with skill shed-work', /targets +shed\n/, { targets: ['shed'] }],
   ])('shows targets, cost and risk, and asks nobody for them: %s (K-14)', async (sentence, shown, outlook) => {
     expect((await said('--plan', sentence)).out).toMatch(shown);
@@ -106,7 +138,10 @@ describe('robonet do', () => {
     ['temperature everywhere except cellar', 'attic is at 45 °C; shed is at 71 °C.'],
     ['which nodes are not busy?', '1 of 2 nodes is not busy: shed (5 %); load is unknown for cellar.'],
     ['is cellar busy?', 'Load is unknown for cellar.'],
-    ['which nodes are hot or busy?', '3 of 3 nodes are hot or are busy: attic (80 %), cellar (83.2 °C) and shed (71 °C).'],
+    [
+      'which nodes are hot or busy?',
+      '3 of 3 nodes are hot or are busy: attic (80 %), cellar (83.2 °C) and shed (71 °C).',
+    ],
     ['is nginx running on attic?', 'attic is running nginx.'],
     ['is nginx running on cellar?', 'cellar is not running nginx.'],
     ['which services failed?', '1 of 2 nodes has failed services: cellar (nginx); services are unknown for shed.'],
@@ -115,12 +150,19 @@ describe('robonet do', () => {
     ["what is attic's IP address?", 'attic has the address 10.0.0.7.'],
   ])('%s', async (sentence, answer) => {
     expect((await said(sentence)).out.split('\n')[0]).toBe(answer);
-    expect(JSON.parse((await agent.robonet(['do', sentence, '--json'])).out)).toMatchObject({ type: 'sentence', sentence, answer });
+    expect(JSON.parse((await agent.robonet(['do', sentence, '--json'])).out)).toMatchObject({
+      type: 'sentence',
+      sentence,
+      answer,
+    });
   });
 
   it.each([
     [[20, 20, 20], 'No node is low on disk space; temperature is unknown for attic, cellar and shed.'],
-    [[97, 20, 20], 'attic is hot or is low on disk space (97 %); no other node is low on disk space; temperature is unknown for cellar and shed.'],
+    [
+      [97, 20, 20],
+      'attic is hot or is low on disk space (97 %); no other node is low on disk space; temperature is unknown for cellar and shed.',
+    ],
     [[20, 20, null], 'Temperature is unknown for attic and cellar; temperature and disk are unknown for shed.'],
   ])('without temperature sensors, answers the other half of an "or": %j', async (disks, answer) => {
     const saved = { ...values };
@@ -136,11 +178,15 @@ describe('robonet do', () => {
       { code: 'SERVICE_DEGRADED', severity: 'critical', text: 'web has no replica', nodes: [] },
       { code: 'DISK_FULL', severity: 'critical', text: 'the disk is full', nodes: ['shed'] },
     ];
-    expect((await said('are all the nodes online?')).out).toContain("; the mesh's problems include: web has no replica.");
+    expect((await said('are all the nodes online?')).out).toContain(
+      "; the mesh's problems include: web has no replica.",
+    );
   });
 
   it('does not call fetching a file a change of nodes', async () => {
-    expect((await said('--plan', 'fetch /etc/motd from shed')).out).toMatch(/^plan \w+: writes files to this folder, changes no node\n/);
+    expect((await said('--plan', 'fetch /etc/motd from shed')).out).toMatch(
+      /^plan \w+: writes files to this folder, changes no node\n/,
+    );
   });
 
   it('prints no table of empty rows, and says how it read a typo', async () => {
@@ -151,11 +197,16 @@ describe('robonet do', () => {
   });
 
   it('shows the plan and says so when no node has a capability', async () => {
-    expect(await said('scan all nodes with a camera')).toMatchObject({ code: 69, err: expect.stringMatching(/scatter[^]*no node matches[^]*camera/) });
+    expect(await said('scan all nodes with a camera')).toMatchObject({
+      code: 69,
+      err: expect.stringMatching(/scatter[^]*no node matches[^]*camera/),
+    });
   });
 
   it('leaves a node with an unknown value out of an order, and says so', async () => {
-    expect((await said('--dry-run', 'reboot all nodes that are not busy')).err).toContain('skipped cellar: no value for load');
+    expect((await said('--dry-run', 'reboot all nodes that are not busy')).err).toContain(
+      'skipped cellar: no value for load',
+    );
     expect(agent.calls.at(-2)).toMatchObject(['act', { on: ['rn1shed'] }]);
   });
 
@@ -198,14 +249,23 @@ describe('robonet verbs', () => {
       /^push-file: .*\n +takes +<from> <path>.*\n +gives .*checksum\n +needs +the target folder\n +risk +service; the mesh approves it as file-put$/m,
     );
     expect(JSON.parse((await agent.robonet(['verbs', '--json'])).out).verbs).toContainEqual(
-      expect.objectContaining({ name: 'load', input: null, output: 'busy (percent), uptime (seconds), cpu (percent)', needs: '/proc/loadavg', risk: 'none' }),
+      expect.objectContaining({
+        name: 'load',
+        input: null,
+        output: 'busy (percent), uptime (seconds), cpu (percent)',
+        needs: '/proc/loadavg',
+        risk: 'none',
+      }),
     );
   });
 });
 
 describe('an errand in a sentence (K-15)', () => {
   const done = (): readonly unknown[] =>
-    agent.calls.filter(([method, request]) => !['status', 'ask', 'approvals.preview'].includes(method) && !(request as { readonly dryRun?: boolean }).dryRun);
+    agent.calls.filter(
+      ([method, request]) =>
+        !['status', 'ask', 'approvals.preview'].includes(method) && !(request as { readonly dryRun?: boolean }).dryRun,
+    );
 
   it.each([
     ['run the script package.json on attic', 'would run sh ./package.json on attic'],
@@ -214,7 +274,10 @@ describe('an errand in a sentence (K-15)', () => {
     ['push package.json to /srv/a on attic', 'Would put-file on attic.'],
   ])('is not done before it is confirmed: %s', async (sentence, preview) => {
     expect(await said(sentence)).toMatchObject({ code: 77, err: expect.stringContaining('--confirm') });
-    expect(await agent.robonet(['do', sentence, '--dry-run'])).toMatchObject({ code: 0, out: expect.stringContaining(preview) });
+    expect(await agent.robonet(['do', sentence, '--dry-run'])).toMatchObject({
+      code: 0,
+      out: expect.stringContaining(preview),
+    });
     expect(done()).toEqual([]);
   });
 
@@ -231,7 +294,9 @@ describe('an errand in a sentence (K-15)', () => {
     const sentence = 'run the script package.json on all hot nodes';
     const { id } = JSON.parse((await said('--plan', '--json', sentence)).out);
     await agent.robonet(['do', sentence, '--confirm', id]);
-    expect(done()).toMatchObject([['run-all', { command: ['sh', './package.json'], on: [], among: ['rn1cellar', 'rn1shed'] }]]);
+    expect(done()).toMatchObject([
+      ['run-all', { command: ['sh', './package.json'], on: [], among: ['rn1cellar', 'rn1shed'] }],
+    ]);
   });
 });
 
@@ -263,10 +328,18 @@ describe('a language model (K-33)', () => {
     }
   }
 
-  const plan = (...steps: readonly object[]): RequestListener => content(`\`\`\`json\n${JSON.stringify(steps)}\n\`\`\``);
+  const plan = (...steps: readonly object[]): RequestListener =>
+    content(`\`\`\`json\n${JSON.stringify(steps)}\n\`\`\``);
   const all = { on: [], needs: [], kind: 'query' };
-  const asking = (question: string): readonly object[] => [all, { kind: 'scatter', questions: [question] }, { kind: 'gather' }];
-  const over = (question: string, column: string): object => ({ kind: 'filter', conditions: [{ value: 70, is: '>=', question, column }] });
+  const asking = (question: string): readonly object[] => [
+    all,
+    { kind: 'scatter', questions: [question] },
+    { kind: 'gather' },
+  ];
+  const over = (question: string, column: string): object => ({
+    kind: 'filter',
+    conditions: [{ value: 70, is: '>=', question, column }],
+  });
   const hot = [...asking('temperature'), over('temperature', 'temperature')];
   const table = { kind: 'synthesize', as: 'table' };
   const act = (action: string, ...words: readonly string[]): object => ({ kind: 'act', action, words });
@@ -276,11 +349,13 @@ describe('a language model (K-33)', () => {
     const own = await agent.robonet(['do', 'which nodes are hot?']);
     expect([code, out, err.split('\n').slice(2).join('\n')]).toEqual([0, own.out, own.err]);
     expect(err).toMatch(/The language model http.*#small proposed this plan/);
-    for (const words of ['question disk', 'action run-script', 'attic, cellar, shed', 'who is sweating?']) expect(asked).toContain(words);
+    for (const words of ['question disk', 'action run-script', 'attic, cellar, shed', 'who is sweating?'])
+      expect(asked).toContain(words);
   });
 
   it('gets an order no further than anybody: a person confirms that very plan, and then the mesh is asked', async () => {
-    const ordered = (): readonly unknown[] => agent.calls.filter(([method, request]) => method === 'act' && !(request as { readonly dryRun: boolean }).dryRun);
+    const ordered = (): readonly unknown[] =>
+      agent.calls.filter(([method, request]) => method === 'act' && !(request as { readonly dryRun: boolean }).dryRun);
     const sentence = 'zap whoever is sweating';
     const { code, err } = await withModel(plan(...hot, act('reboot')), sentence);
     expect([code, err, ordered()]).toEqual([77, expect.stringMatching(/risk +service/), []]);
@@ -288,7 +363,9 @@ describe('a language model (K-33)', () => {
     await agent.stop();
     expect([(await withModel(plan(all, act('reboot')), sentence, '--confirm', id)).code, ordered()]).toEqual([77, []]);
     await agent.stop();
-    expect((await withModel(plan(...hot, act('reboot')), sentence, '--confirm', id)).err).toContain('the mesh was asked');
+    expect((await withModel(plan(...hot, act('reboot')), sentence, '--confirm', id)).err).toContain(
+      'the mesh was asked',
+    );
   });
 
   it.each([
@@ -319,7 +396,11 @@ describe('a language model (K-33)', () => {
     ['which is not in the sentence', [all, act('push-file', '/etc/shadow', '/tmp/a')]],
     ['fails the type check', [all, { ...act('reboot'), risk: 'none' }]],
   ])('has its graph refused: %s', async (why, steps) => {
-    expect(await withModel(plan(...steps), 'who is sweating?')).toMatchObject({ code: 65, out: '', err: expect.stringContaining(why) });
+    expect(await withModel(plan(...steps), 'who is sweating?')).toMatchObject({
+      code: 65,
+      out: '',
+      err: expect.stringContaining(why),
+    });
     expect(callsBesideNames()).toEqual(['status']);
   });
 

@@ -18,7 +18,11 @@ import { planId, type Rejection, storageFault } from './reading.ts';
 import { bound } from './stage.ts';
 import { asSchedule } from './wait.ts';
 
-export async function doSentence(features: readonly Feature[], invocation: Invocation, context: VerbContext): Promise<number> {
+export async function doSentence(
+  features: readonly Feature[],
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const api = bound(client, { signal });
@@ -35,7 +39,9 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
   const model = invocation.text('model');
   const hasStriker = mesh.status.nodes.some(({ capabilities }) => capabilities?.skills.includes(STRIKER_SKILL));
   if ((model !== undefined || hasStriker) && mayBeProposed(sentence, reading, mesh.lexicon))
-    reading = (await (await import('./model.ts')).propose({ sentence, around: mesh.lexicon, api, url: model }, context)) ?? reading;
+    reading =
+      (await (await import('./model.ts')).propose({ sentence, around: mesh.lexicon, api, url: model }, context)) ??
+      reading;
   if (reading.kind !== 'graph') {
     sentence = await choose(reading, context);
     savePrevious(invocation.env, sentence);
@@ -50,12 +56,22 @@ export async function doSentence(features: readonly Feature[], invocation: Invoc
     const fault = storageFault(reading);
     if (fault !== undefined) throw new Fault('RN-TASK-008', fault);
     const { saveWorkflow } = await import('#agent/features/workflows/save-plan.ts');
-    return saveWorkflow(path, { sentence, steps: asSchedule(graph, Date.now()) }, context, invocation.flag('dryRun') || invocation.flag('plan'));
+    return saveWorkflow(
+      path,
+      { sentence, steps: asSchedule(graph, Date.now()) },
+      context,
+      invocation.flag('dryRun') || invocation.flag('plan'),
+    );
   }
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
-    return (await import('./do-schedule.ts')).keepSchedule({ client, ...plan, steps: asSchedule(graph, Date.now()) }, invocation, context);
+    return (await import('./do-schedule.ts')).keepSchedule(
+      { client, ...plan, steps: asSchedule(graph, Date.now()) },
+      invocation,
+      context,
+    );
   if (reading.parts !== undefined) return runParts(client, plan, reading.parts, mesh, features, invocation, context);
-  if (reading.intent !== undefined) return callIntent(client, plan, reading.intent, mesh, features, invocation, context);
+  if (reading.intent !== undefined)
+    return callIntent(client, plan, reading.intent, mesh, features, invocation, context);
   return runStages(client, plan, reading.isAboutPast === true, mesh, invocation, context);
 }
 
@@ -65,8 +81,11 @@ async function choose(rejection: Rejection, { output, signal }: VerbContext): Pr
   if (choices.length === 0 || output.json || !process.stdin.isTTY || !output.noteInteractive) throw faultOf(rejection);
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
-    const prompt = [message, ...choices.map((choice, at) => `  ${String(at + 1)}. ${choice}`)].map(printable).join('\n');
-    const chosen = choices[Number(await lines.question(`${prompt}\nType a number, or press Enter to cancel: `, { signal })) - 1];
+    const prompt = [message, ...choices.map((choice, at) => `  ${String(at + 1)}. ${choice}`)]
+      .map(printable)
+      .join('\n');
+    const chosen =
+      choices[Number(await lines.question(`${prompt}\nType a number, or press Enter to cancel: `, { signal })) - 1];
     if (chosen === undefined) throw faultOf({ ...rejection, choices: [] });
     return chosen;
   } finally {

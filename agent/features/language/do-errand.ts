@@ -41,20 +41,49 @@ export const CARRIERS: Readonly<Record<ErrandName, (ordered: Ordered, context: V
     pushFile(client, { from, path, needs: '', on: nodes.map(({ aid }) => aid), reason, dryRun, confirm }, context),
 };
 
-async function run(ordered: Ordered, what: Pick<TaskOrder, 'command' | 'isSkill'>, files: readonly LocalFile[], context: VerbContext): Promise<ExitCode> {
+async function run(
+  ordered: Ordered,
+  what: Pick<TaskOrder, 'command' | 'isSkill'>,
+  files: readonly LocalFile[],
+  context: VerbContext,
+): Promise<ExitCode> {
   const { client, query, nodes } = ordered;
-  if (!(await isWanted(ordered, [`run ${what.command.join(' ')} on ${nodes.map(({ name }) => name).join(', ')}`], context))) return EXIT.ok;
-  const order = { ...what, ...given(files), environment: {}, timeoutMs: TASK_LIMITS.timeoutMsDefault, memoryBytes: null, input: files.length > 0 };
+  if (
+    !(await isWanted(
+      ordered,
+      [`run ${what.command.join(' ')} on ${nodes.map(({ name }) => name).join(', ')}`],
+      context,
+    ))
+  )
+    return EXIT.ok;
+  const order = {
+    ...what,
+    ...given(files),
+    environment: {},
+    timeoutMs: TASK_LIMITS.timeoutMsDefault,
+    memoryBytes: null,
+    input: files.length > 0,
+  };
   const where = { needs: query.needs.join(','), on: query.on, among: nodes.map(({ aid }) => aid) };
-  return runEverywhere(client, { ...order, ...where }, context, { care: { canary: null, batch: null, failedMax: null }, files, dryRun: false, live: false });
+  return runEverywhere(client, { ...order, ...where }, context, {
+    care: { canary: null, batch: null, failedMax: null },
+    files,
+    dryRun: false,
+    live: false,
+  });
 }
 
 async function fetchAll(ordered: Ordered, context: VerbContext): Promise<ExitCode> {
   const [path = ''] = ordered.words;
-  const files = ordered.nodes.map(({ name }) => ({ node: name, path, to: `${encodeURIComponent(name)}-${basename(path)}` }));
+  const files = ordered.nodes.map(({ name }) => ({
+    node: name,
+    path,
+    to: `${encodeURIComponent(name)}-${basename(path)}`,
+  }));
   // Nobody has typed these names.
   const taken = files.find(({ to }) => existsSync(to));
-  if (taken !== undefined) throw new Fault('RN-FILE-004', `${taken.to} already exists, and a sentence never overwrites a local file`);
+  if (taken !== undefined)
+    throw new Fault('RN-FILE-004', `${taken.to} already exists, and a sentence never overwrites a local file`);
   const steps = files.map(({ node, to }) => `fetch ${path} from ${node} into ${to}`);
   if (!(await isWanted(ordered, steps, context))) return EXIT.ok;
   const failed: Missing[] = [];
@@ -70,7 +99,11 @@ async function fetchAll(ordered: Ordered, context: VerbContext): Promise<ExitCod
 }
 
 /** Shows what would be done; false for a dry run, a fault where it is not confirmed. */
-async function isWanted({ dryRun, confirm }: Ordered, steps: readonly string[], context: VerbContext): Promise<boolean> {
+async function isWanted(
+  { dryRun, confirm }: Ordered,
+  steps: readonly string[],
+  context: VerbContext,
+): Promise<boolean> {
   if (dryRun) {
     sayWould(context, ...steps.map(printable));
     return false;

@@ -28,7 +28,8 @@ export async function runParts(
   const changes = parts.some(changesSomething);
   const namesOf = (stage: Plan['steps']): readonly string[] => targetsOf(stage, mesh.status).map(({ name }) => name);
   const linesOf = ({ graph, intent }: PlanReading): readonly string[] => {
-    if (intent !== undefined) return intent.command === undefined ? graph.map(stepWords) : [`robonet ${intent.command.join(' ')}`];
+    if (intent !== undefined)
+      return intent.command === undefined ? graph.map(stepWords) : [`robonet ${intent.command.join(' ')}`];
     return stagesOf(graph).flatMap((stage) => [...stage.map(stepWords), `targets     ${someNames(namesOf(stage))}`]);
   };
   const heading = `plan ${plan.id}: ${changes ? 'changes something' : 'reads only, changes nothing'}`;
@@ -51,7 +52,9 @@ export async function runParts(
     const running =
       part.intent === undefined
         ? runStages(client, own, part.isAboutPast === true, mesh, invocation, context, true)
-        : callIntent(client, own, part.intent, mesh, features, invocation, context, { isLast: at === parts.length - 1 });
+        : callIntent(client, own, part.intent, mesh, features, invocation, context, {
+            isLast: at === parts.length - 1,
+          });
     const ended = await running.catch((error: unknown) => {
       throw isReal && at > 0 && isFault(error) ? afterEarlierSteps(error) : error;
     });

@@ -25,7 +25,11 @@ export interface ScheduledPlan {
   readonly steps: Graph;
 }
 
-export async function keepSchedule({ client, sentence, id, steps }: ScheduledPlan, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+export async function keepSchedule(
+  { client, sentence, id, steps }: ScheduledPlan,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
   const { output, signal } = context;
   if (!isStorable(steps)) return keepWorkflow({ client, sentence, id, steps }, invocation, context);
   const draft = await client.call('schedule-draft', { steps }, { signal });
@@ -43,23 +47,35 @@ export async function keepSchedule({ client, sentence, id, steps }: ScheduledPla
   await confirmed('schedule', id, invocation, context);
   const kept = await client.call('schedule-add', { sentence, steps }, { signal });
   output.document('schedule', kept);
-  output.line(`Scheduled as ${kept.id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`);
+  output.line(
+    `Scheduled as ${kept.id.slice(0, 8)}: ${kept.when}, next at ${localTime(kept.nextAt)}. See its results with \`robonet schedule\`.`,
+  );
   return EXIT.ok;
 }
 
-async function keepWorkflow({ client, sentence, id, steps }: ScheduledPlan, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+async function keepWorkflow(
+  { client, sentence, id, steps }: ScheduledPlan,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
   const { output, signal } = context;
   const definition = scheduledWorkflow(sentence, steps);
-  const lines = [`plan ${id}: changes something on a schedule`, ...steps.map((step) => `  ${stepWords(step)}`)].map(printable);
+  const lines = [`plan ${id}: changes something on a schedule`, ...steps.map((step) => `  ${stepWords(step)}`)].map(
+    printable,
+  );
   const [problem] = await client.call('workflows.check', { definition }, { signal });
-  if (problem !== undefined) throw new Fault('RN-TASK-008', `this cannot be scheduled: ${problem.text}`, { next: 'Say it without its time to run it now.' });
+  if (problem !== undefined)
+    throw new Fault('RN-TASK-008', `this cannot be scheduled: ${problem.text}`, {
+      next: 'Say it without its time to run it now.',
+    });
   if (invocation.flag('plan')) {
     output.document('sentence', { sentence, id, steps, outlook: { ...outlookOf(steps, []), risk: 'change' } });
     output.line(...lines);
     return EXIT.ok;
   }
   await client.call('workflows.apply', { definition, dryRun: true }, { signal });
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`save the workflow ${definition.name}: ${planWords(steps)}`)) ?? EXIT.ok;
+  if (invocation.flag('dryRun'))
+    return sayWould(context, printable(`save the workflow ${definition.name}: ${planWords(steps)}`)) ?? EXIT.ok;
   output.note(...lines.map(output.notePalette.dim));
   await confirmed('schedule', id, invocation, context);
   const { name, nextAt } = await client.call('workflows.apply', { definition }, { signal });
@@ -75,10 +91,15 @@ function isOften(steps: Graph): boolean {
   return timing?.kind === 'interval' && HOUR / (timing.minutes * MINUTE) > APPROVAL_LIMITS.approvedPerHourMax;
 }
 
-function draftLines(id: string, steps: Graph, { nextAt, targets, risk, needed, voters, asksOthers }: Draft): readonly string[] {
+function draftLines(
+  id: string,
+  steps: Graph,
+  { nextAt, targets, risk, needed, voters, asksOthers }: Draft,
+): readonly string[] {
   const isOrder = stepOf(steps, 'act') !== undefined;
   const each = `${String(needed)} of ${String(voters)} voters must be online to approve each run`;
-  const approval = needed === null ? 'the mesh has too few voters to approve it' : asksOthers ? each : 'no further approval is needed';
+  const approval =
+    needed === null ? 'the mesh has too few voters to approve it' : asksOthers ? each : 'no further approval is needed';
   return [
     `plan ${id}: ${isOrder ? 'changes nodes on a schedule' : 'reads only, changes nothing'}`,
     ...steps.map((step) => `  ${stepWords(step)}`),
@@ -87,7 +108,9 @@ function draftLines(id: string, steps: Graph, { nextAt, targets, risk, needed, v
     `  targets     ${someNames(targets)}${stepOf(steps, 'filter') === undefined && stepOf(steps, 'rank') === undefined ? '' : ', if they match at that time'}`,
     `  risk        ${risk}${isOrder ? `; ${approval}` : ': read-only'}`,
     ...(isOrder && asksOthers && isOften(steps)
-      ? [`              voters approve ${String(APPROVAL_LIMITS.approvedPerHourMax)} commands an hour automatically; further ones need manual approval`]
+      ? [
+          `              voters approve ${String(APPROVAL_LIMITS.approvedPerHourMax)} commands an hour automatically; further ones need manual approval`,
+        ]
       : []),
   ].map(printable);
 }

@@ -33,19 +33,28 @@ export async function runStages(
   try {
     targets = stages.map((stage) => targetsOf(stage, mesh.status).map(({ name }) => name));
   } catch (error) {
-    if (isFault(error, 'RN-TASK-001')) output.note(...[heading, ...stepLines(plan.steps), '  targets     no node matches'].map(printable));
+    if (isFault(error, 'RN-TASK-001'))
+      output.note(...[heading, ...stepLines(plan.steps), '  targets     no node matches'].map(printable));
     throw error;
   }
   const outlook = outlookOf(plan.steps, targets, mesh.lexicon.verbs);
-  const isNarrowed = (stage: Graph): boolean => stage.some((step) => step.kind === 'filter' || (step.kind === 'rank' && step.of === undefined));
+  const isNarrowed = (stage: Graph): boolean =>
+    stage.some((step) => step.kind === 'filter' || (step.kind === 'rank' && step.of === undefined));
   const lines = [
     heading,
-    ...stages.flatMap((stage, at) => [...stepLines(stage), `  targets     ${someNames(targets[at] ?? [])}${isNarrowed(stage) ? ', if they match' : ''}`]),
+    ...stages.flatMap((stage, at) => [
+      ...stepLines(stage),
+      `  targets     ${someNames(targets[at] ?? [])}${isNarrowed(stage) ? ', if they match' : ''}`,
+    ]),
     `  cost        ${costWords(outlook)}`,
     `  risk        ${outlook.risk}`,
   ].map(printable);
   if (invocation.flag('plan')) {
-    output.document('sentence', { ...plan, outlook, ...(stages.length > 1 && { stages: targets.map((names) => ({ targets: names })) }) });
+    output.document('sentence', {
+      ...plan,
+      outlook,
+      ...(stages.length > 1 && { stages: targets.map((names) => ({ targets: names })) }),
+    });
     output.line(...lines);
     return EXIT.ok;
   }
@@ -61,22 +70,32 @@ export async function runStages(
       const conclusion = await conclude(stage, mesh, bound(client, { signal }));
       run = { client, plan, stage, mesh, conclusion };
       const ended =
-        stepOf(stage, 'act') === undefined ? await printAnswer(run, context, isAboutPast) : (await import('./do-act.ts')).reportTargets(run, context);
+        stepOf(stage, 'act') === undefined
+          ? await printAnswer(run, context, isAboutPast)
+          : (await import('./do-act.ts')).reportTargets(run, context);
       if (exit === EXIT.ok) exit = ended;
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
     },
     act: async (_, act) => {
       const isDryRun = invocation.flag('dryRun');
-      const ended = await (await import('./do-act.ts')).runAction(act, run, { confirm, isDryRun }, context).catch((error: unknown) => {
-        throw isFault(error) ? inSentence(error, hasActed) : error;
-      });
+      const ended = await (
+        await import('./do-act.ts')
+      )
+        .runAction(act, run, { confirm, isDryRun }, context)
+        .catch((error: unknown) => {
+          throw isFault(error) ? inSentence(error, hasActed) : error;
+        });
       hasActed = !isDryRun;
       if (ended !== EXIT.ok) exit = ended;
       return ended === EXIT.ok;
     },
   });
   if (isReadOnly && !isPart)
-    output.note(output.notePalette.dim(printable(`${heading} (${summaryOf(plan.steps, targets, mesh.lexicon.verbs).slice(0, -1).replace(/^C/, 'c')})`)));
+    output.note(
+      output.notePalette.dim(
+        printable(`${heading} (${summaryOf(plan.steps, targets, mesh.lexicon.verbs).slice(0, -1).replace(/^C/, 'c')})`),
+      ),
+    );
   return exit;
 }
 
@@ -90,5 +109,7 @@ function inSentence(fault: Fault, hasActed: boolean): Fault {
 function effectOf(graph: Graph): string {
   const acts = stepsOf(graph, 'act');
   if (acts.length === 0) return 'reads only, changes nothing';
-  return acts.every(({ action }) => action === 'fetch-file') ? 'writes files to this folder, changes no node' : 'changes nodes';
+  return acts.every(({ action }) => action === 'fetch-file')
+    ? 'writes files to this folder, changes no node'
+    : 'changes nodes';
 }

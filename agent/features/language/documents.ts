@@ -66,10 +66,19 @@ export const outputs = defineOutputs({
       risk: text,
       needsConfirmation: flag.describe('`language.run` needs the id in `confirm`'),
     }),
-    z.strictObject({ kind: z.literal('choices'), message: text, choices: z.array(text).describe('whole sentences that have a plan') }),
+    z.strictObject({
+      kind: z.literal('choices'),
+      message: text,
+      choices: z.array(text).describe('whole sentences that have a plan'),
+    }),
     z.strictObject({ kind: z.literal('refusal'), reason: text, message: text }),
   ]),
-  'language.run': z.strictObject({ id: text, answer: text.describe('one plain sentence'), rows: answerRows, request: requestId }),
+  'language.run': z.strictObject({
+    id: text,
+    answer: text.describe('one plain sentence'),
+    rows: answerRows,
+    request: requestId,
+  }),
   'language.grammar': z.strictObject({
     templates: z.array(z.strictObject({ template: text, changes: flag })),
     lists: z.record(text, z.array(text)),

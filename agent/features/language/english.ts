@@ -35,7 +35,8 @@ export const KEYWORDS = {
   pronoun: 'it, its, they, their, them, that one, itself',
   all: 'all, every, each, everywhere, everything, everybody, everyone, every single',
   any: 'any, anything, somebody, anyone, anybody, anywhere, something, someone, somewhere',
-  nodes: 'nodes, machines, boards, computers, devices, hosts, boxes, servers, ones, members, rigs, pcs, setup, mesh, cluster, fleet, homelab',
+  nodes:
+    'nodes, machines, boards, computers, devices, hosts, boxes, servers, ones, members, rigs, pcs, setup, mesh, cluster, fleet, homelab',
   node: 'node, machine, board, computer, device, host, box, server, one, member',
   system: 'system, systems, sys',
   count: 'how many, count, number of',
@@ -55,7 +56,8 @@ export const KEYWORDS = {
   why: 'why',
   running: 'running, runs, active, working, started, up and running',
   stopped: 'stopped, inactive, dead',
-  online: 'online, alive, responding, responsive, reachable, awake, connected, answering, still there, still on, powered on, switched on, turned on',
+  online:
+    'online, alive, responding, responsive, reachable, awake, connected, answering, still there, still on, powered on, switched on, turned on',
   offline: 'offline, down, unreachable, unresponsive, off, disconnected, asleep',
   resources: 'resource, performance, vitals',
   bad: 'bad, serious, critical, worrying, important, alarming',
@@ -78,7 +80,11 @@ export const LEVELS = {
 export const SUPERLATIVES = [
   ['top', 'amount', 'most, under the most, under most'],
   ['bottom', 'amount', 'least, fewest, under the least'],
-  ['top', 'level', 'highest, under the highest, under the heaviest, greatest, heaviest, maximum, max, descending, high to low, decreasing'],
+  [
+    'top',
+    'level',
+    'highest, under the highest, under the heaviest, greatest, heaviest, maximum, max, descending, high to low, decreasing',
+  ],
   ['bottom', 'level', 'lowest, lightest, minimum, min, ascending, low to high, increasing'],
   ['top', 'size', 'biggest, largest, hungriest'],
   ['bottom', 'size', 'smallest'],
@@ -110,11 +116,20 @@ export interface Scale {
   readonly convert: (value: number) => number;
 }
 
-const times = (unit: Unit, factor: number): Scale => ({ unit, convert: (value) => Math.round(value * factor * 1_000) / 1_000 });
+const times = (unit: Unit, factor: number): Scale => ({
+  unit,
+  convert: (value) => Math.round(value * factor * 1_000) / 1_000,
+});
 const SCALES: readonly (readonly [string, Scale])[] = [
   ['%, percent, per cent, pct', times('percent', 1)],
-  ['degrees, degree, deg, °, °c, ° c, c, ℃, celsius, centigrade, degrees c, degrees celsius, deg c', times('celsius', 1)],
-  ['f, °f, ° f, fahrenheit, degrees f, degrees fahrenheit', { unit: 'celsius', convert: (value) => Math.round(((value - 32) * 50) / 9) / 10 }],
+  [
+    'degrees, degree, deg, °, °c, ° c, c, ℃, celsius, centigrade, degrees c, degrees celsius, deg c',
+    times('celsius', 1),
+  ],
+  [
+    'f, °f, ° f, fahrenheit, degrees f, degrees fahrenheit',
+    { unit: 'celsius', convert: (value) => Math.round(((value - 32) * 50) / 9) / 10 },
+  ],
   ['kb, kib, kilobytes', times('bytes', 2 ** 10)],
   ['mb, mib, meg, megs, megabyte, megabytes', times('bytes', 2 ** 20)],
   ['g, gb, gib, gig, gigs, gigabyte, gigabytes', times('bytes', 2 ** 30)],
@@ -128,7 +143,9 @@ const SCALES: readonly (readonly [string, Scale])[] = [
   ['month, months', times('seconds', 30 * 86_400)],
   ['year, years', times('seconds', 365 * 86_400)],
 ];
-export const UNITS: ReadonlyMap<string, Scale> = new Map(SCALES.flatMap(([words, scale]) => phrases(words).map((word) => [word, scale] as const)));
+export const UNITS: ReadonlyMap<string, Scale> = new Map(
+  SCALES.flatMap(([words, scale]) => phrases(words).map((word) => [word, scale] as const)),
+);
 
 /** Verbs of change, with the nearest operation, whose risk class a refusal names. */
 export const CHANGES: readonly (readonly [nearest: OperationName, words: string])[] = [

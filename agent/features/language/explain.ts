@@ -28,7 +28,10 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
     'a backup of the store has its own schedule: `robonet store backup DIR --on NODE --every 1d`',
   ],
   [
-    [/^(do|does|which|what|is|are|any)\b/, /\b(needs?|requires?|due|pending) (for )?(an? |to be |to )?reboot|\breboots? (is |are )?(needed|required|pending)/],
+    [
+      /^(do|does|which|what|is|are|any)\b/,
+      /\b(needs?|requires?|due|pending) (for )?(an? |to be |to )?reboot|\breboots? (is |are )?(needed|required|pending)/,
+    ],
     'no query reports whether a node needs a reboot. `robonet update-packages` says so after it has updated a node',
   ],
   [
@@ -48,10 +51,14 @@ const REASONS: readonly (readonly [readonly RegExp[], string])[] = [
 export function explained(rejection: Rejection, sentence: string, lexicon: Lexicon): Rejection {
   const words = utteranceOf(sentence, lexicon)?.words ?? [];
   const text = textOf(words);
-  const lacksPis = lexicon.get('pis') === undefined && lexicon.tag(words).tokens.some((token) => token.kind === 'unknown' && PIS.test(token.text));
+  const lacksPis =
+    lexicon.get('pis') === undefined &&
+    lexicon.tag(words).tokens.some((token) => token.kind === 'unknown' && PIS.test(token.text));
   const message =
     REASONS.find(([patterns]) => patterns.every((pattern) => pattern.test(text)))?.[1] ??
-    (lacksPis && rejection.kind !== 'refused' ? 'no node reports a Raspberry Pi as its model or has "pi" in its name. Say "nodes", or name them' : undefined);
+    (lacksPis && rejection.kind !== 'refused'
+      ? 'no node reports a Raspberry Pi as its model or has "pi" in its name. Say "nodes", or name them'
+      : undefined);
   return message === undefined || (rejection.kind === 'unclear' && rejection.choices.length > 0)
     ? rejection
     : { ...rejection, message, choices: [], command: undefined };

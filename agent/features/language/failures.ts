@@ -9,15 +9,24 @@ import { SECOND } from '#core/time/time.ts';
 /** How long a node may take to list its systemd units. */
 const UNITS_MS = 8 * SECOND;
 
-export async function readFailures(period: Period, features: readonly Feature[], api: ApiCaller): Promise<readonly string[]> {
+export async function readFailures(
+  period: Period,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<readonly string[]> {
   const used = await api.call('status.features', {});
   const ofFeatures = features
     .filter(({ name }) => used.includes(name))
-    .map(({ name, vocabulary }) => orUnknown(name, async () => (await vocabulary?.())?.vocabulary.failures?.(period, api)));
+    .map(({ name, vocabulary }) =>
+      orUnknown(name, async () => (await vocabulary?.())?.vocabulary.failures?.(period, api)),
+    );
   return (await Promise.all([...ofFeatures, orUnknown('systemd units', () => failedUnits(period, api))])).flat();
 }
 
-async function orUnknown(source: string, read: () => Promise<readonly string[] | undefined>): Promise<readonly string[]> {
+async function orUnknown(
+  source: string,
+  read: () => Promise<readonly string[] | undefined>,
+): Promise<readonly string[]> {
   try {
     return (await read()) ?? [];
   } catch (error) {
@@ -31,7 +40,9 @@ async function failedUnits({ nodes }: Period, api: ApiCaller): Promise<readonly 
   const failed = outcomes
     .filter(({ name }) => nodes?.includes(name) ?? true)
     .flatMap((one) =>
-      one.kind === 'answered' ? one.rows.filter(({ state }) => state === 'failed').map(({ service }) => `${String(service)} on ${one.name}`) : [],
+      one.kind === 'answered'
+        ? one.rows.filter(({ state }) => state === 'failed').map(({ service }) => `${String(service)} on ${one.name}`)
+        : [],
     );
   return failed.length === 0 ? [] : [`Failed now: ${listOf(failed)}.`];
 }

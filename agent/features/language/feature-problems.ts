@@ -22,15 +22,23 @@ const CODES: Readonly<Record<string, RegExp>> = {
   secrets: /^SECRET_/,
 };
 
-export async function withProblems(answer: Answer, method: string, names: readonly string[], api: ApiCaller): Promise<Answer> {
+export async function withProblems(
+  answer: Answer,
+  method: string,
+  names: readonly string[],
+  api: ApiCaller,
+): Promise<Answer> {
   const codes = CODES[method.split('.')[0] ?? ''];
   if (codes === undefined && names.length === 0) return answer;
   const { problems } = await readCheckedStatus(api);
   const ofNames = problems.filter(({ text }) => names.some((name) => mentions(text, name)));
   const untold = [...new Set([...ofNames, ...problems.filter(({ code }) => codes?.test(code) === true)])].filter(
-    ({ code, severity, text }) => (severity !== 'notice' || code === 'BACKUP_UNFINISHED') && !answer.text.includes(text),
+    ({ code, severity, text }) =>
+      (severity !== 'notice' || code === 'BACKUP_UNFINISHED') && !answer.text.includes(text),
   );
-  const sentences = untold.slice(0, NAMED_MAX).map(({ severity, text }) => `${severity === 'critical' ? 'Critical' : 'Warning'}: ${text.replace(/\.$/, '')}.`);
+  const sentences = untold
+    .slice(0, NAMED_MAX)
+    .map(({ severity, text }) => `${severity === 'critical' ? 'Critical' : 'Warning'}: ${text.replace(/\.$/, '')}.`);
   const more = untold.length > NAMED_MAX ? ['`robonet status` lists more problems.'] : [];
   return { ...answer, text: [answer.text, ...sentences, ...more].join(' ') };
 }

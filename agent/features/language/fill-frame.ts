@@ -1,7 +1,17 @@
 /** Assigns every word of a sentence to a verb, noun or slot of one frame, in any order. Pure. */
 import type { NameType, TimeRange } from '#agent/platform/vocabulary.ts';
 import type { Utterance } from './courtesy.ts';
-import { ARTICLE, type CompiledFrame, type CompiledSlot, FILLER_KEYS, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+import {
+  ARTICLE,
+  type CompiledFrame,
+  type CompiledSlot,
+  FILLER_KEYS,
+  GENERAL_KEYS,
+  isNameType,
+  keyOf,
+  type Names,
+  stemOf,
+} from './frame-words.ts';
 import { NOT_A_VALUE, spokenForm } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -78,13 +88,19 @@ const SCORES = { phrase: 10, verb: 6, noun: 4, name: 5, slot: 3, generalNoun: 2,
 const PARTICLE = /^(back|down|off|on|up|out|again|offline|over)$/;
 const UNLISTED = /^(published|exposed|installed|scheduled|defined|saved|pulled|downloaded)$/;
 const LIGHT_VERB = /^(give|do|perform|run|force)$/;
-const ASKS_WHETHER = /^(me|us|see|show|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
-const nounIndexes = new WeakMap<readonly CompiledFrame[], ReadonlyMap<string, readonly (readonly [string, ReadonlySet<string>])[]>>();
+const ASKS_WHETHER =
+  /^(me|us|see|show|check|know|out|sure|look|tell|wonder|wondering|curious|idea|remember|ask|confirm|verify)$/;
+const nounIndexes = new WeakMap<
+  readonly CompiledFrame[],
+  ReadonlyMap<string, readonly (readonly [string, ReadonlySet<string>])[]>
+>();
 const indexes = new WeakMap<readonly string[], ReadonlyMap<string, readonly string[]>>();
 
 export function saidOf(sentence: string, span: Span, utterance: Utterance, lexicon: Lexicon, now: number): Said {
   const words = utterance.words.filter(({ text }) => !ARTICLE.test(text));
-  const afterCommas = new Set(utterance.words.filter((_, at) => utterance.words[at - 1]?.text === ',').map(({ start }) => start));
+  const afterCommas = new Set(
+    utterance.words.filter((_, at) => utterance.words[at - 1]?.text === ',').map(({ start }) => start),
+  );
   const stems = words.map(({ text }) => stemOf(text));
   const grams = words.map(({ start }, at) =>
     words.slice(at, at + LIMITS.phraseWordsMax).map(({ end }, extra): Gram => {
@@ -101,7 +117,15 @@ export function saidOf(sentence: string, span: Span, utterance: Utterance, lexic
       };
     }),
   );
-  return { sentence, span, utterance, lexicon, now, grams, keys: new Set(grams.flat().flatMap(({ key, exact }) => [key, exact])) };
+  return {
+    sentence,
+    span,
+    utterance,
+    lexicon,
+    now,
+    grams,
+    keys: new Set(grams.flat().flatMap(({ key, exact }) => [key, exact])),
+  };
 }
 
 /** A frame whose verb and nouns are in the sentence. */
@@ -129,7 +153,10 @@ export function candidatesOf(frames: readonly CompiledFrame[], said: Said): read
     const { nouns, verbs } = compiled;
     if (!nouns.every((list) => saidLists.has(list))) return [];
     const hasVerb = verbs.size === 0 || isWish || allowsGerund || leading.some(({ text }) => verbs.has(text));
-    return [...(hasVerb ? [undefined] : []), ...(maySplit ? secondPartsOf(verbs, said) : [])].map((secondPart) => ({ compiled, secondPart }));
+    return [...(hasVerb ? [undefined] : []), ...(maySplit ? secondPartsOf(verbs, said) : [])].map((secondPart) => ({
+      compiled,
+      secondPart,
+    }));
   });
 }
 
@@ -140,7 +167,8 @@ function secondPartsOf(verbs: ReadonlySet<string>, { grams, utterance }: Said): 
   return [...grams.keys()].slice(1).filter((at) => {
     const word = wordAt(at);
     // In "turn debug on nas", "on" belongs to the node.
-    if (PARTICLE.test(word)) return verbs.has(`${first} ${word}`) && (word !== 'on' || /^(|on|for|again|now)$/.test(wordAt(at + 1)));
+    if (PARTICLE.test(word))
+      return verbs.has(`${first} ${word}`) && (word !== 'on' || /^(|on|for|again|now)$/.test(wordAt(at + 1)));
     // "Give an update on wiki" is a question.
     return LIGHT_VERB.test(first) && verbs.has(word) && `${first} ${word}` !== 'give update';
   });
@@ -155,7 +183,10 @@ export function fillFrame(search: Search): Filling | undefined {
   const required = slots.filter(({ isRequired }) => isRequired === true && allowsMissingSlots !== true);
   // "I want 3 replicas of web" has lost its verb with the courtesy.
   const isVerbImplied = said.utterance.isWish && verbs.has('want') && /^(\d|one$)/.test(said.grams[0]?.[0]?.text ?? '');
-  const wanted = required.reduce((bits, slot) => bits | slotBit(slot), nounBits | (verbs.size > 0 && !isVerbImplied ? 1 : 0));
+  const wanted = required.reduce(
+    (bits, slot) => bits | slotBit(slot),
+    nounBits | (verbs.size > 0 && !isVerbImplied ? 1 : 0),
+  );
   const moves: (readonly Move[] | undefined)[] = [];
   const best = new Map<number, Filling | undefined>();
   const from = (at: number, have: number): Filling | undefined => {
@@ -170,7 +201,8 @@ export function fillFrame(search: Search): Filling | undefined {
       if (fill?.slot.type === 'text' && ((have | bits) & wanted) !== wanted) continue;
       const rest = from(next, have | bits);
       const total = (rest?.score ?? 0) + (isRepeat && fill === undefined ? 0 : score);
-      if (rest !== undefined && total > (result?.score ?? -1)) result = { score: total, fills: fill === undefined ? rest.fills : [fill, ...rest.fills] };
+      if (rest !== undefined && total > (result?.score ?? -1))
+        result = { score: total, fills: fill === undefined ? rest.fills : [fill, ...rest.fills] };
     }
     best.set(state, result);
     return result;
@@ -185,7 +217,8 @@ export function takesSeveral({ type }: CompiledSlot): boolean {
 function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => number): readonly Move[] {
   const { compiled, said, secondPart, changes = [] } = search;
   const { verbs, nouns, also, slots } = compiled;
-  if (secondPart !== undefined && (at === 0 || at === secondPart)) return [{ next: at + 1, score: at === 0 ? SCORES.verb : 0, bits: 1 }];
+  if (secondPart !== undefined && (at === 0 || at === secondPart))
+    return [{ next: at + 1, score: at === 0 ? SCORES.verb : 0, bits: 1 }];
   const fillers = FILLER_KEYS[verbs.size > 0 ? 'order' : 'question'];
   const moves: Move[] = [];
   for (const gram of said.grams[at] ?? []) {
@@ -193,15 +226,21 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
     if (secondPart !== undefined && at < secondPart && next > secondPart) break;
     const isChange = verbs.size === 0 && changes.some((change) => at >= change.at && next <= change.next);
     if (isVerb(gram, at, compiled, said)) moves.push({ next, score: SCORES.verb, bits: 1 });
-    const bits = isChange ? 0 : nouns.reduce((all, list, index) => all | (list.has(key) || list.has(gram.exact) ? 2 << index : 0), 0);
+    const bits = isChange
+      ? 0
+      : nouns.reduce((all, list, index) => all | (list.has(key) || list.has(gram.exact) ? 2 << index : 0), 0);
     const nounScore = bits === 0 ? 0 : scoreOfNoun(key);
     if (bits !== 0) moves.push({ next, score: nounScore, bits });
     // In "cancel the queued jobs", "queued" is not the noun "queue".
     const isParticiple = verbs.size > 0 && /[^e]ed$/.test(gram.text);
-    const isOwn = also.has(key) || also.has(gram.exact) || (!isParticiple && slots.some((slot) => isNameType(slot.type) && slot.words.has(key)));
+    const isOwn =
+      also.has(key) ||
+      also.has(gram.exact) ||
+      (!isParticiple && slots.some((slot) => isNameType(slot.type) && slot.words.has(key)));
     const isFree = bits === 0 && !isOwn && !FILLER_KEYS.question.has(key);
     for (const slot of slots) {
-      const found = isChange && !isNameType(slot.type) ? undefined : valueAt(slot, gram, at, isFree && !isChange, said, search);
+      const found =
+        isChange && !isNameType(slot.type) ? undefined : valueAt(slot, gram, at, isFree && !isChange, said, search);
       // "Warnings" is both the noun of a log search and its level.
       const isBoth = typeof slot.type === 'object' && 'choices' in slot.type;
       if (found !== undefined)
@@ -212,8 +251,10 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
           fill: { slot, typed: gram.typed, start: gram.start, ...found },
         });
     }
-    const isSkippable = isOwn || slots.some(({ markers }) => markers.has(key)) || (fillers.has(key) && !isMeant(gram, at, search));
-    if (!isChange && isSkippable && !negatesValue(gram, said) && !contradictsRollback(gram, at, search)) moves.push({ next, score: 0, bits: 0 });
+    const isSkippable =
+      isOwn || slots.some(({ markers }) => markers.has(key)) || (fillers.has(key) && !isMeant(gram, at, search));
+    if (!isChange && isSkippable && !negatesValue(gram, said) && !contradictsRollback(gram, at, search))
+      moves.push({ next, score: 0, bits: 0 });
   }
   return moves;
 }
@@ -221,9 +262,12 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
 /** Whether a function word asks for something that this frame does not give: the past, the future, a condition or who did it. */
 function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): boolean {
   const [before, after] = [said.grams[at - 1]?.[0]?.text, said.grams[next]?.[0]?.text ?? ''];
-  if (/^(was|were)$/.test(text)) return !/^(wondering|hoping|thinking)$/.test(after) && !compiled.slots.some(({ type }) => type === 'range');
-  if (/^(if|whether)$/.test(text)) return before !== undefined && !ASKS_WHETHER.test(before) && !/^(it|they)$/.test(after);
-  if (text === 'who') return /[^e]ed$|^(can|may|set|put)$/.test(after) && compiled.slots.some(({ type }) => isNameType(type));
+  if (/^(was|were)$/.test(text))
+    return !/^(wondering|hoping|thinking)$/.test(after) && !compiled.slots.some(({ type }) => type === 'range');
+  if (/^(if|whether)$/.test(text))
+    return before !== undefined && !ASKS_WHETHER.test(before) && !/^(it|they)$/.test(after);
+  if (text === 'who')
+    return /[^e]ed$|^(can|may|set|put)$/.test(after) && compiled.slots.some(({ type }) => isNameType(type));
   return text === 'will';
 }
 
@@ -231,12 +275,19 @@ function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): 
 function negatesValue({ text, next }: Gram, { grams, lexicon }: Said): boolean {
   const after = grams[next]?.[0]?.text ?? '';
   return (
-    /^(not|no|without)$/.test(text) && (lexicon.isName(after) || UNLISTED.test(after) || /^(on|in|at|from|for|of|since|today|yesterday|last|this)$/.test(after))
+    /^(not|no|without)$/.test(text) &&
+    (lexicon.isName(after) ||
+      UNLISTED.test(after) ||
+      /^(on|in|at|from|for|of|since|today|yesterday|last|this)$/.test(after))
   );
 }
 
 /** "Roll back the new version" names what is undone, but no rollback leads "to the new version". */
-function contradictsRollback({ text, next }: Gram, at: number, { compiled: { verbs }, said: { grams } }: Search): boolean {
+function contradictsRollback(
+  { text, next }: Gram,
+  at: number,
+  { compiled: { verbs }, said: { grams } }: Search,
+): boolean {
   if (grams[at - 1]?.[0]?.text !== 'to' || !(verbs.has('roll back') || verbs.has('undo'))) return false;
   const isEarlier = grams.slice(next).some(([word]) => /^(good|working|worked|healthy|stable)$/.test(word?.text ?? ''));
   return /^(new|latest|recent|most recent|bad|broken|failed|faulty)\b/.test(text) && !isEarlier;
@@ -253,16 +304,30 @@ function scoreOfNoun(key: string): number {
 function isVerb({ text, key, next }: Gram, at: number, { verbs }: CompiledFrame, { utterance, grams }: Said): boolean {
   if (verbs.size === 0) return false;
   const isLast = next === grams.length;
-  if ((utterance.isWish && isLast && text.endsWith('ed')) || (utterance.allowsGerund && at === 0)) return [...verbs].some((verb) => keyOf(verb) === key);
+  if ((utterance.isWish && isLast && text.endsWith('ed')) || (utterance.allowsGerund && at === 0))
+    return [...verbs].some((verb) => keyOf(verb) === key);
   const first = utterance.words[0]?.text ?? '';
   // In "next run of backup", courtesy has removed "next".
   if (!verbs.has(text) || ARTICLE.test(first) || (next === at + 1 && grams[next]?.[0]?.text === 'of')) return false;
-  return at === 0 || (at === 1 && !FILLER_KEYS.question.has(first) && (isLast || /^\d/.test(grams[next]?.[0]?.text ?? '')));
+  return (
+    at === 0 || (at === 1 && !FILLER_KEYS.question.has(first) && (isLast || /^\d/.test(grams[next]?.[0]?.text ?? '')))
+  );
 }
 
-type Found = Pick<Fill, 'values' | 'isListed'> & { readonly next: number; readonly score: number; readonly typed?: string };
+type Found = Pick<Fill, 'values' | 'isListed'> & {
+  readonly next: number;
+  readonly score: number;
+  readonly typed?: string;
+};
 
-function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, said: Said, { names, guessesNames }: FillOptions): Found | undefined {
+function valueAt(
+  slot: CompiledSlot,
+  gram: Gram,
+  at: number,
+  isFree: boolean,
+  said: Said,
+  { names, guessesNames }: FillOptions,
+): Found | undefined {
   const { type, markers } = slot;
   const { text, key, next } = gram;
   const { sentence, grams, lexicon } = said;
@@ -285,7 +350,9 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
       return found(/^(\d+|one)$/.test(text) ? [text === 'one' ? 1 : Number(text)] : undefined);
     case 'duration':
       // "In 2 hours" says when, not for how long.
-      return previous === 'in' || (length === 1 && !/^(for|next)$/.test(previous)) ? undefined : found([durationOf(text)]);
+      return previous === 'in' || (length === 1 && !/^(for|next)$/.test(previous))
+        ? undefined
+        : found([durationOf(text)]);
     case 'moment':
       return found((gram.moment ??= [momentOf(text, said.now)]), SCORES.slot + length);
     case 'range':
@@ -298,7 +365,8 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
     }
     case 'word': {
       // In "under the name home", "name" belongs to the marker.
-      if (length > 1 || !isMarked() || (next < grams.length && markers.has(grams[at - 1]?.[1]?.key ?? ''))) return undefined;
+      if (length > 1 || !isMarked() || (next < grams.length && markers.has(grams[at - 1]?.[1]?.key ?? '')))
+        return undefined;
       const quoted = /^["'“](.+?)["'”](?!\w)/.exec(sentence.slice(gram.start - 1))?.[1];
       if (quoted === undefined) return isFree || /^(on|one)$/.test(text) ? wordAt(gram, at, said) : undefined;
       const end = grams.findIndex(([one]) => (one?.start ?? 0) > gram.start + quoted.length);
@@ -311,17 +379,29 @@ function valueAt(slot: CompiledSlot, gram: Gram, at: number, isFree: boolean, sa
   if (previous === 'on' && lexicon.isName(text)) return undefined;
   const list = names.get(type);
   if (list === undefined && guessesNames === true)
-    return length <= 4 && !FILLER_KEYS.question.has(key) && type.form?.test(text) !== false ? found([], SCORES.name) : undefined;
-  const listed = list?.includes(gram.typed) === true ? [gram.typed] : list === undefined ? undefined : namesFor(gram, type, list);
+    return length <= 4 && !FILLER_KEYS.question.has(key) && type.form?.test(text) !== false
+      ? found([], SCORES.name)
+      : undefined;
+  const listed =
+    list?.includes(gram.typed) === true ? [gram.typed] : list === undefined ? undefined : namesFor(gram, type, list);
   if (listed !== undefined) return { values: listed, next, score: SCORES.name + length - 1, isListed: true };
   // "nginx:1.27" is two words to the tokenizer.
-  if (length > 1 && /^\w\S*:\S+$/.test(gram.typed) && type.unlisted?.test(gram.typed) === true) return found([gram.typed], SCORES.unlisted);
+  if (length > 1 && /^\w\S*:\S+$/.test(gram.typed) && type.unlisted?.test(gram.typed) === true)
+    return found([gram.typed], SCORES.unlisted);
   const isUnlisted =
-    length === 1 && isFree && (type.unlisted?.test(text) === true || (isMarked() && !/\w\ws$/.test(previous) && lexicon.get(text) === undefined));
+    length === 1 &&
+    isFree &&
+    (type.unlisted?.test(text) === true || (isMarked() && !/\w\ws$/.test(previous) && lexicon.get(text) === undefined));
   // The key "garden/pump" is no stored file, unless the sentence calls it one.
   const isOtherThing = (): boolean =>
     !slot.words.has(stemOf(previous)) &&
-    [...names].some(([other, all]) => other.isExact === true && other.unlisted === undefined && other.nouns !== type.nouns && all.includes(gram.typed));
+    [...names].some(
+      ([other, all]) =>
+        other.isExact === true &&
+        other.unlisted === undefined &&
+        other.nouns !== type.nouns &&
+        all.includes(gram.typed),
+    );
   return isUnlisted && !isOtherThing() ? wordAt(gram, at, said) : undefined;
 }
 
@@ -341,9 +421,13 @@ function formOfName(name: string): string {
 function namesFor(gram: Gram, type: NameType, list: readonly string[]): readonly string[] | undefined {
   let index = indexes.get(list);
   if (index === undefined) {
-    const forms = list.flatMap((name) => [...new Set([name, ...(type.aliases?.(name) ?? [])].map(formOfName))].map((form) => ({ form, name })));
+    const forms = list.flatMap((name) =>
+      [...new Set([name, ...(type.aliases?.(name) ?? [])].map(formOfName))].map((form) => ({ form, name })),
+    );
     const usable = forms.filter(({ form }) => !NOT_A_VALUE.test(form));
-    index = new Map([...Map.groupBy(usable, ({ form }) => form)].map(([form, owners]) => [form, owners.map(({ name }) => name)]));
+    index = new Map(
+      [...Map.groupBy(usable, ({ form }) => form)].map(([form, owners]) => [form, owners.map(({ name }) => name)]),
+    );
     indexes.set(list, index);
   }
   const [said = '', typed = ''] = (gram.forms ??= [gram.text, gram.typed].map(formOfName));

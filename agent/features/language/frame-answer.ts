@@ -11,7 +11,12 @@ import { rangeOf } from './time-range.ts';
 type Slots = Readonly<Record<string, unknown>>;
 
 export async function answerOfFrame(
-  { compiled, fills, slots, said }: { readonly compiled: CompiledFrame; readonly fills: readonly Fill[]; readonly slots: Slots; readonly said: Said },
+  {
+    compiled,
+    fills,
+    slots,
+    said,
+  }: { readonly compiled: CompiledFrame; readonly fills: readonly Fill[]; readonly slots: Slots; readonly said: Said },
   output: unknown,
   context: AnswerContext,
 ): Promise<Answer> {
@@ -28,7 +33,12 @@ export async function answerOfFrame(
   const past = isAboutPast(said.utterance.words) ? rangeOf(IMPLIED_PERIOD, said.now) : undefined;
   frame.input(watched, said.now);
   const names = fills.flatMap(({ slot, values }) => (isNameType(slot.type) ? values.map(String) : []));
-  const answer = await withProblems(await frame.answer(output, watched, { ...context, past }), frame.method, names, context.api);
+  const answer = await withProblems(
+    await frame.answer(output, watched, { ...context, past }),
+    frame.method,
+    names,
+    context.api,
+  );
   const ignored = fills.filter(({ slot }) => !read.has(slot.name)).map(({ typed }) => `"${typed}"`);
   return withLead(
     answer,

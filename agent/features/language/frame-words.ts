@@ -1,6 +1,12 @@
 /** A frame's word lists as look-up tables, and the function words that every frame accepts. Pure. */
 import { phrases } from '#agent/features/queries/declarations/question.ts';
-import { type AnyFrame, type AnyProgress, type FrameSlot, type NameType, STATE_WORDS } from '#agent/platform/vocabulary.ts';
+import {
+  type AnyFrame,
+  type AnyProgress,
+  type FrameSlot,
+  type NameType,
+  STATE_WORDS,
+} from '#agent/platform/vocabulary.ts';
 
 /** The names of the types that have been loaded. */
 export type Names = ReadonlyMap<NameType, readonly string[]>;
@@ -77,7 +83,10 @@ const keysOf = (list = ''): ReadonlySet<string> =>
 export const FILLER_KEYS = { question: keysOf(QUESTION_FILLERS), order: keysOf(ORDER_FILLERS) } as const;
 
 /** Nouns that fit most things, and so say little about which frame is meant. */
-export const GENERAL_KEYS: ReadonlySet<string> = new Set([...FILLER_KEYS.question, ...keysOf(`${STATE_WORDS}, when, last, latest`)]);
+export const GENERAL_KEYS: ReadonlySet<string> = new Set([
+  ...FILLER_KEYS.question,
+  ...keysOf(`${STATE_WORDS}, when, last, latest`),
+]);
 
 export function isNameType(type: FrameSlot['type'] | true | undefined): type is NameType {
   return typeof type === 'object' && 'list' in type;
@@ -85,16 +94,29 @@ export function isNameType(type: FrameSlot['type'] | true | undefined): type is 
 
 export function compileFrame(frame: AnyFrame, topic: string, progress?: AnyProgress): CompiledFrame {
   const slots = Object.entries(frame.slots ?? {}).map(([name, slot]): CompiledSlot => {
-    const lists = typeof slot.type === 'string' ? {} : isNameType(slot.type) ? { '': slot.type.nouns } : slot.type.choices;
-    const words = Object.entries(lists).flatMap(([value, list]) => [...keysOf(list)].map((key) => [key, value] as const));
+    const lists =
+      typeof slot.type === 'string' ? {} : isNameType(slot.type) ? { '': slot.type.nouns } : slot.type.choices;
+    const words = Object.entries(lists).flatMap(([value, list]) =>
+      [...keysOf(list)].map((key) => [key, value] as const),
+    );
     return { ...slot, name, markers: keysOf(slot.after), words: new Map(words) };
   });
   const also = keysOf(`${frame.also ?? ''}, ${frame.coversNegation === undefined ? '' : NEGATIONS}`);
-  return { frame, topic, progress, slots, verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)), nouns: (frame.nouns ?? []).map(keysOf), also };
+  return {
+    frame,
+    topic,
+    progress,
+    slots,
+    verbs: new Set(phrases(frame.verbs ?? '').filter(Boolean)),
+    nouns: (frame.nouns ?? []).map(keysOf),
+    also,
+  };
 }
 
 /** Every word of a frame as it was declared, for the spelling corrector. */
 export function wordsOfFrame({ verbs = '', nouns = [], also = '', slots = {} }: AnyFrame): readonly string[] {
-  const ofSlots = Object.values(slots).flatMap(({ type }) => (typeof type === 'string' ? [] : isNameType(type) ? [type.nouns] : Object.values(type.choices)));
+  const ofSlots = Object.values(slots).flatMap(({ type }) =>
+    typeof type === 'string' ? [] : isNameType(type) ? [type.nouns] : Object.values(type.choices),
+  );
   return [verbs, also, ...nouns, ...ofSlots].join(' ').match(/[a-z0-9-]+/g) ?? [];
 }

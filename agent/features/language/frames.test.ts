@@ -29,7 +29,9 @@ const rows = readFileSync(join(import.meta.dirname, '../../../test/vectors/sente
   .filter((line) => /^[^#].* => /.test(line))
   .map((line) => line.split(' => '));
 const methods = Object.assign({}, ...(await Promise.all(features.map(contractOf))).map(({ api }) => api));
-const single = rows.filter(([sentence, meaning]) => !sentence.includes(' | ') && !/^(none|query|act|forge.ask)/.test(meaning)).map(([sentence]) => sentence);
+const single = rows
+  .filter(([sentence, meaning]) => !sentence.includes(' | ') && !/^(none|query|act|forge.ask)/.test(meaning))
+  .map(([sentence]) => sentence);
 
 test('sentences reach their methods with valid input', async () => {
   const wrong = [];
@@ -42,14 +44,18 @@ test('sentences reach their methods with valid input', async () => {
     const { command } = reading.intent ?? {};
     if (command !== undefined) await parseCommandLine(features, command);
     const isValid = command !== undefined || (methods[step?.method]?.input.safeParse(step.input).success ?? true);
-    if (kind !== expected || !isValid || !words.every((word) => text.includes(word))) wrong.push(`${said} => ${kind} ${text}`);
+    if (kind !== expected || !isValid || !words.every((word) => text.includes(word)))
+      wrong.push(`${said} => ${kind} ${text}`);
   }
   expect(wrong).toEqual([]);
 });
 
 test('an order that is restated shows the sentence that will run, and has no plan if the state cannot be read', async () => {
   expect((await readOnNamedMesh('add another web replica')).sentence).toBe('scale web to 3 replicas');
-  const api = { call: (method) => (method === 'backups.list' ? Promise.reject(new Fault('RN-CLI-001', 'no answer')) : namesApi.call(method)) };
+  const api = {
+    call: (method) =>
+      method === 'backups.list' ? Promise.reject(new Fault('RN-CLI-001', 'no answer')) : namesApi.call(method),
+  };
   expect(await interpret('take a backup', { lexicon: namedLexicon, now: NOW }, features, api)).toMatchObject({
     message: expect.stringContaining('cannot be read now'),
   });
@@ -57,7 +63,9 @@ test('an order that is restated shows the sentence that will run, and has no pla
 
 test('a mesh without Pis says so', async () => {
   const mesh = { lexicon: new Lexicon({ names: ['attic', 'shed'], skills: [] }), now: NOW };
-  expect((await interpret('how much ram is free on every pi except attic', mesh, features, namesApi)).message).toMatch(/^no node reports a Raspberry Pi/);
+  expect((await interpret('how much ram is free on every pi except attic', mesh, features, namesApi)).message).toMatch(
+    /^no node reports a Raspberry Pi/,
+  );
   expect((await interpret('how hot is the attic pi', mesh, features, namesApi)).graph[0].on).toEqual(['attic']);
 });
 
@@ -65,21 +73,29 @@ test('a name that may be two things is asked about, unless its place tells', asy
   const services = ['web', 'web2', 'web-2', 'nas'].map((name) => ({ name, spec: { replicas: 1 } }));
   const own = { 'services.list': services, 'kv.list': { entries: [{ key: 'garden/pump' }] } };
   const api = { call: async (method) => own[method] ?? namesApi.call(method) };
-  const read = (said) => interpret(said, { lexicon: new Lexicon({ names: ['nas', 'pi2', 'pi-2'], skills: [] }), now: NOW }, features, api);
+  const read = (said) =>
+    interpret(said, { lexicon: new Lexicon({ names: ['nas', 'pi2', 'pi-2'], skills: [] }), now: NOW }, features, api);
   expect(faultOf(await read('stop web 2')).message).toMatch(/web2.*web-2/s);
   expect(faultOf(await read('reboot pi 2')).message).toMatch(/pi-2.*pi2/s);
   expect((await read('who changed garden/pump')).kind).not.toBe('graph');
   expect((await read('who changed the file garden/pump')).kind).toBe('graph');
   expect((await read('reboot pi2')).graph[0].on).toEqual(['pi2']);
-  for (const name of ['web', 'nas']) expect((await read(`is ${name} running on ${name === 'web' ? 'nas' : 'pi2'}`)).graph[0].input).toEqual({ name });
+  for (const name of ['web', 'nas'])
+    expect((await read(`is ${name} running on ${name === 'web' ? 'nas' : 'pi2'}`)).graph[0].input).toEqual({ name });
 });
 
 test('a plan shows no value that was not given', async () =>
-  expect(callWords((await readOnNamedMesh('silence nas alerts for 1 hour')).graph[0])).toBe('alerts silence (node: nas, forMs: 3600000)'));
+  expect(callWords((await readOnNamedMesh('silence nas alerts for 1 hour')).graph[0])).toBe(
+    'alerts silence (node: nas, forMs: 3600000)',
+  ));
 
 test('a correction may change only what the answer is about', async () => {
-  expect((await readOnNamedMesh('no, I meant the laptop', 'what services run on nas')).sentence).toBe('what services run on laptop');
-  expect((await readOnNamedMesh('what about attic?', 'show the alerts on nas')).sentence).toBe('show the alerts on attic');
+  expect((await readOnNamedMesh('no, I meant the laptop', 'what services run on nas')).sentence).toBe(
+    'what services run on laptop',
+  );
+  expect((await readOnNamedMesh('what about attic?', 'show the alerts on nas')).sentence).toBe(
+    'show the alerts on attic',
+  );
 });
 
 test('no sentence of the blind sets gets a wrong plan', async () => {
@@ -92,10 +108,13 @@ test('no sentence of the blind sets gets a wrong plan', async () => {
 test('an unknown word leaves no plan, and a prohibition or a doubt no change', async () => {
   const wrong = [];
   for (const sentence of single) {
-    for (const said of [`xyzzy ${sentence}`, `${sentence} xyzzy`]) if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
+    for (const said of [`xyzzy ${sentence}`, `${sentence} xyzzy`])
+      if ((await readOnNamedMesh(said)).kind === 'graph') wrong.push(said);
     const reading = await readOnNamedMesh(sentence);
     if (reading.kind !== 'graph' || !changesSomething(reading)) continue;
-    for (const said of ["don't #", 'never #', 'should we #', 'maybe #', '#, or not'].map((form) => form.replace('#', sentence)))
+    for (const said of ["don't #", 'never #', 'should we #', 'maybe #', '#, or not'].map((form) =>
+      form.replace('#', sentence),
+    ))
       if ((await readOnNamedMesh(said)).intent?.isReadOnly === false) wrong.push(said);
   }
   expect(wrong).toEqual([]);
@@ -132,7 +151,8 @@ test('frames change no plan of the machine queries on a mesh without names', asy
   const changed = [];
   for (const { sentence } of corpus.filter(({ meaning }) => meaning.includes('|'))) {
     const reading = await interpret(sentence, { lexicon: corpusLexicon, now: NOW }, features, api);
-    if (reading.kind !== 'graph' || planId(reading) !== planId(readSentence(sentence, corpusLexicon))) changed.push(sentence);
+    if (reading.kind !== 'graph' || planId(reading) !== planId(readSentence(sentence, corpusLexicon)))
+      changed.push(sentence);
   }
   expect(changed).toEqual([]);
 });
@@ -142,7 +162,9 @@ test.each([
   ['is web ok', 'and yesterday?', 'is web ok yesterday'],
   ['what happened last night', 'I meant yesterday', 'what happened yesterday'],
   ['how hot was nas last night', 'what about the laptop?', 'how hot was laptop last night'],
-])('after "%s", "%s" replaces the value of its slot', async (previous, said, read) => expect((await readOnNamedMesh(said, previous)).sentence).toBe(read));
+])('after "%s", "%s" replaces the value of its slot', async (previous, said, read) =>
+  expect((await readOnNamedMesh(said, previous)).sentence).toBe(read),
+);
 
 describe('an answer', () => {
   const mesh = { status: { self: { name: 'nas' } }, lexicon: namedLexicon, now: NOW };
@@ -152,24 +174,48 @@ describe('an answer', () => {
       if (outputs[method] instanceof Fault) throw outputs[method];
       return { 'status.checked': { problems: [] }, ...outputs }[method];
     };
-    const api = { call, stream: (_, { name, isPrefix }) => outputs.versions.filter((one) => (isPrefix ? one.name.startsWith(name) : one.name === name)) };
+    const api = {
+      call,
+      stream: (_, { name, isPrefix }) =>
+        outputs.versions.filter((one) => (isPrefix ? one.name.startsWith(name) : one.name === name)),
+    };
     return (await answerFor(intent, await callByName(api, graph[0], intent), mesh, api)).text;
   };
 
   test.each(['did anything fail', 'has nas been ok', 'has nas been hot', 'have any services been down', 'was web up'])(
     'to "%s" reads a history',
-    async (said) => expect(await readOnNamedMesh(said)).toMatchObject({ sentence: `${said} in the last 7 days`, timeless: expect.anything() }),
+    async (said) =>
+      expect(await readOnNamedMesh(said)).toMatchObject({
+        sentence: `${said} in the last 7 days`,
+        timeless: expect.anything(),
+      }),
   );
 
   test('says that a source knows only the present, or that it ignores a value', async () => {
-    const outputs = { 'sentinel.explain': { name: 'nas', stage: 'normal', notices: [] }, 'objects.retention': { keepMs: 1_000, folders: [] } };
+    const outputs = {
+      'sentinel.explain': { name: 'nas', stage: 'normal', notices: [] },
+      'objects.retention': { keepMs: 1_000, folders: [] },
+    };
     expect(await answerTo('was nas quarantined', outputs)).toMatch(/^The past is unknown/);
     expect(await answerTo('is nas quarantined', outputs)).toMatch(/^nas behaves/);
     expect(await answerTo('how long are old versions kept in docs', outputs)).toMatch(/^This is not limited to "docs"/);
   });
 
-  const alert = (summary, severity) => ({ summary, severity, nodes: [], state: 'firing', acknowledgedBy: null, endedAt: null });
-  const backup = { host: 'nas', path: '/b', schedule: { everyMs: 1_000, since: 0, ended: null }, lastGood: null, lastFailure: { at: NOW, cause: 'full' } };
+  const alert = (summary, severity) => ({
+    summary,
+    severity,
+    nodes: [],
+    state: 'firing',
+    acknowledgedBy: null,
+    endedAt: null,
+  });
+  const backup = {
+    host: 'nas',
+    path: '/b',
+    schedule: { everyMs: 1_000, since: 0, ended: null },
+    lastGood: null,
+    lastFailure: { at: NOW, cause: 'full' },
+  };
   const sources = {
     'status.features': ['backups', 'pools', 'workflows'],
     'alerts.list': { alerts: [alert('Disk full', 'warning')] },
@@ -178,7 +224,10 @@ describe('an answer', () => {
       { name: 'b', bytes: 1, usedBy: [] },
     ],
     invitations: [{ standing: 'expired', expiresAt: NOW }],
-    'workflows.list': { workflows: [{ name: 'sync', nextAt: NOW }], runs: [{ workflow: 'sync', state: 'failed', startedAt: NOW, endedAt: NOW }] },
+    'workflows.list': {
+      workflows: [{ name: 'sync', nextAt: NOW }],
+      runs: [{ workflow: 'sync', state: 'failed', startedAt: NOW, endedAt: NOW }],
+    },
     schedules: [],
     'backups.list': [backup],
     'pools.status': { pools: [{ name: 'thumbs', jobs: { failed: 1, parked: 1 } }] },
@@ -207,19 +256,32 @@ describe('an answer', () => {
 
   test('does not take the last change of a service for its last start', async () => {
     const outputs = { 'services.history': [{ action: 'created', author: 'root', at: NOW }] };
-    expect(await answerTo('when did mqtt last restart', outputs)).toMatch(/^When the program of mqtt last started is unknown/);
+    expect(await answerTo('when did mqtt last restart', outputs)).toMatch(
+      /^When the program of mqtt last started is unknown/,
+    );
     expect(await answerTo('who started mqtt', outputs)).toMatch(/^mqtt was created by root/);
   });
 
   test('to a negated question lists what is lacking', async () => {
     const on = (name, state) => ({ name, replicas: [{ node: 'nas', state }] });
-    const outputs = { 'services.list': [on('web', 'healthy'), on('mqtt', 'failing'), { name: 'wiki', replicas: [] }], 'services.history': [] };
-    expect(await answerTo('which services are not on nas', outputs)).toBe('Mesh services that are not running on nas: mqtt (failing) and wiki.');
-    expect(await answerTo('which nodes do not run web', outputs)).toBe('Nodes that are not running web: laptop, pi-attic and pi-kitchen.');
+    const outputs = {
+      'services.list': [on('web', 'healthy'), on('mqtt', 'failing'), { name: 'wiki', replicas: [] }],
+      'services.history': [],
+    };
+    expect(await answerTo('which services are not on nas', outputs)).toBe(
+      'Mesh services that are not running on nas: mqtt (failing) and wiki.',
+    );
+    expect(await answerTo('which nodes do not run web', outputs)).toBe(
+      'Nodes that are not running web: laptop, pi-attic and pi-kitchen.',
+    );
   });
 
   test('about failures reads each feature', async () => {
-    expect((await readFailures({ range: rangeOf('today', NOW) }, features, { call: async (method) => sources[method] })).toSorted()).toEqual([
+    expect(
+      (
+        await readFailures({ range: rangeOf('today', NOW) }, features, { call: async (method) => sources[method] })
+      ).toSorted(),
+    ).toEqual([
       'Failed pool jobs, from unknown times: 2 in thumbs.',
       'The backup in /b on nas failed: full.',
       'The workflow sync failed 1 time.',
@@ -227,7 +289,9 @@ describe('an answer', () => {
   });
 
   test('about errors in a log finds them before the last line', () =>
-    expect(troubleIn([{ text: 'Error: no disk' }, { text: 'GET /' }], ['trouble'])).toMatch(/1 with an error.*no disk/));
+    expect(troubleIn([{ text: 'Error: no disk' }, { text: 'GET /' }], ['trouble'])).toMatch(
+      /1 with an error.*no disk/,
+    ));
 
   test('is given for a workflow that never ran', async () => {
     const outputs = { 'workflows.show': new Fault(workflowErrors['RN-WORKFLOW-002'], 'no run') };
@@ -248,10 +312,15 @@ describe('an answer', () => {
       { name: 'docs/2025-old/d.txt', deleted: false, author: 'ada', storedAt: NOW, size: 50 },
     ];
     for (const said of ['how big is docs/2025', 'who deleted docs/2025'])
-      expect(await answerTo(said, { versions })).toMatch(/^The folder docs.2025 has 1 object of 7 B, and 1 deleted object\..*c.txt was deleted by bo/);
+      expect(await answerTo(said, { versions })).toMatch(
+        /^The folder docs.2025 has 1 object of 7 B, and 1 deleted object\..*c.txt was deleted by bo/,
+      );
     expect(await answerTo('how big is docs/2024', { versions })).toMatch(/^The store has no version/);
     const removing = (objects) =>
-      answerTo('delete docs/2025 from the store', { 'objects.remove': { removed: false }, 'objects.list': { objects, folders: [] } });
+      answerTo('delete docs/2025 from the store', {
+        'objects.remove': { removed: false },
+        'objects.list': { objects, folders: [] },
+      });
     expect(await removing(versions)).toMatch(/^Nothing was deleted: docs.2025 is a folder/);
     expect(await removing([])).toBe('docs/2025 does not exist.');
   });
@@ -262,8 +331,12 @@ describe('an answer', () => {
       { name: 'docs/old.txt', deleted: true, author: 'bo', storedAt: NOW, size: 0 },
     ];
     const outputs = { versions, 'objects.where': new Fault(objectErrors['RN-OBJECT-001'], 'there is no object') };
-    expect(await answerTo('is docs/old.txt still there?', outputs)).toMatch(/^docs.old.txt is no longer in the store\..*deleted by bo/);
-    expect(await answerTo('where is docs/2025', outputs)).toMatch(/^The folder docs.2025 has 1 object.*1 copy – at risk/);
+    expect(await answerTo('is docs/old.txt still there?', outputs)).toMatch(
+      /^docs.old.txt is no longer in the store\..*deleted by bo/,
+    );
+    expect(await answerTo('where is docs/2025', outputs)).toMatch(
+      /^The folder docs.2025 has 1 object.*1 copy – at risk/,
+    );
     expect(await answerTo('where is docs/new.txt', outputs)).toMatch(/^The store has no version/);
   });
 
@@ -278,7 +351,12 @@ describe('an answer', () => {
     ['is web running', 'services.list', idle, /^web is scaled to 0, so it is not running/],
     ['are all services ok', 'services.list', idle, /^web is scaled to 0/],
     ['which apps are running', 'services.list', idle, /web \(scaled to 0\)\. Stopped apps and services: blog/],
-    ['is web running', 'services.list', [{ ...idle[0], spec: { replicas: 1 }, replicas }], /at least 5 restarts.*can fall when an agent restarts/],
+    [
+      'is web running',
+      'services.list',
+      [{ ...idle[0], spec: { replicas: 1 }, replicas }],
+      /at least 5 restarts.*can fall when an agent restarts/,
+    ],
     [
       'list the volumes',
       'volumes.list',
@@ -287,46 +365,97 @@ describe('an answer', () => {
     ],
     ['is my data safe', 'objects.status', store, /New writes are refused.*nas \(offline\)/],
     ['is nas drained', 'drain-view', { name: 'nas', stage: 'cut-short' }, /^nas went offline before it was safe/],
-    ['is nas quarantined', 'sentinel.explain', { name: 'nas', stage: 'quarantine', finding: null, next: 'release', notices: [] }, /^nas is quarantined/],
+    [
+      'is nas quarantined',
+      'sentinel.explain',
+      { name: 'nas', stage: 'quarantine', finding: null, next: 'release', notices: [] },
+      /^nas is quarantined/,
+    ],
     [
       'sentinel status',
       'sentinel.status',
       { mode: 'enforce', doubt: null, peers: [{ stage: 'normal', notices: ['nas read files'] }] },
       /no peer\. nas read files/,
     ],
-    ['run the doctor', 'doctor', { findings: [{ level: 'warning', subject: 'nas', text: 'slow', next: null }] }, /^1 finding: nas: slow/],
+    [
+      'run the doctor',
+      'doctor',
+      { findings: [{ level: 'warning', subject: 'nas', text: 'slow', next: null }] },
+      /^1 finding: nas: slow/,
+    ],
   ])('to "%s" agrees with the command for %s', async (said, method, output, text) =>
-    expect(await answerTo(said, { [method]: output, 'services.history': [{ name: 'blog', action: 'stopped' }] })).toMatch(text),
+    expect(
+      await answerTo(said, { [method]: output, 'services.history': [{ name: 'blog', action: 'stopped' }] }),
+    ).toMatch(text),
   );
 
   test('about a service finds an ordered restart, and the crashes before a stop', async () => {
     const change = (action, spec) => ({ action, spec, at: NOW - 1_000, author: 'ada' });
-    const crash = { at: NOW - 2_000, node: 'nas', code: 'SERVICE_FAILING', level: 'warning', text: 'service blog is failing: exited' };
-    const outputs = { ...sources, 'services.list': [], 'logs.timeline': { lines: [crash], truncated: false, unreachable: [] } };
+    const crash = {
+      at: NOW - 2_000,
+      node: 'nas',
+      code: 'SERVICE_FAILING',
+      level: 'warning',
+      text: 'service blog is failing: exited',
+    };
+    const outputs = {
+      ...sources,
+      'services.list': [],
+      'logs.timeline': { lines: [crash], truncated: false, unreachable: [] },
+    };
     const restarted = [change('created', {}), change('updated', { generation: 7 })];
-    expect(await answerTo('was web restarted today?', { ...outputs, 'services.history': restarted })).toMatch(/^web was restarted by ada/);
+    expect(await answerTo('was web restarted today?', { ...outputs, 'services.history': restarted })).toMatch(
+      /^web was restarted by ada/,
+    );
     for (const said of ['did blog crash?', 'did blog crash today'])
-      expect(await answerTo(said, { ...outputs, 'services.history': [change('stopped', null)] })).toMatch(/blog is failing: exited.*blog is not running/);
+      expect(await answerTo(said, { ...outputs, 'services.history': [change('stopped', null)] })).toMatch(
+        /blog is failing: exited.*blog is not running/,
+      );
   });
 
   test('about a service has the events and problems that name it, from any feature', async () => {
-    const moved = { at: NOW - 2_000, node: 'nas', code: 'VOLUME_MOVED', level: 'warning', text: 'nas takes over the volumes of mqtt from laptop' };
-    const problems = ['mqtt', 'mqtt-2'].map((name) => ({ code: 'VOLUME_CHANGES_LOST', severity: 'critical', text: `service ${name} lost changes` }));
+    const moved = {
+      at: NOW - 2_000,
+      node: 'nas',
+      code: 'VOLUME_MOVED',
+      level: 'warning',
+      text: 'nas takes over the volumes of mqtt from laptop',
+    };
+    const problems = ['mqtt', 'mqtt-2'].map((name) => ({
+      code: 'VOLUME_CHANGES_LOST',
+      severity: 'critical',
+      text: `service ${name} lost changes`,
+    }));
     const timeline = { lines: [moved], truncated: false, unreachable: [] };
-    const outputs = { ...sources, 'services.list': [], 'services.history': [], 'logs.timeline': timeline, 'status.checked': { problems } };
-    expect(await answerTo('did mqtt have any problems today?', outputs)).toMatch(/takes over the volumes of mqtt.*Critical: service mqtt lost changes\.$/);
+    const outputs = {
+      ...sources,
+      'services.list': [],
+      'services.history': [],
+      'logs.timeline': timeline,
+      'status.checked': { problems },
+    };
+    expect(await answerTo('did mqtt have any problems today?', outputs)).toMatch(
+      /takes over the volumes of mqtt.*Critical: service mqtt lost changes\.$/,
+    );
   });
 
   test('names a blocked schedule', async () => {
-    const workflows = [{ name: 'sync', nextAt: null, triggers: ['every minute'], suspended: 'bob is no longer an operator' }];
+    const workflows = [
+      { name: 'sync', nextAt: null, triggers: ['every minute'], suspended: 'bob is no longer an operator' },
+    ];
     expect(await answerTo('what is scheduled', { ...sources, 'workflows.list': { workflows } })).toMatch(
       /^1 schedule: the workflow sync, which is blocked: bob/,
     );
   });
 
   test('ranks apps, not processes', async () => {
-    const list = Object.entries({ a: 1, b: 2, c: undefined }).map(([name, memoryBytes]) => ({ name, replicas: [{ node: 'nas', memoryBytes }] }));
-    expect(await answerTo('which app is using the most memory', { 'services.list': list })).toMatch(/first: b \(2 B\) and a .* of c is unknown/);
+    const list = Object.entries({ a: 1, b: 2, c: undefined }).map(([name, memoryBytes]) => ({
+      name,
+      replicas: [{ node: 'nas', memoryBytes }],
+    }));
+    expect(await answerTo('which app is using the most memory', { 'services.list': list })).toMatch(
+      /first: b \(2 B\) and a .* of c is unknown/,
+    );
   });
 
   test('says that an alert is silenced or acknowledged', async () => {
@@ -334,7 +463,9 @@ describe('an answer', () => {
       { ...alert('Disk full', 'warning'), silenced: true },
       { ...alert('Hot', 'warning'), acknowledgedBy: 'ada' },
     ];
-    expect(await answerTo('are any alerts firing', { 'alerts.list': { alerts } })).toBe('Disk full (silenced). Hot (acknowledged by ada).');
+    expect(await answerTo('are any alerts firing', { 'alerts.list': { alerts } })).toBe(
+      'Disk full (silenced). Hot (acknowledged by ada).',
+    );
   });
 
   test('of a change records the person', async () => {
@@ -345,12 +476,15 @@ describe('an answer', () => {
   test('says where the log cannot know', () => {
     const events = (...lines) => ({ lines, truncated: false });
     const old = { at: NOW - 200_000_000, node: 'nas', text: '' };
-    const caveats = (words, before, after, nodes) => caveatsOf({ before, within: events(), after }, { range: rangeOf(words, NOW), nodes }, [], NOW).join(' ');
+    const caveats = (words, before, after, nodes) =>
+      caveatsOf({ before, within: events(), after }, { range: rangeOf(words, NOW), nodes }, [], NOW).join(' ');
     expect(caveats('yesterday', events(old), events())).toBe('');
     expect(caveats('yesterday', events(), events())).toMatch(/^It is unknown/);
     expect(caveats('yesterday', events(old), events(), ['laptop'])).toMatch(/^It is unknown for laptop/);
     expect(caveats('last 90 days', events(old))).toMatch(/^Only 30 days/);
-    expect(caveats('last night', events(old), events({ at: NOW, node: 'nas', code: 'NODE_STARTED' }))).toContain('may have been off');
+    expect(caveats('last night', events(old), events({ at: NOW, node: 'nas', code: 'NODE_STARTED' }))).toContain(
+      'may have been off',
+    );
   });
 });
 
@@ -377,7 +511,8 @@ describe('time ranges, on Thursday 5 March at 14:30', () => {
   );
 
   test('do not change the id of a plan as time passes', async () => {
-    const idAt = async (now) => planId(await interpret('what happened in the last hour', { lexicon: namedLexicon, now }, features, namesApi));
+    const idAt = async (now) =>
+      planId(await interpret('what happened in the last hour', { lexicon: namedLexicon, now }, features, namesApi));
     expect(await idAt(NOW)).toBe(await idAt(NOW + 5_000));
   });
 });
@@ -405,10 +540,16 @@ describe('an outage', () => {
   test('counts if it began before the period', () => {
     const earlier = [event(-86_400, 'a', 'nas', 'down')];
     const members = [{ name: 'nas', isOnline: false }];
-    expect(ask({ lines: [event(0, 'a', 'nas', 'up')] }, 'a', { earlier })).toMatch(/^nas was offline for .* from Wed 4 Mar at 14:30\.$/);
-    expect(ask({ lines: [] }, 'a', { earlier, members })).toMatch(/^nas was offline from Wed 4 Mar at 14:30, with no return in this period\.$/);
+    expect(ask({ lines: [event(0, 'a', 'nas', 'up')] }, 'a', { earlier })).toMatch(
+      /^nas was offline for .* from Wed 4 Mar at 14:30\.$/,
+    );
+    expect(ask({ lines: [] }, 'a', { earlier, members })).toMatch(
+      /^nas was offline from Wed 4 Mar at 14:30, with no return in this period\.$/,
+    );
     expect(ask({ lines: [] }, 'a', { members })).toBe('nas is offline now.');
-    expect(ask({ lines: [] }, 'a', { earlier: [...earlier, event(-86_000, 'a', 'nas', 'up')] })).toBe('No outage is recorded today.');
+    expect(ask({ lines: [] }, 'a', { earlier: [...earlier, event(-86_000, 'a', 'nas', 'up')] })).toBe(
+      'No outage is recorded today.',
+    );
     expect(ask({ lines: [] }, 'a', { earlier })).toBe('No outage is recorded today.');
   });
 
@@ -449,10 +590,18 @@ describe('an outage', () => {
   });
 
   test('is not the only trouble', () => {
-    const failed = ['a', 'b'].map((node) => ({ at: NOW, node, code: 'WORKFLOW_FAILED', level: 'warning', text: 'run 1 failed' }));
+    const failed = ['a', 'b'].map((node) => ({
+      at: NOW,
+      node,
+      code: 'WORKFLOW_FAILED',
+      level: 'warning',
+      text: 'run 1 failed',
+    }));
     const alert = { at: NOW, node: 'a', code: 'ALERT_FIRING', level: 'notice', text: 'disk > 90' };
     const text = ask({ lines: [...failed, alert] }, 'a', { problems: [{ text: 'web is failing', nodes: [] }] }, false);
-    expect(text).toMatch(/^The log has 2 warnings today: run 1 failed; disk > 90\. There is 1 problem now: web is failing\. No outage of a node/);
+    expect(text).toMatch(
+      /^The log has 2 warnings today: run 1 failed; disk > 90\. There is 1 problem now: web is failing\. No outage of a node/,
+    );
   });
 
   test.each(['a', 'nas'])("is one episode from the majority's view, asked on %s", (self) => {
@@ -460,12 +609,21 @@ describe('an outage', () => {
   });
 
   test('is not reported on the word of a node that was cut off itself', () => {
-    const brief = [event(0, 'a', 'nas', 'down'), event(3, 'a', 'nas', 'up'), event(4, 'nas', 'b', 'down'), event(5, 'nas', 'b', 'up')];
+    const brief = [
+      event(0, 'a', 'nas', 'down'),
+      event(3, 'a', 'nas', 'up'),
+      event(4, 'nas', 'b', 'down'),
+      event(5, 'nas', 'b', 'up'),
+    ];
     expect(ask({ lines: brief }, 'a')).toMatch(/^nas was offline for 3\S* ?s from [^.]*14:30\.$/);
   });
 
   test('counts for the services that the node had', () => {
-    const placed = (seconds, node) => ({ at: NOW + seconds * 1_000, code: 'SERVICE_PLACED', text: `service web is placed on ${node} (4a56dea)` });
+    const placed = (seconds, node) => ({
+      at: NOW + seconds * 1_000,
+      code: 'SERVICE_PLACED',
+      text: `service web is placed on ${node} (4a56dea)`,
+    });
     const about = (hosts, earlier = [], later = []) =>
       pastAnswer(
         { lines: [...lines, ...later], truncated: false, unreachable: [] },
@@ -475,8 +633,14 @@ describe('an outage', () => {
     expect(about(['nas'])).toMatch(/^web may have been down with its node: nas was offline for 2/);
     expect(about(['a'], [placed(-90_000, 'nas')], [placed(30, 'a')])).toContain('nas was offline');
     expect(about(['a'], [], [placed(30, 'a')])).toContain('nas was offline');
-    const changed = (seconds, action) => ({ at: NOW + seconds * 1_000, code: 'SERVICE_CHANGED', text: `service web was ${action} by root` });
-    expect(about(['a'], [], [changed(30, 'stopped'), changed(60, 'restored')])).toMatch(/^web was down from .*stopped by root\. No other/);
+    const changed = (seconds, action) => ({
+      at: NOW + seconds * 1_000,
+      code: 'SERVICE_CHANGED',
+      text: `service web was ${action} by root`,
+    });
+    expect(about(['a'], [], [changed(30, 'stopped'), changed(60, 'restored')])).toMatch(
+      /^web was down from .*stopped by root\. No other/,
+    );
     expect(about(['a'], [changed(-90_000, 'stopped')], [changed(60, 'restored')])).toMatch(/^web was down from Wed/);
     expect(about(['a'], [changed(-90_000, 'stopped'), changed(-89_000, 'restored')])).toMatch(/^No problem/);
     expect(about(['a'])).toBe('No problem of web is recorded today.');

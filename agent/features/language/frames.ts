@@ -1,9 +1,27 @@
 /** Chooses among the frames that features declare (agent/platform/vocabulary.ts), and makes the plan. Pure. */
 import { phrases } from '#agent/features/queries/declarations/question.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
-import { type Candidate, candidatesOf, type Fill, fillFrame, type Filling, type FillOptions, type Said, takesSeveral } from './fill-frame.ts';
+import {
+  type Candidate,
+  candidatesOf,
+  type Fill,
+  fillFrame,
+  type Filling,
+  type FillOptions,
+  type Said,
+  takesSeveral,
+} from './fill-frame.ts';
 import { answerOfFrame } from './frame-answer.ts';
-import { type CompiledFrame, type CompiledSlot, FILLER_KEYS, GENERAL_KEYS, isNameType, keyOf, type Names, stemOf } from './frame-words.ts';
+import {
+  type CompiledFrame,
+  type CompiledSlot,
+  FILLER_KEYS,
+  GENERAL_KEYS,
+  isNameType,
+  keyOf,
+  type Names,
+  stemOf,
+} from './frame-words.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 import { rejectQuestion } from './mood.ts';
 import { ask, type PlanReading } from './reading.ts';
@@ -22,11 +40,15 @@ const MISSING: Readonly<Record<string, string>> = {
   range: 'when?',
   moment: 'to which time?',
 };
-const PROHIBITION = /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) )/;
+const PROHIBITION =
+  /^(do not|never|no need|not |no more|(i|we) (do|did) not (?!know|see|understand)|what (if|would|happens if|will happen if) )/;
 /** Verbs of orders that can also ask for something. */
 const ALSO_ASKS = /^(open|search|scan|inspect|verify|validate|go|use|hold)$/;
 /** A sentence is matched several times, with more names each time, and always against the same frames. */
-const prepared = new WeakMap<Said, { readonly candidates: readonly Candidate[]; readonly changes: ReturnType<typeof changesIn> }>();
+const prepared = new WeakMap<
+  Said,
+  { readonly candidates: readonly Candidate[]; readonly changes: ReturnType<typeof changesIn> }
+>();
 /** Nouns of questions that are also verbs of change. */
 const OTHER_VERBS =
   /^(quarantine|isolate|restrict|flag|trust|snapshot|schedule|backup|replicate|protect|pin|serve|host|load|alert|page|route|point|fail|crash|break|lose|corrupt|damage|rebuild|mirror|version|attack|hack|elect|lead|vote|power|cool|heat|warm|fill|free|finish|complete|process|link|silence|secure)$/;
@@ -49,8 +71,18 @@ export function matchesOf(said: Said, frames: readonly CompiledFrame[], options:
   const { names, guessesNames = false, allowsMissingSlots = false } = options;
   return known.candidates
     .flatMap(({ compiled, secondPart }) => {
-      const filling = fillFrame({ names, guessesNames, allowsMissingSlots, changes: known.changes, compiled, secondPart, said });
-      return filling === undefined || asksForComplement(said, compiled, filling.fills) ? [] : [{ ...filling, compiled }];
+      const filling = fillFrame({
+        names,
+        guessesNames,
+        allowsMissingSlots,
+        changes: known.changes,
+        compiled,
+        secondPart,
+        said,
+      });
+      return filling === undefined || asksForComplement(said, compiled, filling.fills)
+        ? []
+        : [{ ...filling, compiled }];
     })
     .sort((a, b) => b.score - a.score);
 }
@@ -60,20 +92,30 @@ function asksForComplement({ utterance: { words } }: Said, { frame }: CompiledFr
   const negation = words.find(({ text }) => /^(not|no|without)$/.test(text));
   const text = textOf(words);
   if (frame.coversNegation === undefined || negation === undefined || YES_OR_NO.test(text)) return false;
-  return fills.some(({ slot, start = 0 }) => slot.type !== 'range' && start > negation.end) || (frame.coversNegation !== 'nodes' && ASKS_FOR_NODES.test(text));
+  return (
+    fills.some(({ slot, start = 0 }) => slot.type !== 'range' && start > negation.end) ||
+    (frame.coversNegation !== 'nodes' && ASKS_FOR_NODES.test(text))
+  );
 }
 
 /** The verbs of the frames that never ask for something. */
 export function changeVerbsOf(frames: readonly CompiledFrame[]): ReadonlySet<string> {
   const verbs =
     verbSets.get(frames) ??
-    new Set(frames.flatMap((frame) => [...frame.verbs]).filter((verb) => !FILLER_KEYS.question.has(keyOf(verb)) && !ALSO_ASKS.test(verb)));
+    new Set(
+      frames
+        .flatMap((frame) => [...frame.verbs])
+        .filter((verb) => !FILLER_KEYS.question.has(keyOf(verb)) && !ALSO_ASKS.test(verb)),
+    );
   verbSets.set(frames, verbs);
   return verbs;
 }
 
 /** "Stop web", "can I stop web?" and "I have stopped web" do not ask whether web has stopped. */
-function changesIn({ grams, lexicon, utterance }: Said, frames: readonly CompiledFrame[]): NonNullable<FillOptions['changes']> {
+function changesIn(
+  { grams, lexicon, utterance }: Said,
+  frames: readonly CompiledFrame[],
+): NonNullable<FillOptions['changes']> {
   const verbs = changeVerbsOf(frames);
   const words = grams.map(([first]) => first?.text ?? '');
   // "Snapshot wiki": a word that nobody declares is a name.
@@ -89,25 +131,36 @@ function changesIn({ grams, lexicon, utterance }: Said, frames: readonly Compile
       !/^(have|had|did|do|when|what|am|are) /.test(before) &&
       word.endsWith('ed') &&
       (tag?.kind === 'change' || verbs.has(stemOf(word)) || verbs.has(word.slice(0, -1)));
-    if (/^log(ged|ging)?$/.test(word) && /^(in|on|out)$/.test(words[at + 1] ?? '') && /^(who|is|anyone|anybody|someone)$/.test(words[at - 1] ?? ''))
+    if (
+      /^log(ged|ging)?$/.test(word) &&
+      /^(in|on|out)$/.test(words[at + 1] ?? '') &&
+      /^(who|is|anyone|anybody|someone)$/.test(words[at - 1] ?? '')
+    )
       return [{ at, next: at + 1 }];
     // "Quarantine the laptop" is an order, although no frame has that verb.
-    const hasObject = (): boolean => /^(the|my|our|a|an)$/.test(utterance.words[1]?.text ?? '') || lexicon.isName(words[1] ?? '') || isUndeclared(words[1]);
+    const hasObject = (): boolean =>
+      /^(the|my|our|a|an)$/.test(utterance.words[1]?.text ?? '') ||
+      lexicon.isName(words[1] ?? '') ||
+      isUndeclared(words[1]);
     const isImperative = at === 0 && OTHER_VERBS.test(word) && hasObject();
     if (at === 0 && RESULT_WANTED.test(textOf(utterance.words))) return [{ at, next: at + 1 }];
     if (/\b(should|must)( not| never)? be$/.test(before) && tag?.kind === 'change') return [{ at, next: at + 1 }];
     if (at === 1 && /^(app|service) down \S/.test(words.join(' '))) return [{ at, next: at + 1 }];
     const next =
-      here.findLast(({ text }) => verbs.has(text))?.next ?? (isReport || isImperative || (tag?.kind === 'change' && tag.word === word) ? at + 1 : undefined);
+      here.findLast(({ text }) => verbs.has(text))?.next ??
+      (isReport || isImperative || (tag?.kind === 'change' && tag.word === word) ? at + 1 : undefined);
     if (next === undefined) return [];
     const isVerb =
       at === 0
-        ? !/^\w+ (status|history|count|logs?|list|state|doctor|diagnostics|sure|of)$|^(store|queue)( \w+)?$/.test(words.slice(0, 2).join(' '))
+        ? !/^\w+ (status|history|count|logs?|list|state|doctor|diagnostics|sure|of)$|^(store|queue)( \w+)?$/.test(
+            words.slice(0, 2).join(' '),
+          )
         : isReport ||
           here[0]?.followsComma === true ||
           /^(it|them)$/.test(words[next] ?? '') ||
           /\b(would|should|might|must)\b/.test(before) ||
-          (/\b(i|we|you|to|not|never|and|then|needs?|wants?|can|could)$/.test(before) && !/\b(did|does|why|when|failed|due|safe|have (i|we))\b/.test(before)) ||
+          (/\b(i|we|you|to|not|never|and|then|needs?|wants?|can|could)$/.test(before) &&
+            !/\b(did|does|why|when|failed|due|safe|have (i|we))\b/.test(before)) ||
           isBareVerb(word, before, words[next]);
     return isVerb ? [{ at, next }] : [];
   });
@@ -117,7 +170,9 @@ function changesIn({ grams, lexicon, utterance }: Said, frames: readonly Compile
 function isBareVerb(word: string, before: string, after = ''): boolean {
   return (
     /^(restart|reboot|stop|kill|rollback|retry|cancel|delete|remove)$/.test(word) &&
-    !/\b(did|does|do|will|why|when|what|which|who|how|is|was|has|any|last|latest|since|after|before|of|show)\b/.test(before) &&
+    !/\b(did|does|do|will|why|when|what|which|who|how|is|was|has|any|last|latest|since|after|before|of|show)\b/.test(
+      before,
+    ) &&
     !/^(count|history|status|logs?|loop|times?|policy)$/.test(after)
   );
 }
@@ -126,25 +181,44 @@ function isBareVerb(word: string, before: string, after = ''): boolean {
 export function typesNeeded(said: Said, frames: readonly CompiledFrame[], guessesNames: boolean): readonly NameType[] {
   const names: Names = new Map();
   const plain = matchesOf(said, frames, { names });
-  const guessed = guessesNames ? matchesOf(said, frames, { names, guessesNames, allowsMissingSlots: plain.length === 0 }) : [];
+  const guessed = guessesNames
+    ? matchesOf(said, frames, { names, guessesNames, allowsMissingSlots: plain.length === 0 })
+    : [];
   // A word that only looks like a file's name may be a key.
   const sure = plain.filter(({ fills }) => !fills.some(({ slot }) => isNameType(slot.type)));
-  const typesOf = ({ compiled }: Pick<Match, 'compiled'>): readonly NameType[] => compiled.slots.map(({ type }) => type).filter(isNameType);
-  const isUnsure = plain.some(({ fills }) => fills.some(({ slot }) => isNameType(slot.type) && slot.type.isExact === true));
-  const exact = isUnsure ? frames.flatMap((compiled) => typesOf({ compiled })).filter(({ isExact }) => isExact === true) : [];
+  const typesOf = ({ compiled }: Pick<Match, 'compiled'>): readonly NameType[] =>
+    compiled.slots.map(({ type }) => type).filter(isNameType);
+  const isUnsure = plain.some(({ fills }) =>
+    fills.some(({ slot }) => isNameType(slot.type) && slot.type.isExact === true),
+  );
+  const exact = isUnsure
+    ? frames.flatMap((compiled) => typesOf({ compiled })).filter(({ isExact }) => isExact === true)
+    : [];
   return [
     ...new Set([
       ...exact,
-      ...plain.flatMap(({ compiled, fills }) => [compiled.frame.precedes, ...fills.map(({ slot }) => slot.type)].filter(isNameType)),
+      ...plain.flatMap(({ compiled, fills }) =>
+        [compiled.frame.precedes, ...fills.map(({ slot }) => slot.type)].filter(isNameType),
+      ),
       ...guessed.flatMap((match) =>
-        typesOf(match).filter((type) => sure.length === 0 || type.takesPrecedence === true || plain.some((one) => one.compiled.topic === match.compiled.topic)),
+        typesOf(match).filter(
+          (type) =>
+            sure.length === 0 ||
+            type.takesPrecedence === true ||
+            plain.some((one) => one.compiled.topic === match.compiled.topic),
+        ),
       ),
     ]),
   ];
 }
 
 /** Whether the frame knows better than a query of the machines: it has a name of this mesh, a time range, a phrase of its own or a noun that the query skips, or says so. */
-export function isSpecific({ compiled, fills }: Match, { grams, keys, lexicon }: Said, names: Names, queryHasTime: boolean): boolean {
+export function isSpecific(
+  { compiled, fills }: Match,
+  { grams, keys, lexicon }: Said,
+  names: Names,
+  queryHasTime: boolean,
+): boolean {
   const { precedes } = compiled.frame;
   // "Is nas okay today?"
   const isPresent = keys.has('is') || keys.has('are');
@@ -159,8 +233,13 @@ export function isSpecific({ compiled, fills }: Match, { grams, keys, lexicon }:
     precedes === true ||
     grams.flat().some(isOwnPhrase) ||
     grams.flat().some(isSkipped) ||
-    (precedes !== undefined && (names.get(precedes)?.length ?? 0) > 0 && fills.every(({ slot }) => slot.type === 'node')) ||
-    fills.some(({ slot, isListed, typed }) => isListed === true || (slot.type === 'range' && !queryHasTime && !(isPresent && /^today$/i.test(typed))))
+    (precedes !== undefined &&
+      (names.get(precedes)?.length ?? 0) > 0 &&
+      fills.every(({ slot }) => slot.type === 'node')) ||
+    fills.some(
+      ({ slot, isListed, typed }) =>
+        isListed === true || (slot.type === 'range' && !queryHasTime && !(isPresent && /^today$/i.test(typed))),
+    )
   );
 }
 
@@ -168,33 +247,46 @@ export function isSpecific({ compiled, fills }: Match, { grams, keys, lexicon }:
 export function planOfMatches(matches: readonly Match[], said: Said): PlanReading | undefined {
   const { isQuestion } = said.utterance;
   const isOrder = ({ compiled }: Match): boolean => compiled.verbs.size > 0;
-  const isAsked = (match: Match): boolean => isQuestion && isOrder(match) && !match.fills.some(({ slot }) => slot.type === 'text');
+  const isAsked = (match: Match): boolean =>
+    isQuestion && isOrder(match) && !match.fills.some(({ slot }) => slot.type === 'text');
   const [best, ...others] = matches.filter((match) => !isAsked(match));
   if (best === undefined) return matches.length === 0 ? undefined : rejectQuestion(said.grams[0]?.[0]?.text ?? '');
   // Of one feature's questions, the first declared is the most general.
-  const meaningOf = ({ compiled, fills }: Match): string => JSON.stringify([compiled.frame.method, compiled.frame.commands, fills.map(({ values }) => values)]);
+  const meaningOf = ({ compiled, fills }: Match): string =>
+    JSON.stringify([compiled.frame.method, compiled.frame.commands, fills.map(({ values }) => values)]);
   // "Run the backup" means a workflow of that name rather than an unnamed destination.
-  const isOtherOperation = ({ compiled: { frame } }: Match): boolean => frame.method !== best.compiled.frame.method && frame.restate === undefined;
+  const isOtherOperation = ({ compiled: { frame } }: Match): boolean =>
+    frame.method !== best.compiled.frame.method && frame.restate === undefined;
   const rivals = others.filter(
     (other) =>
       meaningOf(other) !== meaningOf(best) &&
       (isOrder(other) || other.compiled.topic !== best.compiled.topic) &&
-      (other.score === best.score || (best.score - other.score <= CLOSE_SCORES && isOrder(other) && isOtherOperation(other))),
+      (other.score === best.score ||
+        (best.score - other.score <= CLOSE_SCORES && isOrder(other) && isOtherOperation(other))),
   );
-  if (rivals.length > 0) offer('this can mean several things.', said, ...[best, ...rivals].map(({ compiled, fills }) => wordingOf(compiled, fills)));
+  if (rivals.length > 0)
+    offer(
+      'this can mean several things.',
+      said,
+      ...[best, ...rivals].map(({ compiled, fills }) => wordingOf(compiled, fills)),
+    );
   const { compiled, fills } = best;
   const unclear = fills.find(({ slot, values }) => values.length > 1 && !takesSeveral(slot));
   if (unclear !== undefined)
     offer(
       `which one is "${unclear.typed}"?`,
       said,
-      ...unclear.values.map((value) => wordingOf(compiled, fills.with(fills.indexOf(unclear), { ...unclear, values: [value] }))),
+      ...unclear.values.map((value) =>
+        wordingOf(compiled, fills.with(fills.indexOf(unclear), { ...unclear, values: [value] })),
+      ),
     );
   const { frame } = compiled;
   const slots = Object.fromEntries(compiled.slots.map((slot) => [slot.name, valueOf(slot, fills, said.now)]));
   const phrase = wordingOf(compiled, fills);
   const call = { kind: 'call', method: frame.method } as const;
-  const hasRange = compiled.slots.some(({ type, name }) => (type === 'range' || type === 'moment') && slots[name] !== undefined);
+  const hasRange = compiled.slots.some(
+    ({ type, name }) => (type === 'range' || type === 'moment') && slots[name] !== undefined,
+  );
   return {
     kind: 'graph',
     graph: [{ ...call, input: frame.input(slots, said.now) }],
@@ -223,15 +315,22 @@ export function askForSlot(said: Said, frames: readonly CompiledFrame[], names: 
   const slot = compiled.slots.find((one) => one.isRequired === true && !fills.some((fill) => fill.slot === one));
   const { type } = slot ?? {};
   const isNamed = isNameType(type) && [...said.keys].some((key) => slot?.words.has(key));
-  const hasOwnNoun = [...said.keys].some((key) => !GENERAL_KEYS.has(key) && compiled.nouns[0]?.has(key) === true && compiled.nouns[0].size <= 3);
-  const isStarted = compiled.verbs.size === 0 ? hasOwnNoun && isNameType(type) : fills.length + compiled.nouns.length > 0;
+  const hasOwnNoun = [...said.keys].some(
+    (key) => !GENERAL_KEYS.has(key) && compiled.nouns[0]?.has(key) === true && compiled.nouns[0].size <= 3,
+  );
+  const isStarted =
+    compiled.verbs.size === 0 ? hasOwnNoun && isNameType(type) : fills.length + compiled.nouns.length > 0;
   if (slot === undefined || type === undefined || !(isNamed || isStarted)) return;
   const values = isNameType(type) ? (names.get(type) ?? []) : type === 'node' ? said.lexicon.names : [];
   const question = isNameType(type)
     ? `which ${phrases(type.nouns)[0] ?? ''}?${names.get(type)?.length === 0 && type.unlisted === undefined ? ' The mesh has none.' : ''}`
     : (MISSING[typeof type === 'string' ? type : ''] ?? `the ${slot.name} is missing.`);
   const offered = values.length > LIMITS.choicesMax ? [] : values;
-  offer(question, said, ...offered.map((value) => wordingOf(compiled, [...fills, { slot, values: [value], typed: value }])));
+  offer(
+    question,
+    said,
+    ...offered.map((value) => wordingOf(compiled, [...fills, { slot, values: [value], typed: value }])),
+  );
 }
 
 /** "Restart the blog app", if no app has that name. */
@@ -240,10 +339,15 @@ function askAboutName(said: Said, frames: readonly CompiledFrame[], names: Names
   const isBeside = (noun: string, name: string): boolean =>
     [`${name} ${noun}`, `${noun} ${name}`, `${noun} called ${name}`].some((pair) => text.includes(` ${pair} `));
   for (const { compiled, fills } of matchesOf(said, frames, { names: new Map(), guessesNames: true })) {
-    const guess = fills.find(({ values, typed }) => values.length === 0 && !typed.includes(' ') && said.lexicon.get(typed.toLowerCase()) === undefined);
+    const guess = fills.find(
+      ({ values, typed }) =>
+        values.length === 0 && !typed.includes(' ') && said.lexicon.get(typed.toLowerCase()) === undefined,
+    );
     const type = guess?.slot.type;
     const known = isNameType(type) ? names.get(type) : undefined;
-    const noun = isNameType(type) ? phrases(type.nouns).find((one) => isBeside(one, guess?.typed.toLowerCase() ?? '')) : undefined;
+    const noun = isNameType(type)
+      ? phrases(type.nouns).find((one) => isBeside(one, guess?.typed.toLowerCase() ?? ''))
+      : undefined;
     if (guess === undefined || known === undefined || noun === undefined) continue;
     const offered = known.length > LIMITS.choicesMax ? [] : known;
     offer(
@@ -261,7 +365,11 @@ function offer(question: string, { span }: Said, ...sentences: readonly string[]
 function valueOf(slot: CompiledSlot, fills: readonly Fill[], now: number): unknown {
   const values = fills.filter((fill) => fill.slot === slot).flatMap((fill) => fill.values);
   if (values.length > 0) return takesSeveral(slot) ? [...new Set(values)] : values[0];
-  return slot.fallback === undefined ? undefined : slot.type === 'range' ? rangeOf(slot.fallback.replace(' the ', ' '), now) : durationOf(slot.fallback);
+  return slot.fallback === undefined
+    ? undefined
+    : slot.type === 'range'
+      ? rangeOf(slot.fallback.replace(' the ', ' '), now)
+      : durationOf(slot.fallback);
 }
 
 /** The frame's first example with these values. An optional part stays only if it has a value. */
@@ -278,7 +386,9 @@ export function wordingOf({ frame, slots }: CompiledFrame, fills: readonly Fill[
       if ('word' in part) return part.word;
       if ('slot' in part) return wordsFor(part.slot);
       const isOptional = part.choices.at(-1)?.length === 0;
-      const choices = part.choices.filter((choice) => !isOptional || choice.length === 0 || choice.some((one) => 'slot' in one));
+      const choices = part.choices.filter(
+        (choice) => !isOptional || choice.length === 0 || choice.some((one) => 'slot' in one),
+      );
       return choices.map(render).find((text) => text !== undefined);
     });
     return parts.includes(undefined) ? undefined : parts.filter(Boolean).join(' ');

@@ -23,7 +23,8 @@ const LEAD_IN =
   /^(?:(?:can|could|may) (?:i|we) (?:see|have|get)|(?:show|tell|give|get)(?: me| us)?(?: about)?|let me (?:see|know)|list|display|check|see|know|read|(?:what|which|how many)(?: is| are)?|(?:is|are) there|do (?:i|we) have|any|all(?: of)?|the|my|our|current)(?= )/;
 const LEAD_OUT = /(?<= )(?:right now|now|at the moment|currently|are there|is there|do (?:i|we) have|exist)$/;
 /** Words that never name a thing, so "delete everything" cannot delete an item of that name. */
-export const NOT_A_VALUE = /^(not|no|never|nothing|none|all|every|everything|it|them|this|that|these|those|and|or|if|on|of|in|to|from|is|are|the|a|an|,)$/;
+export const NOT_A_VALUE =
+  /^(not|no|never|nothing|none|all|every|everything|it|them|this|that|these|those|and|or|if|on|of|in|to|from|is|are|the|a|an|,)$/;
 
 export function loadIntent(intent: AnyIntent, isReadOnly: boolean): LoadedIntent {
   return { intent, isReadOnly, templates: intent.phrases.map(parseTemplate), lists: {} };
@@ -32,11 +33,17 @@ export function loadIntent(intent: AnyIntent, isReadOnly: boolean): LoadedIntent
 /** Whether the sentence would match if a slot's list, which is not loaded yet, had the right value. */
 export function needsLists(loaded: LoadedIntent, { words }: Utterance, sentence: string, lexicon: Lexicon): boolean {
   return (
-    Object.values(loaded.intent.slots ?? {}).some((slot) => typeof slot === 'function') && firstMatch(loaded, words, sentence, lexicon, true) !== undefined
+    Object.values(loaded.intent.slots ?? {}).some((slot) => typeof slot === 'function') &&
+    firstMatch(loaded, words, sentence, lexicon, true) !== undefined
   );
 }
 
-export function matchIntent({ words, isQuestion }: Utterance, sentence: string, intents: readonly LoadedIntent[], lexicon: Lexicon): PlanReading | undefined {
+export function matchIntent(
+  { words, isQuestion }: Utterance,
+  sentence: string,
+  intents: readonly LoadedIntent[],
+  lexicon: Lexicon,
+): PlanReading | undefined {
   const matches = intents.flatMap((loaded) => {
     const captures = firstMatch(loaded, words, sentence, lexicon, false);
     return captures === undefined ? [] : [{ loaded, captures, free: Object.values(captures).flat().length }];
@@ -49,11 +56,20 @@ export function matchIntent({ words, isQuestion }: Utterance, sentence: string, 
   if (rival?.free === best.free && !(isReadOnly && rival.loaded.isReadOnly))
     ask(`this can mean ${intent.method} or ${rival.loaded.intent.method}. Say it in more words.`);
   if (!isReadOnly && isQuestion) rejectQuestion(words[0]?.text ?? '');
-  const slots = Object.fromEntries(Object.entries(captures).map(([name, taken]) => [name, valueOf(slotOf(loaded, name), taken, sentence, lexicon) ?? '']));
+  const slots = Object.fromEntries(
+    Object.entries(captures).map(([name, taken]) => [
+      name,
+      valueOf(slotOf(loaded, name), taken, sentence, lexicon) ?? '',
+    ]),
+  );
   return {
     kind: 'graph',
     graph: [{ kind: 'call', method: intent.method, input: intent.input(slots) }],
-    intent: { phrase: sentence.slice(words[0]?.start, words.at(-1)?.end), isReadOnly, answer: (output) => intent.answer(output, slots) },
+    intent: {
+      phrase: sentence.slice(words[0]?.start, words.at(-1)?.end),
+      isReadOnly,
+      answer: (output) => intent.answer(output, slots),
+    },
   };
 }
 
@@ -61,25 +77,43 @@ function slotOf({ intent, lists }: LoadedIntent, name: string): Slot {
   return lists[name] ?? intent.slots?.[name] ?? 'word';
 }
 
-function firstMatch(loaded: LoadedIntent, words: readonly Word[], sentence: string, lexicon: Lexicon, acceptsUnloaded: boolean): Captures | undefined {
+function firstMatch(
+  loaded: LoadedIntent,
+  words: readonly Word[],
+  sentence: string,
+  lexicon: Lexicon,
+  acceptsUnloaded: boolean,
+): Captures | undefined {
   const matcher: Matcher = {
     skipped: SKIPPED,
     // A change is matched exactly: "delete the backups" is not "delete the backup".
     equals: (literal, { text, raw }) =>
-      text === literal || raw.toLowerCase() === literal || (loaded.isReadOnly && (text === `${literal}s` || `${text}s` === literal)),
+      text === literal ||
+      raw.toLowerCase() === literal ||
+      (loaded.isReadOnly && (text === `${literal}s` || `${text}s` === literal)),
     accepts: (name, taken) => {
       const slot = slotOf(loaded, name);
-      return taken.length > 0 && (typeof slot === 'function' ? acceptsUnloaded && taken.length <= 4 : valueOf(slot, taken, sentence, lexicon) !== undefined);
+      return (
+        taken.length > 0 &&
+        (typeof slot === 'function'
+          ? acceptsUnloaded && taken.length <= 4
+          : valueOf(slot, taken, sentence, lexicon) !== undefined)
+      );
     },
   };
   for (const variant of loaded.isReadOnly ? variantsOf(words) : [words])
-    for (const template of loaded.templates) for (const captures of matchTemplate(template, variant, matcher)) return captures;
+    for (const template of loaded.templates)
+      for (const captures of matchTemplate(template, variant, matcher)) return captures;
   return undefined;
 }
 
 function variantsOf(words: readonly Word[]): readonly (readonly Word[])[] {
   const [lead, end] = [findWords(words, LEAD_IN), findWords(words, LEAD_OUT)];
-  return [words, ...(end === undefined ? [] : [words.slice(0, end.from)]), ...(lead === undefined ? [] : variantsOf(words.slice(lead.to)))];
+  return [
+    words,
+    ...(end === undefined ? [] : [words.slice(0, end.from)]),
+    ...(lead === undefined ? [] : variantsOf(words.slice(lead.to))),
+  ];
 }
 
 /** A list's value as people say it: "camera-clips" is "camera clips". */
@@ -97,8 +131,11 @@ function valueOf(slot: Slot, taken: readonly Word[], sentence: string, lexicon: 
   const text = textOf(words);
   const number = /^(one|an?)$/.test(taken[0]?.text ?? '') ? 1 : Number(/^\d+(\.\d+)?$/.exec(words[0]?.text ?? '')?.[0]);
   if (slot === 'word')
-    return words.every(({ start }) => start === words[0]?.start) && !NOT_A_VALUE.test(text) ? sentence.slice(words[0]?.start, span.end) : undefined;
-  if (slot === 'number') return taken.length === 1 && !/^an?$/.test(text) && Number.isFinite(number) ? number : undefined;
+    return words.every(({ start }) => start === words[0]?.start) && !NOT_A_VALUE.test(text)
+      ? sentence.slice(words[0]?.start, span.end)
+      : undefined;
+  if (slot === 'number')
+    return taken.length === 1 && !/^an?$/.test(text) && Number.isFinite(number) ? number : undefined;
   if (slot === 'duration') {
     const scale = taken.length === 2 ? UNITS.get(taken[1]?.text ?? '') : undefined;
     return scale?.unit === 'seconds' && Number.isFinite(number) ? scale.convert(number) * SECOND : undefined;
@@ -110,5 +147,6 @@ function valueOf(slot: Slot, taken: readonly Word[], sentence: string, lexicon: 
   const typed = sentence.slice(words[0]?.start, span.end);
   return typeof slot === 'function'
     ? undefined
-    : (slot.find((value) => value === typed) ?? slot.find((value) => [spokenForm(text), spokenForm(typed)].includes(spokenForm(value))));
+    : (slot.find((value) => value === typed) ??
+        slot.find((value) => [spokenForm(text), spokenForm(typed)].includes(spokenForm(value))));
 }

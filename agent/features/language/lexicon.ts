@@ -30,12 +30,22 @@ type Plain<Kind> = Kind extends string ? { readonly kind: Kind } : never;
 
 export type Tag =
   | Plain<keyof typeof KEYWORDS | 'filler' | 'unknown' | 'unsupported' | 'service'>
-  | { readonly kind: 'topic'; readonly question: string; readonly column?: string | undefined; readonly isGeneric?: boolean }
+  | {
+      readonly kind: 'topic';
+      readonly question: string;
+      readonly column?: string | undefined;
+      readonly isGeneric?: boolean;
+    }
   /** Names a query only if nothing else does: "scan". */
   | { readonly kind: 'implied'; readonly question: string }
   /** An adjective, or a whole comparison once it is parsed. */
   | { readonly kind: 'condition'; readonly condition: Condition }
-  | { readonly kind: 'superlative'; readonly order: Order; readonly sense: (typeof SUPERLATIVES)[number][1]; readonly question?: string }
+  | {
+      readonly kind: 'superlative';
+      readonly order: Order;
+      readonly sense: (typeof SUPERLATIVES)[number][1];
+      readonly question?: string;
+    }
   | { readonly kind: 'rank'; readonly rank: Rank; readonly isCounted: boolean }
   | { readonly kind: 'compare' | 'bound'; readonly is: Comparison; readonly question?: string }
   | { readonly kind: 'aspect'; readonly aspect: Aspect }
@@ -67,7 +77,8 @@ const HOST_NAMES = new Set(
     stats, temp, spare, max, sync, switch, power, flash, bar, hdd, inference, agent, link, view, room`),
 );
 const PI = /^(r?pi|raspi|raspberry(pi)?)$/;
-const NAME_WITH_PI = /^(?:raspberry pi|raspberry|raspi|r?pi) (?:called |named )?(.+)$|^(.+?) (?:raspberry pi|raspberry|raspi|r?pi)$/;
+const NAME_WITH_PI =
+  /^(?:raspberry pi|raspberry|raspi|r?pi) (?:called |named )?(.+)$|^(.+?) (?:raspberry pi|raspberry|raspi|r?pi)$/;
 const builtInEntries = new WeakMap<Verbs, ReadonlyMap<string, Tag>>();
 
 export class Lexicon {
@@ -87,7 +98,14 @@ export class Lexicon {
     for (const skill of this.skills) this.#addSkill(skill);
     const forms = this.names.flatMap((name) => {
       const parts = partsOf(name);
-      const spoken = [parts.join(' '), parts.join(''), parts.join('-'), parts.join('_'), parts.toReversed().join(' '), parts.join(' ').replace(/\b1\b/, 'one')];
+      const spoken = [
+        parts.join(' '),
+        parts.join(''),
+        parts.join('-'),
+        parts.join('_'),
+        parts.toReversed().join(' '),
+        parts.join(' ').replace(/\b1\b/, 'one'),
+      ];
       return parts.length > 1 ? [...new Set(spoken)].map((form) => ({ form, name })) : [];
     });
     for (const [form, owners] of Map.groupBy(forms, (one) => one.form))
@@ -100,9 +118,12 @@ export class Lexicon {
     const exact = this.#mesh.get(phrase) ?? this.#base.get(phrase) ?? this.#nameBesidePi(phrase);
     if (exact !== undefined) return exact;
     const singular = phrase.includes('s')
-      ? (this.#base.get(phrase.replaceAll(/(?<=[a-z]{2}[^s ])s\b/g, '')) ?? this.#base.get(phrase.replace(/(?<=[a-z]{2})s$/, '')))
+      ? (this.#base.get(phrase.replaceAll(/(?<=[a-z]{2}[^s ])s\b/g, '')) ??
+        this.#base.get(phrase.replace(/(?<=[a-z]{2})s$/, '')))
       : undefined;
-    return singular?.kind === 'filler' && !phrase.includes(' ') && phrase.length < 5 ? undefined : (singular ?? this.#changeOf(phrase));
+    return singular?.kind === 'filler' && !phrase.includes(' ') && phrase.length < 5
+      ? undefined
+      : (singular ?? this.#changeOf(phrase));
   }
 
   readonly isName = (text: string): boolean => this.get(text)?.kind === 'name';
@@ -114,7 +135,9 @@ export class Lexicon {
   /** Every word of the built-in phrases, of those that make a question, or of this mesh's own. */
   words(source: 'built-in' | 'questions' | 'mesh'): readonly string[] {
     const entries = [...(source === 'mesh' ? this.#mesh : this.#base)];
-    return entries.flatMap(([phrase, { kind }]) => (source === 'questions' && /^(filler|unit|service|need)$/.test(kind) ? [] : phrase.split(' ')));
+    return entries.flatMap(([phrase, { kind }]) =>
+      source === 'questions' && /^(filler|unit|service|need)$/.test(kind) ? [] : phrase.split(' '),
+    );
   }
 
   /** Cuts words into the longest known phrases. Fillers at the end are returned in `trailing`. */
@@ -129,11 +152,20 @@ export class Lexicon {
       }
       const phrase = words.slice(at, at + length);
       const text = textOf(phrase);
-      const tag = /^\d+(\.\d+)?$/.test(text) ? ({ kind: 'number', value: Number(text) } as const) : (this.get(text) ?? { kind: 'unknown' });
+      const tag = /^\d+(\.\d+)?$/.test(text)
+        ? ({ kind: 'number', value: Number(text) } as const)
+        : (this.get(text) ?? { kind: 'unknown' });
       at += length;
       if (tag.kind === 'filler') before.push(text);
       else {
-        tokens.push({ ...tag, text, raw: phrase.map(({ raw }) => raw).join(' '), start: phrase[0]?.start ?? 0, end: phrase.at(-1)?.end ?? 0, before });
+        tokens.push({
+          ...tag,
+          text,
+          raw: phrase.map(({ raw }) => raw).join(' '),
+          start: phrase[0]?.start ?? 0,
+          end: phrase.at(-1)?.end ?? 0,
+          before,
+        });
         before = [];
       }
     }
@@ -151,7 +183,9 @@ export class Lexicon {
   #changeOf(word: string): Tag | undefined {
     const stem = word.includes(' ') ? undefined : /^([a-z-]{3,}?)(?:ed|ing)$/.exec(word)?.[1];
     if (stem === undefined) return undefined;
-    return [stem, `${stem}e`, stem.slice(0, -1)].map((base) => this.#base.get(base)).find((tag) => tag?.kind === 'change');
+    return [stem, `${stem}e`, stem.slice(0, -1)]
+      .map((base) => this.#base.get(base))
+      .find((tag) => tag?.kind === 'change');
   }
 
   /** A member cannot take over the grammar's words: a node named "all" would stand for every node. */
@@ -180,8 +214,14 @@ export class Lexicon {
     }
     const names = this.names.filter((name) => pis.includes(name) || partsOf(name).some((part) => PI.test(part)));
     if (names.length === 0) return;
-    this.#add({ kind: 'name', names }, phrases('pis, rpis, raspberry pis, raspberries, raspis, pi nodes, every pi, each pi, any pi, which pi'));
-    this.#add({ kind: names.length === 1 ? 'name' : 'ambiguous', names }, phrases('pi, rpi, raspberry pi, raspberry, raspi'));
+    this.#add(
+      { kind: 'name', names },
+      phrases('pis, rpis, raspberry pis, raspberries, raspis, pi nodes, every pi, each pi, any pi, which pi'),
+    );
+    this.#add(
+      { kind: names.length === 1 ? 'name' : 'ambiguous', names },
+      phrases('pi, rpi, raspberry pi, raspberry, raspi'),
+    );
     for (const name of names) {
       const place = partsOf(name)
         .filter((part) => !PI.test(part))
@@ -203,8 +243,10 @@ export class Lexicon {
     const spoken = (value ?? key).replaceAll('-', ' ');
     const need = { kind: 'need', term: skill } as const;
     if (key === 'query') return;
-    if (value === undefined) this.#add(need, [key, spoken, ...[spoken, spoken.split(' ')[0] ?? ''].flatMap(capabilityPhrases)]);
-    else if (key === 'folder') this.#add({ kind: 'folder', folder: value }, [value, spoken, `${spoken} folder`, `folder ${spoken}`]);
+    if (value === undefined)
+      this.#add(need, [key, spoken, ...[spoken, spoken.split(' ')[0] ?? ''].flatMap(capabilityPhrases)]);
+    else if (key === 'folder')
+      this.#add({ kind: 'folder', folder: value }, [value, spoken, `${spoken} folder`, `folder ${spoken}`]);
     else if (key === 'skill') this.#add(need, [`skill ${value}`, `skill ${spoken}`, `${value} skill`]);
     else this.#add(need, [`in the ${value}`, `in ${value}`, `${key} ${value}`, `${key} = ${value}`]);
   }
@@ -216,7 +258,10 @@ export function partsOf(name: string): readonly string[] {
 }
 
 function capabilityPhrases(word: string): readonly string[] {
-  return phrases('capability, capabilities, skill, skills, capable, support').flatMap((noun) => [`${word} ${noun}`, `${word}-${noun}`]);
+  return phrases('capability, capabilities, skill, skills, capable, support').flatMap((noun) => [
+    `${word} ${noun}`,
+    `${word}-${noun}`,
+  ]);
 }
 
 function entriesOf({ questions }: Verbs): ReadonlyMap<string, Tag> {
@@ -232,7 +277,8 @@ function entriesOf({ questions }: Verbs): ReadonlyMap<string, Tag> {
   for (const question of questions) if (!BUILT_IN.questions.includes(question)) addQuestion(question, add, true);
   add({ kind: 'filler' }, FILLERS);
   for (const [operation, words] of CHANGES)
-    for (const word of phrases(words)) add({ kind: 'change', word, risk: operationOf(operation)?.risk ?? 'policy' }, [word]);
+    for (const word of phrases(words))
+      add({ kind: 'change', word, risk: operationOf(operation)?.risk ?? 'policy' }, [word]);
   for (const [word, scale] of UNITS) add({ kind: 'unit', scale }, [word]);
   each(KEYWORDS, (kind) => ({ kind }) as Tag); // each keyword is a plain tag
   each(ASPECTS, (aspect) => ({ kind: 'aspect', aspect }));
@@ -250,10 +296,15 @@ function entriesOf({ questions }: Verbs): ReadonlyMap<string, Tag> {
 }
 
 /** `withColumns`: the names of its columns are nouns too. */
-function addQuestion({ name: question, speech = {}, columns }: Question, add: (tag: Tag, list?: readonly string[]) => void, withColumns: boolean): void {
+function addQuestion(
+  { name: question, speech = {}, columns }: Question,
+  add: (tag: Tag, list?: readonly string[]) => void,
+  withColumns: boolean,
+): void {
   const spoken = (name: string): readonly string[] => [name, name.replaceAll(/[-_]/g, ' ')];
   if (withColumns)
-    for (const { name, unit } of columns) add({ kind: 'topic', question, column: unit === 'text' ? undefined : name }, spoken(name.toLowerCase()));
+    for (const { name, unit } of columns)
+      add({ kind: 'topic', question, column: unit === 'text' ? undefined : name }, spoken(name.toLowerCase()));
   add({ kind: 'topic', question }, [...spoken(question), ...(speech.nouns ?? [])]);
   add({ kind: 'topic', question, isGeneric: true }, speech.generic);
   add({ kind: 'implied', question }, speech.implied);

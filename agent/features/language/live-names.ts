@@ -11,7 +11,11 @@ import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 const UNUSED = new Error('the feature is not in use');
 
 /** A type that the caller may not read, or that cannot be read now, is left out. */
-export async function loadNames(types: readonly NameType[], api: ApiCaller, { skills }: Pick<Lexicon, 'skills'>): Promise<Names> {
+export async function loadNames(
+  types: readonly NameType[],
+  api: ApiCaller,
+  { skills }: Pick<Lexicon, 'skills'>,
+): Promise<Names> {
   if (types.length === 0) return new Map();
   const signal = AbortSignal.timeout(LIMITS.namesMsMax);
   // A handler inside the agent may ignore the signal.
@@ -39,7 +43,9 @@ function listerOf(api: ApiCaller, skills: readonly string[], signal: AbortSignal
     const [feature = ''] = method.split('.');
     // Only the nodes that serve models run that feature.
     if (used?.includes(feature) === false && !(feature === 'forge' && skills.includes(STRIKER_SKILL))) throw UNUSED;
-    return (api.call as (method: string, input: unknown, options: unknown) => Promise<unknown>)(method, input, { signal });
+    return (api.call as (method: string, input: unknown, options: unknown) => Promise<unknown>)(method, input, {
+      signal,
+    });
   };
   const call = (method: string, input: unknown): Promise<unknown> => {
     const key = JSON.stringify([method, input]);

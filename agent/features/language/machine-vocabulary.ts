@@ -1,7 +1,8 @@
 /** The orders for machines, and the sentences about machines for speech recognisers. The words of the questions are in the query declarations. */
 
 export const UPDATE = '(update|upgrade|patch)';
-const UPDATES = '[all] [latest|pending|available|new|outstanding|any] [package|system|software|os|apt] (updates|upgrades|patches)';
+const UPDATES =
+  '[all] [latest|pending|available|new|outstanding|any] [package|system|software|os|apt] (updates|upgrades|patches)';
 const PUSH = '(push|put|upload|copy|send|deploy|transfer|distribute|place)';
 const FETCH = '(fetch|get|download|grab|pull|retrieve|collect|copy|bring) [me] [copy of] [file]';
 const COPY = '(copy|sync|back up|backup|mirror|replicate|send|transfer) [all] [new]';

@@ -23,12 +23,18 @@ interface Asked {
 type Request = ReturnType<typeof requestOf>;
 
 /** Tries the smallest model first, and larger ones while the plan fails its type check. */
-export async function propose(asked: Asked, { output, signal }: VerbContext): Promise<Extract<Proposal, { kind: 'graph' }> | undefined> {
+export async function propose(
+  asked: Asked,
+  { output, signal }: VerbContext,
+): Promise<Extract<Proposal, { kind: 'graph' }> | undefined> {
   const { sentence, api, url } = asked;
   const request = requestOf(asked);
   const sources =
     url === undefined
-      ? modelsBySize((await api.call('forge.list', {})).strikers).map((model) => ({ name: model, ask: () => askStriker(api, { ...request, model }) }))
+      ? modelsBySize((await api.call('forge.list', {})).strikers).map((model) => ({
+          name: model,
+          ask: () => askStriker(api, { ...request, model }),
+        }))
       : [{ name: url, ask: () => askServer(url, request, signal) }];
   for (const { name, ask } of sources) {
     output.note(printable(`The grammar does not know this sentence; asking ${name}.`));
@@ -51,14 +57,26 @@ function modelsBySize(strikers: readonly StrikerView[]): readonly string[] {
   const models = strikers
     .flatMap((striker) => (striker.state === 'ready' ? striker.models : []))
     .filter((model) => serves(model, 'chat') && (model.isDefault === true || !isRemote(model)));
-  const ids = [...new Set(models.toSorted((a, b) => (a.parameters ?? Number.MAX_VALUE) - (b.parameters ?? Number.MAX_VALUE)).map(({ id }) => id))];
+  const ids = [
+    ...new Set(
+      models
+        .toSorted((a, b) => (a.parameters ?? Number.MAX_VALUE) - (b.parameters ?? Number.MAX_VALUE))
+        .map(({ id }) => id),
+    ),
+  ];
   return ids.filter((_, at) => at < LIMITS.modelsAskedMax - 1 || at === ids.length - 1);
 }
 
-function requestOf({ sentence, around }: Asked): { readonly messages: readonly { role: string; content: string }[]; readonly [field: string]: unknown } {
+function requestOf({ sentence, around }: Asked): {
+  readonly messages: readonly { role: string; content: string }[];
+  readonly [field: string]: unknown;
+} {
   // Bounds and patterns make the grammar too large for llama.cpp. The type check enforces them.
   const schema = z.toJSONSchema(checkedGraph, {
-    override: ({ jsonSchema }) => ['maxLength', 'maxItems', 'pattern', 'minimum', 'maximum', 'propertyNames'].forEach((key) => delete jsonSchema[key]),
+    override: ({ jsonSchema }) =>
+      ['maxLength', 'maxItems', 'pattern', 'minimum', 'maximum', 'propertyNames'].forEach(
+        (key) => delete jsonSchema[key],
+      ),
   });
   return {
     temperature: 0,
@@ -72,7 +90,8 @@ function requestOf({ sentence, around }: Asked): { readonly messages: readonly {
 }
 
 async function askStriker(api: ApiCaller, request: Request): Promise<string> {
-  for await (const event of api.stream('forge.chat', { request, maxMs: LIMITS.modelMsMax })) if (event.kind === 'done') return event.answer.text;
+  for await (const event of api.stream('forge.chat', { request, maxMs: LIMITS.modelMsMax }))
+    if (event.kind === 'done') return event.answer.text;
   return '';
 }
 
@@ -80,7 +99,11 @@ async function askServer(url: string, request: Request, signal: AbortSignal): Pr
   const { hash, origin, pathname } = new URL(url);
   const body = { ...request, model: decodeURIComponent(hash.slice(1)) || 'default' };
   let text = '';
-  for await (const part of streamChat({ url: origin + pathname.replace(/\/$/, '') }, body, AbortSignal.any([signal, AbortSignal.timeout(LIMITS.modelMsMax)]))) {
+  for await (const part of streamChat(
+    { url: origin + pathname.replace(/\/$/, '') },
+    body,
+    AbortSignal.any([signal, AbortSignal.timeout(LIMITS.modelMsMax)]),
+  )) {
     if (part.kind === 'text' && !part.isReasoning) text += part.text;
     if (text.length > LIMITS.modelBytesMax) throw new Error('its answer is too long');
   }

@@ -5,16 +5,25 @@ import { textOf, type Word } from './tokenize.ts';
 
 const PROHIBITION = /\b(not|no|never|avoid|without|nothing)\b|^(stop|cancel|quit) \w+(ing| \w+ of)\b/;
 const ABOUT_FILES = /\b(files?|folders?|director(y|ies)|buckets?|store)\b|\//;
-const QUESTION = /^(can|could|should|shall|may|must|do|does|did|is|are|was|were|has|have|will|would|what|why|when|who|which|how|maybe|perhaps)\b/;
+const QUESTION =
+  /^(can|could|should|shall|may|must|do|does|did|is|are|was|were|has|have|will|would|what|why|when|who|which|how|maybe|perhaps)\b/;
 
-export function rejectChange(change: Token & { readonly kind: 'change' }, words: readonly Word[], tokens: readonly Token[]): never {
+export function rejectChange(
+  change: Token & { readonly kind: 'change' },
+  words: readonly Word[],
+  tokens: readonly Token[],
+): never {
   const text = textOf(words);
-  if (PROHIBITION.test(text)) throw new ParseError('refused', `this says not to ${change.word}, so nothing was done`, [], true);
+  if (PROHIBITION.test(text))
+    throw new ParseError('refused', `this says not to ${change.word}, so nothing was done`, [], true);
   if (QUESTION.test(text) || change.text !== change.word) rejectQuestion(change.word);
   const isNamed =
     tokens.some(({ kind }) => kind === 'name' || kind === 'rank' || kind === 'superlative') ||
     (tokens.some(({ kind }) => kind === 'all') && !tokens.some(({ kind }) => kind === 'unknown'));
-  const which = change.risk === 'irreversible' && !isNamed && !ABOUT_FILES.test(text) ? '. Which nodes do you mean? None was chosen, and nothing was done' : '';
+  const which =
+    change.risk === 'irreversible' && !isNamed && !ABOUT_FILES.test(text)
+      ? '. Which nodes do you mean? None was chosen, and nothing was done'
+      : '';
   throw new ParseError(
     'refused',
     `"${change.word}" changes something (class: ${change.risk}), and no sentence does that${words[0]?.start === change.start ? '' : ' in this form'}${which}`,

@@ -6,8 +6,23 @@ import { type CompiledFrame, FILLER_KEYS, isNameType, keyOf, type Names, stemOf 
 
 /** Other words for the last word of a command. */
 const SYNONYMS: Readonly<Record<string, string>> = {
-  ...{ rm: 'delete remove erase wipe', remove: 'delete uninstall', forget: 'remove evict kick', revoke: 'delete remove', put: 'upload save', get: 'download' },
-  ...{ invite: 'add', bar: 'ban block', prune: 'purge clean', deny: 'reject', store: 'file object folder', node: 'machine pi', update: 'upgrade' },
+  ...{
+    rm: 'delete remove erase wipe',
+    remove: 'delete uninstall',
+    forget: 'remove evict kick',
+    revoke: 'delete remove',
+    put: 'upload save',
+    get: 'download',
+  },
+  ...{
+    invite: 'add',
+    bar: 'ban block',
+    prune: 'purge clean',
+    deny: 'reject',
+    store: 'file object folder',
+    node: 'machine pi',
+    update: 'upgrade',
+  },
 };
 
 interface CommandForms {
@@ -31,28 +46,45 @@ const commandLists = new WeakMap<readonly Feature[], readonly string[]>();
 /** Every command that can be run, such as "service stop". */
 export function commandsOf(features: readonly Feature[]): readonly string[] {
   const namesOf = (prefix: string, { name, run, hidden, verbs = [] }: VerbSpec): readonly string[] =>
-    hidden === true ? [] : [...(run === undefined ? [] : [prefix + name]), ...verbs.flatMap((verb) => namesOf(`${prefix}${name} `, verb))];
+    hidden === true
+      ? []
+      : [...(run === undefined ? [] : [prefix + name]), ...verbs.flatMap((verb) => namesOf(`${prefix}${name} `, verb))];
   const commands =
     commandLists.get(features) ??
     features
       .flatMap((feature) => feature.commands?.(features) ?? [])
-      .flatMap((group) => group.commands.flatMap((command) => namesOf('parent' in group ? `${group.parent} ` : '', command)));
+      .flatMap((group) =>
+        group.commands.flatMap((command) => namesOf('parent' in group ? `${group.parent} ` : '', command)),
+      );
   commandLists.set(features, commands);
   return commands;
 }
 
-export function nearestCommand(said: Said, frames: readonly CompiledFrame[], names: Names, commands: readonly string[]): string | undefined {
+export function nearestCommand(
+  said: Said,
+  frames: readonly CompiledFrame[],
+  names: Names,
+  commands: readonly string[],
+): string | undefined {
   const grams = said.grams.flat();
   const keys = new Set([...said.keys].filter((key) => !FILLER_KEYS.question.has(key)));
   if (grams.some(({ text }) => said.lexicon.isName(text))) keys.add(keyOf('node'));
-  for (const [type, list] of names) if (grams.some(({ typed }) => list.includes(typed))) keys.add(keyOf(type.nouns.split(',')[0] ?? ''));
+  for (const [type, list] of names)
+    if (grams.some(({ typed }) => list.includes(typed))) keys.add(keyOf(type.nouns.split(',')[0] ?? ''));
   const keyList = [...keys].filter((key) => key.split(' ').length <= 2);
   const texts = [...new Set(grams.map(({ text }) => text))];
   const { byKey, byVerb } = indexOf(frames);
-  const saidLists = new Set([...keyList.flatMap((key) => byKey.get(key) ?? []), ...texts.flatMap((text) => byVerb.get(text) ?? [])].map(([, list]) => list));
+  const saidLists = new Set(
+    [...keyList.flatMap((key) => byKey.get(key) ?? []), ...texts.flatMap((text) => byVerb.get(text) ?? [])].map(
+      ([, list]) => list,
+    ),
+  );
   const ofFrames = [...Map.groupBy(saidLists, ({ position }) => position)]
     .sort(([a], [b]) => a - b)
-    .map(([position, lists]) => ({ command: frames[position]?.frame.commands[0], score: lists.length - 0.8 * ((lists[0]?.listCount ?? 0) - lists.length) }));
+    .map(([position, lists]) => ({
+      command: frames[position]?.frame.commands[0],
+      score: lists.length - 0.8 * ((lists[0]?.listCount ?? 0) - lists.length),
+    }));
   const ofCommands = formsOf(commands).map(({ command, words }) => {
     const hits = words.filter((forms) => forms.some((form) => keys.has(form))).length;
     return { command, score: 1.1 * hits - 1.1 * (words.length - hits) };
@@ -89,7 +121,9 @@ function formsOf(commands: readonly string[]): readonly CommandForms[] {
       .filter((command) => !/^(nodes?|run|do|ask|map|top)$/.test(command))
       .map((command) => ({
         command,
-        words: command.split(' ').map((word) => [word, ...(SYNONYMS[word]?.split(' ') ?? [])].flatMap((one) => [one, stemOf(one)])),
+        words: command
+          .split(' ')
+          .map((word) => [word, ...(SYNONYMS[word]?.split(' ') ?? [])].flatMap((one) => [one, stemOf(one)])),
       }));
   commandForms.set(commands, forms);
   return forms;

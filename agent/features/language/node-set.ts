@@ -11,8 +11,17 @@ import { applyEdits, type NodeSet, type Rejection } from './reading.ts';
 import { conclude, queryOf } from './stage.ts';
 
 /** The sentence with the names in place of the set. If it is unknown whether a node belongs to it, that sentence is only offered. */
-export async function withNodeNames(sentence: string, set: NodeSet, lexicon: Lexicon, api: ApiCaller): Promise<string | Rejection> {
-  const unclear = (message: string, ...choices: readonly string[]): Rejection => ({ kind: 'unclear', message, choices });
+export async function withNodeNames(
+  sentence: string,
+  set: NodeSet,
+  lexicon: Lexicon,
+  api: ApiCaller,
+): Promise<string | Rejection> {
+  const unclear = (message: string, ...choices: readonly string[]): Rejection => ({
+    kind: 'unclear',
+    message,
+    choices,
+  });
   // The rules for the nodes of an action apply.
   const fault = planFault([...set.steps, { kind: 'act', action: 'reboot', words: [] }], lexicon.verbs);
   if (fault !== undefined) return unclear(fault);
@@ -27,7 +36,11 @@ export async function withNodeNames(sentence: string, set: NodeSet, lexicon: Lex
   return named[0] ?? unclear(`no node matches ${words}.`);
 }
 
-async function nodesOf({ steps }: NodeSet, lexicon: Lexicon, api: ApiCaller): Promise<Record<'names' | 'unknown', readonly string[]>> {
+async function nodesOf(
+  { steps }: NodeSet,
+  lexicon: Lexicon,
+  api: ApiCaller,
+): Promise<Record<'names' | 'unknown', readonly string[]>> {
   const query = queryOf(steps);
   const { on, needs, except = [], without, anyOf } = query;
   const isMeasured = stepOf(steps, 'scatter') !== undefined;
@@ -36,5 +49,8 @@ async function nodesOf({ steps }: NodeSet, lexicon: Lexicon, api: ApiCaller): Pr
   const status = await api.call('status', {});
   if (!isMeasured) return { names: selectNodes(status, query).map(({ name }) => name), unknown: [] };
   const { found, unknown, failed, silent } = await conclude(steps, { status, lexicon }, api);
-  return { names: (found ?? []).map(({ name }) => name), unknown: [...unknown, ...failed, ...silent].map(({ name }) => name) };
+  return {
+    names: (found ?? []).map(({ name }) => name),
+    unknown: [...unknown, ...failed, ...silent].map(({ name }) => name),
+  };
 }

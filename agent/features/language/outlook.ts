@@ -27,13 +27,18 @@ export function targetsOf(stage: Graph, status: StatusAnswer): readonly NodeView
   const query = stepOf(stage, 'query');
   if (query === undefined) return [];
   // A node that an order names is not silently left out for lacking a need.
-  if (stepOf(stage, 'act') !== undefined) for (const name of query.on) select(status, { needs: query.needs.join(','), on: [name] });
+  if (stepOf(stage, 'act') !== undefined)
+    for (const name of query.on) select(status, { needs: query.needs.join(','), on: [name] });
   return selectNodes(status, query);
 }
 
 /** `targets`: the names that each stage selects. */
 export function outlookOf(graph: Graph, targets: readonly (readonly string[])[], verbs: Verbs = BUILT_IN): Outlook {
-  const stages = stagesOf(graph).map((stage, at) => ({ stage, names: targets[at] ?? [], questions: stepOf(stage, 'scatter')?.questions ?? [] }));
+  const stages = stagesOf(graph).map((stage, at) => ({
+    stage,
+    names: targets[at] ?? [],
+    questions: stepOf(stage, 'scatter')?.questions ?? [],
+  }));
   const acting = stages.filter(({ stage }) => stepOf(stage, 'act') !== undefined);
   const risks = stepsOf(graph, 'act')
     .flatMap(({ action }) => named(verbs.orders, action) ?? [])
@@ -42,8 +47,14 @@ export function outlookOf(graph: Graph, targets: readonly (readonly string[])[],
   return {
     targets: [...new Set((acting.length > 0 ? acting : stages).flatMap(({ names }) => names))],
     questionCount: stages.reduce((sum, { names, questions }) => sum + names.length * questions.length, 0),
-    tookMsMax: Math.max(0, ...stages.flatMap(({ questions }) => questions.map((name) => named(verbs.questions, name)?.tookMsMax ?? 0))),
-    turnCountMax: acting.reduce((sum, { stage, names }) => sum + Math.min(names.length, stepOf(stage, 'rank')?.count ?? Infinity), 0),
+    tookMsMax: Math.max(
+      0,
+      ...stages.flatMap(({ questions }) => questions.map((name) => named(verbs.questions, name)?.tookMsMax ?? 0)),
+    ),
+    turnCountMax: acting.reduce(
+      (sum, { stage, names }) => sum + Math.min(names.length, stepOf(stage, 'rank')?.count ?? Infinity),
+      0,
+    ),
     risk: risks.toSorted((a, b) => levelOf(b) - levelOf(a))[0] ?? 'none',
   };
 }

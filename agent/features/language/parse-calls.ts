@@ -9,8 +9,26 @@ import { ask, attempt, changesSomething, ParseError, type PlanReading, spanOf } 
 import type { Word } from './tokenize.ts';
 import type { Clause, Vocabularies } from './vocabularies.ts';
 
-const SET_STARTS: readonly Token['kind'][] = ['name', 'all', 'nodes', 'node', 'superlative', 'number', 'condition', 'need'];
-const NOT_IN_SET: readonly Token['kind'][] = ['unknown', 'unsupported', 'change', 'service', 'past', 'today', 'if', 'pronoun'];
+const SET_STARTS: readonly Token['kind'][] = [
+  'name',
+  'all',
+  'nodes',
+  'node',
+  'superlative',
+  'number',
+  'condition',
+  'need',
+];
+const NOT_IN_SET: readonly Token['kind'][] = [
+  'unknown',
+  'unsupported',
+  'change',
+  'service',
+  'past',
+  'today',
+  'if',
+  'pronoun',
+];
 /** Longer sets are not looked for. */
 const SET_TOKENS_MAX = 12;
 
@@ -32,7 +50,11 @@ export function parseCalls(
   return calls;
 }
 
-function callOf(clause: Clause, vocabularies: Vocabularies, rival = vocabularies.machines(clause)): PlanReading | undefined {
+function callOf(
+  clause: Clause,
+  vocabularies: Vocabularies,
+  rival = vocabularies.machines(clause),
+): PlanReading | undefined {
   return vocabularies.call(clause, rival instanceof ParseError ? undefined : rival);
 }
 
@@ -40,13 +62,22 @@ function callOf(clause: Clause, vocabularies: Vocabularies, rival = vocabularies
 function takesSeveralAt({ intent }: PlanReading, start: number | undefined): boolean {
   const slot = intent?.frame?.slots?.[intent.filled?.find((fill) => fill.start === start)?.slot ?? ''];
   // A node after "to" is a destination.
-  return slot !== undefined && slot.isSingle !== true && (isNameType(slot.type) || slot.type === 'nodes' || (slot.type === 'node' && slot.after === undefined));
+  return (
+    slot !== undefined &&
+    slot.isSingle !== true &&
+    (isNameType(slot.type) || slot.type === 'nodes' || (slot.type === 'node' && slot.after === undefined))
+  );
 }
 
 /** Each word, but the words of a node's name together. */
 function unitsOf(words: readonly Word[], lexicon: Lexicon): readonly (readonly Word[])[] {
   const names = lexicon.tag(words).tokens.filter(({ kind }) => kind === 'name');
-  return [...Map.groupBy(words, (word) => names.find(({ start, end }) => word.start >= start && word.end <= end) ?? word).values()];
+  return [
+    ...Map.groupBy(
+      words,
+      (word) => names.find(({ start, end }) => word.start >= start && word.end <= end) ?? word,
+    ).values(),
+  ];
 }
 
 /** "A, B and C": the clause with each item in place of the list. */
@@ -54,7 +85,15 @@ function callsOfList(clause: Clause, vocabularies: Vocabularies): readonly PlanR
   if (!clause.words.some(({ text }) => text === 'and')) return undefined;
   const units = unitsOf(clause.words, vocabularies.lexicon);
   const shapeOf = ([word, more]: readonly Word[]): string =>
-    more !== undefined ? 'x' : word?.text === 'and' ? '&' : word?.text === ',' ? ',' : /^(the|my|our|on|of|for|from)$/.test(word?.text ?? '') ? '-' : 'x';
+    more !== undefined
+      ? 'x'
+      : word?.text === 'and'
+        ? '&'
+        : word?.text === ','
+          ? ','
+          : /^(the|my|our|on|of|for|from)$/.test(word?.text ?? '')
+            ? '-'
+            : 'x';
   const shapes = units.map(shapeOf).join('');
   const list = /x(?:,-*x)*(?:,?&-*x)+/.exec(shapes);
   if (list === null) return undefined;
@@ -64,7 +103,8 @@ function callsOfList(clause: Clause, vocabularies: Vocabularies): readonly PlanR
     const call = callOf({ ...clause, words: units.toSpliced(from, to - from, item).flat() }, vocabularies);
     if (call === undefined) return undefined;
     // "The alerts and the backups" are two questions.
-    const isOtherQuestion = !changesSomething(call) && calls.every(({ intent }) => intent?.frame !== call.intent?.frame);
+    const isOtherQuestion =
+      !changesSomething(call) && calls.every(({ intent }) => intent?.frame !== call.intent?.frame);
     if (!isOtherQuestion && !takesSeveralAt(call, item[0]?.start)) return undefined;
     if (!calls.some(({ intent }) => intent?.phrase === call.intent?.phrase)) calls.push(call);
   }
@@ -75,30 +115,40 @@ function callsOfList(clause: Clause, vocabularies: Vocabularies): readonly PlanR
 function findNodeSet(clause: Clause, vocabularies: Vocabularies, isFirst: boolean): void {
   const { lexicon } = vocabularies;
   const { tokens } = lexicon.tag(clause.words);
-  const isHead = (token: Token): boolean => has([token], 'nodes', 'node', 'except', 'but') || (token.kind === 'name' && token.names.length > 1);
+  const isHead = (token: Token): boolean =>
+    has([token], 'nodes', 'node', 'except', 'but') || (token.kind === 'name' && token.names.length > 1);
   const name = lexicon.names.map((one) => one.toLowerCase()).find(lexicon.isName);
   if (name === undefined || !tokens.some(isHead)) return;
   const runs = tokens
     .flatMap((first, from) =>
-      SET_STARTS.includes(first.kind) ? tokens.slice(from, from + SET_TOKENS_MAX).map((_, more) => tokens.slice(from, from + more + 1)) : [],
+      SET_STARTS.includes(first.kind)
+        ? tokens.slice(from, from + SET_TOKENS_MAX).map((_, more) => tokens.slice(from, from + more + 1))
+        : [],
     )
     .filter((run) => run.some(isHead) && !has(run, ...NOT_IN_SET))
     .sort((a, b) => b.length - a.length);
   for (const run of runs) {
     const first = clause.words.findIndex(({ start }) => start === run[0]?.start);
-    const span = spanOf([...clause.words.slice(Math.max(0, first - 1), first).filter(({ text }) => /^(the|my|our|both)$/.test(text)), ...run]);
+    const span = spanOf([
+      ...clause.words.slice(Math.max(0, first - 1), first).filter(({ text }) => /^(the|my|our|both)$/.test(text)),
+      ...run,
+    ]);
     const words = clause.words.filter(({ start, end }) => start >= span.start && end <= span.end);
     const selection = attempt(() => parseTarget(words, lexicon, false));
     if (selection === undefined || selection instanceof ParseError) continue;
     const at = clause.words.findIndex(({ start }) => start >= span.start);
-    const call = callOf({ ...clause, words: clause.words.toSpliced(at, words.length, { ...span, text: name, raw: name }) }, vocabularies);
+    const call = callOf(
+      { ...clause, words: clause.words.toSpliced(at, words.length, { ...span, text: name, raw: name }) },
+      vocabularies,
+    );
     if (call === undefined || !takesSeveralAt(call, span.start)) continue;
     // "What is on nas but not on attic" compares the two.
     if (!changesSomething(call) && run[0]?.kind === 'name' && run[0].names.length === 1 && has(run, 'except', 'but'))
       ask('no question compares two nodes. Ask about each.');
     // "Everything except nas" may mean other things than nodes.
     if (changesSomething(call) && run[0]?.text === 'everything') ask('which nodes?', run[0], 'all nodes');
-    if (isMeasured(selection) && (!isFirst || clause.time !== undefined)) ask('which nodes? Others may match by then, so name them.');
+    if (isMeasured(selection) && (!isFirst || clause.time !== undefined))
+      ask('which nodes? Others may match by then, so name them.');
     throw new ParseError('unclear', 'which nodes? Name them.', [], false, { ...span, steps: stepsFor(selection) });
   }
 }

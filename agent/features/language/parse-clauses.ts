@@ -30,7 +30,8 @@ const AFTERTHOUGHT = /(?<!\S)(?:too|as well|afterwards?|after that)$/;
 
 export function parseClauses(whole: Clause, vocabularies: Vocabularies): PlanReading {
   const { lexicon } = vocabularies;
-  const stagesOf = (clauses: readonly (readonly Word[])[]): Graph => machineStages(clauses, whole, lexicon, whole.time === 'recurring');
+  const stagesOf = (clauses: readonly (readonly Word[])[]): Graph =>
+    machineStages(clauses, whole, lexicon, whole.time === 'recurring');
   const clauseOf = (words: readonly Word[], at = 0): Clause => ({
     ...whole,
     words,
@@ -39,7 +40,9 @@ export function parseClauses(whole: Clause, vocabularies: Vocabularies): PlanRea
   });
   const isWhole = (words: readonly Word[]): boolean => !(vocabularies.machines(clauseOf(words)) instanceof ParseError);
   const certain = clausesOf(whole, lexicon);
-  const clauses = vocabularies.hasFeatures ? certain.flatMap((words) => subdivide(words, vocabularies, isWhole)) : certain;
+  const clauses = vocabularies.hasFeatures
+    ? certain.flatMap((words) => subdivide(words, vocabularies, isWhole))
+    : certain;
   if (clauses.length > LIMITS.clausesMax) ask(`a sentence takes at most ${String(LIMITS.clausesMax)} steps.`);
   if (clauses.length === 1) {
     // The machines' vocabulary may have its words in another order.
@@ -65,12 +68,16 @@ export function parseClauses(whole: Clause, vocabularies: Vocabularies): PlanRea
 
 function readClause(clause: Clause, previous: Read | undefined, vocabularies: Vocabularies): Read {
   const { lexicon } = vocabularies;
-  const words = previous === undefined ? clause.words : clause.words.slice(0, findWords(clause.words, AFTERTHOUGHT)?.from);
+  const words =
+    previous === undefined ? clause.words : clause.words.slice(0, findWords(clause.words, AFTERTHOUGHT)?.from);
   const read = (said: readonly Word[]): Read | undefined => {
     const calls = parseCalls({ ...clause, words: said }, vocabularies, previous === undefined);
     return calls && { words: said, calls, subject: subjectOfCalls(calls, said) };
   };
-  const forMachines = (said: readonly Word[]): Read => ({ words: said, subject: subjectOfMachines(said, previous, lexicon) });
+  const forMachines = (said: readonly Word[]): Read => ({
+    words: said,
+    subject: subjectOfMachines(said, previous, lexicon),
+  });
   const direct = read(words);
   if (previous === undefined) return direct ?? forMachines(clause.words);
   const { subject } = previous;
@@ -87,7 +94,8 @@ function readClause(clause: Clause, previous: Read | undefined, vocabularies: Vo
       ? forMachines(replaced)
       : ask(`what does "${pronoun.text}" refer to? Name it.`);
   }
-  if (direct !== undefined || previous.calls === undefined || hasNodes || vocabularies.beginsOrder(words)) return direct ?? forMachines(clause.words);
+  if (direct !== undefined || previous.calls === undefined || hasNodes || vocabularies.beginsOrder(words))
+    return direct ?? forMachines(clause.words);
   // "Restart web and show the logs" asks for the logs of web.
   const own = vocabularies.machines({ ...clause, words });
   const isGeneral = own instanceof ParseError || /^(logs|health)$/.test(stepOf(own, 'scatter')?.questions.join() ?? '');
@@ -95,8 +103,13 @@ function readClause(clause: Clause, previous: Read | undefined, vocabularies: Vo
   if (continued !== undefined) return continued;
   if (subject?.isNode === true) return forMachines([...words, ...subject.words]);
   // "List the volumes and show which is the fullest" does not ask about nodes.
-  const isOfNodes = has(tokens, 'topic') && !has(tokens, 'condition', 'superlative', 'compare') && !(subject !== undefined && isGeneral);
-  return isOfNodes || own instanceof ParseError ? forMachines(clause.words) : ask(`what is "${textOf(words)}" about? Name it, or say "nodes".`);
+  const isOfNodes =
+    has(tokens, 'topic') &&
+    !has(tokens, 'condition', 'superlative', 'compare') &&
+    !(subject !== undefined && isGeneral);
+  return isOfNodes || own instanceof ParseError
+    ? forMachines(clause.words)
+    : ask(`what is "${textOf(words)}" about? Name it, or say "nodes".`);
 }
 
 /** The names that the calls are about, or else their nodes. */
@@ -109,7 +122,9 @@ function subjectOfCalls(calls: readonly PlanReading[], words: readonly Word[]): 
       }),
     );
     if (named.some((fills) => fills.length > 1)) return undefined;
-    const items = named.flat().map(({ start = 0, typed }) => words.filter((word) => word.start >= start && word.end <= start + typed.length));
+    const items = named
+      .flat()
+      .map(({ start = 0, typed }) => words.filter((word) => word.start >= start && word.end <= start + typed.length));
     if (items.length === 0) continue;
     const and = { text: 'and', raw: 'and', start: 0, end: 0 };
     return { words: items.flatMap((item, at) => (at === 0 ? item : [and, ...item])), isNode };
@@ -119,7 +134,9 @@ function subjectOfCalls(calls: readonly PlanReading[], words: readonly Word[]): 
 
 function subjectOfMachines(words: readonly Word[], previous: Read | undefined, lexicon: Lexicon): Subject | undefined {
   const { tokens } = lexicon.tag(words);
-  const [name, ...others] = tokens.filter((token) => has([token], 'name', 'nodes', 'node', 'all', 'except', 'superlative'));
+  const [name, ...others] = tokens.filter((token) =>
+    has([token], 'name', 'nodes', 'node', 'all', 'except', 'superlative'),
+  );
   if (name === undefined) return previous?.subject;
   if (name.kind !== 'name' || name.names.length > 1 || others.length > 0) return undefined;
   return { words: words.filter(({ start, end }) => start >= name.start && end <= name.end), isNode: true };
@@ -135,7 +152,8 @@ function checked(parts: readonly PlanReading[]): PlanReading {
     if (!parts.slice(at + 1).some(changesSomething)) continue;
     if (!changesSomething(part) || stepsOf(graph, 'synthesize').length > 0)
       ask('does the order depend on the answer? Ask first, and then give the order by itself.');
-    if (stepOf(graph, 'filter') !== undefined) ask('does the condition apply to both orders? Say one sentence for each.');
+    if (stepOf(graph, 'filter') !== undefined)
+      ask('does the condition apply to both orders? Say one sentence for each.');
   }
   return sequenceOf(parts);
 }

@@ -43,13 +43,22 @@ function mainColumn(question: Question): string | undefined {
 }
 
 /** Consecutive nouns, aspects and adjectives about one query. */
-function run(candidates: readonly Token[], fits: (question: string) => boolean, takesAdjective: boolean): readonly Token[] {
+function run(
+  candidates: readonly Token[],
+  fits: (question: string) => boolean,
+  takesAdjective: boolean,
+): readonly Token[] {
   const taken: Token[] = [];
   for (const token of candidates) {
     const question = questionOf(token);
-    const isAdjective = token.kind === 'condition' && takesAdjective && token.condition.is !== 'exists' && !/\d/.test(token.text);
+    const isAdjective =
+      token.kind === 'condition' && takesAdjective && token.condition.is !== 'exists' && !/\d/.test(token.text);
     if (token.kind !== 'aspect' && token.kind !== 'topic' && !isAdjective) break;
-    if (question !== undefined && (!fits(question) || taken.some((other) => (questionOf(other) ?? question) !== question))) break;
+    if (
+      question !== undefined &&
+      (!fits(question) || taken.some((other) => (questionOf(other) ?? question) !== question))
+    )
+      break;
     taken.push(token);
   }
   return taken;
@@ -66,13 +75,18 @@ function measureOf(
   const fits = (name: string): boolean =>
     (hint.question ?? name) === name &&
     (hint.unit === undefined ||
-      (lexicon.question(name)?.columns.some(({ unit }) => unit === hint.unit) === true && !(name === 'logs' && hint.unit === 'seconds')));
+      (lexicon.question(name)?.columns.some(({ unit }) => unit === hint.unit) === true &&
+        !(name === 'logs' && hint.unit === 'seconds')));
   const positions = anchor.map((token) => tokens.indexOf(token));
-  const [earlier, later] = [tokens.slice(0, Math.min(...positions)).reverse(), tokens.slice(Math.max(...positions) + 1)];
+  const [earlier, later] = [
+    tokens.slice(0, Math.min(...positions)).reverse(),
+    tokens.slice(Math.max(...positions) + 1),
+  ];
   let right = run(later, fits, true);
   const near = earlier.filter((token, at) => !(token.kind === 'not' && at === 0));
   // In "memory over 90 % cpu over 80 %", cpu belongs to the second comparison.
-  if (later[right.length]?.kind === 'compare' && has(right, 'topic') && has(run(near, fits, false), 'topic')) right = [];
+  if (later[right.length]?.kind === 'compare' && has(right, 'topic') && has(run(near, fits, false), 'topic'))
+    right = [];
   const rightQuestion = right.map(questionOf).find((name) => name !== undefined);
   const fitsBoth = (name: string): boolean => fits(name) && (rightQuestion ?? name) === name;
   let left = run(near, fitsBoth, near[0]?.kind === 'condition' && anchor[0]?.kind === 'compare');
@@ -81,15 +95,21 @@ function measureOf(
     left = [
       ...left,
       ...run(
-        near.slice(left.length).filter((token) => !has([token], 'name', 'nodes', 'node', 'any', 'all', 'pronoun', 'if')),
+        near
+          .slice(left.length)
+          .filter((token) => !has([token], 'name', 'nodes', 'node', 'any', 'all', 'pronoun', 'if')),
         fitsBoth,
         false,
       ),
     ];
   const own = [...left, ...right];
-  const elsewhere = [...new Set([...[...earlier, ...later].map(questionOf), ...(scope.questions ?? [])])].filter((name) => name !== undefined && fits(name));
+  const elsewhere = [...new Set([...[...earlier, ...later].map(questionOf), ...(scope.questions ?? [])])].filter(
+    (name) => name !== undefined && fits(name),
+  );
   const previous =
-    earlier[1]?.kind === 'condition' && /\d/.test(earlier[1].text) && fits(earlier[1].condition.question) ? earlier[1].condition.question : undefined;
+    earlier[1]?.kind === 'condition' && /\d/.test(earlier[1].text) && fits(earlier[1].condition.question)
+      ? earlier[1].condition.question
+      : undefined;
   const name =
     hint.question ??
     own.map(questionOf).find((one) => one !== undefined) ??
@@ -100,13 +120,19 @@ function measureOf(
   if (question === undefined) return undefined;
   const aspects = new Set(
     own.flatMap((token) =>
-      token.kind === 'aspect' ? [token.aspect] : token.kind === 'condition' || token.text.startsWith('how full') ? ['used' as const] : [],
+      token.kind === 'aspect'
+        ? [token.aspect]
+        : token.kind === 'condition' || token.text.startsWith('how full')
+          ? ['used' as const]
+          : [],
     ),
   );
   if (aspects.size > 1) ask('the part that is used, or the part that is free?');
   return {
     question,
-    column: own.map((token) => (token.kind === 'topic' ? token.column : undefined)).find((column) => column !== undefined),
+    column: own
+      .map((token) => (token.kind === 'topic' ? token.column : undefined))
+      .find((column) => column !== undefined),
     aspect: [...aspects][0],
     isInverse: own.some((token) => token.kind === 'condition' && token.condition.is.startsWith('<')),
     tokens: own,
@@ -116,29 +142,57 @@ function measureOf(
 function comparisons(tokens: readonly Token[], scope: Scope): readonly Token[] {
   for (const [at, number] of tokens.entries()) {
     if (number.kind !== 'number') continue;
-    const unitAt = (index: number): (Token & { readonly scale: Scale }) | undefined => (tokens[index]?.kind === 'unit' ? tokens[index] : undefined);
+    const unitAt = (index: number): (Token & { readonly scale: Scale }) | undefined =>
+      tokens[index]?.kind === 'unit' ? tokens[index] : undefined;
     const [before, unit] = [tokens[at - 1], unitAt(at + 1)];
     const end = at + (unit === undefined ? 1 : 2);
     const upper = tokens[end + 1];
     if (before?.kind === 'between' && tokens[end]?.kind === 'and' && upper?.kind === 'number') {
       const upperUnit = unitAt(end + 2);
       const anchor = tokens.slice(at - 1, end + (upperUnit === undefined ? 2 : 3));
-      const low = comparison(tokens, anchor, { is: '>=', value: number.value, scale: (unit ?? upperUnit)?.scale, isRange: true }, scope);
-      const high = comparison(tokens, anchor, { is: '<=', value: upper.value, scale: (upperUnit ?? unit)?.scale, isRange: true }, scope);
+      const low = comparison(
+        tokens,
+        anchor,
+        { is: '>=', value: number.value, scale: (unit ?? upperUnit)?.scale, isRange: true },
+        scope,
+      );
+      const high = comparison(
+        tokens,
+        anchor,
+        { is: '<=', value: upper.value, scale: (upperUnit ?? unit)?.scale, isRange: true },
+        scope,
+      );
       return comparisons(
-        low.flatMap((token) => (tokens.includes(token) ? [token] : [token, ...high.filter((other) => !tokens.includes(other))])),
+        low.flatMap((token) =>
+          tokens.includes(token) ? [token] : [token, ...high.filter((other) => !tokens.includes(other))],
+        ),
         scope,
       );
     }
     const bound = tokens
       .slice(end, end + 3)
-      .find((token, index, near) => token.kind === 'bound' && near.slice(0, index).every((other) => has([other], 'topic', 'aspect', 'condition')));
+      .find(
+        (token, index, near) =>
+          token.kind === 'bound' && near.slice(0, index).every((other) => has([other], 'topic', 'aspect', 'condition')),
+      );
     const operator = before?.kind === 'compare' ? before : bound?.kind === 'bound' ? bound : undefined;
     const isCores = tokens[end]?.kind === 'topic' && tokens[end].column === 'cores';
     if (operator === undefined && unit === undefined && !isCores) continue;
     const rest = bound === undefined || bound !== operator ? tokens : tokens.filter((token) => token !== bound);
-    const anchor = [...(operator === before && before !== undefined ? [before] : []), number, ...(unit === undefined ? [] : [unit])];
-    return comparisons(comparison(rest, anchor, { is: operator?.is, question: operator?.question, value: number.value, scale: unit?.scale }, scope), scope);
+    const anchor = [
+      ...(operator === before && before !== undefined ? [before] : []),
+      number,
+      ...(unit === undefined ? [] : [unit]),
+    ];
+    return comparisons(
+      comparison(
+        rest,
+        anchor,
+        { is: operator?.is, question: operator?.question, value: number.value, scale: unit?.scale },
+        scope,
+      ),
+      scope,
+    );
   }
   return tokens;
 }
@@ -152,27 +206,44 @@ interface Amount {
   readonly isRange?: boolean;
 }
 
-function comparison(tokens: readonly Token[], anchor: readonly Token[], amount: Amount, scope: Scope): readonly Token[] {
+function comparison(
+  tokens: readonly Token[],
+  anchor: readonly Token[],
+  amount: Amount,
+  scope: Scope,
+): readonly Token[] {
   const span = spanOf(anchor);
   const said = anchor.map(({ text }) => text).join(' ');
   const after = tokens.slice(tokens.findLastIndex((token) => anchor.includes(token)) + 1);
   if (
     has(after.slice(0, 1), 'nodes', 'node') ||
-    (after[0]?.kind === 'condition' && has(after.slice(1, 3), 'nodes') && (amount.scale === undefined || after[0].before.includes('of')))
+    (after[0]?.kind === 'condition' &&
+      has(after.slice(1, 3), 'nodes') &&
+      (amount.scale === undefined || after[0].before.includes('of')))
   )
     ask('nodes cannot be selected by how many of them match. Say for example "the 2 hottest nodes".');
   const isDuration = amount.scale?.unit === 'seconds' && isAbout(tokens, 'ping');
-  const scale: Scale | undefined = isDuration ? { unit: 'ms', convert: (value) => (amount.scale?.convert(value) ?? 0) * 1_000 } : amount.scale;
+  const scale: Scale | undefined = isDuration
+    ? { unit: 'ms', convert: (value) => (amount.scale?.convert(value) ?? 0) * 1_000 }
+    : amount.scale;
   const measure = measureOf(tokens, anchor, { question: amount.question, unit: scale?.unit }, scope);
-  if (measure === undefined) return ask(`${said} of what?`, { start: span.end, end: span.end }, ' disk', ' memory', ' cpu');
+  if (measure === undefined)
+    return ask(`${said} of what?`, { start: span.end, end: span.end }, ' disk', ' memory', ' cpu');
   const { question, aspect } = measure;
   const parts = [...anchor, ...measure.tokens];
   const value = scale?.convert(amount.value) ?? amount.value;
   const bare = (): never => ask(`more than ${said}, or less?`, span, `more than ${said}`, `less than ${said}`);
   const need = needOf(measure, amount, value, scale);
   if (need !== undefined) {
-    const test = { question: question.name, column: question.name === 'disk' ? 'free' : (measure.column ?? 'size'), is: '>=', value } as const;
-    return amount.is === undefined && scope.isStrict ? bare() : merge(tokens, parts, { kind: 'need', term: need, condition: test });
+    const test = {
+      question: question.name,
+      column: question.name === 'disk' ? 'free' : (measure.column ?? 'size'),
+      is: '>=',
+      value,
+    } as const;
+    return amount.is === undefined && scope.isStrict
+      ? bare()
+      : merge(tokens, parts, { kind: 'need', term: need, condition: test });
   }
   const is = amount.is ?? (has(measure.tokens, 'condition') && !scope.isStrict ? '>=' : bare());
   if (measure.isInverse) ask('say how busy or hot, for example "less than 10 % busy".');
@@ -202,7 +273,12 @@ function comparison(tokens: readonly Token[], anchor: readonly Token[], amount: 
     );
   const isFreeShare = column.unit === 'percent' && aspect === 'free';
   if (isFreeShare && question.speech?.free === undefined) ask(`say how much ${question.name} is in use.`);
-  const condition: Condition = { question: question.name, column: column.name, is: isFreeShare ? MIRRORED[is] : is, value: isFreeShare ? 100 - value : value };
+  const condition: Condition = {
+    question: question.name,
+    column: column.name,
+    is: isFreeShare ? MIRRORED[is] : is,
+    value: isFreeShare ? 100 - value : value,
+  };
   return merge(tokens, parts, { kind: 'condition', condition });
 }
 
@@ -221,7 +297,13 @@ function needOf(
     : undefined;
 }
 
-function columnOf(measure: Measure, unit: Unit | undefined, is: Comparison, { value, isRange = false }: Amount, { isStrict }: Scope): Column {
+function columnOf(
+  measure: Measure,
+  unit: Unit | undefined,
+  is: Comparison,
+  { value, isRange = false }: Amount,
+  { isStrict }: Scope,
+): Column {
   const { question, aspect, tokens } = measure;
   const free = question.speech?.free;
   const usedOrFree = (): never =>
@@ -244,7 +326,10 @@ function columnOf(measure: Measure, unit: Unit | undefined, is: Comparison, { va
     name = aspect === 'free' || (aspect === undefined && measure.column === free) ? free : 'size';
   } else if (free !== undefined) {
     // "Less than 10 % disk space" usually means free, and "memory under 50 %" used.
-    const isEitherWay = measure.column === free ? isStrict || is.startsWith('<') || value < 50 : is.startsWith('<') && (isStrict || value <= 25);
+    const isEitherWay =
+      measure.column === free
+        ? isStrict || is.startsWith('<') || value < 50
+        : is.startsWith('<') && (isStrict || value <= 25);
     if (aspect === undefined && isEitherWay && !isRange && tokens.length > 0) usedOrFree();
     name = aspect === 'total' ? 'size' : mainColumn(question);
   }
@@ -261,10 +346,15 @@ function levels(tokens: readonly Token[], scope: Scope): readonly Token[] {
   const level = tokens.find((token) => token.kind === 'level');
   if (level === undefined) return tokens;
   const measure = measureOf(tokens, [level], {}, scope);
-  if (measure === undefined || (measure.tokens.length === 0 && scope.questions === undefined && !has(tokens, 'pronoun')))
+  if (
+    measure === undefined ||
+    (measure.tokens.length === 0 && scope.questions === undefined && !has(tokens, 'pronoun'))
+  )
     return ask(`${level.text} on what?`, level, 'low on disk', 'low on memory', 'busy');
   const { question, aspect, column } = measure;
-  const isAmountLeft = question.speech?.free !== undefined && (aspect === 'free' || (aspect === undefined && (level.level === 'low' || column !== undefined)));
+  const isAmountLeft =
+    question.speech?.free !== undefined &&
+    (aspect === 'free' || (aspect === undefined && (level.level === 'low' || column !== undefined)));
   const wantsHigh = (level.level === 'high') !== isAmountLeft;
   const adjective = question.speech?.adjectives?.find(({ is }) => is === (wantsHigh ? '>=' : '<='));
   if (adjective === undefined || (column !== undefined && column !== question.speech?.free)) {
@@ -300,12 +390,17 @@ function ranking(all: readonly Token[], scope: Scope): readonly Token[] {
   if (cues.length === 0 && byAt < 0) return all;
   if (specific.length > 1) ask('one sentence can rank by one thing only.');
   const lead = specific[0] ?? list;
-  const isSorted = lead === undefined || reverse !== undefined || has(cues, 'sort', 'first') || /ing$| to /.test(lead.text);
+  const isSorted =
+    lead === undefined || reverse !== undefined || has(cues, 'sort', 'first') || /ing$| to /.test(lead.text);
   const numbers = tokens.filter((token) => token.kind === 'number');
   const by = byAt < 0 ? [] : run(all.slice(byAt), () => true, false);
   const anchor = lead ?? cues[0];
-  const around = tokens.filter((token) => token === anchor || !(cues.includes(token) || numbers.some((number) => number === token)));
-  const hinted = lead?.question ?? (lead?.sense === 'length' ? 'load' : lead?.sense === 'speed' && isAbout(tokens, 'ping') ? 'ping' : undefined);
+  const around = tokens.filter(
+    (token) => token === anchor || !(cues.includes(token) || numbers.some((number) => number === token)),
+  );
+  const hinted =
+    lead?.question ??
+    (lead?.sense === 'length' ? 'load' : lead?.sense === 'speed' && isAbout(tokens, 'ping') ? 'ping' : undefined);
   const marker = by[0] === undefined ? undefined : { ...by[0], kind: 'sort' as const };
   const measure =
     marker !== undefined
@@ -313,7 +408,11 @@ function ranking(all: readonly Token[], scope: Scope): readonly Token[] {
       : anchor === undefined
         ? undefined
         : measureOf(around, [anchor], { question: hinted }, scope);
-  if (measure === undefined || (lead?.sense === 'speed' && hinted === undefined) || (by.length > 0 && measure.tokens.length === 0))
+  if (
+    measure === undefined ||
+    (lead?.sense === 'speed' && hinted === undefined) ||
+    (by.length > 0 && measure.tokens.length === 0)
+  )
     return ask('ranked by what? Say for example "the busiest node" or "the node with the most free memory".');
   const { question } = measure;
   if (lead?.sense === 'amount' && measure.tokens.length === 0) ask(`the ${lead.text} of what?`);
@@ -321,8 +420,11 @@ function ranking(all: readonly Token[], scope: Scope): readonly Token[] {
   const order: Order = measure.isInverse ? OPPOSITE[lead?.order ?? 'top'] : (lead?.order ?? 'top');
   const [number, ...others] = numbers;
   if (others.length > 0) ask('which of these numbers says how many?');
-  const next = tokens.slice(tokens.findLastIndex((token) => token === anchor) + 1).find((token) => !measure.tokens.includes(token));
-  const isSeveral = (lead === list && next?.kind !== 'node') || (lead?.question !== undefined && next?.kind === 'nodes');
+  const next = tokens
+    .slice(tokens.findLastIndex((token) => token === anchor) + 1)
+    .find((token) => !measure.tokens.includes(token));
+  const isSeveral =
+    (lead === list && next?.kind !== 'node') || (lead?.question !== undefined && next?.kind === 'nodes');
   const count = number?.value ?? (isSorted ? LIMITS.sortedMax : isSeveral ? LIMITS.severalMax : 1);
   // "Top 3 idle nodes" are idle, so that adjective stays a condition.
   const parts = [...cues, ...numbers, ...measure.tokens.filter((token) => token.kind !== 'condition' || lead !== list)];
@@ -337,15 +439,29 @@ function ranking(all: readonly Token[], scope: Scope): readonly Token[] {
       'nodes',
     )
   ) {
-    const wanted = number?.value ?? (tokens.some(({ text }) => /^(process|program|app|application)$/.test(text)) ? 1 : QUESTION_LIMITS.processesMax);
+    const wanted =
+      number?.value ??
+      (tokens.some(({ text }) => /^(process|program|app|application)$/.test(text)) ? 1 : QUESTION_LIMITS.processesMax);
     const rank = { question: question.name, column, order, count: wanted, of: 'rows' } as const;
     if (order === 'bottom' || wanted > QUESTION_LIMITS.processesMax)
-      ask(`only the ${String(QUESTION_LIMITS.processesMax)} largest programs of a node are known.`, spanOf(parts), 'processes');
-    return merge(tokens, parts, wanted === QUESTION_LIMITS.processesMax ? { kind: 'topic', question: question.name } : { kind: 'rank', rank, isCounted: true });
+      ask(
+        `only the ${String(QUESTION_LIMITS.processesMax)} largest programs of a node are known.`,
+        spanOf(parts),
+        'processes',
+      );
+    return merge(
+      tokens,
+      parts,
+      wanted === QUESTION_LIMITS.processesMax
+        ? { kind: 'topic', question: question.name }
+        : { kind: 'rank', rank, isCounted: true },
+    );
   }
   if (
     scope.isStrict &&
-    (isSorted || (number !== undefined && Math.abs(tokens.findIndex((token) => token === number) - tokens.findIndex((token) => token === anchor)) > 2))
+    (isSorted ||
+      (number !== undefined &&
+        Math.abs(tokens.findIndex((token) => token === number) - tokens.findIndex((token) => token === anchor)) > 2))
   )
     ask('how many nodes? Say for example "the 2 hottest nodes".');
   // "Top 3 hot nodes by load" names the ranked query last.
@@ -366,10 +482,13 @@ function rankedColumn(
   const main = mainColumn(question);
   if (lead?.sense === 'length') return 'uptime';
   if (free === undefined || main === undefined) {
-    const isCounting = lead?.sense === 'amount' && column === undefined && (question.name === 'processes' || question.name === 'ping');
+    const isCounting =
+      lead?.sense === 'amount' && column === undefined && (question.name === 'processes' || question.name === 'ping');
     if (aspect === 'free' && question.name === 'load') ask('say "the least busy" or "the busiest".');
     const ranked = lexicon.verbs.questions.filter((one) => mainColumn(one) !== undefined).map(({ name }) => name);
-    return (isCounting ? undefined : (column ?? main)) ?? ask(`nodes are ranked by ${ranked.join(', ')}, uptime or cores.`);
+    return (
+      (isCounting ? undefined : (column ?? main)) ?? ask(`nodes are ranked by ${ranked.join(', ')}, uptime or cores.`)
+    );
   }
   if (aspect !== undefined) return { free, used: main, total: 'size' }[aspect];
   if (lead?.question !== undefined) return main;
@@ -378,6 +497,12 @@ function rankedColumn(
   const isLowOn = lead?.text === 'lowest' && tokens[0]?.before.includes('on') === true;
   if (!isStrict && ((isSpace && lead !== undefined && lead.sense !== 'list') || isLowOn)) return free;
   if (!isStrict && lead?.sense === 'amount' && !isSpace) return 'size';
-  if (isStrict || isSpace) ask(`${question.name} that is used, or that is free?`, spanOf(tokens), `free ${question.name}`, `${question.name} usage`);
+  if (isStrict || isSpace)
+    ask(
+      `${question.name} that is used, or that is free?`,
+      spanOf(tokens),
+      `free ${question.name}`,
+      `${question.name} usage`,
+    );
   return main;
 }

@@ -10,7 +10,15 @@ import type { Selection } from './parse-selection.ts';
 import { parseTarget } from './parse-target.ts';
 import { ask, ParseError, spanOf } from './reading.ts';
 import { resemblesName } from './spelling.ts';
-import { type Captures, firstWordsOf, literalsOf, type Matcher, matchTemplate, mayMatch, parseTemplate } from './template.ts';
+import {
+  type Captures,
+  firstWordsOf,
+  literalsOf,
+  type Matcher,
+  matchTemplate,
+  mayMatch,
+  parseTemplate,
+} from './template.ts';
 import { textOf, type Word } from './tokenize.ts';
 
 export type Act = Extract<Step, { readonly kind: 'act' }>;
@@ -30,7 +38,9 @@ const TEMPLATES = Object.entries(ORDER_TEMPLATES).flatMap(([action, sources]) =>
 );
 
 /** The verbs that an order can begin with. */
-export const ORDER_VERBS: ReadonlySet<string> = new Set(TEMPLATES.filter(({ isVerbFirst }) => isVerbFirst).flatMap(({ template }) => firstWordsOf(template)));
+export const ORDER_VERBS: ReadonlySet<string> = new Set(
+  TEMPLATES.filter(({ isVerbFirst }) => isVerbFirst).flatMap(({ template }) => firstWordsOf(template)),
+);
 export const ORDER_WORDS: readonly string[] = TEMPLATES.flatMap(({ template }) => literalsOf(template));
 
 const ARTICLES: ReadonlySet<string> = new Set(['the', 'a', 'an', 'my', 'our', ',']);
@@ -57,7 +67,8 @@ export function parseOrder(words: readonly Word[], lexicon: Lexicon): OrderClaus
       }
     }
   // "Update the kernel on attic" and "turn off the light" are other changes, not misspelt nodes.
-  if (failure !== undefined && !(UPDATE.includes(`${words[0]?.text ?? ''}`) && !isAboutNodes(words.slice(1), lexicon))) throw failure;
+  if (failure !== undefined && !(UPDATE.includes(`${words[0]?.text ?? ''}`) && !isAboutNodes(words.slice(1), lexicon)))
+    throw failure;
   explainMismatch(words, lexicon);
   return undefined;
 }
@@ -69,11 +80,13 @@ function isAboutNodes(words: readonly Word[], lexicon: Lexicon): boolean {
 
 function explainMismatch(words: readonly Word[], lexicon: Lexicon): void {
   const text = textOf(words);
-  if (/^(fetch|download) /.test(text)) ask('fetch which file, and from where? Say its whole path: "fetch /etc/os-release from attic".');
+  if (/^(fetch|download) /.test(text))
+    ask('fetch which file, and from where? Say its whole path: "fetch /etc/os-release from attic".');
   if (!/^(copy|sync|back up|backup) /.test(text)) return;
   const { tokens } = lexicon.tag(words.slice(text.startsWith('back up') ? 2 : 1));
   if (text.includes('/')) ask('copy which file, and to which path? Say "copy ./motd to /etc/motd on attic".');
-  if (tokens.some(({ kind }) => kind === 'folder')) ask('from which node to which? Say for example "copy the camera clips from shed to attic".');
+  if (tokens.some(({ kind }) => kind === 'folder'))
+    ask('from which node to which? Say for example "copy the camera clips from shed to attic".');
   if (!text.includes(' to ')) return;
   const spoken = tokens.filter(({ kind }) => kind === 'unknown').map((token) => token.text);
   if (spoken.length === 0) ask('copy which folder? Say for example "copy the camera clips from shed to attic".');
@@ -90,12 +103,15 @@ function content(words: readonly Word[] = []): readonly Word[] {
 function matcherFor(lexicon: Lexicon): Matcher {
   const isService = ({ text }: Word): boolean => {
     const tag = lexicon.get(text);
-    const isFree = tag === undefined || ['service', 'unsupported', 'change'].includes(tag.kind) || SERVICE_NOUNS.test(text);
+    const isFree =
+      tag === undefined || ['service', 'unsupported', 'change'].includes(tag.kind) || SERVICE_NOUNS.test(text);
     return isFree && !NO_NAME.test(text) && !resemblesName(text, lexicon);
   };
   const kindsOf = (words: readonly Word[]): string => {
     const { tokens, trailing } = lexicon.tag(words);
-    return [...tokens.flatMap(({ before, kind }) => [...before, kind]), ...trailing].filter((word) => !ARTICLES.has(word)).join(' ');
+    return [...tokens.flatMap(({ before, kind }) => [...before, kind]), ...trailing]
+      .filter((word) => !ARTICLES.has(word))
+      .join(' ');
   };
   return {
     skipped: ARTICLES,
@@ -103,7 +119,12 @@ function matcherFor(lexicon: Lexicon): Matcher {
     accepts: (slot, words) => {
       if (slot === 'nodes') return true;
       if (slot === 'place') return words.length === 0 || PREPOSITION.test(words[0]?.text ?? '');
-      if (words.length === 0 || words.length > 12 || (/^(and|,|the)$/.test(words.at(-1)?.text ?? '') && slot !== 'names')) return false;
+      if (
+        words.length === 0 ||
+        words.length > 12 ||
+        (/^(and|,|the)$/.test(words.at(-1)?.text ?? '') && slot !== 'names')
+      )
+        return false;
       const [word, ...more] = content(words);
       if (word === undefined) return false;
       if (slot === 'names') return /^(name( and| comma)* ?)+$|^all( nodes)?( comma)?$/.test(kindsOf(words));
@@ -116,10 +137,16 @@ function matcherFor(lexicon: Lexicon): Matcher {
         );
       if (more.length > 0) return false;
       if (slot === 'known') return lexicon.get(word.text)?.kind === 'service';
-      if (slot === 'skill') return lexicon.skills.includes(`skill=${word.text}`) && (lexicon.get(word.text)?.kind ?? 'unsupported') === 'unsupported';
+      if (slot === 'skill')
+        return (
+          lexicon.skills.includes(`skill=${word.text}`) &&
+          (lexicon.get(word.text)?.kind ?? 'unsupported') === 'unsupported'
+        );
       if (slot === 'there') return word.text.startsWith('/');
       if (slot === 'here') return /^\.{0,2}\/|\.(sh|py|js|mjs|pl|rb|bash)$/.test(word.text);
-      return !NO_NAME.test(word.text) && !PREPOSITION.test(word.text) && (slot === 'word' || !lexicon.isName(word.text));
+      return (
+        !NO_NAME.test(word.text) && !PREPOSITION.test(word.text) && (slot === 'word' || !lexicon.isName(word.text))
+      );
     },
   };
 }
@@ -131,11 +158,19 @@ function orderOf(action: string, captures: Captures, lexicon: Lexicon): OrderCla
   );
   const target = parseTarget(nodes, lexicon, captures['place'] !== undefined);
   for (const word of said('service')) {
-    const near = SERVICES.find((known) => known.length >= 5 && !word.text.startsWith(known) && editDistance(known, word.text) === 1);
-    if (near !== undefined && !SERVICES.includes(word.text)) ask(`is the service called ${word.raw}?`, word, near, `service ${word.raw}`);
+    const near = SERVICES.find(
+      (known) => known.length >= 5 && !word.text.startsWith(known) && editDistance(known, word.text) === 1,
+    );
+    if (near !== undefined && !SERVICES.includes(word.text))
+      ask(`is the service called ${word.raw}?`, word, near, `service ${word.raw}`);
   }
   const words = said('service', 'known', 'word', 'skill', 'file', 'here', 'there').map(({ raw }) => raw);
-  const lists = action === 'copy-folder' ? [copyWords(captures, target, lexicon)] : action === 'restart-service' ? words.map((word) => [word]) : [words];
+  const lists =
+    action === 'copy-folder'
+      ? [copyWords(captures, target, lexicon)]
+      : action === 'restart-service'
+        ? words.map((word) => [word])
+        : [words];
   const declared = named(lexicon.verbs.orders, action);
   for (const list of lists) {
     const fault = declared === undefined ? undefined : wordsFault(declared, list);
@@ -153,6 +188,7 @@ function copyWords(captures: Captures, target: Selection | undefined, lexicon: L
   const [folder, source] = ['folder', 'source'].map((slot) => lexicon.tag(captures[slot] ?? []).tokens[0]);
   const [from, ...others] = source?.kind === 'name' ? source.names : [];
   if (folder?.kind !== 'folder' || from === undefined || others.length > 0) return ask('from which node? Name one.');
-  if (target?.query.on.length !== 1 || target.query.on[0] === from) ask(`to which node? Name one other than ${from}.`, spanOf(captures['names'] ?? []));
+  if (target?.query.on.length !== 1 || target.query.on[0] === from)
+    ask(`to which node? Name one other than ${from}.`, spanOf(captures['names'] ?? []));
   return [folder.folder, from];
 }

@@ -9,7 +9,17 @@ import { parseClauses } from './parse-clauses.ts';
 import { parseQuestion, type QuestionClause } from './parse-question.ts';
 import { shownQuestions, stepsFor } from './parse-selection.ts';
 import { findTime, type TimePhrase } from './parse-time.ts';
-import { ask, attempt, changesSomething, ParseError, partsOfPlan, type PlanReading, type Span, spanOf, storageFault } from './reading.ts';
+import {
+  ask,
+  attempt,
+  changesSomething,
+  ParseError,
+  partsOfPlan,
+  type PlanReading,
+  type Span,
+  spanOf,
+  storageFault,
+} from './reading.ts';
 import { findWords, textOf, type Word } from './tokenize.ts';
 import type { Clause, Vocabularies } from './vocabularies.ts';
 
@@ -21,15 +31,19 @@ const THERE_ARE_ANY = /^(?:(?:there|is|are|was|were|any|anything|something|one|s
 const FUTURE = /\b(gets?|goes|go|becomes?|drops?|rises?|falls?|reaches|hits|starts?|ever|fills)\b/;
 const NOTIFY_WHAT = 'tell you if what? Say for example "if any node is hot", "if any failed" or "if anything is odd".';
 
-export const SCHEDULE_WORDS: readonly string[] = [NOTIFY, FAILURE].flatMap(({ source }) => source.match(/[a-z]{2,}/g) ?? []);
+export const SCHEDULE_WORDS: readonly string[] = [NOTIFY, FAILURE].flatMap(
+  ({ source }) => source.match(/[a-z]{2,}/g) ?? [],
+);
 
 export function parseSentence(utterance: Utterance, vocabularies: Vocabularies): PlanReading {
   const whole: Clause = { ...utterance, span: { start: 0, end: vocabularies.sentence.length } };
   const time = timeOf(utterance.words, vocabularies);
-  const read = (parse: () => PlanReading): PlanReading | ParseError => attempt(() => typeChecked(parse(), vocabularies.lexicon));
+  const read = (parse: () => PlanReading): PlanReading | ParseError =>
+    attempt(() => typeChecked(parse(), vocabularies.lexicon));
   // "Check the backups every night" does not ask about last night.
   const isPeriodic = time?.isRecurring === true && utterance.words.some(({ text }) => /^(every|each)$/.test(text));
-  const standsNow = ({ graph, timeless }: PlanReading): boolean => stepOf(graph, 'call') !== undefined && !(isPeriodic && timeless !== undefined);
+  const standsNow = ({ graph, timeless }: PlanReading): boolean =>
+    stepOf(graph, 'call') !== undefined && !(isPeriodic && timeless !== undefined);
   let plan = read(() => (time === undefined ? parseNow(whole, vocabularies) : parseLater(whole, time, vocabularies)));
   if (plan instanceof ParseError || stepOf(plan.graph, 'call') !== undefined) {
     // A frame that accounts for every word is not split: "stop and remove web", "restore the wiki to monday at 3 pm".
@@ -42,7 +56,8 @@ export function parseSentence(utterance: Utterance, vocabularies: Vocabularies):
     if (now instanceof ParseError ? now.nodeSet !== undefined && !time.isRecurring : standsNow(now)) plan = now;
   }
   if (plan instanceof ParseError) {
-    if (!plan.isNotAnOrder && plan.nodeSet === undefined && !(plan.kind === 'unclear' && plan.edits.length > 0)) vocabularies.askForSlot(whole);
+    if (!plan.isNotAnOrder && plan.nodeSet === undefined && !(plan.kind === 'unclear' && plan.edits.length > 0))
+      vocabularies.askForSlot(whole);
     throw plan;
   }
   vocabularies.rejectPrograms(plan.graph);
@@ -54,12 +69,18 @@ export function parseSentence(utterance: Utterance, vocabularies: Vocabularies):
 function timeOf(words: readonly Word[], vocabularies: Vocabularies): TimePhrase | undefined {
   const time = findTime(words);
   if (time === undefined || time.isRecurring) return time;
-  const isImperative = words.some((word, at) => beginsOrder(words.slice(at), vocabularies.lexicon) || /^(check|scan|run)$/.test(word.text));
-  return isImperative || vocabularies.beginsOrder(removeCourtesy(trim(time.rest), vocabularies.lexicon.isName).words) ? time : undefined;
+  const isImperative = words.some(
+    (word, at) => beginsOrder(words.slice(at), vocabularies.lexicon) || /^(check|scan|run)$/.test(word.text),
+  );
+  return isImperative || vocabularies.beginsOrder(removeCourtesy(trim(time.rest), vocabularies.lexicon.isName).words)
+    ? time
+    : undefined;
 }
 
 function typeChecked(plan: PlanReading, { verbs }: Lexicon): PlanReading {
-  const [fault] = partsOfPlan(plan).flatMap(({ graph, intent }) => (intent === undefined ? (planFault(graph, verbs) ?? []) : []));
+  const [fault] = partsOfPlan(plan).flatMap(({ graph, intent }) =>
+    intent === undefined ? (planFault(graph, verbs) ?? []) : [],
+  );
   return fault === undefined ? plan : ask(fault);
 }
 
@@ -67,12 +88,19 @@ function parseNow(whole: Clause, vocabularies: Vocabularies): PlanReading {
   const { words } = whole;
   const notify = findWords(words, NOTIFY);
   const isStanding =
-    notify !== undefined && (notify.groups['when'] !== 'if' || !/^(tell|let)/.test(notify.groups['verb'] ?? '') || FUTURE.test(textOf(words.slice(notify.to))));
-  if (isStanding) ask('how often should that be checked?', { start: 0, end: 0 }, 'every 5 minutes ', 'every hour ', 'every day ');
-  if (notify === undefined || notify.from === 0 || !FAILURE.test(textOf(words.slice(notify.to)))) return parseClauses(whole, vocabularies);
+    notify !== undefined &&
+    (notify.groups['when'] !== 'if' ||
+      !/^(tell|let)/.test(notify.groups['verb'] ?? '') ||
+      FUTURE.test(textOf(words.slice(notify.to))));
+  if (isStanding)
+    ask('how often should that be checked?', { start: 0, end: 0 }, 'every 5 minutes ', 'every hour ', 'every day ');
+  if (notify === undefined || notify.from === 0 || !FAILURE.test(textOf(words.slice(notify.to))))
+    return parseClauses(whole, vocabularies);
   // An order reports its failure anyway, unless it continues in the background.
   const plan = parseClauses({ ...whole, words: words.slice(0, notify.from) }, vocabularies);
-  return partsOfPlan(plan).at(-1)?.intent?.progress === undefined ? plan : ask('this continues in the background. Say "then show its status" to wait for it.');
+  return partsOfPlan(plan).at(-1)?.intent?.progress === undefined
+    ? plan
+    : ask('this continues in the background. Say "then show its status" to wait for it.');
 }
 
 function parseLater(whole: Clause, time: TimePhrase, vocabularies: Vocabularies): PlanReading {
@@ -80,14 +108,21 @@ function parseLater(whole: Clause, time: TimePhrase, vocabularies: Vocabularies)
   const inner = removeCourtesy(trim(time.rest), lexicon.isName);
   const rest = inner.words.slice(findWords(inner.words, /^(?:schedule|set up)/)?.to ?? 0);
   const notify = findWords(rest, NOTIFY);
-  const [main, clause] = [trim(rest.slice(0, notify?.from)), notify === undefined ? undefined : trim(rest.slice(notify.to))];
+  const [main, clause] = [
+    trim(rest.slice(0, notify?.from)),
+    notify === undefined ? undefined : trim(rest.slice(notify.to)),
+  ];
   if (main.length === 0) {
-    if (clause === undefined) ask('what is to happen then? Say for example "every night run a security scan on all nodes".');
+    if (clause === undefined)
+      ask('what is to happen then? Say for example "every night run a security scan on all nodes".');
     const steps = notifyAlone(clause, lexicon);
     return { kind: 'graph', graph: [time.step(), ...steps] };
   }
   const allowsGerund = whole.allowsGerund || inner.allowsGerund;
-  const plan = parseClauses({ ...whole, words: main, span: spanOf(main), allowsGerund, time: time.isRecurring ? 'recurring' : 'once' }, vocabularies);
+  const plan = parseClauses(
+    { ...whole, words: main, span: spanOf(main), allowsGerund, time: time.isRecurring ? 'recurring' : 'once' },
+    vocabularies,
+  );
   const hasCalls = stepOf(plan.graph, 'call') !== undefined;
   if (hasCalls)
     checkTimedCalls(
@@ -99,23 +134,34 @@ function parseLater(whole: Clause, time: TimePhrase, vocabularies: Vocabularies)
   const steps = clause === undefined || hasCalls ? plan.graph : withNotification(plan.graph, clause, lexicon);
   if (changesSomething(plan)) checkOrderTime(time, main, whole.words);
   const isSeveral =
-    stepsOf(steps, 'query').length > 1 || stepsOf(steps, 'act').length > 1 || new Set(plan.parts?.map(({ intent }) => intent?.span?.start)).size > 1;
+    stepsOf(steps, 'query').length > 1 ||
+    stepsOf(steps, 'act').length > 1 ||
+    new Set(plan.parts?.map(({ intent }) => intent?.span?.start)).size > 1;
   if (isSeveral && (hasCalls || !time.isRecurring) && time.spans.some(({ start }) => start > (main[0]?.start ?? 0)))
     ask('do all steps wait, or only the last? To delay all, say the time first.');
   return { kind: 'graph', graph: [time.step(), ...steps], ...(hasCalls && { parts: partsOfPlan(plan) }) };
 }
 
 /** Calls at a later time become a workflow, which reports a failure by itself and has no reader for an answer. */
-function checkTimedCalls(plan: PlanReading, main: readonly Word[], notification: readonly Word[] | undefined, isTimeFirst: boolean): void {
+function checkTimedCalls(
+  plan: PlanReading,
+  main: readonly Word[],
+  notification: readonly Word[] | undefined,
+  isTimeFirst: boolean,
+): void {
   const parts = partsOfPlan(plan);
-  if (!parts.every(changesSomething)) ask('only questions about machines can be scheduled. `robonet status` and the alerts report the other problems.');
+  if (!parts.every(changesSomething))
+    ask('only questions about machines can be scheduled. `robonet status` and the alerts report the other problems.');
   // "Roll web back to monday at 3 pm" names a version, and "stop the backup every night" a schedule.
   const isEnding =
-    /^(stop \w+ing|remove|delete)\b/.test(textOf(main)) || stepsOf(plan.graph, 'call').some(({ method }) => /(cancel|rollback|restore)$/.test(method));
+    /^(stop \w+ing|remove|delete)\b/.test(textOf(main)) ||
+    stepsOf(plan.graph, 'call').some(({ method }) => /(cancel|rollback|restore)$/.test(method));
   if (!isTimeFirst && (isEnding || / (to|from|of|for|in|at|as|by|before|was|were|like)$/.test(textOf(main))))
     ask('is the time when this runs? Then say it first.');
-  if (notification !== undefined && !FAILURE.test(textOf(notification))) ask('after an order, only "tell me if any failed" can be said.');
-  if (parts.some(({ intent }) => intent === undefined)) ask('a schedule takes one step for machines, or only steps for services and data.');
+  if (notification !== undefined && !FAILURE.test(textOf(notification)))
+    ask('after an order, only "tell me if any failed" can be said.');
+  if (parts.some(({ intent }) => intent === undefined))
+    ask('a schedule takes one step for machines, or only steps for services and data.');
   if (plan.timeless !== undefined) ask('a return to an earlier time cannot be scheduled.');
   const fault = storageFault(plan);
   if (fault !== undefined) ask(fault);
@@ -125,7 +171,8 @@ function checkTimedCalls(plan: PlanReading, main: readonly Word[], notification:
 function checkOrderTime({ spans }: TimePhrase, main: readonly Word[], words: readonly Word[]): void {
   const guard = main.findIndex(({ text }) => /^(if|unless|when|whenever|but|only)$/.test(text));
   const order = main.slice(0, guard > 0 ? guard : undefined);
-  const isInside = ({ start }: Span): boolean => order.some((word) => word.start < start) && order.some((word) => word.start > start);
+  const isInside = ({ start }: Span): boolean =>
+    order.some((word) => word.start < start) && order.some((word) => word.start > start);
   if (spans.some(isInside) || words.some(({ text }) => /^(now|immediately|again)$/.test(text)))
     ask('say the time at the beginning or at the end, so that it is clear what happens then.');
 }
@@ -136,7 +183,9 @@ function parseTrigger(words: readonly Word[], lexicon: Lexicon, questions?: read
   const { tokens } = clause;
   const isSeveral = has(tokens, 'all') || tokens.some((token) => token.kind === 'name' && / and /.test(token.text));
   if (isSeveral && !has(tokens, 'any') && !words.some(({ text }) => text === 'either'))
-    ask('only if several match at one time, or as soon as one is? A schedule reports each one: say "tell me if any node is hot".');
+    ask(
+      'only if several match at one time, or as soon as one is? A schedule reports each one: say "tell me if any node is hot".',
+    );
   if (
     clause.selection.conditions.length > 0 ||
     clause.selection.questions.join() !== 'health' ||
@@ -144,7 +193,13 @@ function parseTrigger(words: readonly Word[], lexicon: Lexicon, questions?: read
     !/wrong|problem|issue|trouble|bad|broken/.test(textOf(words))
   )
     return clause;
-  return { ...clause, selection: { ...clause.selection, conditions: [{ question: 'health', column: 'condition', is: 'exists', value: 0 }] } };
+  return {
+    ...clause,
+    selection: {
+      ...clause.selection,
+      conditions: [{ question: 'health', column: 'condition', is: 'exists', value: 0 }],
+    },
+  };
 }
 
 /** "Tell me if any node is hot": the question is the condition. */
@@ -158,7 +213,9 @@ function notifyAlone(words: readonly Word[], lexicon: Lexicon): Graph {
 function notification(graph: Graph): Step {
   const as = stepOf(graph, 'synthesize')?.as;
   if (stepOf(graph, 'filter') !== undefined) return { kind: 'tell', if: 'any', conditions: [] };
-  return as === 'anomalies' || as === 'presence' ? { kind: 'tell', if: as === 'anomalies' ? 'odd' : 'failed', conditions: [] } : ask(NOTIFY_WHAT);
+  return as === 'anomalies' || as === 'presence'
+    ? { kind: 'tell', if: as === 'anomalies' ? 'odd' : 'failed', conditions: [] }
+    : ask(NOTIFY_WHAT);
 }
 
 function withNotification(graph: Graph, words: readonly Word[], lexicon: Lexicon): Graph {
@@ -180,11 +237,22 @@ function withNotification(graph: Graph, words: readonly Word[], lexicon: Lexicon
       stepOf(graph, 'rank') !== undefined
     )
       ask(NOTIFY_WHAT);
-    return [...graph.map((step): Step => (step.kind === 'synthesize' ? { ...step, as } : step)), { kind: 'tell', if: 'odd', conditions: [] }];
+    return [
+      ...graph.map((step): Step => (step.kind === 'synthesize' ? { ...step, as } : step)),
+      { kind: 'tell', if: 'odd', conditions: [] },
+    ];
   }
-  if (conditions.length === 0 || anyOf !== undefined || stepOf(graph, 'filter')?.anyOf !== undefined || shownQuestions(selection).length > 0) ask(NOTIFY_WHAT);
+  if (
+    conditions.length === 0 ||
+    anyOf !== undefined ||
+    stepOf(graph, 'filter')?.anyOf !== undefined ||
+    shownQuestions(selection).length > 0
+  )
+    ask(NOTIFY_WHAT);
   return [
-    ...graph.map((step): Step => (step.kind === 'scatter' ? { ...step, questions: [...new Set([...asked, ...questions])] } : step)),
+    ...graph.map((step): Step =>
+      step.kind === 'scatter' ? { ...step, questions: [...new Set([...asked, ...questions])] } : step,
+    ),
     { kind: 'tell', if: 'any', conditions },
   ];
 }

@@ -2,7 +2,15 @@
 import { type Context, has } from './disambiguate.ts';
 import type { Lexicon, Token } from './lexicon.ts';
 import { rejectCompounds } from './parse-question.ts';
-import { groupsOf, negate, type Phrase, parsePhrase, type Selection, selectionOf, shownQuestions } from './parse-selection.ts';
+import {
+  groupsOf,
+  negate,
+  type Phrase,
+  parsePhrase,
+  type Selection,
+  selectionOf,
+  shownQuestions,
+} from './parse-selection.ts';
 import { ask, spanOf } from './reading.ts';
 import { textOf, type Word } from './tokenize.ts';
 
@@ -20,8 +28,12 @@ const WHICH_NODES = 'which nodes? Name them, or say "all nodes", "the hottest no
 export function parseTarget(all: readonly Word[], lexicon: Lexicon, takesPreposition: boolean): Selection | undefined {
   if (all.length === 0 || PRONOUN.test(textOf(all))) return undefined;
   const leads =
-    takesPreposition && /^(on|of|at|for|across|in|to|from|onto|off)$/.test(all[0]?.text ?? '') && lexicon.get(textOf(all.slice(0, 3)))?.kind !== 'need';
-  const words = all.slice(leads ? 1 : 0).map((word) => (/^systems?$/.test(word.text) ? { ...word, text: word.text.replace('system', 'node') } : word));
+    takesPreposition &&
+    /^(on|of|at|for|across|in|to|from|onto|off)$/.test(all[0]?.text ?? '') &&
+    lexicon.get(textOf(all.slice(0, 3)))?.kind !== 'need';
+  const words = all
+    .slice(leads ? 1 : 0)
+    .map((word) => (/^systems?$/.test(word.text) ? { ...word, text: word.text.replace('system', 'node') } : word));
   const isWholeMesh = leads && /^(?:the |my )?(?:whole |entire )?(?:mesh|cluster|fleet)$/.test(textOf(words));
   if (isWholeMesh)
     return parseTarget(
@@ -85,7 +97,10 @@ function isNounPhrase(tokens: readonly Token[], { except }: Phrase, takesPreposi
   )
     return false;
   if (rank !== undefined)
-    return (head === undefined ? /^(\d+ )?\w+est$/.test(rank.text) : head.kind !== 'nodes' || rank.isCounted) && !has(tokens, 'all', 'any');
+    return (
+      (head === undefined ? /^(\d+ )?\w+est$/.test(rank.text) : head.kind !== 'nodes' || rank.isCounted) &&
+      !has(tokens, 'all', 'any')
+    );
   const isEvery = has(tokens, 'all') || first?.before.some((word) => /^(whichever|whatever)$/.test(word)) === true;
   if (has(tokens, 'condition', 'need')) return isEvery || has(tokens, 'any') || head?.kind === 'nodes';
   return has(tokens, 'all') || (except.length > 0 && head?.kind === 'nodes');
@@ -104,13 +119,24 @@ export function parseGuard(words: readonly Word[], isUnless: boolean, lexicon: L
   const phrase = parsePhrase(words, { ...context, lexicon, isStrict: true });
   const odd = phrase.fillers.find((word) => !SMALL_WORDS.test(word) && !CONDITION_WORDS.test(word));
   const selection = selectionOf(phrase);
-  const isPlain = phrase.tokens.every((token) => has([token], 'condition', 'topic', 'name', 'pronoun', 'any', 'node', 'nodes', 'and', 'or', 'but', 'comma'));
-  if (odd !== undefined || !isPlain || phrase.except.length > 0 || shownQuestions(selection).length > 0 || selection.questions.length === 0) ask(example);
+  const isPlain = phrase.tokens.every((token) =>
+    has([token], 'condition', 'topic', 'name', 'pronoun', 'any', 'node', 'nodes', 'and', 'or', 'but', 'comma'),
+  );
+  if (
+    odd !== undefined ||
+    !isPlain ||
+    phrase.except.length > 0 ||
+    shownQuestions(selection).length > 0 ||
+    selection.questions.length === 0
+  )
+    ask(example);
   rejectCompounds(phrase.tokens);
-  const isAnyNode = has(phrase.tokens, 'node', 'nodes') || phrase.tokens.some(({ kind, text }) => kind === 'any' && text !== 'any');
+  const isAnyNode =
+    has(phrase.tokens, 'node', 'nodes') || phrase.tokens.some(({ kind, text }) => kind === 'any' && text !== 'any');
   if (!isUnless) return { selection, isAnyNode };
   const [condition, ...others] = selection.conditions;
-  if (condition === undefined || others.length > 0 || selection.anyOf !== undefined || isAnyNode) return ask('"unless" takes one condition.', spanOf(words));
+  if (condition === undefined || others.length > 0 || selection.anyOf !== undefined || isAnyNode)
+    return ask('"unless" takes one condition.', spanOf(words));
   return { selection: { ...selection, conditions: [negate(condition, lexicon)] }, isAnyNode };
 }
 
@@ -123,8 +149,12 @@ export function withGuard(target: Selection, { selection: guard, isAnyNode }: Gu
   )
     ask('a condition applies to the nodes that the order changes, and cannot depend on another node.');
   // The filter runs before the ranking, so another node would take the place of the first.
-  if (target.rank !== undefined) ask('that node only, or the first of those that match? Name it, or say "the hottest node with more than 90 % memory".');
-  if (target.query.except !== undefined) ask('does the condition apply to the nodes that are left out? Say "all hot nodes except attic".');
+  if (target.rank !== undefined)
+    ask(
+      'that node only, or the first of those that match? Name it, or say "the hottest node with more than 90 % memory".',
+    );
+  if (target.query.except !== undefined)
+    ask('does the condition apply to the nodes that are left out? Say "all hot nodes except attic".');
   if (target.anyOf !== undefined && guard.anyOf !== undefined) ask('one sentence takes one "or".');
   return {
     ...target,

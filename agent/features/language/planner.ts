@@ -19,7 +19,15 @@ import { commandsOf, nearestCommand } from './nearest.ts';
 import { withNodeNames } from './node-set.ts';
 import { paraphrase } from './paraphrase.ts';
 import { hasUnknownWord, readSentence, utteranceOf } from './read-sentence.ts';
-import { applyEdits, changesSomething, type Edit, partsOfPlan, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import {
+  applyEdits,
+  changesSomething,
+  type Edit,
+  partsOfPlan,
+  type PlanReading,
+  type Reading,
+  type Rejection,
+} from './reading.ts';
 import { mayHaveRemark, requestsIn } from './remark.ts';
 import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
 import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies.ts';
@@ -36,7 +44,9 @@ export async function loadMesh(api: ApiCaller, now: number): Promise<Mesh> {
   const members = membersOf(status);
   const skills = members.flatMap(({ capabilities }) => capabilities?.skills ?? []);
   const installed = skills.some((skill) => skill.startsWith('query=')) ? await api.call('queries.installed', {}) : [];
-  const pis = members.filter(({ capabilities }) => capabilities?.model?.startsWith('Raspberry Pi') === true).map(({ name }) => name);
+  const pis = members
+    .filter(({ capabilities }) => capabilities?.model?.startsWith('Raspberry Pi') === true)
+    .map(({ name }) => name);
   const verbs = installed.length === 0 ? BUILT_IN : { ...BUILT_IN, questions: [...BUILT_IN.questions, ...installed] };
   return { status, now, lexicon: new Lexicon({ names: members.map(({ name }) => name), skills, pis }, verbs) };
 }
@@ -53,8 +63,16 @@ export async function interpret(
   api: ApiCaller,
   previous?: string,
 ): Promise<Reading> {
-  const reading = await inItsTense(await readInAnyWording(sentence, mesh, features, api, previous), sentence, mesh, features, api);
-  return reading.kind === 'graph' ? readRestated(reading, sentence, mesh, features, api) : explained(reading, sentence, mesh.lexicon);
+  const reading = await inItsTense(
+    await readInAnyWording(sentence, mesh, features, api, previous),
+    sentence,
+    mesh,
+    features,
+    api,
+  );
+  return reading.kind === 'graph'
+    ? readRestated(reading, sentence, mesh, features, api)
+    : explained(reading, sentence, mesh.lexicon);
 }
 
 /** A question in a past tense whose source knows only the present goes to a history if one fits, and is marked otherwise. */
@@ -71,7 +89,11 @@ async function inItsTense(
   if (!isAboutPast(utteranceOf(sentence, mesh.lexicon)?.words ?? [])) return reading;
   const dated = `${sentence.replace(/[\s.?!]+$/, '')} in the ${IMPLIED_PERIOD}`;
   const history = await readWithNames(dated, mesh, features, api, undefined);
-  const isHistory = history.kind === 'graph' && history.corrections === undefined && history.timeless !== undefined && !changesSomething(history);
+  const isHistory =
+    history.kind === 'graph' &&
+    history.corrections === undefined &&
+    history.timeless !== undefined &&
+    !changesSomething(history);
   if (isHistory) return { ...history, sentence: dated };
   return isPlan ? { ...reading, isAboutPast: true } : reading;
 }
@@ -96,14 +118,24 @@ async function readRestated(
   features: readonly Feature[],
   api: ApiCaller,
 ): Promise<Reading> {
-  const clauses = partsOfPlan(reading).flatMap(({ intent: { restatement, span } = {} }) => (restatement && span ? [{ restatement, span }] : []));
+  const clauses = partsOfPlan(reading).flatMap(({ intent: { restatement, span } = {} }) =>
+    restatement && span ? [{ restatement, span }] : [],
+  );
   if (clauses.length === 0) return reading;
-  const said = (reading.corrections ?? []).reduce((text, [typo, read]) => text.replace(typo, read), reading.sentence ?? typed);
+  const said = (reading.corrections ?? []).reduce(
+    (text, [typo, read]) => text.replace(typo, read),
+    reading.sentence ?? typed,
+  );
   const edits = new Map<number, Edit>();
   for (const { restatement, span } of clauses) {
     const type: NameType = { nouns: '', list: (lister) => restatement.sentences(lister) };
     const texts = (await loadNames([type], api, mesh.lexicon)).get(type);
-    if (texts === undefined) return { kind: 'unclear', message: 'this depends on the state of the mesh, which cannot be read now', choices: [] };
+    if (texts === undefined)
+      return {
+        kind: 'unclear',
+        message: 'this depends on the state of the mesh, which cannot be read now',
+        choices: [],
+      };
     const [text] = texts;
     if (text === undefined) return { kind: 'unclear', message: restatement.ifNone, choices: [] };
     const choices = texts.slice(0, LIMITS.choicesMax).map((one) => applyEdits(said, [{ ...span, text: one }]));
@@ -129,10 +161,14 @@ async function readInAnyWording(
   const plain = paraphrase(sentence);
   const { frames } = await loadVocabularies(features);
   const names = await loadNames(mayHaveRemark(plain ?? sentence) ? nameTypesOf(frames) : [], api, mesh.lexicon);
-  const requests = [...(plain === undefined ? [] : [{ sentence: plain, mayChange: true }]), ...requestsIn(plain ?? sentence, { ...mesh, frames, names })];
+  const requests = [
+    ...(plain === undefined ? [] : [{ sentence: plain, mayChange: true }]),
+    ...requestsIn(plain ?? sentence, { ...mesh, frames, names }),
+  ];
   for (const request of requests) {
     const plan = await readWithNames(request.sentence, mesh, features, api, undefined);
-    if (plan.kind === 'graph' && (request.mayChange || !changesSomething(plan))) return { ...plan, sentence: plan.sentence ?? request.sentence };
+    if (plan.kind === 'graph' && (request.mayChange || !changesSomething(plan)))
+      return { ...plan, sentence: plan.sentence ?? request.sentence };
   }
   return reading;
 }
@@ -150,7 +186,9 @@ async function readWithNames(
   const intents = await Promise.all(
     unloaded.map(async (intent) => {
       const utterance = utteranceOf(sentence, lexicon);
-      return utterance !== undefined && needsLists(intent, utterance, sentence, lexicon) ? withLists(intent, api) : intent;
+      return utterance !== undefined && needsLists(intent, utterance, sentence, lexicon)
+        ? withLists(intent, api)
+        : intent;
     }),
   );
   const loading = new Loading();
@@ -191,7 +229,9 @@ export function loadVocabularies(features: readonly Feature[]): Promise<Declarat
         const methods = intents.length === 0 ? undefined : (await contract?.())?.contract.api;
         // The method of another feature has no known risk, so it is confirmed.
         return {
-          frames: frames.map((one) => compileFrame(one, topic, (progress as Readonly<Record<string, AnyProgress>>)[one.method])),
+          frames: frames.map((one) =>
+            compileFrame(one, topic, (progress as Readonly<Record<string, AnyProgress>>)[one.method]),
+          ),
           intents: intents.map((one) => loadIntent(one, methods?.[one.method]?.risk === 'read')),
         };
       }),
@@ -205,25 +245,30 @@ export function loadVocabularies(features: readonly Feature[]): Promise<Declarat
 
 /** A list that the caller may not read, or that cannot be read now, is empty. */
 export async function withLists(loaded: LoadedIntent, api: ApiCaller): Promise<LoadedIntent> {
-  const lists = Object.entries(loaded.intent.slots ?? {}).map(async ([name, slot]): Promise<readonly (readonly [string, readonly string[]])[]> => {
-    try {
-      return typeof slot === 'function' ? [[name, await slot(api)]] : [];
-    } catch (error) {
-      if (isFault(error)) return [[name, []]];
-      throw error;
-    }
-  });
+  const lists = Object.entries(loaded.intent.slots ?? {}).map(
+    async ([name, slot]): Promise<readonly (readonly [string, readonly string[]])[]> => {
+      try {
+        return typeof slot === 'function' ? [[name, await slot(api)]] : [];
+      } catch (error) {
+        if (isFault(error)) return [[name, []]];
+        throw error;
+      }
+    },
+  );
   return { ...loaded, lists: Object.fromEntries((await Promise.all(lists)).flat()) };
 }
 
 /** With the nearest command, unless there are choices. */
 export function messageOf({ message, choices, command }: Rejection): string {
-  return command === undefined || choices.length > 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} The nearest command is \`robonet ${command}\``;
+  return command === undefined || choices.length > 0
+    ? message
+    : `${message}${/[.?]$/.test(message) ? '' : '.'} The nearest command is \`robonet ${command}\``;
 }
 
 export function faultOf(rejection: Rejection): Fault {
   const [{ kind, choices }, message] = [rejection, messageOf(rejection)];
   const offered = choices.map((choice, at) => `${String(at + 1)}. "${choice}"`).join('  ');
-  const text = choices.length === 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} Did you mean: ${offered}`;
+  const text =
+    choices.length === 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} Did you mean: ${offered}`;
   return new Fault(kind === 'refused' ? 'RN-TASK-008' : 'RN-TASK-007', text);
 }

@@ -10,7 +10,9 @@ export function loadPrevious(env: Environment): string | undefined {
   try {
     return asInvokingUser(env, (folder) => {
       const file = join(folder, FILE);
-      return Math.abs(Date.now() - statSync(file).mtimeMs) < LIMITS.correctableMs ? readFileSync(file, 'utf8') : undefined;
+      return Math.abs(Date.now() - statSync(file).mtimeMs) < LIMITS.correctableMs
+        ? readFileSync(file, 'utf8')
+        : undefined;
     });
   } catch {
     return undefined;

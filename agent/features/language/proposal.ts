@@ -8,7 +8,9 @@ import { tokenize } from './tokenize.ts';
 import { BUILT_IN, signaturesOf } from '#agent/features/plans/verbs.ts';
 
 /** What came of asking it. */
-export type Proposal = { readonly kind: 'graph'; readonly graph: Graph } | { readonly kind: 'none'; readonly why: string };
+export type Proposal =
+  | { readonly kind: 'graph'; readonly graph: Graph }
+  | { readonly kind: 'none'; readonly why: string };
 
 /** Together they have every kind of step. */
 const EXAMPLES = [
@@ -26,7 +28,9 @@ export function briefingOf({ names, skills }: Surroundings): string {
   return [
     "Turn the user's sentence about a group of computers into a plan. Answer with one JSON list of steps only; with [] where you are not sure.",
     ...signaturesOf(BUILT_IN).map(({ kind, name, summary, input, output }) =>
-      kind === 'question' ? `question ${name}: ${summary}; columns: ${output}` : `action ${name}: ${summary}; words: ${input ?? 'none'}`,
+      kind === 'question'
+        ? `question ${name}: ${summary}; columns: ${output}`
+        : `action ${name}: ${summary}; words: ${input ?? 'none'}`,
     ),
     `nodes for "on": ${names.toSorted().join(', ')}`,
     `terms for "needs": ${[...new Set(skills)].sort().join(', ')}`,
@@ -42,11 +46,18 @@ export function proposalOf(answer: string, sentence: string): Proposal {
   const steps = jsonOf(answer.trim().replaceAll(/^```(?:json)?|```$/g, ''));
   if (!Array.isArray(steps) || steps.length === 0) return { kind: 'none', why: 'its answer is not a plan' };
   const read = checkedGraph.safeParse(steps, { error: describeIssue });
-  if (!read.success) return { kind: 'none', why: `its plan fails the type check: ${read.error.issues[0]?.message ?? ''}` };
+  if (!read.success)
+    return { kind: 'none', why: `its plan fails the type check: ${read.error.issues[0]?.message ?? ''}` };
   const said = tokenize(sentence, () => false).map(({ raw }) => raw);
   const invented = stepOf(read.data, 'act')?.words.find((word) => !said.includes(word));
-  if (invented !== undefined) return { kind: 'none', why: `its plan names "${invented}", which is not in the sentence` };
-  return { kind: 'graph', graph: read.data.map((step) => (step.kind === 'query' ? { ...step, needs: step.needs.toSorted(), on: step.on.toSorted() } : step)) };
+  if (invented !== undefined)
+    return { kind: 'none', why: `its plan names "${invented}", which is not in the sentence` };
+  return {
+    kind: 'graph',
+    graph: read.data.map((step) =>
+      step.kind === 'query' ? { ...step, needs: step.needs.toSorted(), on: step.on.toSorted() } : step,
+    ),
+  };
 }
 
 function jsonOf(text: string): unknown {

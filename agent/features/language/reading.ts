@@ -51,17 +51,25 @@ export function partsOfPlan(reading: PlanReading): readonly PlanReading[] {
 export function storageFault(reading: PlanReading): string | undefined {
   const intents = partsOfPlan(reading).map(({ intent }) => intent);
   const command = intents.find((intent) => intent?.command !== undefined)?.command;
-  if (command !== undefined) return `\`robonet ${command.join(' ')}\` needs a terminal, so it cannot be scheduled or saved.`;
+  if (command !== undefined)
+    return `\`robonet ${command.join(' ')}\` needs a terminal, so it cannot be scheduled or saved.`;
   // The items of a list do not depend on each other.
-  const unfinished = intents.find((intent) => intent?.progress !== undefined && intent.span?.start !== intents.at(-1)?.span?.start);
-  return unfinished && `"${unfinished.phrase}" continues in the background, so it must be the last step of a sentence that is scheduled or saved.`;
+  const unfinished = intents.find(
+    (intent) => intent?.progress !== undefined && intent.span?.start !== intents.at(-1)?.span?.start,
+  );
+  return (
+    unfinished &&
+    `"${unfinished.phrase}" continues in the background, so it must be the last step of a sentence that is scheduled or saved.`
+  );
 }
 
 /** One plan that runs these in turn. */
 export function sequenceOf(parts: readonly PlanReading[]): PlanReading {
   const [only] = parts;
   if (only !== undefined && parts.length === 1) return only;
-  const timeless = parts.some((part) => part.timeless !== undefined) ? parts.flatMap((part) => part.timeless ?? part.graph) : undefined;
+  const timeless = parts.some((part) => part.timeless !== undefined)
+    ? parts.flatMap((part) => part.timeless ?? part.graph)
+    : undefined;
   return { kind: 'graph', graph: parts.flatMap(({ graph }) => graph), parts, ...(timeless && { timeless }) };
 }
 
@@ -102,7 +110,13 @@ export class ParseError extends Error {
   readonly isNotAnOrder: boolean;
   readonly nodeSet: NodeSet | undefined;
 
-  constructor(kind: Rejection['kind'], message: string, edits: readonly Edit[] = [], isNotAnOrder = false, nodeSet?: NodeSet) {
+  constructor(
+    kind: Rejection['kind'],
+    message: string,
+    edits: readonly Edit[] = [],
+    isNotAnOrder = false,
+    nodeSet?: NodeSet,
+  ) {
     super(message);
     this.kind = kind;
     this.edits = edits;
@@ -122,7 +136,11 @@ export function attempt<Result>(parse: () => Result): Result | ParseError {
 
 /** Asks the user, offering each text in place of the span. */
 export function ask(question: string, span?: Span, ...texts: readonly string[]): never {
-  throw new ParseError('unclear', question, span === undefined ? [] : texts.map((text) => ({ start: span.start, end: span.end, text })));
+  throw new ParseError(
+    'unclear',
+    question,
+    span === undefined ? [] : texts.map((text) => ({ start: span.start, end: span.end, text })),
+  );
 }
 
 export function spanOf(parts: readonly Span[]): Span {
@@ -130,5 +148,7 @@ export function spanOf(parts: readonly Span[]): Span {
 }
 
 export function applyEdits(sentence: string, edits: readonly Edit[]): string {
-  return edits.toSorted((a, b) => b.start - a.start).reduce((text, edit) => text.slice(0, edit.start) + edit.text + text.slice(edit.end), sentence);
+  return edits
+    .toSorted((a, b) => b.start - a.start)
+    .reduce((text, edit) => text.slice(0, edit.start) + edit.text + text.slice(edit.end), sentence);
 }

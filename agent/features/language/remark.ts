@@ -41,15 +41,21 @@ export function requestsIn(sentence: string, words: Words): readonly Request[] {
     .replace(OPENING, '')
     .replace(/[.!]+$/, '');
   return [...text.matchAll(SEPARATOR)].slice(0, 3).flatMap(({ 0: separator, index }) => {
-    const [first, second] = [text.slice(0, index) + (separator.startsWith('?') ? '?' : ''), text.slice(index + separator.length)];
-    return [requestAfter(first, second, words), requestAfter(second, first, words)].filter((request) => request !== undefined);
+    const [first, second] = [
+      text.slice(0, index) + (separator.startsWith('?') ? '?' : ''),
+      text.slice(index + separator.length),
+    ];
+    return [requestAfter(first, second, words), requestAfter(second, first, words)].filter(
+      (request) => request !== undefined,
+    );
   });
 }
 
 function requestAfter(remark: string, request: string, words: Words): Request | undefined {
   const rest = remark.replaceAll(COMPLAINT, ' ');
   const [isComplaint, isPersonal] = [rest !== remark, PERSONAL.test(remark)];
-  if (!(isComplaint || isPersonal) || NO_REMARK.test(rest.replace(/\b(seems|looks|feels) like\b/i, '').trim())) return undefined;
+  if (!(isComplaint || isPersonal) || NO_REMARK.test(rest.replace(/\b(seems|looks|feels) like\b/i, '').trim()))
+    return undefined;
   const { time, others } = splitTime(rest.split(/[\s,]+/).filter(Boolean), words.now);
   const subject = subjectOf(others, words);
   const said = request.replace(/\?$/, '').split(' ');
@@ -60,12 +66,16 @@ function requestAfter(remark: string, request: string, words: Words): Request | 
   if (!isPlain && !isPersonal) return undefined;
   if (subject.length === 0 && (!isPersonal || pronoun >= 0)) return undefined;
   const joined = pronoun < 0 || missing.length === 0 ? [...said, ...missing] : said.with(pronoun, missing.join(' '));
-  const sentence = [...joined, ...(ASKS_ABOUT_PAST.test(request) ? time : [])].join(' ') + (request.endsWith('?') ? '?' : '');
+  const sentence =
+    [...joined, ...(ASKS_ABOUT_PAST.test(request) ? time : [])].join(' ') + (request.endsWith('?') ? '?' : '');
   return { sentence, mayChange: isComplaint && isPlain };
 }
 
 /** Takes out the longest time range. */
-function splitTime(words: readonly string[], now: number): { readonly time: readonly string[]; readonly others: readonly string[] } {
+function splitTime(
+  words: readonly string[],
+  now: number,
+): { readonly time: readonly string[]; readonly others: readonly string[] } {
   for (let length = Math.min(6, words.length); length > 0; length -= 1)
     for (let at = 0; at + length <= words.length; at += 1) {
       const time = words.slice(at, at + length);

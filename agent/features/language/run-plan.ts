@@ -39,7 +39,12 @@ export async function runPlan(run: Run): Promise<Result> {
   const api = bound(platform.as(context.principal).api, { signal: context.signal });
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined) {
     const steps = asSchedule(graph, platform.clock.now().wall);
-    if (isStorable(steps)) return { answer: `Scheduled ${(await api.call('schedule-add', { sentence, steps })).when}.`, rows: [], request: null };
+    if (isStorable(steps))
+      return {
+        answer: `Scheduled ${(await api.call('schedule-add', { sentence, steps })).when}.`,
+        rows: [],
+        request: null,
+      };
     const { name } = await api.call('workflows.apply', { definition: scheduledWorkflow(sentence, steps) });
     return { answer: `Scheduled as the workflow ${name}.`, rows: [], request: null };
   }
@@ -54,9 +59,18 @@ export async function runPlan(run: Run): Promise<Result> {
   });
   await Promise.race([requested.promise, finished]);
   finished.catch((error: unknown) => {
-    if (!platform.signal.aborted) platform.node.record({ code: 'SENTENCE_STOPPED', severity: 'warning', text: `"${sentence}" stopped: ${messageOf(error)}` });
+    if (!platform.signal.aborted)
+      platform.node.record({
+        code: 'SENTENCE_STOPPED',
+        severity: 'warning',
+        text: `"${sentence}" stopped: ${messageOf(error)}`,
+      });
   });
-  return { answer: results.map(({ answer }) => answer).join(' '), rows: results.flatMap(({ rows }) => rows), request: results.at(-1)?.request ?? null };
+  return {
+    answer: results.map(({ answer }) => answer).join(' '),
+    rows: results.flatMap(({ rows }) => rows),
+    request: results.at(-1)?.request ?? null,
+  };
 }
 
 /** `first` ends with the client's call, which the later parts outlast. */
@@ -76,7 +90,8 @@ async function runParts(run: Run, first: ApiCaller, report: Report): Promise<voi
     const { text, rows = [] } = await answerFor(intent, output, run.mesh, api, platform.features);
     const request = intent.isReadOnly ? null : requestIn(output);
     // A client signs only a request of the first change.
-    const isOtherChange = next !== undefined && changesSomething(next) && stepOf(next.graph, 'call')?.method !== call.method;
+    const isOtherChange =
+      next !== undefined && changesSomething(next) && stepOf(next.graph, 'call')?.method !== call.method;
     const isLast = next !== undefined && (request !== null || intent.progress !== undefined || isOtherChange);
     report({ answer: isLast ? `${text} The later steps follow when that is done.` : text, rows, request }, isLast);
     if (next === undefined) return;
@@ -107,8 +122,18 @@ async function runStages({ sentence, reading, mesh, platform, context }: Run, re
       conclusion = await conclude(stage, mesh, api);
       const isQuestion = stepOf(stage, 'act') === undefined;
       if (isQuestion || conclusion.found?.length === 0) {
-        const answer = answerOf(stage, conclusion, verbs, isQuestion ? await problemsFor(stage, api) : [], reading.isAboutPast);
-        report({ answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'), rows: rowsOf(stage, conclusion, verbs), request: null });
+        const answer = answerOf(
+          stage,
+          conclusion,
+          verbs,
+          isQuestion ? await problemsFor(stage, api) : [],
+          reading.isAboutPast,
+        );
+        report({
+          answer: isQuestion ? answer : answer.replace(/\.$/, ', so nothing was done.'),
+          rows: rowsOf(stage, conclusion, verbs),
+          request: null,
+        });
       }
       return (conclusion.found ?? targetsOf(stage, mesh.status)).map(({ name }) => name);
     },
@@ -122,11 +147,20 @@ async function runStages({ sentence, reading, mesh, platform, context }: Run, re
         reason: sentence.slice(0, LIMITS.reasonCharactersMax),
         dryRun: false,
       });
-      const omitted = [...offline.map((name) => ({ name, why: 'offline' })), ...left, ...conclusion.unknown, ...conclusion.silent, ...conclusion.failed];
+      const omitted = [
+        ...offline.map((name) => ({ name, why: 'offline' })),
+        ...left,
+        ...conclusion.unknown,
+        ...conclusion.silent,
+        ...conclusion.failed,
+      ];
       const what = summaryOf([queryOf(stage), act], [targets.map(({ name }) => name)], verbs).slice(0, -1);
       report({
         answer: `Requested: ${what.charAt(0).toLowerCase()}${what.slice(1)}${omitted.length === 0 ? '' : `; skipped: ${listOf(omitted.map(({ name }) => name))}`}.`,
-        rows: [...omitted.map(({ name, why }) => ({ node: name, note: why })), ...targets.map(({ name, text }) => ({ node: name, note: text }))],
+        rows: [
+          ...omitted.map(({ name, why }) => ({ node: name, note: why })),
+          ...targets.map(({ name, text }) => ({ node: name, note: text })),
+        ],
         request,
       });
       await approval(request, platform);
@@ -143,6 +177,8 @@ function noMatch(stage: Graph, { status }: Mesh): string | undefined {
   } catch (error) {
     if (!isFault(error, 'RN-TASK-001')) throw error;
     const { needs } = queryOf(stage);
-    return needs.length > 0 && queryOf(stage).on.length === 0 ? `No node matches: none has ${listOf(needs)}.` : sentenceOf(error.message);
+    return needs.length > 0 && queryOf(stage).on.length === 0
+      ? `No node matches: none has ${listOf(needs)}.`
+      : sentenceOf(error.message);
   }
 }

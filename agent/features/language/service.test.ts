@@ -28,7 +28,9 @@ const intents = [
 
 let mesh: TestAgents;
 beforeAll(async () => {
-  const withNotes = features.map((feature) => (feature.name === 'kv' ? { ...feature, vocabulary: async () => ({ vocabulary: { intents } }) } : feature));
+  const withNotes = features.map((feature) =>
+    feature.name === 'kv' ? { ...feature, vocabulary: async () => ({ vocabulary: { intents } }) } : feature,
+  );
   mesh = await startAgents(['attic', 'shed'], { features: withNotes });
 });
 afterAll(() => mesh.stop());
@@ -40,8 +42,15 @@ const idOf = async (sentence: string) => ((await plan(sentence)) as SentencePlan
 
 describe('the sentence API', () => {
   it('gives a plan, choices or a refusal', async () => {
-    expect(await plan('reboot all nodes except attic')).toMatchObject({ summary: 'Reboot shed.', targets: ['shed'], risk: 'service', needsConfirmation: true });
-    expect(await plan('update all nodes and then reboot them')).toMatchObject({ summary: 'Update the packages on and then reboot 2 nodes: attic and shed.' });
+    expect(await plan('reboot all nodes except attic')).toMatchObject({
+      summary: 'Reboot shed.',
+      targets: ['shed'],
+      risk: 'service',
+      needsConfirmation: true,
+    });
+    expect(await plan('update all nodes and then reboot them')).toMatchObject({
+      summary: 'Update the packages on and then reboot 2 nodes: attic and shed.',
+    });
     expect(await plan('how hot is shed')).toMatchObject({ kind: 'plan', risk: 'none', needsConfirmation: false });
     expect(await plan('reboot shde')).toMatchObject({ kind: 'choices', choices: ['reboot shed'] });
     expect(await plan('can I reboot shed?')).toMatchObject({ kind: 'refusal', reason: 'not-an-order' });
@@ -51,7 +60,8 @@ describe('the sentence API', () => {
   it('starts no unused feature to look for a name', async () => {
     const { client } = mesh.agents[1]!;
     const before = await client.call('status.features', {});
-    for (const sentence of ['status of xyzzy', 'restart xyzzy', 'logs of xyzzy', 'set xyzzy to 3']) await client.call('language.plan', { sentence });
+    for (const sentence of ['status of xyzzy', 'restart xyzzy', 'logs of xyzzy', 'set xyzzy to 3'])
+      await client.call('language.plan', { sentence });
     await client.call('language.grammar', {});
     expect((await client.call('status.features', {})).filter((name) => !before.includes(name))).toEqual(['language']);
     calls.length = 0;
@@ -63,7 +73,9 @@ describe('the sentence API', () => {
       rows: [{ node: 'shed' }],
     });
     expect((await run('which nodes are online')).answer).toBe('2 nodes are online: attic and shed.');
-    expect((await run('security scan on all nodes with AI capability')).answer).toBe('No node matches: none has ai-inference.');
+    expect((await run('security scan on all nodes with AI capability')).answer).toBe(
+      'No node matches: none has ai-inference.',
+    );
   });
 
   it("changes nothing without the plan's id, or beyond the caller's role", async () => {
@@ -101,25 +113,36 @@ describe("a feature's vocabulary", () => {
     await expect(run(sentence)).rejects.toThrow('needs confirmation');
     expect((await run(sentence, await idOf(sentence))).answer).toBe('Noted as shopping-list.');
     expect(calls).toEqual([]);
-    expect((await run('could you show me the note shopping list?')).rows[0]?.['note']).toContain('Milk, please, and 2 eggs');
+    expect((await run('could you show me the note shopping list?')).rows[0]?.['note']).toContain(
+      'Milk, please, and 2 eggs',
+    );
     expect(calls).toEqual(['keys']);
   });
 
-  it.each(["don't note milk as list", 'note milk as list?', 'can I note milk as list', 'noet milk as list', 'note milk as everything'])(
-    'makes no change of: %s',
-    async (sentence) => {
-      expect((await plan(sentence)).kind).not.toBe('plan');
-    },
-  );
+  it.each([
+    "don't note milk as list",
+    'note milk as list?',
+    'can I note milk as list',
+    'noet milk as list',
+    'note milk as everything',
+  ])('makes no change of: %s', async (sentence) => {
+    expect((await plan(sentence)).kind).not.toBe('plan');
+  });
 
   it('works in the command too', async () => {
-    expect(await attic().robonet(['do', 'list the workflows'])).toMatchObject({ code: 0, out: expect.stringMatching(/^Saved workflows: \d/) });
+    expect(await attic().robonet(['do', 'list the workflows'])).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/^Saved workflows: \d/),
+    });
     expect((await attic().robonet(['do', '--plan', 'list the workflows'])).out).toMatch(/call +workflows list\n/);
   });
 });
 
 it('a sentence that stands for a command runs it in a terminal, and names it elsewhere', async () => {
-  expect(await plan('create an invitation')).toMatchObject({ kind: 'refusal', message: expect.stringContaining('`robonet invite`') });
+  expect(await plan('create an invitation')).toMatchObject({
+    kind: 'refusal',
+    message: expect.stringContaining('`robonet invite`'),
+  });
   const count = async () => (await attic().client.call('invitations', {})).length;
   const before = await count();
   expect((await attic().robonet(['do', '--json', 'create an invitation'])).code).toBe(77);
@@ -129,7 +152,11 @@ it('a sentence that stands for a command runs it in a terminal, and names it els
 
 it('an order that depends on the present state runs as the sentence that was shown', async () => {
   const { client } = attic();
-  await client.call('services.apply', { name: 'web', spec: { command: ['true'], replicas: 0, needs: 'room=nowhere' }, skipPlacement: true });
+  await client.call('services.apply', {
+    name: 'web',
+    spec: { command: ['true'], replicas: 0, needs: 'room=nowhere' },
+    skipPlacement: true,
+  });
   const id = await idOf('add a replica to web');
   await run('add a replica to web', id);
   await expect(run('add a replica to web', id)).rejects.toThrow();
@@ -158,10 +185,14 @@ it.each([
 
 it('answers about failures from the records of other features, and not for a time before the log', async () => {
   const { client } = attic();
-  await client.call('workflows.apply', { definition: { name: 'nightly', steps: { read: { call: 'kv.get', with: { key: 'missing' } } } } });
+  await client.call('workflows.apply', {
+    definition: { name: 'nightly', steps: { read: { call: 'kv.get', with: { key: 'missing' } } } },
+  });
   expect((await run('did the nightly workflow fail')).answer).toBe('No run of nightly is recorded.');
   await client.call('workflows.run', { workflow: 'nightly' });
-  await expect.poll(async () => (await run('did anything fail')).answer, { timeout: 30_000, interval: 500 }).toContain('The workflow nightly failed 1 time.');
+  await expect
+    .poll(async () => (await run('did anything fail')).answer, { timeout: 30_000, interval: 500 })
+    .toContain('The workflow nightly failed 1 time.');
   expect((await run('was shed up 3 days ago')).answer).toMatch(/^It is unknown/);
 });
 
@@ -173,16 +204,27 @@ it('runs a later step only after a workflow has succeeded, and reports the failu
     err: expect.stringContaining('later steps'),
   });
   expect(await silences()).toEqual([]);
-  expect((await robonet(['do', '--yes', 'run the tidy workflow, then run the nightly workflow'])).err).toContain('of nightly failed');
+  expect((await robonet(['do', '--yes', 'run the tidy workflow, then run the nightly workflow'])).err).toContain(
+    'of nightly failed',
+  );
   const sentence = 'run the tidy workflow, then silence the alerts on attic and shed';
-  expect((await run(sentence, await idOf(sentence))).answer).toBe('tidy has started. The later steps follow when that is done.');
+  expect((await run(sentence, await idOf(sentence))).answer).toBe(
+    'tidy has started. The later steps follow when that is done.',
+  );
   await expect.poll(silences, { timeout: 30_000 }).toEqual(['attic', 'shed']);
 
-  await client.call('workflows.apply', { definition: { name: 'sweep', steps: { read: { call: 'kv.get', with: { key: 'missing' } } } } });
-  const [, name] = /^Saved as the workflow (\S+), next at .* 02:00/.exec((await robonet(['do', '--yes', 'run the sweep workflow every night at 2'])).out)!;
+  await client.call('workflows.apply', {
+    definition: { name: 'sweep', steps: { read: { call: 'kv.get', with: { key: 'missing' } } } },
+  });
+  const [, name] = /^Saved as the workflow (\S+), next at .* 02:00/.exec(
+    (await robonet(['do', '--yes', 'run the sweep workflow every night at 2'])).out,
+  )!;
   const { id } = await client.call('workflows.run', { workflow: name! });
   const [ended] = await Array.fromAsync(client.stream('workflows.watch', { run: id, endOnly: true }));
-  expect(ended).toMatchObject({ state: 'failed', steps: [{ state: 'succeeded' }, { note: expect.stringContaining('of sweep failed') }] });
+  expect(ended).toMatchObject({
+    state: 'failed',
+    steps: [{ state: 'succeeded' }, { note: expect.stringContaining('of sweep failed') }],
+  });
   expect((await robonet(['schedule'])).out).toContain(`${name!} ("run the sweep workflow every night at 2") on `);
   expect((await robonet(['do', '--yes', `remove the schedule ${name!}`])).out).toContain(`${name!} is removed`);
 });
@@ -193,19 +235,30 @@ it('runs the steps of a sentence in a terminal, each once the one before it is d
   expect((await robonet(['do', sentence])).code).toBe(77);
   expect((await robonet(['do', '--dry-run', sentence])).out).toMatch(/config change[^]*services scale/);
   expect(await client.call('config.history', {})).toEqual([]);
-  expect(await robonet(['do', sentence, '--confirm', await idOf(sentence)])).toMatchObject({ code: 0, out: expect.stringMatching(/0 replicas[^]*shed has/) });
+  expect(await robonet(['do', sentence, '--confirm', await idOf(sentence)])).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/0 replicas[^]*shed has/),
+  });
   expect(await client.call('config.history', {})).toMatchObject([{ state: 'applied' }, { state: 'applied' }]);
   expect(await plan('silence the alerts on all nodes with less than 101 % memory usage except attic')).toMatchObject({
     sentence: 'silence the alerts on shed',
   });
-  expect(await robonet(['do', '--plan', 'every night drain shed'])).toMatchObject({ code: 77, err: expect.stringContaining('cannot be scheduled') });
+  expect(await robonet(['do', '--plan', 'every night drain shed'])).toMatchObject({
+    code: 77,
+    err: expect.stringContaining('cannot be scheduled'),
+  });
 });
 
 it('a scheduled change that needs approval succeeds only once it is made', async () => {
   const { client, robonet } = attic();
   expect((await robonet('service run cam --replicas 0 --user root --yes -- record'.split(' '))).code).toBe(0);
-  const [, name] = /^Saved as the workflow (\S+),/.exec((await robonet(['do', '--yes', 'every night restart cam'])).out)!;
+  const [, name] = /^Saved as the workflow (\S+),/.exec(
+    (await robonet(['do', '--yes', 'every night restart cam'])).out,
+  )!;
   const { id } = await client.call('workflows.run', { workflow: name! });
   const [{ state }] = await Array.fromAsync(client.stream('workflows.watch', { run: id, endOnly: true }));
-  expect([state, (await client.call('services.list', { name: 'cam' }))[0].spec.generation]).toEqual(['succeeded', expect.any(Number)]);
+  expect([state, (await client.call('services.list', { name: 'cam' }))[0].spec.generation]).toEqual([
+    'succeeded',
+    expect.any(Number),
+  ]);
 });

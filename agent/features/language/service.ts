@@ -18,11 +18,21 @@ import { summaryOf, summaryOfParts } from './wording.ts';
 
 export function start(platform: Platform): Service<'language'> {
   const apiOf = ({ principal, signal }: ApiContext): ApiCaller => bound(platform.as(principal).api, { signal });
-  const read = async (sentence: string, context: ApiContext, previous?: string): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
+  const read = async (
+    sentence: string,
+    context: ApiContext,
+    previous?: string,
+  ): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
     const mesh = await loadMesh(apiOf(context), platform.clock.now().wall);
     const reading = await interpret(sentence, mesh, platform.features, apiOf(context), previous);
-    const errand = reading.kind === 'graph' ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined) : undefined;
-    const command = reading.kind === 'graph' ? partsOfPlan(reading).find(({ intent }) => intent?.command !== undefined)?.intent?.command : undefined;
+    const errand =
+      reading.kind === 'graph'
+        ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined)
+        : undefined;
+    const command =
+      reading.kind === 'graph'
+        ? partsOfPlan(reading).find(({ intent }) => intent?.command !== undefined)?.intent?.command
+        : undefined;
     if (errand === undefined && command === undefined) return { mesh, reading };
     const message = `${errand?.action ?? 'this'} needs a terminal: use \`robonet ${command?.join(' ') ?? 'do'}\``;
     return { mesh, reading: { kind: 'refused', message, choices: [] } };
@@ -37,8 +47,10 @@ export function start(platform: Platform): Service<'language'> {
         const { mesh, reading } = await read(sentence, context);
         if (reading.kind !== 'graph') throw faultOf(reading);
         const { id, needsConfirmation } = planOf(reading, mesh);
-        if (confirm !== undefined && confirm !== id) throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${confirm}`);
-        if (needsConfirmation && confirm === undefined) throw new Fault('RN-ACT-005', `plan ${id} changes something and needs confirmation`);
+        if (confirm !== undefined && confirm !== id)
+          throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${confirm}`);
+        if (needsConfirmation && confirm === undefined)
+          throw new Fault('RN-ACT-005', `plan ${id} changes something and needs confirmation`);
         return { id, ...(await runPlan({ sentence, reading, mesh, platform, context })) };
       },
       'language.grammar': async (_, context) => {
@@ -66,7 +78,9 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
     }
   };
   const names = stagesOf(graph).map(namesOf);
-  const phrases = partsOfPlan(reading).map((part) => part.intent?.phrase ?? summaryOf(part.graph, stagesOf(part.graph).map(namesOf), lexicon.verbs));
+  const phrases = partsOfPlan(reading).map(
+    (part) => part.intent?.phrase ?? summaryOf(part.graph, stagesOf(part.graph).map(namesOf), lexicon.verbs),
+  );
   const { targets, risk } = outlookOf(graph, names, lexicon.verbs);
   return {
     kind: 'plan',
@@ -83,6 +97,13 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
 function rejectionOf(rejection: Rejection): Interpretation {
   const [{ kind, choices, isNotAnOrder }, message] = [rejection, messageOf(rejection)];
   if (choices.length > 0) return { kind: 'choices', message, choices };
-  const reason = kind === 'refused' ? (isNotAnOrder === true ? 'not-an-order' : 'unsupported') : kind === 'unknown' ? 'unknown-word' : 'incomplete';
+  const reason =
+    kind === 'refused'
+      ? isNotAnOrder === true
+        ? 'not-an-order'
+        : 'unsupported'
+      : kind === 'unknown'
+        ? 'unknown-word'
+        : 'incomplete';
   return { kind: 'refusal', reason, message };
 }

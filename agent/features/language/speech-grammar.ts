@@ -2,7 +2,14 @@
 import { phrases } from '#agent/features/queries/declarations/question.ts';
 import { BUILT_IN } from '#agent/features/plans/verbs.ts';
 import type { SpeechGrammar } from './contract.ts';
-import { type CompiledFrame, type CompiledSlot, FUNCTION_WORDS, isNameType, type Names, wordsOfFrame } from './frame-words.ts';
+import {
+  type CompiledFrame,
+  type CompiledSlot,
+  FUNCTION_WORDS,
+  isNameType,
+  type Names,
+  wordsOfFrame,
+} from './frame-words.ts';
 import { spokenForm } from './intents.ts';
 import { type Lexicon, partsOf } from './lexicon.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
@@ -14,11 +21,15 @@ import { NUMBER_WORDS } from './tokenize.ts';
 const TENS = NUMBER_WORDS.slice(20, 28);
 
 export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit<Declared, 'now'>): SpeechGrammar {
-  const installed = lexicon.verbs.questions.filter((question) => !BUILT_IN.questions.includes(question)).map(({ name }) => spokenForm(name));
+  const installed = lexicon.verbs.questions
+    .filter((question) => !BUILT_IN.questions.includes(question))
+    .map(({ name }) => spokenForm(name));
   const lists: Record<string, readonly string[]> = {
     node: lexicon.names.map((name) => partsOf(name).map(spokenNumber).join(' ')),
     topic: [
-      ...phrases('status, health, temperature, memory, disk, disk space, load, uptime, processes, services, logs, open ports, address, hardware, latency'),
+      ...phrases(
+        'status, health, temperature, memory, disk, disk space, load, uptime, processes, services, logs, open ports, address, hardware, latency',
+      ),
       ...installed,
     ],
     state: phrases('hot, busy, idle, full, low on memory, low on disk space'),
@@ -43,11 +54,19 @@ export function speechGrammar(lexicon: Lexicon, { frames, names, intents }: Omit
     });
     return isSpeakable ? [{ template, changes: !isReadOnly }] : [];
   });
-  const speakable = frames.filter(({ frame }) => frame.command === undefined && frame.restate === undefined && frame.isUnspoken !== true);
+  const speakable = frames.filter(
+    ({ frame }) => frame.command === undefined && frame.restate === undefined && frame.isUnspoken !== true,
+  );
   const spoken = speakable.map((compiled) => spokenFrame(compiled, names, lists));
-  const words = [...FUNCTION_WORDS, ...speakable.flatMap(({ frame, verbs }) => (verbs.size > 0 ? [] : wordsOfFrame(frame))), ...lexicon.words('questions')];
+  const words = [
+    ...FUNCTION_WORDS,
+    ...speakable.flatMap(({ frame, verbs }) => (verbs.size > 0 ? [] : wordsOfFrame(frame))),
+    ...lexicon.words('questions'),
+  ];
   return {
-    menu: [...new Map(spoken.flatMap(({ item }) => (item === undefined ? [] : [[item.label, item] as const]))).values()],
+    menu: [
+      ...new Map(spoken.flatMap(({ item }) => (item === undefined ? [] : [[item.label, item] as const]))).values(),
+    ],
     templates: [
       ...SPOKEN_QUESTIONS.map((template) => ({ template, changes: false })),
       ...SPOKEN_ORDERS.map((template) => ({ template, changes: true })),
@@ -64,12 +83,17 @@ function spokenFrame(
   { frame, slots, topic, verbs }: CompiledFrame,
   names: Names,
   lists: Record<string, readonly string[]>,
-): { readonly templates: SpeechGrammar['templates']; readonly item: NonNullable<SpeechGrammar['menu']>[number] | undefined } {
+): {
+  readonly templates: SpeechGrammar['templates'];
+  readonly item: NonNullable<SpeechGrammar['menu']>[number] | undefined;
+} {
   const listFor = ({ type, name }: CompiledSlot): string | undefined => {
     if (type === 'word' || type === 'text') return undefined;
     if (typeof type === 'string') return type === 'nodes' ? 'node' : type;
     const list = `${topic}${isNameType(type) ? (phrases(type.nouns)[0] ?? '') : name}`.replaceAll(/[^a-z0-9]/g, '');
-    const entries = isNameType(type) ? (names.get(type) ?? []).map(spokenForm) : Object.values(type.choices).map((words) => phrases(words)[0] ?? '');
+    const entries = isNameType(type)
+      ? (names.get(type) ?? []).map(spokenForm)
+      : Object.values(type.choices).map((words) => phrases(words)[0] ?? '');
     lists[list] = entries.filter((entry) => /^[a-z0-9 ]{1,40}$/.test(entry)).slice(0, LIMITS.spokenNamesMax);
     return list;
   };
@@ -84,14 +108,19 @@ function spokenFrame(
       }
       const all = part.choices.flatMap((choice) => write(choice, isMenu) ?? []);
       const said = all.filter((text) => text !== '');
-      if (all.includes('')) return said.length === 0 || (isMenu && said[0]?.includes('{') !== true) ? '' : `[${(isMenu ? said.slice(0, 1) : said).join('|')}]`;
+      if (all.includes(''))
+        return said.length === 0 || (isMenu && said[0]?.includes('{') !== true)
+          ? ''
+          : `[${(isMenu ? said.slice(0, 1) : said).join('|')}]`;
       return isMenu || said.length <= 1 ? said[0] : `(${said.join('|')})`;
     });
     return parts.includes(undefined) ? undefined : parts.filter(Boolean).join(' ');
   };
   const plain = write(parseTemplate(frame.examples[0]), true);
   return {
-    templates: frame.examples.flatMap((example) => write(parseTemplate(example), false) ?? []).map((template) => ({ template, changes: verbs.size > 0 })),
+    templates: frame.examples
+      .flatMap((example) => write(parseTemplate(example), false) ?? [])
+      .map((template) => ({ template, changes: verbs.size > 0 })),
     item: plain === undefined ? undefined : { topic, label: labelOf(frame.examples[0]), template: plain },
   };
 }

@@ -24,7 +24,8 @@ export function resemblesName(word: string, { names }: Lexicon): boolean {
 export function suggest(typed: string, dictionary: Dictionary, lexicon: Lexicon): Suggestion | undefined {
   if (typed.length < 3 || typed.length > 40 || !/^[a-z][a-z\d-]*$/.test(typed)) return undefined;
   const parts = typed.split('-');
-  if (parts.length > 1 && parts.every((part) => dictionary.has(part) && !/\d/.test(part))) return { words: [parts.join(' ')], likely: [parts.join(' ')] };
+  if (parts.length > 1 && parts.every((part) => dictionary.has(part) && !/\d/.test(part)))
+    return { words: [parts.join(' ')], likely: [parts.join(' ')] };
   const limit = typed.length >= 7 ? 2 : 1;
   const nameWords = new Set(lexicon.words('mesh').filter(lexicon.isName));
   const near: { readonly word: string; readonly cost: number }[] = [];
@@ -38,14 +39,21 @@ export function suggest(typed: string, dictionary: Dictionary, lexicon: Lexicon)
       continue;
     const distance = editDistance(typed, word);
     if (distance <= (distance > 1 && !dictionary.allowsTwoSlips(word) ? 1 : limit))
-      near.push({ word, cost: distance + (isReordering(typed, word) ? 0 : word.length === typed.length ? 0.4 : word.length > typed.length ? 0.1 : 0.2) });
+      near.push({
+        word,
+        cost:
+          distance +
+          (isReordering(typed, word) ? 0 : word.length === typed.length ? 0.4 : word.length > typed.length ? 0.1 : 0.2),
+      });
   }
   near.sort((a, b) => a.cost - b.cost);
   const [best] = near;
   const split = (best?.cost ?? 2) >= 2 ? splitCompound(typed, lexicon) : undefined;
   if (split !== undefined) return { words: [split], likely: [split] };
   if (best === undefined) return undefined;
-  const nearest = near.filter(({ word, cost }) => cost === best.cost || (lexicon.isName(word) && lexicon.isName(best.word))).map(({ word }) => word);
+  const nearest = near
+    .filter(({ word, cost }) => cost === best.cost || (lexicon.isName(word) && lexicon.isName(best.word)))
+    .map(({ word }) => word);
   return {
     words: near.slice(0, 3).map(({ word }) => word),
     likely: isDerived(typed, dictionary) ? [] : nearest.filter((word) => isLikelySlip(typed, word, lexicon)),
@@ -78,7 +86,8 @@ function isReordering(a: string, b: string): boolean {
 
 /** "Diskspace", "cputemp". */
 function splitCompound(typed: string, lexicon: Lexicon): string | undefined {
-  const isNoun = (word: string): boolean => ['topic', 'aspect', 'implied', 'name'].includes(lexicon.get(word)?.kind ?? '');
+  const isNoun = (word: string): boolean =>
+    ['topic', 'aspect', 'implied', 'name'].includes(lexicon.get(word)?.kind ?? '');
   for (let at = 3; at <= typed.length - 3; at += 1)
     if (isNoun(typed.slice(0, at)) && isNoun(typed.slice(at))) return `${typed.slice(0, at)} ${typed.slice(at)}`;
   return undefined;

@@ -9,7 +9,8 @@ import type { Vocabularies } from './vocabularies.ts';
 
 type Clauses = readonly (readonly Word[])[];
 
-const CONNECTOR = /^(?: ?(?:,|and|then|also|afterwards|after that|next|finally|(?:when|once) (?:that is |it is |you are )?(?:done|finished))(?!\S))+/;
+const CONNECTOR =
+  /^(?: ?(?:,|and|then|also|afterwards|after that|next|finally|(?:when|once) (?:that is |it is |you are )?(?:done|finished))(?!\S))+/;
 const QUESTION_START = /^(show|check|tell|list|display|see|find|give|get|report|what|which|how|is|are|scan|ping)$/;
 /** These also begin relative clauses and remarks. */
 const WEAK_QUESTION_START = /^(who|when|where|why|did|does|do|has|have|was|were|any|let|make|search)$/;
@@ -20,7 +21,11 @@ export function clausesOf({ words, allowsGerund, isWish }: Utterance, lexicon: L
 }
 
 /** Also splits before any other verb or question word, unless `isWhole`: "show the load and free memory" is one clause. */
-export function subdivide(words: readonly Word[], vocabularies: Vocabularies, isWhole: (words: readonly Word[]) => boolean): Clauses {
+export function subdivide(
+  words: readonly Word[],
+  vocabularies: Vocabularies,
+  isWhole: (words: readonly Word[]) => boolean,
+): Clauses {
   const isOrder = vocabularies.beginsOrder(words);
   for (let at = 1; at < words.length; at += 1) {
     const length = findWords(words.slice(at, at + 8), CONNECTOR)?.to ?? 0;
@@ -29,7 +34,11 @@ export function subdivide(words: readonly Word[], vocabularies: Vocabularies, is
     const first = rest[0]?.text ?? '';
     // In "mqtt keeps crashing, show its logs", the first part is a remark.
     const isJoined = isOrder || words.slice(at, at + length).some(({ text, raw }) => text !== ',' || raw === '?');
-    if (!vocabularies.beginsOrder(rest) && !(isJoined && (QUESTION_START.test(first) || WEAK_QUESTION_START.test(first)))) continue;
+    if (
+      !vocabularies.beginsOrder(rest) &&
+      !(isJoined && (QUESTION_START.test(first) || WEAK_QUESTION_START.test(first)))
+    )
+      continue;
     return isWhole(words) ? [words] : [trim(words.slice(0, at)), ...subdivide(rest, vocabularies, isWhole)];
   }
   return [words];
@@ -37,7 +46,8 @@ export function subdivide(words: readonly Word[], vocabularies: Vocabularies, is
 
 function baseForm(word: Word): Word {
   const stem = word.text.replace(/ing$/, '');
-  const verb = stem === word.text ? undefined : [stem, `${stem}e`, stem.slice(0, -1)].find((base) => ORDER_VERBS.has(base));
+  const verb =
+    stem === word.text ? undefined : [stem, `${stem}e`, stem.slice(0, -1)].find((base) => ORDER_VERBS.has(base));
   return verb === undefined ? word : { ...word, text: verb };
 }
 
@@ -52,9 +62,18 @@ function wishAsOrder(words: readonly Word[]): readonly Word[] {
 /** "On attic, restart nginx" becomes "restart nginx on attic". */
 function placeLast(words: readonly Word[], lexicon: Lexicon): readonly Word[] {
   const at = words.findIndex((_, index) => beginsOrder(words.slice(index), lexicon));
-  if (!/^(on|from)$/.test(words[0]?.text ?? '') || at < 2 || split(words.slice(at), lexicon).length > 1 || findWords(words, GUARD) !== undefined) return words;
+  if (
+    !/^(on|from)$/.test(words[0]?.text ?? '') ||
+    at < 2 ||
+    split(words.slice(at), lexicon).length > 1 ||
+    findWords(words, GUARD) !== undefined
+  )
+    return words;
   const [place, order] = [trim(words.slice(0, at)), words.slice(at)];
-  return [...order, ...place.slice(/^(reboot|shut ?down|update|upgrade)$/.test(textOf(order)) && words[0]?.text === 'on' ? 1 : 0)];
+  return [
+    ...order,
+    ...place.slice(/^(reboot|shut ?down|update|upgrade)$/.test(textOf(order)) && words[0]?.text === 'on' ? 1 : 0),
+  ];
 }
 
 /** A new clause begins with an order's verb after a connector, or with a question word after an order. */
@@ -70,12 +89,18 @@ function split(words: readonly Word[], lexicon: Lexicon): readonly (readonly Wor
       !isOrder &&
       !isGuard &&
       textOf(words.slice(at, at + length)) === ',' &&
-      lexicon.tag(head).tokens.every(({ kind }) => kind === 'name' || kind === 'service' || kind === 'comma' || kind === 'and')
+      lexicon
+        .tag(head)
+        .tokens.every(({ kind }) => kind === 'name' || kind === 'service' || kind === 'comma' || kind === 'and')
     )
       continue;
-    const isNextQuestion = length > 0 && QUESTION_START.test(rest[0]?.text ?? '') && (isOrder || (!isGuard && areSeparateQuestions(head, rest, lexicon)));
+    const isNextQuestion =
+      length > 0 &&
+      QUESTION_START.test(rest[0]?.text ?? '') &&
+      (isOrder || (!isGuard && areSeparateQuestions(head, rest, lexicon)));
     // "Reboot attic and then shed".
-    const isNextTarget = isOrder && words.slice(at, at + length).some(({ text }) => text === 'then') && beginsWithName(rest, lexicon);
+    const isNextTarget =
+      isOrder && words.slice(at, at + length).some(({ text }) => text === 'then') && beginsWithName(rest, lexicon);
     if (beginsOrder(rest, lexicon) || isNextQuestion || isNextTarget) return [trim(head), ...split(rest, lexicon)];
   }
   return [words];
@@ -85,10 +110,21 @@ function split(words: readonly Word[], lexicon: Lexicon): readonly (readonly Wor
 function areSeparateQuestions(head: readonly Word[], rest: readonly Word[], lexicon: Lexicon): boolean {
   const [left = [], right = []] = [head, rest].map((words) => lexicon.tag(words).tokens);
   const isWhole = (tokens: typeof left): boolean =>
-    has(tokens, 'topic', 'condition', 'superlative', 'compare') && has(tokens, 'name', 'nodes', 'node', 'all', 'any', 'superlative');
-  if (!isWhole(right) || has(right, 'pronoun') || rest.some(({ text }) => /^(that|those|these)$/.test(text))) return false;
-  if (isWhole(left) && (has(left, 'name') || has(right, 'name') || (has(left, 'superlative') && has(right, 'superlative')))) return true;
+    has(tokens, 'topic', 'condition', 'superlative', 'compare') &&
+    has(tokens, 'name', 'nodes', 'node', 'all', 'any', 'superlative');
+  if (!isWhole(right) || has(right, 'pronoun') || rest.some(({ text }) => /^(that|those|these)$/.test(text)))
+    return false;
+  if (
+    isWhole(left) &&
+    (has(left, 'name') || has(right, 'name') || (has(left, 'superlative') && has(right, 'superlative')))
+  )
+    return true;
   // In "show the load and which nodes are hot", the load is that of all nodes.
   const asked = right.flatMap((token) => questionOf(token) ?? []);
-  return has(left, 'topic') && !has(left, 'condition', 'superlative', 'compare') && has(right, 'condition') && !isAbout(left, ...asked);
+  return (
+    has(left, 'topic') &&
+    !has(left, 'condition', 'superlative', 'compare') &&
+    has(right, 'condition') &&
+    !isAbout(left, ...asked)
+  );
 }

@@ -49,7 +49,12 @@ export async function callByName(
   }
 }
 
-async function collect(api: ApiCaller<ClientOptions>, method: string, input: unknown, { isStream, isReadOnly }: Intent): Promise<unknown> {
+async function collect(
+  api: ApiCaller<ClientOptions>,
+  method: string,
+  input: unknown,
+  { isStream, isReadOnly }: Intent,
+): Promise<unknown> {
   if (isStream !== true) return (api.call as (method: string, input: unknown) => Promise<unknown>)(method, input);
   const items: unknown[] = [];
   for await (const item of (api.stream as (method: string, input: unknown) => AsyncIterable<unknown>)(method, input))
@@ -62,12 +67,20 @@ async function collect(api: ApiCaller<ClientOptions>, method: string, input: unk
 /** Resolves when the change that a call has begun is done, and throws if it fails. */
 export async function awaitChange(
   { phrase, progress }: Intent,
-  { input, output, startedAt, isLast = false }: { readonly input: unknown; readonly output: unknown; readonly startedAt: number; readonly isLast?: boolean },
+  {
+    input,
+    output,
+    startedAt,
+    isLast = false,
+  }: { readonly input: unknown; readonly output: unknown; readonly startedAt: number; readonly isLast?: boolean },
   api: ApiCaller,
   signal: AbortSignal,
 ): Promise<void> {
-  const effect = isLast ? 'The earlier steps of the sentence are done.' : 'The later steps of the sentence did not run.';
-  const stopped = (why: string): Fault => new Fault('RN-ACT-003', `"${phrase}": ${why}`, { effect, next: 'Run `robonet status`.' });
+  const effect = isLast
+    ? 'The earlier steps of the sentence are done.'
+    : 'The later steps of the sentence did not run.';
+  const stopped = (why: string): Fault =>
+    new Fault('RN-ACT-003', `"${phrase}": ${why}`, { effect, next: 'Run `robonet status`.' });
   for (let waitedMs = 0; progress !== undefined; waitedMs += LIMITS.stepPollMs) {
     const state = await progress(output, input, { api, startedAt });
     if (state === 'done') return;
@@ -92,14 +105,20 @@ export async function answerFor(
 
 /** The id of the high-risk request that a method has made, if any. */
 export function requestIn(output: unknown): string | null {
-  return typeof output === 'object' && output !== null && 'request' in output && typeof output.request === 'string' ? output.request : null;
+  return typeof output === 'object' && output !== null && 'request' in output && typeof output.request === 'string'
+    ? output.request
+    : null;
 }
 
 export function queryOf(stage: Graph): QueryStep {
   return stepOf(stage, 'query') ?? { kind: 'query', needs: [], on: [] };
 }
 
-export async function conclude(stage: Graph, { status, lexicon }: Mesh, api: ApiCaller<ClientOptions>): Promise<Conclusion> {
+export async function conclude(
+  stage: Graph,
+  { status, lexicon }: Mesh,
+  api: ApiCaller<ClientOptions>,
+): Promise<Conclusion> {
   const selector = selectorOf(status, queryOf(stage));
   const answers = (stepOf(stage, 'scatter')?.questions ?? []).map(async (question) => {
     const declared = lexicon.question(question);
@@ -114,7 +133,9 @@ export async function conclude(stage: Graph, { status, lexicon }: Mesh, api: Api
 /** "Any updates?" needs only one part of the security scan. */
 function subjectOf(stage: Graph, question: Question | undefined): string | undefined {
   const conditions = conditionsOf(stage).filter((condition) => condition.question === question?.name);
-  return question?.subjects?.find((subject) => conditions.length > 0 && conditions.every(({ match = {} }) => Object.values(match).includes(subject)));
+  return question?.subjects?.find(
+    (subject) => conditions.length > 0 && conditions.every(({ match = {} }) => Object.values(match).includes(subject)),
+  );
 }
 
 /** The `needs` and `on` of the stage's actions. `offline` nodes are left out, as they are from "all nodes"; a named one is not. */
@@ -128,8 +149,12 @@ export function actionTargets(
   const selector = selectorOf(status, query);
   if (selector.on === query.on) return { ...selector, offline: [] };
   const isNamed = (name: string): boolean => [query, ...(query.anyOf ?? [])].some(({ on }) => on.includes(name));
-  const offline = selectNodes(status, query).filter(({ self, liveness, name }) => !self && liveness !== 'up' && !isNamed(name));
+  const offline = selectNodes(status, query).filter(
+    ({ self, liveness, name }) => !self && liveness !== 'up' && !isNamed(name),
+  );
   const on = selector.on.filter((aid) => !offline.some((node) => node.aid === aid));
   // An empty list would mean every node.
-  return on.length === 0 ? { ...selector, offline: [] } : { needs: selector.needs, on, offline: offline.map(({ name }) => name) };
+  return on.length === 0
+    ? { ...selector, offline: [] }
+    : { needs: selector.needs, on, offline: offline.map(({ name }) => name) };
 }

@@ -19,7 +19,11 @@ const shortOf = ({ graph }) =>
           }`.trim(),
         ];
       if (step.kind === 'query') return [step.on.join() || 'all'];
-      return step.action ?? step.questions ?? (/^(schedule|wait)$/.test(step.kind) ? [step.timing?.at ?? step.at ?? step.minutes] : []);
+      return (
+        step.action ??
+        step.questions ??
+        (/^(schedule|wait)$/.test(step.kind) ? [step.timing?.at ?? step.at ?? step.minutes] : [])
+      );
     })
     .join('; ');
 
@@ -30,7 +34,10 @@ test.each([
   ['update attic and then drain it', 'pi-attic; update-packages; drain pi-attic'],
   ['restart web and show its logs', 'services.restart web; services.logs web'],
   ['restart web and show the logs', 'services.restart web; services.logs web'],
-  ['restart web and mqtt, then show their logs', 'services.restart web; services.restart mqtt; services.logs web; services.logs mqtt'],
+  [
+    'restart web and mqtt, then show their logs',
+    'services.restart web; services.restart mqtt; services.logs web; services.logs mqtt',
+  ],
   ['stop web, then show the memory of nas', 'services.stop web; nas; memory'],
   ['is web up and when was the last backup', 'services.list web; backups.list'],
   ['is web up and did the backup run today', 'services.list web; workflows.show backup'],
@@ -95,13 +102,20 @@ test('a ranking gives the name that is confirmed, and only a choice if a node is
   };
   const plan = await read(answers);
   expect([plan.sentence, changesSomething(plan)]).toEqual(['drain pi-kitchen', true]);
-  expect(faultOf(await read(answers.with(0, { ...nodes[0], kind: 'silent', why: 'asleep' }))).message).toMatch(/unknown whether .* laptop.*drain pi-kitchen/);
+  expect(faultOf(await read(answers.with(0, { ...nodes[0], kind: 'silent', why: 'asleep' }))).message).toMatch(
+    /unknown whether .* laptop.*drain pi-kitchen/,
+  );
 });
 
 test('the next step waits for a change that continues, and a saved plan cannot', async () => {
   const reading = await readOnNamedMesh('run the backup workflow, then shut down nas');
   const wait = (state) =>
-    awaitChange(reading.parts[0].intent, { output: { id: 'a1' } }, { call: async () => ({ id: 'a1', workflow: 'backup', state }) }, AbortSignal.abort());
+    awaitChange(
+      reading.parts[0].intent,
+      { output: { id: 'a1' } },
+      { call: async () => ({ id: 'a1', workflow: 'backup', state }) },
+      AbortSignal.abort(),
+    );
   await expect(wait('succeeded')).resolves.toBeUndefined();
   await expect(wait('failed')).rejects.toThrow('run a1 of backup failed');
   await expect(wait('running')).rejects.toThrow('aborted');
@@ -122,18 +136,37 @@ const web = (state, ...replicas) => [
 test.each([
   ['restart web', { 'services.list': web('degraded', ['old', 'failing']) }, 'running'],
   ['restart web', { 'services.list': web('healthy', ['new', 'healthy']) }, 'done'],
-  ['restart web', { 'services.list': web('degraded', ['new', 'failing']) }, { failure: expect.stringContaining('web is degraded') }],
+  [
+    'restart web',
+    { 'services.list': web('degraded', ['new', 'failing']) },
+    { failure: expect.stringContaining('web is degraded') },
+  ],
   ['drain nas', { 'drain-view': { stage: 'tasks' } }, 'running'],
   ['drain nas', { 'drain-view': { stage: 'done' } }, 'done'],
-  ['back up the store', { 'backups.run': { isRunning: false }, 'backups.list': [{ host: 'nas', path: '/mnt/usb/store', lastGood: { at: 0 } }] }, 'running'],
   [
     'back up the store',
-    { 'backups.run': { isRunning: false }, 'backups.list': [{ host: 'nas', path: '/mnt/usb/store', lastFailure: { at: NOW, cause: 'full' } }] },
+    {
+      'backups.run': { isRunning: false },
+      'backups.list': [{ host: 'nas', path: '/mnt/usb/store', lastGood: { at: 0 } }],
+    },
+    'running',
+  ],
+  [
+    'back up the store',
+    {
+      'backups.run': { isRunning: false },
+      'backups.list': [{ host: 'nas', path: '/mnt/usb/store', lastFailure: { at: NOW, cause: 'full' } }],
+    },
     { failure: 'the backup failed: full' },
   ],
 ])('the progress of "%s" (%#)', async (sentence, outputs, expected) => {
   const { graph, intent } = await readOnNamedMesh(sentence);
-  expect(await intent.progress({ version: 'new' }, graph[0].input, { api: { call: async (method) => outputs[method] }, startedAt: NOW })).toEqual(expected);
+  expect(
+    await intent.progress({ version: 'new' }, graph[0].input, {
+      api: { call: async (method) => outputs[method] },
+      startedAt: NOW,
+    }),
+  ).toEqual(expected);
 });
 
 test('a saved plan keeps the order of calls and actions', async () => {

@@ -33,7 +33,12 @@ export function parseTemplate(source: string): Template {
 }
 
 /** Every way in which the template covers all the words, shorter slots first. */
-export function* matchTemplate(template: Template, words: readonly Word[], matcher: Matcher, captures: Captures = {}): Generator<Captures> {
+export function* matchTemplate(
+  template: Template,
+  words: readonly Word[],
+  matcher: Matcher,
+  captures: Captures = {},
+): Generator<Captures> {
   const [part, ...rest] = template;
   if (part === undefined) {
     if (words.length === 0) yield captures;
@@ -42,22 +47,28 @@ export function* matchTemplate(template: Template, words: readonly Word[], match
   } else if ('word' in part) {
     const at = words.findIndex((word) => matcher.equals(part.word, word) || !matcher.skipped.has(word.text));
     const word = words[at];
-    if (word !== undefined && matcher.equals(part.word, word)) yield* matchTemplate(rest, words.slice(at + 1), matcher, captures);
+    if (word !== undefined && matcher.equals(part.word, word))
+      yield* matchTemplate(rest, words.slice(at + 1), matcher, captures);
   } else {
     for (let length = rest.length === 0 ? words.length : 0; length <= words.length; length += 1) {
       const taken = words.slice(0, length);
-      if (matcher.accepts(part.slot, taken)) yield* matchTemplate(rest, words.slice(length), matcher, { ...captures, [part.slot]: taken });
+      if (matcher.accepts(part.slot, taken))
+        yield* matchTemplate(rest, words.slice(length), matcher, { ...captures, [part.slot]: taken });
     }
   }
 }
 
 /** A quick test that rules out most templates: are the words that it requires there at all? */
 export function mayMatch(template: Template, words: ReadonlySet<string>): boolean {
-  return template.every((part) => ('choices' in part ? part.choices.some((choice) => mayMatch(choice, words)) : 'slot' in part || words.has(part.word)));
+  return template.every((part) =>
+    'choices' in part ? part.choices.some((choice) => mayMatch(choice, words)) : 'slot' in part || words.has(part.word),
+  );
 }
 
 export function literalsOf(template: Template): readonly string[] {
-  return template.flatMap((part) => ('choices' in part ? part.choices.flatMap(literalsOf) : 'word' in part ? [part.word] : []));
+  return template.flatMap((part) =>
+    'choices' in part ? part.choices.flatMap(literalsOf) : 'word' in part ? [part.word] : [],
+  );
 }
 
 /** The words that a match can begin with. */

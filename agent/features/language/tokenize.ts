@@ -11,11 +11,23 @@ export interface Word extends Span {
 
 /** Characters that were meant for a shell, or that would change the meaning if they were skipped. */
 const SHELL_SIGN = /[|$`*~]|&&|!(?=[\w=])|(?<=\s)\.(?=\d)|\d,\d(?!\d\d\b)/;
-const WORD = /[<>]=?|[≥≤=%&+,;?]|\.\.\.|…|\d{1,2}:\d\d(?:[ap]m)?\b|\d{1,3}(?:,\d{3})+\b|(?:[^\s<>=≥≤%&,;?!"“”()[\]{}:….]|\.(?!\.\.?(?!\/))|\.\.(?=\/))+/giu;
+const WORD =
+  /[<>]=?|[≥≤=%&+,;?]|\.\.\.|…|\d{1,2}:\d\d(?:[ap]m)?\b|\d{1,3}(?:,\d{3})+\b|(?:[^\s<>=≥≤%&,;?!"“”()[\]{}:….]|\.(?!\.\.?(?!\/))|\.\.(?=\/))+/giu;
 
 const REPLACEMENTS = new Map(
   Object.entries({
-    ...{ '&': 'and', '≥': '>=', '≤': '<=', ';': ',', '-': ',', '–': ',', '—': ',', cannot: 'can not', "can't": 'can not', "won't": 'will not' },
+    ...{
+      '&': 'and',
+      '≥': '>=',
+      '≤': '<=',
+      ';': ',',
+      '-': ',',
+      '–': ',',
+      '—': ',',
+      cannot: 'can not',
+      "can't": 'can not',
+      "won't": 'will not',
+    },
     ...{
       "let's": 'lets',
       whats: 'what is',
@@ -41,10 +53,48 @@ const REPLACEMENTS = new Map(
       wat: 'what',
       wats: 'what is',
     },
-    ...{ ls: 'list', svc: 'service', svcs: 'services', wf: 'workflow', cfg: 'config', conf: 'config', vol: 'volume', vols: 'volumes', ctr: 'container' },
-    ...{ nite: 'night', tonite: 'tonight', yday: 'yesterday', wk: 'week', wks: 'weeks', rn: 'now', atm: 'now', ur: 'your', abt: 'about', wut: 'what' },
-    ...{ informations: 'information', datas: 'data', softwares: 'software', whens: 'when is', whys: 'why is', ive: 'i have', gonna: 'going to' },
-    ...{ 'a.m': 'am', 'p.m': 'pm', 'w/': 'with', 'w/o': 'without', 'and/or': 'or', vs: 'versus', cant: 'can not', wont: 'will not' },
+    ...{
+      ls: 'list',
+      svc: 'service',
+      svcs: 'services',
+      wf: 'workflow',
+      cfg: 'config',
+      conf: 'config',
+      vol: 'volume',
+      vols: 'volumes',
+      ctr: 'container',
+    },
+    ...{
+      nite: 'night',
+      tonite: 'tonight',
+      yday: 'yesterday',
+      wk: 'week',
+      wks: 'weeks',
+      rn: 'now',
+      atm: 'now',
+      ur: 'your',
+      abt: 'about',
+      wut: 'what',
+    },
+    ...{
+      informations: 'information',
+      datas: 'data',
+      softwares: 'software',
+      whens: 'when is',
+      whys: 'why is',
+      ive: 'i have',
+      gonna: 'going to',
+    },
+    ...{
+      'a.m': 'am',
+      'p.m': 'pm',
+      'w/': 'with',
+      'w/o': 'without',
+      'and/or': 'or',
+      vs: 'versus',
+      cant: 'can not',
+      wont: 'will not',
+    },
   }),
 );
 const CONTRACTIONS: readonly (readonly [RegExp, string])[] = [
@@ -75,9 +125,16 @@ const IDIOMS: readonly (readonly [RegExp, string])[] = [
   [/(?<=(?:than|over|under|above|below|least) )half(?: an? (?:gig|gb|gigabyte))\b/, '512 mb'],
   [/(?<=(?:than|over|under|above|below|least) )half\b|\bhalf(?= full)/, '50 %'],
   [/(?<=(?:than|over|under|above|below|least) )a quarter\b/, '25 %'],
-  [new RegExp(`(?<=\\b(?:than|over|under|above|below|least|in|for|within) )an?(?= (?:${TIME_UNIT}|gig|gb|gigabyte|terabyte)\\b)`), '1'],
   [
-    new RegExp(`(?<=\\b(?:than|over|under|above|below|least|at|top|bottom) )one\\b(?! of)|\\bone(?= (?:${TIME_UNIT}|gig|gb|gigabyte|percent|am|pm|core)\\b)`),
+    new RegExp(
+      `(?<=\\b(?:than|over|under|above|below|least|in|for|within) )an?(?= (?:${TIME_UNIT}|gig|gb|gigabyte|terabyte)\\b)`,
+    ),
+    '1',
+  ],
+  [
+    new RegExp(
+      `(?<=\\b(?:than|over|under|above|below|least|at|top|bottom) )one\\b(?! of)|\\bone(?= (?:${TIME_UNIT}|gig|gb|gigabyte|percent|am|pm|core)\\b)`,
+    ),
     '1',
   ],
 ];
@@ -88,19 +145,22 @@ export const NUMBER_WORDS: readonly string[] = [...SMALL_NUMBERS, ...TENS, 'hund
 export function tokenize(sentence: string, isName: (text: string) => boolean): readonly Word[] {
   const sign = SHELL_SIGN.exec(sentence)?.[0];
   if (sign !== undefined) ask(`what does "${sign}" mean here? Say it in words.`);
-  const words = [...sentence.replaceAll(/[‘’]/g, "'").matchAll(WORD)].flatMap(({ 0: found, index }): readonly Word[] => {
-    if (found === '...' || found === '…') return [];
-    // A path keeps its leading dots.
-    const lead = (/\/|^'*\.[a-z_]/i.test(found) ? /^'*/ : /^['.]*/).exec(found)?.[0].length ?? 0;
-    const raw = found.slice(lead).replace(/['.]+$/, '');
-    const span = { start: index + lead, end: index + lead + raw.length };
-    const texts = raw === '' ? [] : isName(raw.toLowerCase()) ? [raw.toLowerCase()] : normalise(raw.toLowerCase()).split(' ');
-    const isSentenceEnd = /\w\.$/.test(found) && !/^[ap]\.m$/i.test(raw);
-    return [
-      ...texts.map((text) => ({ text, raw: texts.length === 1 ? raw : text, ...span })),
-      ...(isSentenceEnd ? [{ text: ',', raw: '.', start: span.end, end: span.end + 1 }] : []),
-    ];
-  });
+  const words = [...sentence.replaceAll(/[‘’]/g, "'").matchAll(WORD)].flatMap(
+    ({ 0: found, index }): readonly Word[] => {
+      if (found === '...' || found === '…') return [];
+      // A path keeps its leading dots.
+      const lead = (/\/|^'*\.[a-z_]/i.test(found) ? /^'*/ : /^['.]*/).exec(found)?.[0].length ?? 0;
+      const raw = found.slice(lead).replace(/['.]+$/, '');
+      const span = { start: index + lead, end: index + lead + raw.length };
+      const texts =
+        raw === '' ? [] : isName(raw.toLowerCase()) ? [raw.toLowerCase()] : normalise(raw.toLowerCase()).split(' ');
+      const isSentenceEnd = /\w\.$/.test(found) && !/^[ap]\.m$/i.test(raw);
+      return [
+        ...texts.map((text) => ({ text, raw: texts.length === 1 ? raw : text, ...span })),
+        ...(isSentenceEnd ? [{ text: ',', raw: '.', start: span.end, end: span.end + 1 }] : []),
+      ];
+    },
+  );
   return IDIOMS.reduce((result, [pattern, text]) => replaceAll(result, pattern, text), joinNumbers(words));
 }
 
@@ -109,7 +169,8 @@ function normalise(text: string): string {
   if (number !== undefined && (UNITS.has(unit) || /^[ap]\.?m$/.test(unit))) return `${number} ${unit.replace('.', '')}`;
   if (/^\d+:\d\d[ap]m$/.test(text)) return `${text.slice(0, -2)} ${text.slice(-2)}`;
   if (/^\d+(,\d{3})+$/.test(text)) return text.replaceAll(',', '');
-  if (/^[a-z]+ty-[a-z]+$/.test(text) && text.split('-').every((part) => NUMBER_WORDS.includes(part))) return text.replace('-', ' ');
+  if (/^[a-z]+ty-[a-z]+$/.test(text) && text.split('-').every((part) => NUMBER_WORDS.includes(part)))
+    return text.replace('-', ' ');
   const contraction = CONTRACTIONS.find(([pattern]) => pattern.test(text));
   return REPLACEMENTS.get(text) ?? (contraction === undefined ? text : text.replace(...contraction));
 }
@@ -123,7 +184,12 @@ function joinNumbers(words: readonly Word[]): readonly Word[] {
     const own = tens >= 0 ? (tens + 2) * 10 : small >= 0 ? small : word.text === 'hundred' ? 100 : undefined;
     const last = result.at(-1);
     const before = own === 100 && last?.text === 'a' ? 1 : value;
-    if (own !== undefined && before !== undefined && last !== undefined && (own === 100 ? before < 10 : before >= 20 && before % (own < 10 ? 10 : 100) === 0)) {
+    if (
+      own !== undefined &&
+      before !== undefined &&
+      last !== undefined &&
+      (own === 100 ? before < 10 : before >= 20 && before % (own < 10 ? 10 : 100) === 0)
+    ) {
       value = own === 100 ? before * 100 : before + own;
       result[result.length - 1] = { ...last, text: String(value), end: word.end };
     } else {
@@ -149,7 +215,8 @@ export interface WordMatch {
 export function findWords(words: readonly Word[], pattern: RegExp): WordMatch | undefined {
   const text = textOf(words);
   const match = pattern.exec(text);
-  if (match === null || (text[match.index - 1] ?? ' ') !== ' ' || (text[match.index + match[0].length] ?? ' ') !== ' ') return undefined;
+  if (match === null || (text[match.index - 1] ?? ' ') !== ' ' || (text[match.index + match[0].length] ?? ' ') !== ' ')
+    return undefined;
   const from = text.slice(0, match.index).split(' ').length - 1;
   return { from, to: from + match[0].split(' ').length, groups: match.groups ?? {} };
 }

@@ -5,7 +5,16 @@ import type { NameType } from '#agent/platform/vocabulary.ts';
 import type { Utterance } from './courtesy.ts';
 import { type Said, saidOf } from './fill-frame.ts';
 import { type CompiledFrame, isNameType, type Names } from './frame-words.ts';
-import { askForSlot, changeVerbsOf, isSpecific, type Match, matchesOf, planOfMatches, typesNeeded, wordingOf } from './frames.ts';
+import {
+  askForSlot,
+  changeVerbsOf,
+  isSpecific,
+  type Match,
+  matchesOf,
+  planOfMatches,
+  typesNeeded,
+  wordingOf,
+} from './frames.ts';
 import { type LoadedIntent, matchIntent } from './intents.ts';
 import type { Lexicon } from './lexicon.ts';
 import { beginsOrder, machineStages } from './machine-stages.ts';
@@ -69,14 +78,20 @@ export class Vocabularies {
   beginsOrder(words: readonly Word[]): boolean {
     const verbs = changeVerbsOf(this.#declared.frames);
     const first = words[0]?.text ?? '';
-    return /^(roll|kick|spin)$/.test(first) || [1, 2, 3].some((length) => verbs.has(textOf(words.slice(0, length)))) || beginsOrder(words, this.lexicon);
+    return (
+      /^(roll|kick|spin)$/.test(first) ||
+      [1, 2, 3].some((length) => verbs.has(textOf(words.slice(0, length)))) ||
+      beginsOrder(words, this.lexicon)
+    );
   }
 
   /** The clause by itself, as a query or an order for machines. */
   machines(clause: Clause): Graph | ParseError {
     const { machines } = this.#loading;
     const key = keyOfClause(clause);
-    const graph = machines.get(key) ?? attempt(() => machineStages([clause.words], clause, this.lexicon, clause.time === 'recurring'));
+    const graph =
+      machines.get(key) ??
+      attempt(() => machineStages([clause.words], clause, this.lexicon, clause.time === 'recurring'));
     machines.set(key, graph);
     return graph;
   }
@@ -102,10 +117,13 @@ export class Vocabularies {
     if (programs.length === 0) return;
     const { frames, names } = this.#declared;
     this.#require(nameTypesOf(frames).filter(({ isProgram }) => isProgram === true));
-    const program = programs.find((word) => [...names].some(([type, list]) => type.isProgram === true && list.includes(word)));
+    const program = programs.find((word) =>
+      [...names].some(([type, list]) => type.isProgram === true && list.includes(word)),
+    );
     if (program === undefined) return;
     const whole = { start: 0, end: this.sentence.length };
-    if (stepOf(graph, 'act') !== undefined) ask(`${program} runs on the mesh, so a sentence restarts all its replicas.`, whole, `restart ${program}`);
+    if (stepOf(graph, 'act') !== undefined)
+      ask(`${program} runs on the mesh, so a sentence restarts all its replicas.`, whole, `restart ${program}`);
     ask(`${program} runs on the mesh, not under systemd.`, whole, `status of ${program}`, `logs of ${program}`);
   }
 
@@ -113,11 +131,14 @@ export class Vocabularies {
   rejectSharedNouns(plan: PlanReading, words: readonly Word[]): void {
     const parts = partsOfPlan(plan);
     if (parts.every(({ intent }) => intent !== undefined)) return;
-    const isInCall = ({ start }: Span): boolean => parts.some(({ intent: { span } = {} }) => span !== undefined && start >= span.start && start < span.end);
+    const isInCall = ({ start }: Span): boolean =>
+      parts.some(({ intent: { span } = {} }) => span !== undefined && start >= span.start && start < span.end);
     for (const token of this.lexicon.tag(words).tokens) {
       if (token.kind !== 'topic' || isInCall(token)) continue;
       const noun = token.text.replace(/s$/, '');
-      const types = nameTypesOf(this.#declared.frames).filter(({ sharedNouns = '' }) => phrases(sharedNouns).includes(noun));
+      const types = nameTypesOf(this.#declared.frames).filter(({ sharedNouns = '' }) =>
+        phrases(sharedNouns).includes(noun),
+      );
       this.#require(types);
       if (types.some((type) => (this.#declared.names.get(type)?.length ?? 0) > 0))
         ask(`no question about the mesh's ${noun}s has all of these words.`, token, token.question);
@@ -126,7 +147,9 @@ export class Vocabularies {
 
   #said(clause: Clause): { readonly said: Said; types?: readonly NameType[] } {
     const key = keyOfClause(clause);
-    const known = this.#loading.said.get(key) ?? { said: saidOf(this.sentence, clause.span, clause, this.lexicon, this.#declared.now) };
+    const known = this.#loading.said.get(key) ?? {
+      said: saidOf(this.sentence, clause.span, clause, this.lexicon, this.#declared.now),
+    };
     this.#loading.said.set(key, known);
     return known;
   }
@@ -143,7 +166,8 @@ export class Vocabularies {
     const isOrder = rival !== undefined && stepOf(rival, 'act') !== undefined;
     // Only a question about machines can be scheduled.
     if (rival !== undefined && !isOrder && clause.time !== undefined) return undefined;
-    if (loading !== undefined) this.#require((known.types ??= typesNeeded(said, frames, rival === undefined || mayHideName(clause, rival))));
+    if (loading !== undefined)
+      this.#require((known.types ??= typesNeeded(said, frames, rival === undefined || mayHideName(clause, rival))));
     const matches = matchesOf(said, frames, { names });
     const ofIntents = (): PlanReading | undefined => matchIntent(clause, this.sentence, intents, this.lexicon);
     if (rival === undefined) return ofIntents() ?? planOfMatches(matches, said);
@@ -156,7 +180,12 @@ export class Vocabularies {
     const [first] = specific;
     const [node] = stepOf(rival, 'query')?.on ?? [];
     if (first !== undefined && node !== undefined && stepOf(rival, 'act')?.action === 'reboot')
-      ask(`${node} is a node, and also runs on the mesh.`, clause.span, `reboot ${node}`, wordingOf(first.compiled, first.fills));
+      ask(
+        `${node} is a node, and also runs on the mesh.`,
+        clause.span,
+        `reboot ${node}`,
+        wordingOf(first.compiled, first.fills),
+      );
     return planOfMatches(specific, said) ?? (questions.includes('services') ? ofIntents() : undefined);
   }
 }
@@ -176,5 +205,9 @@ function programsIn(graph: Graph): readonly string[] {
 /** Whether a word of this plan could be the name of something in the mesh instead. */
 function mayHideName({ words }: Clause, graph: Graph): boolean {
   const isOnNode = (stepOf(graph, 'query')?.on.length ?? 0) > 1 && words.some(({ text }) => text === 'on');
-  return isOnNode || programsIn(graph).length > 0 || (stepOf(graph, 'act')?.action === 'reboot' && words.some(({ text }) => /^(restart|bounce)/.test(text)));
+  return (
+    isOnNode ||
+    programsIn(graph).length > 0 ||
+    (stepOf(graph, 'act')?.action === 'reboot' && words.some(({ text }) => /^(restart|bounce)/.test(text)))
+  );
 }

@@ -27,15 +27,26 @@ describe('an installed query (K-32)', () => {
     ...fan,
     name: 'noise',
     columns: [{ name: 'decibels', unit: 'count', text: 'dB' }],
-    speech: { measure: 'decibels', most: ['loudest'], above: ['louder'], adjectives: [{ says: ['loud'], column: 'decibels', is: '>=', value: 60 }] },
+    speech: {
+      measure: 'decibels',
+      most: ['loudest'],
+      above: ['louder'],
+      adjectives: [{ says: ['loud'], column: 'decibels', is: '>=', value: 60 }],
+    },
   };
-  const lexicon = new Lexicon({ names: ['attic'], skills: [] }, { ...BUILT_IN, questions: [...BUILT_IN.questions, fan, noise] });
+  const lexicon = new Lexicon(
+    { names: ['attic'], skills: [] },
+    { ...BUILT_IN, questions: [...BUILT_IN.questions, fan, noise] },
+  );
 
   it.each([
     ['show the fan speed of attic', 'attic | fan-speed | - | table'],
     ['nodes with a fan speed above 3000', 'all | fan-speed | fan-speed.rpm > 3000 | table'],
     ['top 2 nodes by rpm', 'all | fan-speed | - | top 2 fan-speed.rpm'],
-    ['which nodes are loud and hot?', 'all | noise,temperature | noise.decibels >= 60, temperature.temperature >= 70 | table'],
+    [
+      'which nodes are loud and hot?',
+      'all | noise,temperature | noise.decibels >= 60, temperature.temperature >= 70 | table',
+    ],
     ['reboot attic if it is louder than 80 decibels', 'attic | noise | noise.decibels > 80 | do reboot'],
     ['reboot the 2 loudest nodes', 'all | noise | - | top 2 noise.decibels do reboot'],
   ])('is speakable by its declaration alone: %s', (sentence, meaning) => {
@@ -60,16 +71,23 @@ describe('every built-in verb is speakable (K-32)', () => {
       'fetch /etc/motd from attic',
       'push motd to /etc/motd on attic',
     ];
-    expect(sentences.map((sentence) => / do (\S+)/.exec(meaningOf(sentence))?.[1])).toEqual(BUILT_IN.orders.map(({ name }) => name));
+    expect(sentences.map((sentence) => / do (\S+)/.exec(meaningOf(sentence))?.[1])).toEqual(
+      BUILT_IN.orders.map(({ name }) => name),
+    );
   });
 
   it.each(['./Check.sh', '../check.sh', '.check', '/srv/check'])('with the very file that was said: %s', (path) => {
-    expect(meaningOf(`run the script '${path}' on attic.`)).toBe(`attic {code-execution} |  | - | do run-script ${path}`);
+    expect(meaningOf(`run the script '${path}' on attic.`)).toBe(
+      `attic {code-execution} |  | - | do run-script ${path}`,
+    );
   });
 });
 
 describe('node names', () => {
-  const lexicon = new Lexicon({ names: ['server', 'router', 'pi-attic', 'pi4', 'node-1', 'node-2', 'Media.Box'], skills: [] });
+  const lexicon = new Lexicon({
+    names: ['server', 'router', 'pi-attic', 'pi4', 'node-1', 'node-2', 'Media.Box'],
+    skills: [],
+  });
 
   it.each([
     ['reboot the server', 'server'],
@@ -85,13 +103,17 @@ describe('node names', () => {
   });
 
   it('need not have a capability for it to be a known word', () => {
-    expect(meaningOf('Run a security scan on all nodes with AI capability and report anomalies', lexicon)).toBe('{ai-inference} | security | - | odd');
+    expect(meaningOf('Run a security scan on all nodes with AI capability and report anomalies', lexicon)).toBe(
+      '{ai-inference} | security | - | odd',
+    );
   });
 });
 
 it('every setting is a word', async () => {
   const keys = (await loadCatalog(features)).map(({ name }) => name);
-  const asked = await Promise.all(keys.map(async (key) => (await readOnNamedMesh(`what is the setting ${key}`)).graph?.[0].input.key));
+  const asked = await Promise.all(
+    keys.map(async (key) => (await readOnNamedMesh(`what is the setting ${key}`)).graph?.[0].input.key),
+  );
   expect(asked).toEqual(keys);
 });
 

@@ -7,7 +7,9 @@ import { type Millis, MINUTE } from '#core/time/time.ts';
 
 /** The plan's id stays that of the relative time, so "in 10 minutes" can be confirmed a minute later. */
 export function asSchedule(graph: Graph, now: Millis, zone = systemTimeZone()): Graph {
-  return graph.map((step) => (step.kind === 'wait' ? { kind: 'schedule', timing: { kind: 'once', at: endOfWait(step, now, zone) } } : step));
+  return graph.map((step) =>
+    step.kind === 'wait' ? { kind: 'schedule', timing: { kind: 'once', at: endOfWait(step, now, zone) } } : step,
+  );
 }
 
 export function isStorable(steps: Graph): steps is StoredGraph {
@@ -17,9 +19,11 @@ export function isStorable(steps: Graph): steps is StoredGraph {
 function endOfWait(step: WaitStep, now: Millis, zone: string): Millis {
   if ('minutes' in step) return now + step.minutes * MINUTE;
   const { day, at } = step;
-  const next = (time: string, after: Millis, days = WEEKDAYS.slice()): Millis => nextTime({ kind: 'days', days, at: time }, after, zone);
+  const next = (time: string, after: Millis, days = WEEKDAYS.slice()): Millis =>
+    nextTime({ kind: 'days', days, at: time }, after, zone);
   if (day === 'tomorrow') return next(at, next('00:00', now) - 1);
   if (day !== 'next' && day !== 'today') return next(at, now, [day]);
-  if (day === 'today' && next(at, now) > next('00:00', now)) throw new Fault('RN-TASK-007', `${at} has passed today. Say "tomorrow at ${at}"`);
+  if (day === 'today' && next(at, now) > next('00:00', now))
+    throw new Fault('RN-TASK-007', `${at} has passed today. Say "tomorrow at ${at}"`);
   return next(at, now);
 }

@@ -6,9 +6,22 @@ import type { Row } from '#agent/features/queries/declarations/question.ts';
 import { cell } from '#agent/features/queries/values.ts';
 import { counted, listOf } from '#agent/platform/answers.ts';
 
-const COMPARISONS = { '>': 'above', '>=': 'of at least', '<': 'below', '<=': 'of at most', '=': 'of exactly', exists: '' } as const;
+const COMPARISONS = {
+  '>': 'above',
+  '>=': 'of at least',
+  '<': 'below',
+  '<=': 'of at most',
+  '=': 'of exactly',
+  exists: '',
+} as const;
 const MEASURES: Readonly<Record<string, string>> = {
-  ...{ 'disk.used': 'disk usage', 'disk.free': 'free disk space', 'disk.size': 'disk size', 'memory.used': 'memory usage', 'memory.free': 'free memory' },
+  ...{
+    'disk.used': 'disk usage',
+    'disk.free': 'free disk space',
+    'disk.size': 'disk size',
+    'memory.used': 'memory usage',
+    'memory.free': 'free memory',
+  },
   ...{
     'memory.size': 'memory size',
     'load.busy': 'load',
@@ -30,7 +43,11 @@ export function measureWords({ question, column }: Pick<Condition, 'question' | 
   return MEASURES[`${question}.${column}`] ?? (question === column ? question : `${question} ${column}`);
 }
 
-export function valueWords({ question, column }: Pick<Condition, 'question' | 'column'>, row: Row, verbs: Verbs): string {
+export function valueWords(
+  { question, column }: Pick<Condition, 'question' | 'column'>,
+  row: Row,
+  verbs: Verbs,
+): string {
   return cell(named(named(verbs.questions, question)?.columns ?? [], column) ?? { unit: 'text' }, row[column] ?? null);
 }
 
@@ -39,7 +56,8 @@ export function predicateOf(condition: Condition, verbs: Verbs, isPlural: boolea
   const { question, column, is, value, match = {}, rows } = condition;
   const isTrue = holds !== (rows === 'none');
   const be = (text: string, isSo = isTrue): string => `${isPlural ? 'are' : 'is'} ${isSo ? '' : 'not '}${text}`;
-  const have = (text: string): string => `${isTrue ? (isPlural ? 'have' : 'has') : `${isPlural ? 'do' : 'does'} not have`} ${text}`;
+  const have = (text: string): string =>
+    `${isTrue ? (isPlural ? 'have' : 'has') : `${isPlural ? 'do' : 'does'} not have`} ${text}`;
   if (is === 'exists') {
     if (match['state'] === 'running') return be(`running ${match['service'] ?? ''}`);
     if (match['service'] !== undefined) return have(`a failed ${match['service']} service`);
@@ -65,17 +83,29 @@ export function predicateOf(condition: Condition, verbs: Verbs, isPlural: boolea
 export function filterWords(stage: Graph, verbs: Verbs, isPlural: boolean): string | undefined {
   const filter = stepOf(stage, 'filter');
   if (filter === undefined) return undefined;
-  const all = (conditions: readonly Condition[]): readonly string[] => conditions.map((condition) => predicateOf(condition, verbs, isPlural));
+  const all = (conditions: readonly Condition[]): readonly string[] =>
+    conditions.map((condition) => predicateOf(condition, verbs, isPlural));
   const either = (filter.anyOf ?? []).map(({ on, conditions }) =>
-    [...(on.length > 0 ? [`${isPlural ? 'are' : 'is'} named ${on.join(' or ')}`] : []), ...all(conditions)].join(' and '),
+    [...(on.length > 0 ? [`${isPlural ? 'are' : 'is'} named ${on.join(' or ')}`] : []), ...all(conditions)].join(
+      ' and ',
+    ),
   );
   return [...all(filter.conditions), ...(either.length > 0 ? [either.join(' or ')] : [])].join(' and ');
 }
 
 function actionWords(action: string, [first = '', second = '']: readonly string[]): string {
   const words: Readonly<Record<string, string>> = {
-    ...{ reboot: 'reboot', shutdown: 'shut down', 'restart-service': `restart ${first} on`, 'update-packages': `update ${first || 'the packages'} on` },
-    ...{ 'copy-folder': `copy ${first} from ${second} to`, 'push-file': `copy ${first} to ${second} on`, 'fetch-file': `fetch ${first} from` },
+    ...{
+      reboot: 'reboot',
+      shutdown: 'shut down',
+      'restart-service': `restart ${first} on`,
+      'update-packages': `update ${first || 'the packages'} on`,
+    },
+    ...{
+      'copy-folder': `copy ${first} from ${second} to`,
+      'push-file': `copy ${first} to ${second} on`,
+      'fetch-file': `fetch ${first} from`,
+    },
   };
   return words[action] ?? `run ${first} on`;
 }
@@ -84,7 +114,12 @@ function actionWords(action: string, [first = '', second = '']: readonly string[
 export function summaryOf(graph: Graph, targets: readonly (readonly string[])[], verbs: Verbs): string {
   const stages = stagesOf(graph).map((stage, at) => {
     const names = targets[at] ?? [];
-    const nodes = names.length === 1 ? listOf(names) : names.length === 0 ? 'no node' : `${counted(names.length, 'node')}: ${listOf(names, 20)}`;
+    const nodes =
+      names.length === 1
+        ? listOf(names)
+        : names.length === 0
+          ? 'no node'
+          : `${counted(names.length, 'node')}: ${listOf(names, 20)}`;
     const [rank, filter] = [stepOf(stage, 'rank'), filterWords(stage, verbs, false)];
     const acts = stepsOf(stage, 'act').map(({ action, words }) => actionWords(action, words));
     if (acts.length === 0) return `check the ${listOf(stepOf(stage, 'scatter')?.questions ?? [])} of ${nodes}`;
@@ -100,8 +135,11 @@ export function summaryOf(graph: Graph, targets: readonly (readonly string[])[],
 /** The plan's time, then these phrases or summaries in turn. */
 export function summaryOfParts(graph: Graph, parts: readonly string[]): string {
   const [schedule, wait] = [stepOf(graph, 'schedule'), stepOf(graph, 'wait')];
-  const when = schedule === undefined ? (wait === undefined ? '' : `${waitWords(wait)}, `) : `${timingWords(schedule.timing)}, `;
-  const steps = parts.map((part) => (/^[A-Z].*\.$/.test(part) ? part.charAt(0).toLowerCase() + part.slice(1, -1) : part));
+  const when =
+    schedule === undefined ? (wait === undefined ? '' : `${waitWords(wait)}, `) : `${timingWords(schedule.timing)}, `;
+  const steps = parts.map((part) =>
+    /^[A-Z].*\.$/.test(part) ? part.charAt(0).toLowerCase() + part.slice(1, -1) : part,
+  );
   return sentenceOf(`${when}${steps.join('; then ')}${stepOf(graph, 'tell') === undefined ? '' : ', and notify you'}`);
 }
 

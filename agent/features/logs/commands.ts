@@ -43,7 +43,12 @@ export const commands: readonly CommandGroup[] = [
         summary: 'show the events of all nodes in one order',
         description: "Times are corrected for the nodes' clocks. The last events of a dead node come from its peers.",
         options: [
-          { flags: '--around <time>', text: 'five minutes before and after this time', parse, conflicts: ['since', 'until'] },
+          {
+            flags: '--around <time>',
+            text: 'five minutes before and after this time',
+            parse,
+            conflicts: ['since', 'until'],
+          },
           ...selection,
           { flags: '--limit <count>', text: 'how many of the newest events', parse: parseCount, default: 200 },
         ],
@@ -57,7 +62,9 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'trace',
         summary: 'show where a command spent its time',
-        arguments: [{ form: '<id>', text: 'of a task, an approval or a request to another mesh; the first digits are enough' }],
+        arguments: [
+          { form: '<id>', text: 'of a task, an approval or a request to another mesh; the first digits are enough' },
+        ],
         examples: [['robonet trace 3fa85f64', 'an id from `robonet tasks`']],
         exits: [[EXIT.badInput, 'no node knows the id'], agentSilent],
         run: async (invocation, context) => (await import('./trace-command.ts')).showTrace(invocation, context),

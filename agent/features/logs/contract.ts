@@ -24,7 +24,11 @@ const period = { from: z.number().optional(), to: z.number().optional() };
 const filter = { text: z.string().max(200).default(''), level: level.default('debug') };
 const limit = z.int().min(1).max(LIMITS.linesMax);
 const nodes = z.array(nodeReference).max(1_000).default([]);
-const found = z.object({ lines: z.array(line), truncated: z.boolean().describe('older lines also match'), unreachable });
+const found = z.object({
+  lines: z.array(line),
+  truncated: z.boolean().describe('older lines also match'),
+  unreachable,
+});
 const scan = z.object({
   ...period,
   ...filter,
@@ -64,17 +68,21 @@ export type Scan = z.output<typeof scan>;
 export type Step = z.output<typeof step>;
 
 export const contract = {
-  settings: z.object({ enabled: z.boolean().default(true).describe('whether the node keeps its log for `robonet logs` and `timeline`') }),
+  settings: z.object({
+    enabled: z.boolean().default(true).describe('whether the node keeps its log for `robonet logs` and `timeline`'),
+  }),
   api: {
     'logs.search': {
-      summary: "The newest matching lines of all nodes, in order and in this node's time. Lines of a dead node come from its peers.",
+      summary:
+        "The newest matching lines of all nodes, in order and in this node's time. Lines of a dead node come from its peers.",
       role: 'user',
       risk: 'read',
       input: z.strictObject({ ...period, ...filter, nodes, limit: limit.default(100) }),
       output: found,
     },
     'logs.follow': {
-      summary: 'The last `limit` matching lines of all nodes, then new ones, and the names of nodes that stop answering.',
+      summary:
+        'The last `limit` matching lines of all nodes, then new ones, and the names of nodes that stop answering.',
       role: 'user',
       risk: 'read',
       input: z.strictObject({ from: period.from, ...filter, nodes, limit: limit.default(100) }),
@@ -86,7 +94,10 @@ export const contract = {
       role: 'user',
       risk: 'read',
       input: z.strictObject({ ...unitQuery, nodes, follow: z.boolean().default(false) }),
-      output: unitLine.extend({ node: z.string(), isError: z.boolean().describe("`text` says why this node's journal cannot be read") }),
+      output: unitLine.extend({
+        node: z.string(),
+        isError: z.boolean().describe("`text` says why this node's journal cannot be read"),
+      }),
       streams: 'items',
     },
     'logs.timeline': {
@@ -95,7 +106,9 @@ export const contract = {
       risk: 'read',
       input: z.strictObject({ ...period, nodes, limit: limit.default(200) }),
       output: found.extend({
-        gaps: z.array(z.object({ node: z.string(), from: z.number().nullable(), to: z.number().nullable() })).describe('periods of which a node has no record'),
+        gaps: z
+          .array(z.object({ node: z.string(), from: z.number().nullable(), to: z.number().nullable() }))
+          .describe('periods of which a node has no record'),
         clocks: z.array(z.object({ node: z.string(), aheadMs: z.number() })),
       }),
     },
@@ -115,10 +128,20 @@ export const contract = {
       input: z.object({ now: z.number(), lines: z.array(line).max(LIMITS.copiedMax) }),
       output: z.null(),
     },
-    'logs.spans': { summary: 'The steps of a command on this node.', access: 'read', input: z.object({ id: traceId }), output: z.array(span) },
+    'logs.spans': {
+      summary: 'The steps of a command on this node.',
+      access: 'read',
+      input: z.object({ id: traceId }),
+      output: z.array(span),
+    },
   },
   streams: {
-    'logs.scan': { summary: 'The matching lines that are held here, newest first.', access: 'read', input: scan, output: z.array(line) },
+    'logs.scan': {
+      summary: 'The matching lines that are held here, newest first.',
+      access: 'read',
+      input: scan,
+      output: z.array(line),
+    },
     'logs.journal': {
       summary: "The matching lines of a unit's journal on this node, after a cursor.",
       access: 'work',
@@ -131,7 +154,12 @@ export const contract = {
       }),
       output: unitLine.extend({ cursor: z.string() }),
     },
-    'logs.tail': { summary: 'The new lines of this node that match.', access: 'read', input: z.object(filter), output: line },
+    'logs.tail': {
+      summary: 'The new lines of this node that match.',
+      access: 'read',
+      input: z.object(filter),
+      output: line,
+    },
   },
   errors,
 } as const satisfies Contract;

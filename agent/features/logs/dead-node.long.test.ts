@@ -7,7 +7,21 @@ test('peers serve the metrics and last lines of a node that is cut off, and a tr
   const [a, b, c] = mesh.agents as [TestAgent, TestAgent, TestAgent];
   const out = async (...words) => (await b.robonet(words)).out;
   await eventually(async () => expect(await out('metrics', 'c')).toContain('from a, b, c'));
-  const task = (await a.robonet(['run', '--detach', '--repeatable', '--prefer', 'place=c', '--', 'sh', '-c', 'sleep 3', '--token', 'hunter2'])).out.trim();
+  const task = (
+    await a.robonet([
+      'run',
+      '--detach',
+      '--repeatable',
+      '--prefer',
+      'place=c',
+      '--',
+      'sh',
+      '-c',
+      'sleep 3',
+      '--token',
+      'hunter2',
+    ])
+  ).out.trim();
   const holdsCopy = async () => {
     const scan = { limit: 9, eventsOnly: true, aids: [], text: 'sleep 3' };
     return (await Array.fromAsync(b.platform('logs').streams.open('b', 'logs.scan', scan))).flat();
@@ -16,7 +30,13 @@ test('peers serve the metrics and last lines of a node that is cut off, and a tr
   c.platform('logs').io.isolate();
 
   await eventually(async () => expect(await out('trace', task)).toMatch(/run \(attempt 2\): exit \d/));
-  expect(await out('trace', task)).toMatch(/a +send → c: accepted[^]*a +wait for the result → c: node lost[^]*c +unknown: unreachable/);
-  await eventually(async () => expect(await out('metrics', 'c')).toMatch(/from a, b\n[^]*^memory +·+[▁-█][^]*no data since/m));
-  expect(await out('timeline')).toMatch(/ c +info +TASK_STARTED: .* --token \*\*\*\n[^]*gap: no record of c from here on/);
+  expect(await out('trace', task)).toMatch(
+    /a +send → c: accepted[^]*a +wait for the result → c: node lost[^]*c +unknown: unreachable/,
+  );
+  await eventually(async () =>
+    expect(await out('metrics', 'c')).toMatch(/from a, b\n[^]*^memory +·+[▁-█][^]*no data since/m),
+  );
+  expect(await out('timeline')).toMatch(
+    / c +info +TASK_STARTED: .* --token \*\*\*\n[^]*gap: no record of c from here on/,
+  );
 }, 180_000);

@@ -26,7 +26,12 @@ export async function* follow(platform: Platform, scan: Scan, disconnected: Abor
   const tail = async (node: NodeView, ended: AbortSignal): Promise<void> => {
     const aheadMs = await measureClock(platform, node, ended);
     reported.delete(node.aid);
-    for await (const line of streams.open(node.aid, 'logs.tail', { text: scan.text, level: scan.level }, { signal: ended })) {
+    for await (const line of streams.open(
+      node.aid,
+      'logs.tail',
+      { text: scan.text, level: scan.level },
+      { signal: ended },
+    )) {
       const masked = { ...line, at: Math.round(line.at - aheadMs), text: redactor.mask(line.text) };
       if (matches(masked, scan) && !queue.write(masked)) await once(queue, 'drain', { signal: ended });
     }
@@ -51,7 +56,8 @@ export async function* follow(platform: Platform, scan: Scan, disconnected: Abor
     const { lines } = await gather(platform, scan, signal);
     yield* lines;
     const shown = new Set(lines.map(keyOf));
-    for await (const item of addAbortSignal(signal, queue) as AsyncIterable<Item>) if ('unreachable' in item || !shown.has(keyOf(item))) yield item;
+    for await (const item of addAbortSignal(signal, queue) as AsyncIterable<Item>)
+      if ('unreachable' in item || !shown.has(keyOf(item))) yield item;
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {

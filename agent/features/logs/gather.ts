@@ -26,7 +26,11 @@ export async function measureClock({ rpc }: Platform, { aid, self }: NodeView, s
   return best.aheadMs;
 }
 
-export async function askAll(platform: Platform, signal: AbortSignal, ask: (node: NodeView, aheadMs: number) => Promise<void>): Promise<Answered> {
+export async function askAll(
+  platform: Platform,
+  signal: AbortSignal,
+  ask: (node: NodeView, aheadMs: number) => Promise<void>,
+): Promise<Answered> {
   const { members, streams } = platform;
   const aheadMs = new Map<string, number>();
   const queue = members.online().filter(({ aid, self }) => self || streams.isSupportedBy(aid));
@@ -56,7 +60,8 @@ interface Gathered {
 export async function gather(platform: Platform, scan: Scan, signal: AbortSignal): Promise<Gathered> {
   const { streams, redactor } = platform;
   const limit = scan.limit + 1;
-  const newest = (lines: readonly Line[]): readonly Line[] => inOrder([...new Map(lines.map((line) => [keyOf(line), line])).values()]).slice(-limit);
+  const newest = (lines: readonly Line[]): readonly Line[] =>
+    inOrder([...new Map(lines.map((line) => [keyOf(line), line])).values()]).slice(-limit);
   let originals: readonly Line[] = [];
   let copies: readonly Line[] = [];
   /** By run, the last line that its own node has. Copies count only beyond it, because their times are less exact. */
@@ -65,14 +70,19 @@ export async function gather(platform: Platform, scan: Scan, signal: AbortSignal
     const shifted = { ...scan, from: scan.from && scan.from + ahead, to: scan.to && scan.to + ahead, limit };
     for await (const page of streams.open(aid, 'logs.scan', shifted, { signal, idleTimeoutMs: LIMITS.peerTimeoutMs })) {
       // A peer may not know a secret of this node, so its matches are masked and matched again.
-      const lines = page.map((line) => ({ ...line, at: line.at - ahead, text: redactor.mask(line.text) })).filter((line) => matches(line, scan));
+      const lines = page
+        .map((line) => ({ ...line, at: line.at - ahead, text: redactor.mask(line.text) }))
+        .filter((line) => matches(line, scan));
       const own = lines.filter((line) => line.aid === aid);
       for (const { run, sequence } of own) lastOriginal.set(run, Math.max(sequence, lastOriginal.get(run) ?? 0));
       originals = newest([...originals, ...own]);
       copies = newest([...copies, ...lines.filter((line) => line.aid !== aid)]);
     }
   });
-  const merged = newest([...originals, ...copies.filter(({ run, sequence }) => sequence > (lastOriginal.get(run) ?? 0))]);
+  const merged = newest([
+    ...originals,
+    ...copies.filter(({ run, sequence }) => sequence > (lastOriginal.get(run) ?? 0)),
+  ]);
   return {
     lines: merged.slice(-scan.limit).map((line) => ({ ...line, at: Math.round(line.at) })),
     truncated: merged.length === limit,

@@ -25,13 +25,24 @@ export async function* readUnit(
   const sources =
     nodes.length > 0
       ? nodes.map((node) => members.find(node))
-      : members.list().filter(({ liveness, capabilities }) => liveness !== 'left' && (liveness === 'up' || capabilities?.sleeps !== true));
+      : members
+          .list()
+          .filter(
+            ({ liveness, capabilities }) => liveness !== 'left' && (liveness === 'up' || capabilities?.sleeps !== true),
+          );
   const cursors = new Map<string, string>();
   const failing = new Set<string>();
   const read = async (aid: string, node: string): Promise<UnitLine[]> => {
     try {
       if (!members.online().some((member) => member.aid === aid)) throw new Error('it is offline');
-      const lines = await Array.fromAsync(streams.open(aid, 'logs.journal', { ...query, after: cursors.get(aid) }, { signal, idleTimeoutMs: RESPONSE_MS }));
+      const lines = await Array.fromAsync(
+        streams.open(
+          aid,
+          'logs.journal',
+          { ...query, after: cursors.get(aid) },
+          { signal, idleTimeoutMs: RESPONSE_MS },
+        ),
+      );
       failing.delete(aid);
       return lines.map(({ cursor, ...line }) => (cursors.set(aid, cursor), { ...line, node, isError: false }));
     } catch (error) {
@@ -53,7 +64,8 @@ export async function readJournal(
   const moment = (flag: string, at: number | undefined): string[] =>
     at === undefined || at <= 0 || at > 8e12 ? [] : [`--${flag}=@${(at / 1_000).toFixed(3)}`];
   const lines = `--lines=${String(text === '' && after === undefined ? limit : SCANNED_MAX)}`;
-  const range = after === undefined ? [...moment('since', from), ...moment('until', to), '--reverse'] : [`--after-cursor=${after}`];
+  const range =
+    after === undefined ? [...moment('since', from), ...moment('until', to), '--reverse'] : [`--after-cursor=${after}`];
   const words = [
     '--quiet',
     '--all',
@@ -66,16 +78,34 @@ export async function readJournal(
   ];
   const { code, stdout, stderr } = await outputOf(['journalctl', ...words], RESPONSE_MS);
   if (code !== 0)
-    throw new Fault('RN-TASK-010', code === null && stderr.includes('ENOENT') ? 'it has no systemd journal' : `journalctl failed: ${stderr.trim()}`);
+    throw new Fault(
+      'RN-TASK-010',
+      code === null && stderr.includes('ENOENT') ? 'it has no systemd journal' : `journalctl failed: ${stderr.trim()}`,
+    );
   const found = stdout.split('\n').flatMap((json): JournalLine[] => {
     if (json === '') return [];
-    const entry = JSON.parse(json) as { MESSAGE?: string | number[] | null; PRIORITY?: string; __CURSOR: string; __REALTIME_TIMESTAMP: string };
+    const entry = JSON.parse(json) as {
+      MESSAGE?: string | number[] | null;
+      PRIORITY?: string;
+      __CURSOR: string;
+      __REALTIME_TIMESTAMP: string;
+    };
     const message = redactor
       .mask(Array.isArray(entry.MESSAGE) ? Buffer.from(entry.MESSAGE).toString() : (entry.MESSAGE ?? ''))
       .slice(0, LIMITS.lineCharactersMax);
-    const urgency = (['error', 'warning', 'notice', 'info'] as const).find((each) => Number(entry.PRIORITY ?? PRIORITIES.info) <= PRIORITIES[each]) ?? 'debug';
+    const urgency =
+      (['error', 'warning', 'notice', 'info'] as const).find(
+        (each) => Number(entry.PRIORITY ?? PRIORITIES.info) <= PRIORITIES[each],
+      ) ?? 'debug';
     if (!message.toLowerCase().includes(text.toLowerCase())) return [];
-    return [{ at: Math.floor(Number(entry.__REALTIME_TIMESTAMP) / 1_000), level: urgency, text: message, cursor: entry.__CURSOR }];
+    return [
+      {
+        at: Math.floor(Number(entry.__REALTIME_TIMESTAMP) / 1_000),
+        level: urgency,
+        text: message,
+        cursor: entry.__CURSOR,
+      },
+    ];
   });
   return after === undefined ? found.slice(0, limit).reverse() : found;
 }

@@ -33,19 +33,30 @@ export const keyOf = ({ aid, run, sequence }: Line): string => `${aid} ${run} ${
 export function inOrder(lines: readonly Line[]): readonly Line[] {
   const corrected = [...Map.groupBy(lines, ({ aid, run }) => `${aid} ${run}`).values()].flatMap((own) => {
     let latest = Number.POSITIVE_INFINITY;
-    return own.sort((a, b) => b.sequence - a.sequence).map((line) => ({ ...line, at: (latest = Math.min(latest, line.at)) }));
+    return own
+      .sort((a, b) => b.sequence - a.sequence)
+      .map((line) => ({ ...line, at: (latest = Math.min(latest, line.at)) }));
   });
   return corrected.sort((a, b) => a.at - b.at || a.sequence - b.sequence);
 }
 
 /** Shows an event that several nodes recorded once, at its first time. `lines` are in order. */
-export function mergeShared(lines: readonly Line[]): readonly { readonly line: Line; readonly nodes: readonly string[] }[] {
+export function mergeShared(
+  lines: readonly Line[],
+): readonly { readonly line: Line; readonly nodes: readonly string[] }[] {
   const events: { line: Line; nodes: string[] }[] = [];
   for (const line of lines) {
-    const withinMs = REPLICATED.test(line.code ?? '') ? Infinity : OBSERVED.test(line.code ?? '') ? OBSERVED_WITHIN_MS : 0;
+    const withinMs = REPLICATED.test(line.code ?? '')
+      ? Infinity
+      : OBSERVED.test(line.code ?? '')
+        ? OBSERVED_WITHIN_MS
+        : 0;
     const isUnique = UNIQUE.test(line.code ?? '');
     const same = events.findLast(
-      (event) => line.at - event.line.at < withinMs && event.line.text === line.text && (isUnique || !event.nodes.includes(line.node)),
+      (event) =>
+        line.at - event.line.at < withinMs &&
+        event.line.text === line.text &&
+        (isUnique || !event.nodes.includes(line.node)),
     );
     if (same === undefined) events.push({ line, nodes: [line.node] });
     else if (!same.nodes.includes(line.node)) same.nodes.push(line.node);
@@ -54,12 +65,18 @@ export function mergeShared(lines: readonly Line[]): readonly { readonly line: L
 }
 
 /** The time between two runs of an agent, and after the last line of a node that did not answer. `lines` are in order. */
-export function gapsOf(lines: readonly Line[], unreachable: readonly string[]): readonly { node: string; from: number | null; to: number | null }[] {
+export function gapsOf(
+  lines: readonly Line[],
+  unreachable: readonly string[],
+): readonly { node: string; from: number | null; to: number | null }[] {
   const last = new Map<string, Line>();
   const restarts = lines.flatMap((line) => {
     const before = last.get(line.aid);
     last.set(line.aid, line);
     return before === undefined || before.run === line.run ? [] : [{ node: line.node, from: before.at, to: line.at }];
   });
-  return [...restarts, ...unreachable.map((node) => ({ node, from: lines.findLast((line) => line.node === node)?.at ?? null, to: null }))];
+  return [
+    ...restarts,
+    ...unreachable.map((node) => ({ node, from: lines.findLast((line) => line.node === node)?.at ?? null, to: null })),
+  ];
 }

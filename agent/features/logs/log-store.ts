@@ -8,7 +8,9 @@ import type { Line, Scan } from './contract.ts';
 import { LOG_LIMITS as LIMITS } from './limits.ts';
 import { matches } from './lines.ts';
 
-const MIGRATIONS = ['CREATE TABLE lines (id INTEGER PRIMARY KEY, at REAL, aid TEXT, node TEXT, run TEXT, sequence INTEGER, level TEXT, code TEXT, text TEXT)'];
+const MIGRATIONS = [
+  'CREATE TABLE lines (id INTEGER PRIMARY KEY, at REAL, aid TEXT, node TEXT, run TEXT, sequence INTEGER, level TEXT, code TEXT, text TEXT)',
+];
 const PAGE_ROWS = 500;
 
 export class LogStore {
@@ -38,7 +40,10 @@ export class LogStore {
   }
 
   #schedule(): void {
-    this.#timer ??= setTimeout(() => void this.flush(), this.#platform.clock.realDelay(this.#hasFailed ? LIMITS.flushMs / 6 : LIMITS.flushMs)).unref();
+    this.#timer ??= setTimeout(
+      () => void this.flush(),
+      this.#platform.clock.realDelay(this.#hasFailed ? LIMITS.flushMs / 6 : LIMITS.flushMs),
+    ).unref();
   }
 
   /** Never throws: the agent must outlive a full or broken disk. */
@@ -74,7 +79,16 @@ export class LogStore {
     const select = database.prepare('SELECT * FROM lines WHERE id < ? AND at BETWEEN ? AND ? ORDER BY id DESC LIMIT ?');
     for (let before = Number.MAX_SAFE_INTEGER; ; await setImmediate()) {
       const rows = select.all(before, from, to, PAGE_ROWS) as unknown as (Line & { id: number })[];
-      yield rows.map(({ at, aid, node, run, sequence, level, code, text }) => ({ at, aid, node, run, sequence, level, code, text }));
+      yield rows.map(({ at, aid, node, run, sequence, level, code, text }) => ({
+        at,
+        aid,
+        node,
+        run,
+        sequence,
+        level,
+        code,
+        text,
+      }));
       if (rows.length < PAGE_ROWS) return;
       before = rows.at(-1)?.id ?? 0;
     }
@@ -84,7 +98,9 @@ export class LogStore {
     if (this.#pending.length === 0) return;
     let written = new Set<Line>();
     try {
-      await this.#database.write((database) => write(database, (written = new Set(this.#pending)), this.#platform.state.retention.cutoff(LIMITS.keptMs)));
+      await this.#database.write((database) =>
+        write(database, (written = new Set(this.#pending)), this.#platform.state.retention.cutoff(LIMITS.keptMs)),
+      );
       this.#pending = this.#pending.filter((line) => !written.has(line));
       this.#hasFailed = false;
       this.#writing.succeeded();
@@ -104,7 +120,11 @@ function dropOldest(database: DatabaseSync): void {
 }
 
 function write(database: DatabaseSync, lines: ReadonlySet<Line>, cutoff: number): void {
-  database.prepare('DELETE FROM lines WHERE id < (SELECT min(id) + ? FROM lines) AND at < ?').run(2 * lines.size, cutoff);
-  const insert = database.prepare('INSERT INTO lines VALUES (NULL, :at, :aid, :node, :run, :sequence, :level, :code, :text)');
+  database
+    .prepare('DELETE FROM lines WHERE id < (SELECT min(id) + ? FROM lines) AND at < ?')
+    .run(2 * lines.size, cutoff);
+  const insert = database.prepare(
+    'INSERT INTO lines VALUES (NULL, :at, :aid, :node, :run, :sequence, :level, :code, :text)',
+  );
   for (const line of lines) insert.run(line);
 }

@@ -22,7 +22,12 @@ function format({ at, level, text }: Pick<Line, 'at' | 'level' | 'text'>, nodes:
   return `${formatLocal(at)}  ${pad(printable(nodes), 12)}  ${paint(pad(level, 7))}  ${printable(text)}`;
 }
 
-function selectionOf(invocation: Invocation): { from: number | undefined; to: number | undefined; nodes: readonly string[]; limit: number | undefined } {
+function selectionOf(invocation: Invocation): {
+  from: number | undefined;
+  to: number | undefined;
+  nodes: readonly string[];
+  limit: number | undefined;
+} {
   const [from, to] = [invocation.number('since'), invocation.number('until')];
   if (from !== undefined && to !== undefined && from > to)
     throw new Fault('RN-CLI-001', `--since (${formatLocal(from)}) is after --until (${formatLocal(to)})`);
@@ -32,9 +37,14 @@ function selectionOf(invocation: Invocation): { from: number | undefined; to: nu
 export async function showLogs(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
   const { to, ...selection } = selectionOf(invocation);
-  const query = { ...selection, text: invocation.arguments.join(' '), level: logLevels.find((level) => level === invocation.text('level')) };
+  const query = {
+    ...selection,
+    text: invocation.arguments.join(' '),
+    level: logLevels.find((level) => level === invocation.text('level')),
+  };
   const unit = invocation.text('unit');
-  if (unit !== undefined) return showUnit(invocation, { ...query, to, unit, follow: invocation.flag('follow') }, output, signal);
+  if (unit !== undefined)
+    return showUnit(invocation, { ...query, to, unit, follow: invocation.flag('follow') }, output, signal);
   if (invocation.flag('follow')) {
     for await (const item of client.stream('logs.follow', query, { signal })) {
       output.document('unreachable' in item ? 'log-unreachable' : 'log-line', item);
@@ -50,11 +60,18 @@ export async function showLogs(invocation: Invocation, { output, signal }: VerbC
   if (found.lines.length === 0) output.note('No lines match.');
   output.line(...found.lines.map((line) => format(line, line.node, output)));
   if (found.unreachable.length === 0) return EXIT.ok;
-  output.note(`No answer from ${printable(found.unreachable.join(', '))}; only the lines that peers hold were searched.`);
+  output.note(
+    `No answer from ${printable(found.unreachable.join(', '))}; only the lines that peers hold were searched.`,
+  );
   return EXIT.partlyFailed;
 }
 
-async function showUnit(invocation: Invocation, query: InputOf<Api['logs.unit']>, output: Output, signal: AbortSignal): Promise<ExitCode> {
+async function showUnit(
+  invocation: Invocation,
+  query: InputOf<Api['logs.unit']>,
+  output: Output,
+  signal: AbortSignal,
+): Promise<ExitCode> {
   let [isEmpty, isComplete] = [true, true];
   for await (const line of clientFor(invocation).stream('logs.unit', query, { signal })) {
     output.document('unit-line', line);
@@ -69,7 +86,10 @@ async function showUnit(invocation: Invocation, query: InputOf<Api['logs.unit']>
 
 export async function showTimeline(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [selection, around] = [selectionOf(invocation), invocation.number('around')];
-  const period = around === undefined ? { from: selection.from ?? (selection.to ?? Date.now()) - HOUR } : { from: around - AROUND_MS, to: around + AROUND_MS };
+  const period =
+    around === undefined
+      ? { from: selection.from ?? (selection.to ?? Date.now()) - HOUR }
+      : { from: around - AROUND_MS, to: around + AROUND_MS };
   const timeline = await clientFor(invocation).call('logs.timeline', { ...selection, ...period }, { signal });
   output.document('timeline', timeline);
   if (timeline.truncated) output.note(TRUNCATED);
@@ -86,6 +106,8 @@ export async function showTimeline(invocation: Invocation, { output, signal }: V
   ];
   output.line(...rows.sort((a, b) => a.at - b.at).map(({ text }) => text));
   for (const { node, aheadMs } of timeline.clocks.filter((clock) => Math.abs(clock.aheadMs) >= SECOND))
-    output.note(`Corrected: the clock of ${printable(node)} is ${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}.`);
+    output.note(
+      `Corrected: the clock of ${printable(node)} is ${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}.`,
+    );
   return undefined;
 }

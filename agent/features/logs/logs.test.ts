@@ -4,7 +4,8 @@ import { eventually, startAgents, type TestAgent, type TestAgents } from '#test/
 let mesh: TestAgents;
 let a: TestAgent, b: TestAgent;
 const json = async (agent, ...words) => JSON.parse((await agent.robonet([...words, '--json'])).out);
-const texts = async (agent, ...words) => (await json(agent, 'logs', ...words)).lines.map(({ node, text }) => `${node}: ${text}`);
+const texts = async (agent, ...words) =>
+  (await json(agent, 'logs', ...words)).lines.map(({ node, text }) => `${node}: ${text}`);
 const copiesOn = async (holder, text) => {
   const { streams, members } = holder.platform('logs');
   const scan = { text, level: 'info', aids: [], eventsOnly: false, limit: 10 };
@@ -23,7 +24,11 @@ test('a search returns the newest matches of a long log, each once', async () =>
   expect(await texts(a, 'GRÖßE', '--limit', '2')).toEqual(['b: Größe 1198 100%', 'b: Größe 1199 100%']);
   expect(await texts(a, 'größe', '3', '100%')).toEqual(['b: Größe 3 100%']);
   expect((await a.robonet(['logs', 'größe'])).err).toContain('Older lines also match');
-  expect([await texts(a, 'größe', '--until', '1h'), await texts(a, 'größe', '--on', 'a'), await texts(a, 'größe', '--level', 'notice')]).toEqual([[], [], []]);
+  expect([
+    await texts(a, 'größe', '--until', '1h'),
+    await texts(a, 'größe', '--on', 'a'),
+    await texts(a, 'größe', '--level', 'notice'),
+  ]).toEqual([[], [], []]);
 });
 
 test('a secret is masked, also in lines written and copied to a peer before it was known', async () => {
@@ -38,7 +43,8 @@ test('following does not confirm a secret that only the asking node knows', asyn
   a.platform('logs').redactor.add('tail-secret');
   const [seen, done] = [[] as string[], new AbortController()];
   const following = (async () => {
-    for await (const item of a.client.stream('logs.follow', { text: 'tail-' }, { signal: done.signal })) if ('text' in item) seen.push(item.text);
+    for await (const item of a.client.stream('logs.follow', { text: 'tail-' }, { signal: done.signal }))
+      if ('text' in item) seen.push(item.text);
   })().catch(() => undefined);
   for (const marker of ['tail-first', 'tail-second'])
     await eventually(() => {
@@ -86,5 +92,7 @@ test('following continues after a node restarts, and its lines survive', async (
   done.abort();
   await following;
   expect(await texts(b, 'größe 7 ')).toEqual(['b: Größe 7 100%']);
-  expect((await a.robonet(['timeline', '--on', 'b'])).out).toMatch(/ping 1[^]*gap: no record of b until .* restarted[^]*ping 2/);
+  expect((await a.robonet(['timeline', '--on', 'b'])).out).toMatch(
+    /ping 1[^]*gap: no record of b until .* restarted[^]*ping 2/,
+  );
 }, 60_000);

@@ -42,7 +42,9 @@ export function unloggedCaveats(unlogged: readonly string[], nodes: readonly str
 
 /** That nothing is known is the answer, and comes first. */
 export function withCaveats(answer: Answer, caveats: readonly string[]): Answer {
-  const { lead = [], notes = [] } = Object.groupBy(caveats, (caveat) => (caveat.startsWith(UNKNOWN) ? 'lead' : 'notes'));
+  const { lead = [], notes = [] } = Object.groupBy(caveats, (caveat) =>
+    caveat.startsWith(UNKNOWN) ? 'lead' : 'notes',
+  );
   return { ...answer, text: [...lead, answer.text, ...notes].join(' ') };
 }
 
@@ -55,16 +57,23 @@ export function caveatsOf(
   const known = [...before.lines, ...within.lines];
   const isWhole = !before.truncated && !within.truncated;
   const [first] = known;
-  const absent = isWhole ? (nodes ?? []).filter((node) => !known.some((line) => line.node === node || line.text.includes(node))) : [];
+  const absent = isWhole
+    ? (nodes ?? []).filter((node) => !known.some((line) => line.node === node || line.text.includes(node)))
+    : [];
   // Nobody records an outage when all nodes lose power together, and their next start may follow the period.
   const next = after?.truncated === false ? after.lines : [];
   const start = next.find(({ code, at }) => code === 'NODE_STARTED' && at - (next[0]?.at ?? 0) < START_MS);
   const caveats = [...unloggedCaveats(unlogged, nodes)];
   const kept = `${counted(LIMITS.keptMs / DAY, 'day')} are kept`;
-  if (first === undefined) return [...caveats, `${UNKNOWN}: the log has no record from that time or before, and at most ${kept}.`];
+  if (first === undefined)
+    return [...caveats, `${UNKNOWN}: the log has no record from that time or before, and at most ${kept}.`];
   if (range.from < now - LIMITS.keptMs) caveats.push(`Only ${kept}, so the time before is unknown.`);
   else if (isWhole && before.lines.length === 0) caveats.push(`The log begins on ${momentWords(first.at)}.`);
-  if (absent.length > 0) caveats.push(`${UNKNOWN} for ${listOf(absent)}: the log has no record from that time or before.`);
-  if (start !== undefined) caveats.push(`The next record is a start of ${start.node} on ${momentWords(start.at)}, so it may have been off before.`);
+  if (absent.length > 0)
+    caveats.push(`${UNKNOWN} for ${listOf(absent)}: the log has no record from that time or before.`);
+  if (start !== undefined)
+    caveats.push(
+      `The next record is a start of ${start.node} on ${momentWords(start.at)}, so it may have been off before.`,
+    );
   return caveats;
 }

@@ -25,13 +25,20 @@ export function start(platform: Platform): Service<'logs'> {
     const lines = uncopied.splice(0);
     if (platform.signal.aborted || members.self().access?.rights.read !== true) return;
     const holders = rankHolders(members.online(), members.self().aid).filter(({ aid }) => streams.isSupportedBy(aid));
-    for (const { aid } of holders.slice(0, COPIES)) rpc.call(aid, 'logs.copy', { now: Date.now(), lines }).catch(() => undefined);
+    for (const { aid } of holders.slice(0, COPIES))
+      rpc.call(aid, 'logs.copy', { now: Date.now(), lines }).catch(() => undefined);
   };
   logFeed.attach((logged) => {
     const code = logged.data?.['code'];
     sequence += 1;
     const origin = { aid: self, node: settings.name, run, sequence };
-    const line = { ...origin, at: logged.at, level: logged.level, code: typeof code === 'string' ? code.slice(0, 64) : null, text: textOf(logged) };
+    const line = {
+      ...origin,
+      at: logged.at,
+      level: logged.level,
+      code: typeof code === 'string' ? code.slice(0, 64) : null,
+      text: textOf(logged),
+    };
     for (const follower of followers) follower(line);
     if (config.raw('enabled') === false) return;
     store.add(line);
@@ -50,7 +57,11 @@ export function start(platform: Platform): Service<'logs'> {
         return { lines, truncated, unreachable };
       },
       async *'logs.follow'({ nodes, ...query }, { signal }) {
-        yield* (await import('./follow.ts')).follow(platform, { ...query, aids: aidsOf(nodes), eventsOnly: false }, signal);
+        yield* (await import('./follow.ts')).follow(
+          platform,
+          { ...query, aids: aidsOf(nodes), eventsOnly: false },
+          signal,
+        );
       },
       async *'logs.unit'(query, { principal, signal }) {
         yield* (await import('./journal.ts')).readUnit(platform.as(principal), query, signal);
@@ -101,5 +112,8 @@ export function start(platform: Platform): Service<'logs'> {
 
 function textOf({ text, data = {} }: LogLine): string {
   const fields = Object.entries(data).flatMap(([key, value]) => (key === 'code' ? [] : [`${key}=${String(value)}`]));
-  return maskCredentials([text, ...fields].join(' ').slice(0, 2 * LIMITS.lineCharactersMax)).slice(0, LIMITS.lineCharactersMax);
+  return maskCredentials([text, ...fields].join(' ').slice(0, 2 * LIMITS.lineCharactersMax)).slice(
+    0,
+    LIMITS.lineCharactersMax,
+  );
 }

@@ -8,7 +8,8 @@ import { mergeShared } from './lines.ts';
 
 const ROWS_MAX = 50;
 const EPISODES_MAX = 4;
-const CHANGE = /^CONFIG_APPLIED$|^(SERVICE|WORKFLOW|VOLUME|NAME|KV|OBJECT|PLUGIN|ALERT_RULES)_(CHANGED|SAVED|REMOVED|DELETED|PURGED|MOVED)$/;
+const CHANGE =
+  /^CONFIG_APPLIED$|^(SERVICE|WORKFLOW|VOLUME|NAME|KV|OBJECT|PLUGIN|ALERT_RULES)_(CHANGED|SAVED|REMOVED|DELETED|PURGED|MOVED)$/;
 /** Nodes notice the same change at different times. */
 const NOTICE_MS = 5_000;
 /** The others may see a node again this long before or after it logs its start. */
@@ -48,10 +49,14 @@ const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
 /** An event about a member, or an alert, does not concern the node that only recorded it. */
 function concerns(line: Line, node: string, members: Background['members']): boolean {
   const [text, code] = [textOf(line), line.code ?? ''];
-  const isNamed = (name: string): boolean => new RegExp(`(?<![\\w-])${name.replaceAll(/[^\w-]/g, '\\$&')}(?![\\w-])`).test(text);
+  const isNamed = (name: string): boolean =>
+    new RegExp(`(?<![\\w-])${name.replaceAll(/[^\w-]/g, '\\$&')}(?![\\w-])`).test(text);
   if (code.startsWith('MEMBER_')) return text.startsWith(`${node} `);
   if (isNamed(node)) return true;
-  return line.node === node && !members.some(({ name }) => (code.startsWith('ALERT_') ? isNamed(name) : text.startsWith(`${name} `)));
+  return (
+    line.node === node &&
+    !members.some(({ name }) => (code.startsWith('ALERT_') ? isNamed(name) : text.startsWith(`${name} `)))
+  );
 }
 
 /** A start before the node became a member, or its first one just after, follows no outage. */
@@ -65,16 +70,25 @@ function isInstallation(start: Line, known: readonly Line[]): boolean {
 export function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
   const outages: Outage[] = [];
   for (const line of lines) {
-    const [, node, state] = line.code?.startsWith('MEMBER_') === true ? (/^(.+?) is (down|stopped|up):/.exec(textOf(line)) ?? []) : [];
+    const [, node, state] =
+      line.code?.startsWith('MEMBER_') === true ? (/^(.+?) is (down|stopped|up):/.exec(textOf(line)) ?? []) : [];
     if (node === undefined) continue;
     const open = outages.findLast((outage) => outage.node === node && outage.to === undefined);
     if (state === 'up') {
       if (open !== undefined) open.to = line.at;
     } else if (open !== undefined) open.observers.add(line.node);
-    else outages.push({ node, from: line.at, to: undefined, wasStopped: state === 'stopped', observers: new Set([line.node]) });
+    else
+      outages.push({
+        node,
+        from: line.at,
+        to: undefined,
+        wasStopped: state === 'stopped',
+        observers: new Set([line.node]),
+      });
   }
   const weightOf = ({ observers }: Outage): number => observers.size + (observers.has(self) ? 0.5 : 0);
-  const overlaps = (a: Outage, b: Outage): boolean => a.from <= (b.to ?? Infinity) + NOTICE_MS && b.from <= (a.to ?? Infinity) + NOTICE_MS;
+  const overlaps = (a: Outage, b: Outage): boolean =>
+    a.from <= (b.to ?? Infinity) + NOTICE_MS && b.from <= (a.to ?? Infinity) + NOTICE_MS;
   const isContradicted = (outage: Outage): boolean =>
     [...outage.observers].every((observer) =>
       outages.some((other) => other.node === observer && overlaps(outage, other) && weightOf(other) > weightOf(outage)),
@@ -90,7 +104,11 @@ export function episodeWords({ node, from, to, wasStopped }: Outage): string {
 }
 
 export function timelineAnswer(
-  { lines: all, truncated, unreachable }: { readonly lines: readonly Line[]; readonly truncated: boolean; readonly unreachable: readonly string[] },
+  {
+    lines: all,
+    truncated,
+    unreachable,
+  }: { readonly lines: readonly Line[]; readonly truncated: boolean; readonly unreachable: readonly string[] },
   { nodes, range, self, isAboutOutages, focus = [] }: Asked,
   { earlier, members, problems, isOver = false, failures = [] }: Background,
 ): Answer {
@@ -104,50 +122,79 @@ export function timelineAnswer(
   const known = truncated ? all : [...earlier, ...all];
   const outages = outagesOf(known, self).filter((outage) => isAsked(outage.node) && reachesIn(outage));
   const isUnlisted = (node: string, at: number): boolean =>
-    isAsked(node) && !outages.some((outage) => outage.node === node && outage.from <= at && at <= (outage.to ?? Infinity) + START_MS);
-  const offline = isOver ? [] : members.filter(({ name, isOnline }) => !isOnline && isUnlisted(name, Infinity)).map(({ name }) => name);
+    isAsked(node) &&
+    !outages.some((outage) => outage.node === node && outage.from <= at && at <= (outage.to ?? Infinity) + START_MS);
+  const offline = isOver
+    ? []
+    : members.filter(({ name, isOnline }) => !isOnline && isUnlisted(name, Infinity)).map(({ name }) => name);
   // Nobody records an outage when all nodes lose power together.
   const starts = all
     .filter((line) => line.code === 'NODE_STARTED' && isUnlisted(line.node, line.at) && !isInstallation(line, known))
     .map(({ node, at }) => `${node} on ${momentWords(at)}`);
-  const present = problems.filter((problem) => nodes === undefined || problem.nodes.some(isAsked)).map(({ text }) => text);
+  const present = problems
+    .filter((problem) => nodes === undefined || problem.nodes.some(isAsked))
+    .map(({ text }) => text);
   const lines = all.filter((line) => nodes?.some((node) => concerns(line, node, members)) ?? true);
-  const isWarning = ({ level, code }: Line): boolean => code !== 'MEMBER_DOWN' && (level === 'warning' || level === 'error' || code === 'ALERT_FIRING');
+  const isWarning = ({ level, code }: Line): boolean =>
+    code !== 'MEMBER_DOWN' && (level === 'warning' || level === 'error' || code === 'ALERT_FIRING');
   const warnings = mergeShared(lines.filter(isWarning)).map(({ line }) => line);
   const scope = `${nodes === undefined ? '' : ` for ${listOf(nodes)}`} ${truncated ? `since ${momentWords(all[0]?.at ?? range.from)}` : range.text}`;
-  const latest = (some: readonly Line[]): string => [...new Set(some.toReversed().map(textOf))].slice(0, EPISODES_MAX).join('; ');
+  const latest = (some: readonly Line[]): string =>
+    [...new Set(some.toReversed().map(textOf))].slice(0, EPISODES_MAX).join('; ');
   const isChange = ({ code, text }: Line): boolean =>
     isAboutOutages ? code === 'SERVICE_CHANGED' && / was stopped|replicas: 0\)/.test(text) : CHANGE.test(code ?? '');
   const changes = mergeShared(lines.filter(isChange)).map(({ line }) => line);
   // One frequent warning must not hide a failure of another kind.
-  const kinds = [...new Map(warnings.map((line) => [`${line.code ?? ''} ${textOf(line).split(' ', 2).join(' ')}`, line])).values()];
-  const ranked = kinds.toSorted((a, b) => Number(/FAIL/.test(a.code ?? '')) - Number(/FAIL/.test(b.code ?? '')) || a.at - b.at);
+  const kinds = [
+    ...new Map(warnings.map((line) => [`${line.code ?? ''} ${textOf(line).split(' ', 2).join(' ')}`, line])).values(),
+  ];
+  const ranked = kinds.toSorted(
+    (a, b) => Number(/FAIL/.test(a.code ?? '')) - Number(/FAIL/.test(b.code ?? '')) || a.at - b.at,
+  );
   const hasOutage = outages.length + offline.length + starts.length > 0;
   const trouble = [
-    ...(warnings.length === 0 ? [] : [`The log has ${counted(warnings.length, 'warning')}${scope}: ${latest(ranked)}.`]),
+    ...(warnings.length === 0
+      ? []
+      : [`The log has ${counted(warnings.length, 'warning')}${scope}: ${latest(ranked)}.`]),
     ...failures,
-    ...(present.length === 0 ? [] : [`There ${present.length === 1 ? 'is' : 'are'} ${counted(present.length, 'problem')} now: ${listOf(present, 2)}.`]),
+    ...(present.length === 0
+      ? []
+      : [
+          `There ${present.length === 1 ? 'is' : 'are'} ${counted(present.length, 'problem')} now: ${listOf(present, 2)}.`,
+        ]),
   ];
   if (focus.includes('failures') && trouble.length === 0 && !hasOutage) trouble.push(`No failure is recorded${scope}.`);
   const ofNodes = [
     ...(offline.length === 0 ? [] : [`${listOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline now.`]),
     ...(outages.length === 0 ? [] : [`${listOf(outages.toReversed().map(episodeWords), EPISODES_MAX)}.`]),
-    ...(starts.length === 0 ? [] : [`The agent started without a recorded outage: ${listOf(starts.toReversed(), EPISODES_MAX)}.`]),
-    ...(hasOutage ? [] : [`No outage${nodes === undefined && trouble.length > 0 ? ' of a node' : ''} is recorded${scope}.`]),
+    ...(starts.length === 0
+      ? []
+      : [`The agent started without a recorded outage: ${listOf(starts.toReversed(), EPISODES_MAX)}.`]),
+    ...(hasOutage
+      ? []
+      : [`No outage${nodes === undefined && trouble.length > 0 ? ' of a node' : ''} is recorded${scope}.`]),
   ];
   const ofChanges = changes.length === 0 ? [] : [`Latest changes: ${latest(changes)}.`];
   const sentences = [
     ...(focus.includes('changes') ? [ofChanges[0] ?? `No change is recorded${scope}.`] : []),
-    ...(outages.length + offline.length > 0 || (isAboutOutages && nodes !== undefined) ? [...ofNodes, ...trouble] : [...trouble, ...ofNodes]),
+    ...(outages.length + offline.length > 0 || (isAboutOutages && nodes !== undefined)
+      ? [...ofNodes, ...trouble]
+      : [...trouble, ...ofNodes]),
     ...(focus.length === 0 ? ofChanges : []),
     ...(warnings.length === 0 && lines.length > 0 && !isAboutOutages && focus.length === 0
       ? [`The log has ${counted(lines.length, 'event')}, and no other warning.`]
       : []),
-    ...(truncated ? [`Only the latest ${counted(all.length, 'event')} were read; \`robonet timeline\` shows earlier ones.`] : []),
+    ...(truncated
+      ? [`Only the latest ${counted(all.length, 'event')} were read; \`robonet timeline\` shows earlier ones.`]
+      : []),
   ];
-  const shown = isAboutOutages ? lines.filter(({ code }) => /^(MEMBER|AGENT)_|NODE_STARTED|BLACKOUT/.test(code ?? '')) : lines;
+  const shown = isAboutOutages
+    ? lines.filter(({ code }) => /^(MEMBER|AGENT)_|NODE_STARTED|BLACKOUT/.test(code ?? ''))
+    : lines;
   return {
     text: sentences.join(' ') + unknownFor(unreachable),
-    rows: shown.slice(-ROWS_MAX).map(({ at, node, text }) => ({ time: formatLocal(at).slice(0, 19), node, event: text })),
+    rows: shown
+      .slice(-ROWS_MAX)
+      .map(({ at, node, text }) => ({ time: formatLocal(at).slice(0, 19), node, event: text })),
   };
 }

@@ -6,7 +6,8 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 
-const precise = (ms: number): string => (ms < SECOND ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : `${(ms / SECOND).toFixed(2)} s`);
+const precise = (ms: number): string =>
+  ms < SECOND ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : `${(ms / SECOND).toFixed(2)} s`;
 
 export async function showTrace(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const trace = await clientFor(invocation).call('logs.trace', { id: invocation.argument(0) ?? '' }, { signal });
@@ -22,8 +23,16 @@ export async function showTrace(invocation: Invocation, { output, signal }: Verb
       slowest ? output.palette.warn(`${text}  ← slowest`) : text,
     ];
   });
-  const columns = [{ heading: 'START', align: 'right' }, { heading: 'TOOK', align: 'right' }, { heading: 'NODE' }, { heading: 'STEP' }] as const;
-  output.line(`${printable(trace.id)}: began ${formatLocal(start)}, took ${precise(end - start)}`, ...renderTable(columns, rows, output.palette.dim));
+  const columns = [
+    { heading: 'START', align: 'right' },
+    { heading: 'TOOK', align: 'right' },
+    { heading: 'NODE' },
+    { heading: 'STEP' },
+  ] as const;
+  output.line(
+    `${printable(trace.id)}: began ${formatLocal(start)}, took ${precise(end - start)}`,
+    ...renderTable(columns, rows, output.palette.dim),
+  );
   if (trace.unreachable.length > 0) output.note(`No answer from ${printable(trace.unreachable.join(', '))}.`);
   return undefined;
 }

@@ -20,10 +20,14 @@ export async function trace(platform: Platform, id: string, signal: AbortSignal)
   const ids = new Set<string>();
   const query = { id: /^[\da-f]+$/.test(id) ? id.slice(0, TASK_DIGITS) : id };
   const { silent } = await askAll(platform, signal, async ({ aid, name: node }, aheadMs) => {
-    for (const { trace: full, peer, at, ...span } of await rpc.call(aid, 'logs.spans', query, { signal, timeoutMs: LIMITS.peerTimeoutMs })) {
+    for (const { trace: full, peer, at, ...span } of await rpc.call(aid, 'logs.spans', query, {
+      signal,
+      timeoutMs: LIMITS.peerTimeoutMs,
+    })) {
       ids.add(full);
       const startedAt = at - aheadMs;
-      const unfinished = span.durationMs === null ? { durationMs: Date.now() - startedAt, outcome: 'not finished' } : {};
+      const unfinished =
+        span.durationMs === null ? { durationMs: Date.now() - startedAt, outcome: 'not finished' } : {};
       steps.push({ ...span, ...unfinished, node, peer: peer && nameOf(peer), at: startedAt, slowest: false });
     }
   });
@@ -32,18 +36,40 @@ export async function trace(platform: Platform, id: string, signal: AbortSignal)
 
   // A step that waits for another node is explained by that node's own steps.
   const reporters = new Set(steps.map(({ node }) => node));
-  const [slowest] = steps.filter(({ peer }) => peer === null || !reporters.has(peer)).sort((a, b) => (b.durationMs ?? 0) - (a.durationMs ?? 0));
+  const [slowest] = steps
+    .filter(({ peer }) => peer === null || !reporters.has(peer))
+    .sort((a, b) => (b.durationMs ?? 0) - (a.durationMs ?? 0));
   const lastCalls = new Map(
-    steps.toSorted((a, b) => a.at - b.at).flatMap((step) => (step.peer !== null && !reporters.has(step.peer) ? [[step.peer, step] as const] : [])),
+    steps
+      .toSorted((a, b) => a.at - b.at)
+      .flatMap((step) => (step.peer !== null && !reporters.has(step.peer) ? [[step.peer, step] as const] : [])),
   );
-  for (const [node, { at }] of lastCalls) steps.push({ node, name: 'unknown', peer: null, at, durationMs: null, outcome: whyUnknown(node), slowest: false });
+  for (const [node, { at }] of lastCalls)
+    steps.push({ node, name: 'unknown', peer: null, at, durationMs: null, outcome: whyUnknown(node), slowest: false });
 
   const scan: Scan = { text: id.slice(0, SHORT_DIGITS), level: 'info', limit: EVENTS_MAX, eventsOnly: true, aids: [] };
   const { lines } = id.length < SHORT_DIGITS ? { lines: [] } : await gather(platform, scan, signal);
-  steps.push(...lines.map(({ node, at, text }) => ({ node, name: text, peer: null, at, durationMs: null, outcome: null, slowest: false })));
+  steps.push(
+    ...lines.map(({ node, at, text }) => ({
+      node,
+      name: text,
+      peer: null,
+      at,
+      durationMs: null,
+      outcome: null,
+      slowest: false,
+    })),
+  );
   if (steps.length === 0)
-    throw new Fault(errors['RN-TRACE-001'], `no node has a trace of ${id}${unreachable.length > 0 ? `; no answer from ${unreachable.join(', ')}` : ''}`);
-  return { id: [...ids][0] ?? id, steps: steps.map((step) => ({ ...step, slowest: step === slowest })).sort((a, b) => a.at - b.at), unreachable };
+    throw new Fault(
+      errors['RN-TRACE-001'],
+      `no node has a trace of ${id}${unreachable.length > 0 ? `; no answer from ${unreachable.join(', ')}` : ''}`,
+    );
+  return {
+    id: [...ids][0] ?? id,
+    steps: steps.map((step) => ({ ...step, slowest: step === slowest })).sort((a, b) => a.at - b.at),
+    unreachable,
+  };
 
   function whyUnknown(node: string): string {
     if (unreachable.includes(node)) return 'unreachable';
@@ -56,7 +82,15 @@ function borderSteps({ node }: Platform, id: string): readonly Step[] {
   try {
     const { by, to, job, at, answeredAt, state, why } = node.federation.asked(id);
     return [
-      { node: by, name: `request ${job}`, peer: `mesh ${to.name}`, at, durationMs: (answeredAt ?? Date.now()) - at, outcome: why ?? state, slowest: false },
+      {
+        node: by,
+        name: `request ${job}`,
+        peer: `mesh ${to.name}`,
+        at,
+        durationMs: (answeredAt ?? Date.now()) - at,
+        outcome: why ?? state,
+        slowest: false,
+      },
     ];
   } catch (error) {
     if (isFault(error)) return [];

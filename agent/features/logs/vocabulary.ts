@@ -1,7 +1,14 @@
 /** Sentences about the timeline and the logs of the past. */
 import { counted, rangeWords, unknownFor, withLead } from '#agent/platform/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
-import { type Answer, type AnswerContext, frame, LATEST_WORDS, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  type Answer,
+  type AnswerContext,
+  frame,
+  LATEST_WORDS,
+  type TimeRange,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import { timelineAnswer } from './timeline-answer.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { MINUTE } from '#core/time/time.ts';
@@ -12,7 +19,12 @@ import { readAround, unloggedCaveats, unloggedNodes, withCaveats } from './perio
 const day = { type: 'range', fallback: 'in the last 24 hours' } as const;
 const nodes = { type: 'nodes' } as const;
 const focus = {
-  type: { choices: { changes: 'what changed, what has changed, anything change, change', failures: 'fail, went wrong, gone wrong, go wrong' } },
+  type: {
+    choices: {
+      changes: 'what changed, what has changed, anything change, change',
+      failures: 'fail, went wrong, gone wrong, go wrong',
+    },
+  },
 } as const;
 const LEVELS = {
   error: 'error, error level, failure, critical, fatal, severe, exception',
@@ -39,20 +51,32 @@ const answerAbout =
   (subject: 'outages' | 'everything') =>
   async (own: OutputOf<Api['logs.timeline']> | undefined, asked: Asked, context: AnswerContext): Promise<Answer> => {
     const { api, self, now } = context;
-    const timeline = own !== undefined && asked.nodes === undefined ? own : await api.call('logs.timeline', timelineInput({ ...asked, nodes: undefined }));
+    const timeline =
+      own !== undefined && asked.nodes === undefined
+        ? own
+        : await api.call('logs.timeline', timelineInput({ ...asked, nodes: undefined }));
     const [{ earlier, caveats }, failures, status] = await Promise.all([
       readAround(timeline, asked, context),
       subject === 'outages' && asked.nodes !== undefined ? [] : context.failures(asked),
       api.call('status.checked', {}),
     ]);
-    const members = status.nodes.map(({ name, self: isSelf, liveness }) => ({ name, isOnline: isSelf || liveness === 'up' || liveness === 'suspect' }));
+    const members = status.nodes.map(({ name, self: isSelf, liveness }) => ({
+      name,
+      isOnline: isSelf || liveness === 'up' || liveness === 'suspect',
+    }));
     const isOver = (asked.range.to ?? Infinity) < now - MINUTE;
     const problems = status.problems.filter(({ severity }) => severity !== 'notice');
     const background = { earlier, members, problems, isOver, failures };
-    return withCaveats(timelineAnswer(timeline, { ...asked, self, isAboutOutages: subject === 'outages' }, background), caveats);
+    return withCaveats(
+      timelineAnswer(timeline, { ...asked, self, isAboutOutages: subject === 'outages' }, background),
+      caveats,
+    );
   };
 
-function linesAnswer({ lines, truncated, unreachable }: { lines: readonly Line[]; truncated: boolean; unreachable: readonly string[] }, what: string): Answer {
+function linesAnswer(
+  { lines, truncated, unreachable }: { lines: readonly Line[]; truncated: boolean; unreachable: readonly string[] },
+  what: string,
+): Answer {
   const last = lines.at(-1);
   const count = `${truncated ? 'More than ' : ''}${counted(lines.length, 'line')}`;
   return {
@@ -65,7 +89,12 @@ function linesAnswer({ lines, truncated, unreachable }: { lines: readonly Line[]
 }
 
 /** A node whose log is off has no lines either. */
-async function searchAnswer(found: Parameters<typeof linesAnswer>[0], what: string, nodes: Asked['nodes'], { api }: AnswerContext): Promise<Answer> {
+async function searchAnswer(
+  found: Parameters<typeof linesAnswer>[0],
+  what: string,
+  nodes: Asked['nodes'],
+  { api }: AnswerContext,
+): Promise<Answer> {
   return withCaveats(linesAnswer(found, what), unloggedCaveats(await unloggedNodes(api), nodes));
 }
 
@@ -180,7 +209,10 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'logs.search',
       commands: ['logs'],
-      examples: ['[{level}] logs [of {nodes}] {range}', '[were there] any (errors|warnings) [on [the] {nodes}] {range}'],
+      examples: [
+        '[{level}] logs [of {nodes}] {range}',
+        '[were there] any (errors|warnings) [on [the] {nodes}] {range}',
+      ],
       nouns: [`${LINES}, ${LEVELS.error}, warning, complaint, complain`],
       also: `agent, system, say, said, throw, threw, only, appear, show up, come up, pop up, occur, happen, output, wrote, written, recorded, tail, new, serious, bad,
         reported, produced, came, occurred, seen, noticed, worth, important, recent, latest, give, raised, generated`,
@@ -192,7 +224,10 @@ export const vocabulary: Vocabulary = {
         level: level === undefined ? 'info' : level.includes('warning') ? 'warning' : 'error',
       }),
       answer: async (found, { nodes, level, range }, context) => {
-        const answer = linesAnswer(found, `${level === undefined ? '' : `with ${level.includes('warning') ? 'a warning or ' : ''}an error `}${range.text}`);
+        const answer = linesAnswer(
+          found,
+          `${level === undefined ? '' : `with ${level.includes('warning') ? 'a warning or ' : ''}an error `}${range.text}`,
+        );
         if (found.lines.length > 0 && level === undefined) return answer;
         // Most failures are logged as warnings, or not at all.
         const { text } = await answerAbout('everything')(undefined, { nodes, range }, context);
@@ -217,27 +252,35 @@ export const vocabulary: Vocabulary = {
       nouns: ['undervoltage, under-voltage, under voltage, voltage, low voltage', `${LINES}, warning, error`],
       slots: { nodes, range: { type: 'range', isRequired: true } },
       input: ({ nodes = [], range }) => ({ from: range.from, to: range.to, nodes, text: 'voltage' }),
-      answer: (found, { nodes, range }, context) => searchAnswer(found, `about the voltage ${range.text}`, nodes, context),
+      answer: (found, { nodes, range }, context) =>
+        searchAnswer(found, `about the voltage ${range.text}`, nodes, context),
     }),
     frame({
       method: 'logs.search',
       commands: ['logs'],
       examples: ['search the logs [of {nodes}] for {text} [{range}]'],
-      nouns: [LINES, 'search, grep, find, look, check, scan, filter, mention, contain, matching, with, about, say, saying'],
+      nouns: [
+        LINES,
+        'search, grep, find, look, check, scan, filter, mention, contain, matching, with, about, say, saying',
+      ],
       also: 'through, word, text, string, term, agent, that, related',
       slots: {
         nodes,
         text: {
           type: 'word',
           isRequired: true,
-          after: 'for, grep, search, find, mention, mention of, contain, matching, with, about, word, say, saying, related to',
+          after:
+            'for, grep, search, find, mention, mention of, contain, matching, with, about, word, say, saying, related to',
         },
         range: { type: 'range' },
       },
       input: ({ nodes = [], text, range }) => ({ from: range?.from, to: range?.to, nodes, text }),
       answer: async (found, { nodes, text, range }, context) => {
         const answer = await searchAnswer(found, `with "${text}"${rangeWords(range)}`, nodes, context);
-        return { ...answer, text: `${answer.text} The output of services was not searched; use \`robonet service logs NAME | grep TEXT\`.` };
+        return {
+          ...answer,
+          text: `${answer.text} The output of services was not searched; use \`robonet service logs NAME | grep TEXT\`.`,
+        };
       },
     }),
   ],

@@ -13,14 +13,20 @@ export async function checkWritable(client: AgentClient, { signal }: VerbContext
   const { mesh, nodes } = status;
   if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
   const online = nodes.filter(({ voter, liveness }) => voter && liveness === 'up').length;
-  if (online < mesh.quorum) throw new Fault('RN-MESH-019', `read-only: ${String(online)} of ${String(mesh.voters)}, need ${String(mesh.quorum)}`);
+  if (online < mesh.quorum)
+    throw new Fault(
+      'RN-MESH-019',
+      `read-only: ${String(online)} of ${String(mesh.voters)}, need ${String(mesh.quorum)}`,
+    );
   return status;
 }
 
 export async function checkInvitation(client: AgentClient, typed: string, context: VerbContext): Promise<void> {
   await checkWritable(client, context);
   const prefix = typed.trim().toLowerCase();
-  const matches = (await client.call('invitations', {}, { signal: context.signal })).filter(({ tokenId }) => tokenId.startsWith(prefix));
+  const matches = (await client.call('invitations', {}, { signal: context.signal })).filter(({ tokenId }) =>
+    tokenId.startsWith(prefix),
+  );
   if (prefix.length < INVITATION_PREFIX_MIN || matches.length !== 1)
     throw new Fault('RN-MESH-033', `"${printable(typed)}" matches no invitation, or more than one`);
 }

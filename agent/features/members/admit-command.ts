@@ -63,7 +63,13 @@ export async function listInvitations(invocation: Invocation, { output, signal }
   ]);
   output.line(
     ...renderTable(
-      [{ heading: 'ID' }, { heading: 'ROLE' }, { heading: 'USES LEFT', align: 'right' }, { heading: 'EXPIRES' }, { heading: 'LABEL' }],
+      [
+        { heading: 'ID' },
+        { heading: 'ROLE' },
+        { heading: 'USES LEFT', align: 'right' },
+        { heading: 'EXPIRES' },
+        { heading: 'LABEL' },
+      ],
       rows,
       output.palette.dim,
     ),
@@ -114,16 +120,27 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
   );
   if (pending.length > 0) output.line('', 'Discovered, but not requesting to join:', ...pending.map(pendingLine));
   if (cards.length > 0)
-    output.line('', 'Cards written, but not seen yet:', ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)));
+    output.line(
+      '',
+      'Cards written, but not seen yet:',
+      ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)),
+    );
   if (rows.length === 0) output.note('No machine is waiting to join.');
-  else output.note('Compare each fingerprint with `robonet identity show` on that machine, then run `robonet approve FINGERPRINT`.');
+  else
+    output.note(
+      'Compare each fingerprint with `robonet identity show` on that machine, then run `robonet approve FINGERPRINT`.',
+    );
   return undefined;
 }
 
 /** A board that cannot request admission, with the details it advertises. */
 function pendingLine({ name, fingerprint, address, reason, model, memoryBytes, mac }: PendingBoard): string {
-  const machine = [model, memoryBytes === null ? null : formatBytes(memoryBytes), mac].filter((text) => text !== null).join(', ');
-  return printable(`  ${fingerprint === '' ? '-' : fingerprint}  ${name}  ${address}  ${machine}  ${reason ?? ''}`.trimEnd());
+  const machine = [model, memoryBytes === null ? null : formatBytes(memoryBytes), mac]
+    .filter((text) => text !== null)
+    .join(', ');
+  return printable(
+    `  ${fingerprint === '' ? '-' : fingerprint}  ${name}  ${address}  ${machine}  ${reason ?? ''}`.trimEnd(),
+  );
 }
 
 /** A request ID, whose length always differs from a fingerprint's. */
@@ -142,19 +159,32 @@ export async function approve(invocation: Invocation, context: VerbContext): Pro
     return sayWould(
       context,
       `approve the machine with fingerprint ${fingerprint}`,
-      ...(replaces === undefined ? [] : [`permanently close the identity of ${printable(replaces)}, which it replaces`]),
+      ...(replaces === undefined
+        ? []
+        : [`permanently close the identity of ${printable(replaces)}, which it replaces`]),
     );
   }
   const isClosed = replaces !== undefined && (await closedByOthersToo(client, fingerprint, replaces, context));
-  const request = await client.call('approve', { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces }) }, { signal: context.signal });
+  const request = await client.call(
+    'approve',
+    { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces }) },
+    { signal: context.signal },
+  );
   context.output.document('approved', { request });
-  context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is approved.`);
+  context.output.line(
+    `${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is approved.`,
+  );
   if (replaces !== undefined) context.output.line(`The old identity of ${printable(replaces)} is permanently closed.`);
   return undefined;
 }
 
 /** With several voters, closing the old identity needs their approval, so this waits for it before the new machine is admitted. */
-async function closedByOthersToo(client: AgentClient, fingerprint: string, replaces: string, context: VerbContext): Promise<boolean> {
+async function closedByOthersToo(
+  client: AgentClient,
+  fingerprint: string,
+  replaces: string,
+  context: VerbContext,
+): Promise<boolean> {
   const status = await client.call('status', {}, { signal: context.signal });
   const machine = status.requests.find((request) => request.fingerprint === parseFingerprint(fingerprint));
   if (status.nodes.filter(({ voter }) => voter).length < 2 || machine === undefined) return false;
@@ -171,16 +201,26 @@ export async function deny(invocation: Invocation, context: VerbContext): Promis
     checkWaiting(await client.call('status', {}, { signal: context.signal }), fingerprint, false);
     return sayWould(context, `deny the machine with fingerprint ${fingerprint} and record the attempt`);
   }
-  const request = await client.call('deny', { fingerprint, reason: invocation.text('reason') ?? 'denied by an operator' }, { signal: context.signal });
+  const request = await client.call(
+    'deny',
+    { fingerprint, reason: invocation.text('reason') ?? 'denied by an operator' },
+    { signal: context.signal },
+  );
   context.output.document('denied', { request });
-  context.output.line(`${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is denied; the attempt is recorded.`);
+  context.output.line(
+    `${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is denied; the attempt is recorded.`,
+  );
   return undefined;
 }
 
 // Requires the full fingerprint, because comparing it is what authenticates the node.
 function completeFingerprint(text: string): string {
   if (text.replace(/[^0-9A-Za-z]/g, '').length === 16) return text;
-  throw new Fault('RN-CLI-001', `'${printable(text)}' is neither a 16-character fingerprint (XXXX-XXXX-XXXX-XXXX) nor an 8-digit request ID`, {
-    next: 'Get the fingerprint from `robonet identity show` on the joining machine, or the request ID from `robonet requests`.',
-  });
+  throw new Fault(
+    'RN-CLI-001',
+    `'${printable(text)}' is neither a 16-character fingerprint (XXXX-XXXX-XXXX-XXXX) nor an 8-digit request ID`,
+    {
+      next: 'Get the fingerprint from `robonet identity show` on the joining machine, or the request ID from `robonet requests`.',
+    },
+  );
 }

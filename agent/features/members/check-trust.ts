@@ -36,7 +36,10 @@ export function checkTrustFile(file: string): TrustCheck {
   const verdict = checkTrustExport(createNodeCrypto(), parseJson(file, text));
   if (verdict.kind === 'refused') {
     const { fault, at, why } = verdict;
-    throw new Fault('RN-AGENT-014', `${file}${lineOf(text, at)}: ${TITLES[fault]}: ${at.length === 0 ? '' : `${placeText(at)}: `}${why}`);
+    throw new Fault(
+      'RN-AGENT-014',
+      `${file}${lineOf(text, at)}: ${TITLES[fault]}: ${at.length === 0 ? '' : `${placeText(at)}: `}${why}`,
+    );
   }
   const { score, level, observer, peer, verified } = verdict;
   const conclusion = `Valid: ${observer} trusts ${peer} with ${scoreNumber(score).toFixed(4)} (level T${String(level)}).`;
@@ -64,7 +67,9 @@ function parseJson(file: string, text: string): unknown {
 
 /** `peer.checkpoints[1]`, as `jq` writes it. */
 function placeText(at: ItemPath): string {
-  return at.map((step, index) => (typeof step === 'number' ? `[${String(step)}]` : index === 0 ? step : `.${step}`)).join('');
+  return at
+    .map((step, index) => (typeof step === 'number' ? `[${String(step)}]` : index === 0 ? step : `.${step}`))
+    .join('');
 }
 
 /** `:17` for the line where the item, or its nearest parent, begins. Uses the YAML parser, which accepts JSON and tracks positions. */

@@ -1,6 +1,14 @@
 /** The members commands. Their handlers load only when they run. */
 import { completer, COMPLETION, nodeNames } from '#agent/cli/connection.ts';
-import { agentSilent, nodeArgument, noStartOption, parseCount, peerOption, reasonOption, refused } from '#agent/cli/options.ts';
+import {
+  agentSilent,
+  nodeArgument,
+  noStartOption,
+  parseCount,
+  peerOption,
+  reasonOption,
+  refused,
+} from '#agent/cli/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption } from '#core/node/command-line/verb.ts';
@@ -16,7 +24,10 @@ const answerArgument: ArgumentSpec = {
   text: "a machine's full fingerprint (XXXX-XXXX-XXXX-XXXX) or a command's 8-digit request ID",
   complete: requestNumbers,
 };
-const cannot = [EXIT.notPermitted, 'the request is not pending, was already answered here, or this node cannot vote on it'] as const;
+const cannot = [
+  EXIT.notPermitted,
+  'the request is not pending, was already answered here, or this node cannot vote on it',
+] as const;
 
 export const commands: readonly CommandGroup[] = [
   {
@@ -48,12 +59,19 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'close',
             summary: 'close the identity of a member that lost its keys',
-            description: 'Run this on a voter. Every node then refuses the identity, and lists the date and its replacement.',
+            description:
+              'Run this on a voter. Every node then refuses the identity, and lists the date and its replacement.',
             arguments: [nodeArgument],
             options: [{ flags: '--replaced-by <node>', text: 'the member that replaced it' }, dryRunOption],
             examples: [
-              ['robonet node close attic-pi --replaced-by attic-pi-2', 'after the machine rejoined with a new identity'],
-              ['robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi', 'approve the new identity and close the old one in one step'],
+              [
+                'robonet node close attic-pi --replaced-by attic-pi-2',
+                'after the machine rejoined with a new identity',
+              ],
+              [
+                'robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi',
+                'approve the new identity and close the old one in one step',
+              ],
             ],
             exits: [agentSilent, refused, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./node-command.ts')).closeNode(invocation, context),
@@ -73,7 +91,10 @@ export const commands: readonly CommandGroup[] = [
         examples: [
           ['robonet trust', 'every peer with its score'],
           ['robonet trust attic-pi --explain', 'the events behind one score'],
-          ['robonet trust attic-pi --export history.json && robonet trust --verify history.json', 'recompute the score offline'],
+          [
+            'robonet trust attic-pi --export history.json && robonet trust --verify history.json',
+            'recompute the score offline',
+          ],
         ],
         exits: [agentSilent, [EXIT.badInput, 'no such node or file; --verify: the document is invalid']],
         run: async (invocation, context) => (await import('./node-command.ts')).showTrust(invocation, context),
@@ -94,13 +115,21 @@ export const commands: readonly CommandGroup[] = [
             choices: ADMISSION_MODES,
             default: 'approve',
           },
-          { flags: '--trust-profile <profile>', text: 'how fast trust grows', choices: TRUST_PROFILES, default: 'home' },
+          {
+            flags: '--trust-profile <profile>',
+            text: 'how fast trust grows',
+            choices: TRUST_PROFILES,
+            default: 'home',
+          },
           {
             flags: '--timing <profile>',
             text: 'leader failover: about 2 s, longer if disks or links stall (adaptive, the default); 1-2 s (lan); 3-6 s (sdcard)',
             choices: TIMINGS,
           },
-          { flags: '--operator <name:key>', text: 'the first admin, with a key from `robonet operator key`; default: you' },
+          {
+            flags: '--operator <name:key>',
+            text: 'the first admin, with a key from `robonet operator key`; default: you',
+          },
           noStartOption,
           dryRunOption,
         ],
@@ -123,25 +152,46 @@ export const commands: readonly CommandGroup[] = [
           { flags: '--request', text: 'request approval (the default without an invitation)' },
           { flags: '--expect <fingerprint>', text: 'join only through the member with this fingerprint' },
           peerOption,
-          { flags: '--wait <duration>', text: 'wait this long for membership; a bare number is seconds', parse: parseDuration },
+          {
+            flags: '--wait <duration>',
+            text: 'wait this long for membership; a bare number is seconds',
+            parse: parseDuration,
+          },
           noStartOption,
           dryRunOption,
         ],
         examples: [
           ['robonet join', 'request to join the only mesh on this LAN; approve it on a member'],
-          ['ssh attic robonet invite | robonet join --token-file - --wait 30s', 'join with an invitation; no approval is needed'],
-          ['robonet join home --peer 192.168.1.7 --expect ABCD-EFGH-IJKL-MNOP', "join through a given address and check the member's fingerprint"],
+          [
+            'ssh attic robonet invite | robonet join --token-file - --wait 30s',
+            'join with an invitation; no approval is needed',
+          ],
+          [
+            'robonet join home --peer 192.168.1.7 --expect ABCD-EFGH-IJKL-MNOP',
+            "join through a given address and check the member's fingerprint",
+          ],
         ],
-        exits: [agentSilent, refused, [EXIT.tryAgain, 'not a member within --wait'], [EXIT.badInput, 'the invitation cannot be read']],
+        exits: [
+          agentSilent,
+          refused,
+          [EXIT.tryAgain, 'not a member within --wait'],
+          [EXIT.badInput, 'the invitation cannot be read'],
+        ],
         run: async (invocation, context) => (await import('./join-command.ts')).joinMesh(invocation, context),
       },
       {
         name: 'leave',
         summary: 'leave the mesh',
-        options: [{ flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' }, dryRunOption],
+        options: [
+          { flags: '--voters-lost', text: 'leave without a quorum, when most voters are permanently lost' },
+          dryRunOption,
+        ],
         examples: [
           ['robonet leave', 'leave and notify the other members'],
-          ['robonet leave --voters-lost', 'abandon a mesh that lost its quorum; to keep it, use `robonet voters repair`'],
+          [
+            'robonet leave --voters-lost',
+            'abandon a mesh that lost its quorum; to keep it, use `robonet voters repair`',
+          ],
         ],
         exits: [agentSilent, refused],
         run: async (invocation, context) => (await import('./join-command.ts')).leaveMesh(invocation, context),
@@ -150,9 +200,20 @@ export const commands: readonly CommandGroup[] = [
         name: 'invite',
         summary: 'create an invitation for a new machine',
         options: [
-          { flags: '--role <role>', text: 'the role of the new member', choices: ['member', 'voter', 'observer'], default: 'member' },
+          {
+            flags: '--role <role>',
+            text: 'the role of the new member',
+            choices: ['member', 'voter', 'observer'],
+            default: 'member',
+          },
           { flags: '--uses <count>', text: 'how many machines may use it', parse: parseCount, default: 1 },
-          { flags: '--expires <duration>', text: 'how long it is valid', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
+          {
+            flags: '--expires <duration>',
+            text: 'how long it is valid',
+            parse: parseDuration,
+            default: 3_600_000,
+            defaultText: '1h',
+          },
           { flags: '--label <text>', text: 'a note for the list, for example the machine it is for' },
           { flags: '--unattended', text: 'for machines you do not control: they get rights only as they earn trust' },
           dryRunOption,
@@ -169,7 +230,8 @@ export const commands: readonly CommandGroup[] = [
             summary: 'list usable invitations, without their secrets',
             examples: [['robonet invite list', 'id, role, uses left, expiry']],
             exits: [agentSilent],
-            run: async (invocation, context) => (await import('./admit-command.ts')).listInvitations(invocation, context),
+            run: async (invocation, context) =>
+              (await import('./admit-command.ts')).listInvitations(invocation, context),
           },
           {
             name: 'revoke',
@@ -178,7 +240,8 @@ export const commands: readonly CommandGroup[] = [
             options: [dryRunOption],
             examples: [['robonet invite revoke 3fa9c2', 'it can no longer be used']],
             exits: [agentSilent, refused, [EXIT.badInput, 'no such invitation']],
-            run: async (invocation, context) => (await import('./admit-command.ts')).revokeInvitation(invocation, context),
+            run: async (invocation, context) =>
+              (await import('./admit-command.ts')).revokeInvitation(invocation, context),
           },
         ],
         run: async (invocation, context) => (await import('./admit-command.ts')).invite(invocation, context),
@@ -202,11 +265,18 @@ export const commands: readonly CommandGroup[] = [
         name: 'approve',
         summary: 'approve a joining machine or a pending command',
         arguments: [answerArgument],
-        options: [{ flags: '--replaces <node>', text: 'the member that this machine replaces; its identity is closed' }, reasonOption, dryRunOption],
+        options: [
+          { flags: '--replaces <node>', text: 'the member that this machine replaces; its identity is closed' },
+          reasonOption,
+          dryRunOption,
+        ],
         examples: [
           ['robonet approve ABCD-EFGH-IJKL-MNOP', "the fingerprint on the machine's own screen"],
           ['robonet approve 3fa9c2d1', 'a command from `robonet requests`; run this on a voter'],
-          ['robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi', 'a reinstalled machine: new identity, trust 0, and the old one is closed'],
+          [
+            'robonet approve ABCD-EFGH-IJKL-MNOP --replaces attic-pi',
+            'a reinstalled machine: new identity, trust 0, and the old one is closed',
+          ],
         ],
         exits: [agentSilent, cannot, [EXIT.badInput, 'no such request']],
         run: async (invocation, context) => (await import('./admit-command.ts')).approve(invocation, context),

@@ -9,7 +9,14 @@ import { HOUR } from '#core/time/time.ts';
 import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
 import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
-import type { AdmissionRequest, ClosedView, Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';
+import type {
+  AdmissionRequest,
+  ClosedView,
+  Invitation,
+  InvitationShown,
+  NodeView,
+  Ordered,
+} from '#mesh/node/state/views.ts';
 
 const fingerprint = z.string().min(16).max(40);
 const peers = z.array(address).max(64).default([]);
@@ -18,7 +25,14 @@ const meshName = z.string().min(1).max(64);
 const holdings = z.object({ holdings: z.array(holdingSchema).readonly() });
 
 export const contract = {
-  rpc: { 'members.own-holdings': { summary: 'The workloads and data on this node.', access: 'read', input: z.object({}), output: holdings } },
+  rpc: {
+    'members.own-holdings': {
+      summary: 'The workloads and data on this node.',
+      access: 'read',
+      input: z.object({}),
+      output: holdings,
+    },
+  },
   api: {
     'members.holdings': {
       summary: 'The workloads and data on a node. For one that does not respond, what the other members know.',

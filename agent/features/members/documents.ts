@@ -4,7 +4,18 @@ import { statusOutput } from '#agent/features/status/documents.ts';
 import { closed } from '#agent/platform/documents/mesh.ts';
 import { node, trust } from '#agent/platform/documents/node.ts';
 import { defineOutputs, requested, requestId } from '#agent/platform/documents/outputs.ts';
-import { aid, count, documentOf, fieldsOf, fingerprint, level, millis, name, text, wall } from '#agent/platform/documents/shared.ts';
+import {
+  aid,
+  count,
+  documentOf,
+  fieldsOf,
+  fingerprint,
+  level,
+  millis,
+  name,
+  text,
+  wall,
+} from '#agent/platform/documents/shared.ts';
 import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
 import { command, pending, request } from '#agent/platform/documents/waiting.ts';
 
@@ -44,7 +55,11 @@ export const documents = {
   }).describe('`node NAME`, `node forget`'),
   trust: z
     .union([
-      documentOf('trust', { peers: z.array(z.strictObject({ aid, fingerprint, name, trust: trust.nullable() })).describe('all peers, when none is named') }),
+      documentOf('trust', {
+        peers: z
+          .array(z.strictObject({ aid, fingerprint, name, trust: trust.nullable() }))
+          .describe('all peers, when none is named'),
+      }),
       documentOf('trust', {
         peer: node,
         beginning: text.describe('the starting point of the events'),
@@ -57,11 +72,17 @@ export const documents = {
               name: text.describe('file in `evidence/` beside the state'),
               class: text,
               why: text,
-              objects: z.array(z.strictObject({ body: text, sig: text })).describe('signed objects of both sides, hexadecimal'),
+              objects: z
+                .array(z.strictObject({ body: text, sig: text }))
+                .describe('signed objects of both sides, hexadecimal'),
             }),
           )
           .describe('evidence of its violations; proofs of equivocation are in the export'),
-        exported: z.record(text, z.unknown()).nullable().optional().describe('the signed export (protocols/trust.md), without `--export`'),
+        exported: z
+          .record(text, z.unknown())
+          .nullable()
+          .optional()
+          .describe('the signed export (protocols/trust.md), without `--export`'),
         file: text.optional().describe('with `--export`'),
       }),
     ])
@@ -84,14 +105,22 @@ export const documents = {
   }).describe('`trust --verify FILE`'),
   'closed-node': documentOf('closed-node', closed.shape).describe('`node close`, `node NAME` of a closed identity'),
   invitation: documentOf('invitation', { token: text.describe('a secret'), ...tokenFields }).describe('`invite`'),
-  invitations: documentOf('invitations', { invitations: z.array(z.strictObject(tokenFields)) }).describe('`invite list`: without secrets'),
+  invitations: documentOf('invitations', { invitations: z.array(z.strictObject(tokenFields)) }).describe(
+    '`invite list`: without secrets',
+  ),
   revoked: documentOf('revoked', { tokenId: text }).describe('`invite revoke`'),
   requests: documentOf('requests', {
     requests: z.array(request).describe('machines'),
     approvals: z.array(command).describe('commands that are awaiting approval or running'),
     pending: z.array(pending).describe('discovered boards that have not yet requested to join'),
     cards: z
-      .array(z.strictObject({ tokenId: text, name: text.nullable(), text: text.describe('the machine it was written for, and why it may not have appeared') }))
+      .array(
+        z.strictObject({
+          tokenId: text,
+          name: text.nullable(),
+          text: text.describe('the machine it was written for, and why it may not have appeared'),
+        }),
+      )
       .describe('cards with an unused invitation whose boards have not been seen'),
   }).describe('`requests`'),
   approved: documentOf('approved', { request }).describe('`approve FINGERPRINT`'),

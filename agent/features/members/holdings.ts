@@ -4,15 +4,23 @@ import type { Holding } from '#agent/platform/workloads.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
-export async function holdingsOn(client: AgentClient, { aid }: Pick<NodeView, 'aid'>, signal: AbortSignal): Promise<readonly Holding[]> {
+export async function holdingsOn(
+  client: AgentClient,
+  { aid }: Pick<NodeView, 'aid'>,
+  signal: AbortSignal,
+): Promise<readonly Holding[]> {
   return (await client.call('members.holdings', { node: aid }, { signal })).holdings;
 }
 
 export function holdingLine({ text, folder, next }: Holding): string {
-  return printable(`  ${text}${folder === undefined || text.includes(folder) ? '' : ` (${folder})`}${next === undefined ? '' : `. Next: ${next}`}`);
+  return printable(
+    `  ${text}${folder === undefined || text.includes(folder) ? '' : ` (${folder})`}${next === undefined ? '' : `. Next: ${next}`}`,
+  );
 }
 
 /** For a dry run: one infinitive for each folder with data. */
 export function wouldLeave(holdings: readonly Holding[], node: string): readonly string[] {
-  return holdings.flatMap(({ kind, name, folder }) => (folder === undefined ? [] : [`leave the data of ${kind} ${name} behind in ${folder} on ${node}`]));
+  return holdings.flatMap(({ kind, name, folder }) =>
+    folder === undefined ? [] : [`leave the data of ${kind} ${name} behind in ${folder} on ${node}`],
+  );
 }

@@ -39,7 +39,10 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
   };
   const given = invocation.text('operator');
   const unfit = meshNameFault(options.name);
-  if (unfit !== undefined) throw new Fault('RN-CLI-001', `'${printable(options.name)}' is not a valid mesh name: ${unfit}`, { next: 'Choose another name.' });
+  if (unfit !== undefined)
+    throw new Fault('RN-CLI-001', `'${printable(options.name)}' is not a valid mesh name: ${unfit}`, {
+      next: 'Choose another name.',
+    });
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
@@ -52,9 +55,12 @@ export async function initMesh(invocation: Invocation, context: VerbContext): Pr
   const { operator, path } = firstAdmin(given, context);
   const client = await installedAgent(invocation, context);
   const status = await client.call('init', options, { signal: context.signal });
-  context.output.line(`Created the mesh ${printable(options.name)}. This node is ${printable(status.self.name)} (${status.self.fingerprint}).`);
+  context.output.line(
+    `Created the mesh ${printable(options.name)}. This node is ${printable(status.self.name)} (${status.self.fingerprint}).`,
+  );
   await recordOperator(client, operator, context);
-  if (path !== null) context.output.note(`You are its admin, ${operator.name}. Your operator key is ${path}; back it up.`);
+  if (path !== null)
+    context.output.note(`You are its admin, ${operator.name}. Your operator key is ${path}; back it up.`);
   context.output.note('Add machines with `provision --scan`, or run `robonet invite` here and `robonet join` on them.');
   printStatus(status, context.output);
   return undefined;
@@ -65,14 +71,23 @@ async function firstSteps(invocation: Invocation, context: VerbContext): Promise
   try {
     const { mesh, state } = await localClient(invocation).call('status', {}, { signal: context.signal });
     if (mesh !== null)
-      throw new Fault('RN-MESH-004', state === 'member' ? `this node belongs to the mesh "${mesh.name}"` : `this node is ${state} of the mesh "${mesh.name}"`);
+      throw new Fault(
+        'RN-MESH-004',
+        state === 'member'
+          ? `this node belongs to the mesh "${mesh.name}"`
+          : `this node is ${state} of the mesh "${mesh.name}"`,
+      );
   } catch (error) {
-    if (!isFault(error, 'RN-AGENT-001') || !invocation.flag('start') || socketPath(invocation) !== SOCKET_PATH) throw error;
+    if (!isFault(error, 'RN-AGENT-001') || !invocation.flag('start') || socketPath(invocation) !== SOCKET_PATH)
+      throw error;
   }
   return (await setupSteps(invocation, context)).map(describeStep);
 }
 
-function oneOf<Choice extends string>(choices: readonly [Choice, ...Choice[]] | readonly Choice[], text: string | undefined): Choice {
+function oneOf<Choice extends string>(
+  choices: readonly [Choice, ...Choice[]] | readonly Choice[],
+  text: string | undefined,
+): Choice {
   const choice = choices.find((candidate) => candidate === text) ?? choices[0];
   if (choice === undefined) throw new Fault('RN-CLI-001', `'${text ?? ''}' is not one of ${choices.join(', ')}`);
   return choice;
@@ -98,7 +113,9 @@ export async function joinMesh(invocation: Invocation, context: VerbContext): Pr
     if (waitMs !== undefined) status = await untilMember(client, waitMs, context);
     if (status.state === 'lobby' && !output.json) return EXIT.ok;
     if (status.state === 'member')
-      output.line(`Joined the mesh ${printable(status.mesh?.name ?? '')} as ${printable(status.self.name)} (${status.self.fingerprint}).`);
+      output.line(
+        `Joined the mesh ${printable(status.mesh?.name ?? '')} as ${printable(status.self.name)} (${status.self.fingerprint}).`,
+      );
     printStatus(status, output);
     return status.state === 'refused' || status.state === 'contested' ? EXIT.notPermitted : EXIT.ok;
   } finally {
@@ -107,14 +124,23 @@ export async function joinMesh(invocation: Invocation, context: VerbContext): Pr
 }
 
 /** The agent's response to the join request or, if the user's time limit expires first, the current status. */
-async function answered(client: AgentClient, options: JoinOptions, waitMs: number | undefined, { signal }: VerbContext): Promise<StatusAnswer> {
+async function answered(
+  client: AgentClient,
+  options: JoinOptions,
+  waitMs: number | undefined,
+  { signal }: VerbContext,
+): Promise<StatusAnswer> {
   try {
     return await client.call('join', options, { signal, timeoutMs: waitMs ?? JOIN_MS_DEFAULT });
   } catch (error) {
     if (waitMs === undefined || !isFault(error, 'RN-AGENT-002')) throw error;
     const status = await client.call('status', {}, { signal });
     if (status.state === 'member') return status;
-    throw new Fault('RN-AGENT-016', `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`, { cause: error });
+    throw new Fault(
+      'RN-AGENT-016',
+      `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`,
+      { cause: error },
+    );
   }
 }
 
@@ -123,7 +149,11 @@ function joinOptions(invocation: Invocation): JoinOptions {
   const mesh = invocation.argument(0) ?? null;
   const peers = invocation.texts('peer');
   if (file !== undefined) {
-    if (invocation.flag('request')) throw new Fault('RN-CLI-001', '--token-file and --request cannot be used together: an invitation needs no approval');
+    if (invocation.flag('request'))
+      throw new Fault(
+        'RN-CLI-001',
+        '--token-file and --request cannot be used together: an invitation needs no approval',
+      );
     return { mode: 'token', token: readToken(file), peers };
   }
   if (mesh?.startsWith('rnj1.') === true) {
@@ -138,9 +168,11 @@ function joinOptions(invocation: Invocation): JoinOptions {
 function readToken(file: string): string {
   const where = file === '-' ? 'standard input' : file;
   const read = readTextFile(file, TOKEN_FILE_BYTES_MAX);
-  if (read.kind === 'problem') throw new Fault('RN-AGENT-012', `the invitation cannot be read from ${where}: ${read.why}`);
+  if (read.kind === 'problem')
+    throw new Fault('RN-AGENT-012', `the invitation cannot be read from ${where}: ${read.why}`);
   const token = read.text.split(/\s+/).find((word) => word.startsWith('rnj1.'));
-  if (token === undefined || token.length > TOKEN_BYTES_MAX) throw new Fault('RN-AGENT-018', `${where} contains no invitation (text that starts with rnj1.)`);
+  if (token === undefined || token.length > TOKEN_BYTES_MAX)
+    throw new Fault('RN-AGENT-018', `${where} contains no invitation (text that starts with rnj1.)`);
   return token;
 }
 
@@ -157,7 +189,9 @@ function remindOfWaiting({ output }: VerbContext, options: JoinOptions): () => v
   const began = performance.now();
   const what = options.mode === 'token' ? 'joining with the invitation' : 'looking for a member and requesting to join';
   const timer = setInterval(() => {
-    output.note(`${what}: ${formatDuration(performance.now() - began)} so far; to diagnose the network, run \`robonet doctor\` in another terminal`);
+    output.note(
+      `${what}: ${formatDuration(performance.now() - began)} so far; to diagnose the network, run \`robonet doctor\` in another terminal`,
+    );
   }, 3_000);
   const first = setTimeout(() => {
     output.note(`${what} …`);
@@ -168,16 +202,26 @@ function remindOfWaiting({ output }: VerbContext, options: JoinOptions): () => v
   };
 }
 
-async function untilMember(client: AgentClient, waitMs: number, { output, signal }: VerbContext): Promise<StatusAnswer> {
+async function untilMember(
+  client: AgentClient,
+  waitMs: number,
+  { output, signal }: VerbContext,
+): Promise<StatusAnswer> {
   const deadline = performance.now() + waitMs;
   let nextNote = performance.now() + 5_000;
   for (;;) {
     const status = await client.call('status', {}, { signal });
     if (status.state === 'member' || status.state === 'refused' || status.state === 'contested') return status;
     const now = performance.now();
-    if (now >= deadline) throw new Fault('RN-AGENT-016', `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`);
+    if (now >= deadline)
+      throw new Fault(
+        'RN-AGENT-016',
+        `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`,
+      );
     if (now >= nextNote) {
-      output.note(`still ${status.state === 'lobby' ? 'waiting for approval' : 'joining'}, ${formatDuration(deadline - now)} left`);
+      output.note(
+        `still ${status.state === 'lobby' ? 'waiting for approval' : 'joining'}, ${formatDuration(deadline - now)} left`,
+      );
       nextNote = now + 5_000;
     }
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
@@ -193,16 +237,21 @@ export async function leaveMesh(invocation: Invocation, context: VerbContext): P
   if (plan !== null)
     await outlook(
       client,
-      plan.successor === null ? { kind: 'remove-voter', who: before.self.aid } : { kind: 'add-voter', who: plan.successor.aid, witness: false },
+      plan.successor === null
+        ? { kind: 'remove-voter', who: before.self.aid }
+        : { kind: 'add-voter', who: plan.successor.aid, witness: false },
       context,
     );
-  const dependants = name === undefined || before.nodes.length < 2 ? [] : await dependantsOf(client, { node: before.self.aid }, context);
+  const dependants =
+    name === undefined || before.nodes.length < 2 ? [] : await dependantsOf(client, { node: before.self.aid }, context);
   if (invocation.flag('dryRun')) noteDependants(dependants, context);
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
       ...(plan === null ? [] : [`transfer this node's vote to ${plan.successor?.name ?? 'the other voters'}`]),
-      name === undefined ? 'do nothing: this node belongs to no mesh' : `leave the mesh ${name} and delete its secrets from this machine`,
+      name === undefined
+        ? 'do nothing: this node belongs to no mesh'
+        : `leave the mesh ${name} and delete its secrets from this machine`,
     );
   if (name === undefined && before.state === 'unjoined') {
     context.output.line('nothing to do: this node belongs to no mesh.');

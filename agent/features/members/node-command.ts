@@ -3,7 +3,15 @@ import { writeFileSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import {
+  closedWords,
+  conditionWords,
+  machineWords,
+  onlineWords,
+  roleWords,
+  rttWords,
+  trustWords,
+} from '#agent/cli/node-text.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/features/approvals/dependants.ts';
 import { removeVote } from '#agent/features/voters/hand-over.ts';
@@ -62,21 +70,32 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
       ...(ping === null
         ? []
         : ([
-            ['pings', `${String(ping.count)}: fastest ${ping.minMs.toFixed(2)} ms, median ${ping.medianMs.toFixed(2)} ms, slowest ${ping.maxMs.toFixed(2)} ms`],
+            [
+              'pings',
+              `${String(ping.count)}: fastest ${ping.minMs.toFixed(2)} ms, median ${ping.medianMs.toFixed(2)} ms, slowest ${ping.maxMs.toFixed(2)} ms`,
+            ],
           ] as const)),
       ['joined', node.joinedAt === null ? '-' : formatTimestamp(node.joinedAt)],
       ['incarnation', node.incarnation === null ? '-' : String(node.incarnation)],
       ['key', keyWords(node)],
-      ...status.closed.filter(({ successor }) => successor?.aid === node.aid).map((former) => ['replaces', closedWords(former)] as const),
+      ...status.closed
+        .filter(({ successor }) => successor?.aid === node.aid)
+        .map((former) => ['replaces', closedWords(former)] as const),
       ['machine', machineWords(node)],
       ...(capabilities === null
         ? []
         : ([
-            ['system', printable(`${capabilities.os}, kernel ${capabilities.kernel}, agent ${capabilities.agentVersion}`)],
+            [
+              'system',
+              printable(`${capabilities.os}, kernel ${capabilities.kernel}, agent ${capabilities.agentVersion}`),
+            ],
             ['profile', printable(capabilities.profile)],
             ['processor', printable(capabilities.cpu.model ?? '-')],
             ['graphics', printable(capabilities.gpu ?? '-')],
-            ['storage', `${capabilities.storage.kind}, ${formatBytes(capabilities.storage.bytes)}, ${formatBytes(capabilities.storage.freeBytes)} free`],
+            [
+              'storage',
+              `${capabilities.storage.kind}, ${formatBytes(capabilities.storage.bytes)}, ${formatBytes(capabilities.storage.freeBytes)} free`,
+            ],
             ['skills', printable(capabilities.skills.join(', ')) || '-'],
             ['MAC', printable(capabilities.macs.join(', ')) || '-'],
           ] as const)),
@@ -118,7 +137,12 @@ interface PingSummary {
   readonly maxMs: number;
 }
 
-async function measure(client: AgentClient, node: NodeView, count: number, signal: AbortSignal): Promise<PingSummary | null> {
+async function measure(
+  client: AgentClient,
+  node: NodeView,
+  count: number,
+  signal: AbortSignal,
+): Promise<PingSummary | null> {
   const times: number[] = [];
   while (times.length < count) times.push((await client.call('ping', { node: node.aid }, { signal })).rttMs);
   times.sort((a, b) => a - b);
@@ -128,8 +152,14 @@ async function measure(client: AgentClient, node: NodeView, count: number, signa
 }
 
 function conditionLine(condition: Condition, now: number): string {
-  const value = condition.value === null ? '' : `, now ${String(condition.value)}${condition.unit === null ? '' : ` ${condition.unit}`}`;
-  const worst = condition.worst === null ? '' : `, worst ${String(condition.worst)}${condition.unit === null ? '' : ` ${condition.unit}`}`;
+  const value =
+    condition.value === null
+      ? ''
+      : `, now ${String(condition.value)}${condition.unit === null ? '' : ` ${condition.unit}`}`;
+  const worst =
+    condition.worst === null
+      ? ''
+      : `, worst ${String(condition.worst)}${condition.unit === null ? '' : ` ${condition.unit}`}`;
   const span =
     condition.until === null
       ? `for ${formatDuration(now - condition.since)}${value}`
@@ -154,14 +184,22 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
   if (node.voter && !node.self) await removeVote(client, node, context);
   const forgotten = await approved(client, await client.call('forget', { node: node.aid }), context);
   context.output.document('node', { ...forgotten, ...(folders.length > 0 && { leftBehind: folders }) });
-  context.output.line(`${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`);
-  if (folders.length > 0) context.output.line('This data stays on it. Copy what you need before you erase it:', ...folders.map(holdingLine));
+  context.output.line(
+    `${printable(forgotten.name)} (${forgotten.fingerprint}) is no longer a member; a reinstalled machine may take its name.`,
+  );
+  if (folders.length > 0)
+    context.output.line('This data stays on it. Copy what you need before you erase it:', ...folders.map(holdingLine));
   noteDependants(dependants, context);
   return undefined;
 }
 
 /** Closes an identity once the voters approve. A voter loses its vote first. */
-export async function closeForGood(client: AgentClient, node: NodeView, replacedBy: string | null, context: VerbContext): Promise<ClosedView> {
+export async function closeForGood(
+  client: AgentClient,
+  node: NodeView,
+  replacedBy: string | null,
+  context: VerbContext,
+): Promise<ClosedView> {
   if (node.voter && !node.self) await removeVote(client, node, context);
   return await approved(client, await client.call('close', { node: node.aid, replacedBy }), context);
 }
@@ -175,7 +213,9 @@ export async function closeNode(invocation: Invocation, context: VerbContext): P
   if (invocation.flag('dryRun'))
     return dryRun(
       client,
-      node.voter && !node.self ? { kind: 'remove-voter', who: node.aid } : { kind: 'close', who: node.aid, replacedBy: successor?.aid ?? null },
+      node.voter && !node.self
+        ? { kind: 'remove-voter', who: node.aid }
+        : { kind: 'close', who: node.aid, replacedBy: successor?.aid ?? null },
       context,
       ...(node.voter ? [`remove the vote of ${node.name}`] : []),
       `permanently close the identity of ${node.name} (${node.fingerprint}) on every node${successor === null ? '' : `, replaced by ${successor.name} (${successor.fingerprint})`}`,
@@ -196,7 +236,9 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
   const name = invocation.argument(0);
   if (name === undefined) {
     output.document('trust', {
-      peers: status.nodes.filter((node) => !node.self).map(({ aid, fingerprint, name: peer, trust }) => ({ aid, fingerprint, name: peer, trust })),
+      peers: status.nodes
+        .filter((node) => !node.self)
+        .map(({ aid, fingerprint, name: peer, trust }) => ({ aid, fingerprint, name: peer, trust })),
     });
     const rows = status.nodes.flatMap(({ self, name: peer, fingerprint, trust }) =>
       self || trust === null
@@ -228,7 +270,8 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
   const explanation = await client.call('trust', { node: node.aid }, { signal });
   const file = invocation.text('export');
   if (file !== undefined) {
-    if (explanation.exported === null) throw new Fault('RN-AGENT-020', `${printable(node.name)} has never authenticated to this node`);
+    if (explanation.exported === null)
+      throw new Fault('RN-AGENT-020', `${printable(node.name)} has never authenticated to this node`);
     writeExport(file, explanation.exported);
     output.note(`Exported to ${file}. Verify it on any machine with \`robonet trust --verify ${file}\`.`);
   }
@@ -241,10 +284,14 @@ export async function showTrust(invocation: Invocation, context: VerbContext): P
 }
 
 /** The trust events as a table: time, change, resulting score, description and advice. */
-function explanationLines({ beginning, steps, result, evidence }: TrustExplanation, palette: Palette): readonly string[] {
+function explanationLines(
+  { beginning, steps, result, evidence }: TrustExplanation,
+  palette: Palette,
+): readonly string[] {
   const rows = steps.flatMap((step) => {
     const change = step.after - step.before;
-    const level = step.levelBefore === step.levelAfter ? '' : ` (T${String(step.levelBefore)} → T${String(step.levelAfter)})`;
+    const level =
+      step.levelBefore === step.levelAfter ? '' : ` (T${String(step.levelBefore)} → T${String(step.levelAfter)})`;
     const text = printable(step.text);
     const row = [
       spanText(step.untilMs),

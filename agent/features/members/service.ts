@@ -6,7 +6,17 @@ import type { Holding } from '#agent/platform/workloads.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
 
-export async function start({ node, settings, liveSettings, api, use, fatal, members, rpc, workloads }: Platform): Promise<Service<'members'>> {
+export async function start({
+  node,
+  settings,
+  liveSettings,
+  api,
+  use,
+  fatal,
+  members,
+  rpc,
+  workloads,
+}: Platform): Promise<Service<'members'>> {
   const { presence } = await use('discovery');
   // After creating, joining or leaving a mesh, different rules apply.
   const changed = (): Promise<StatusAnswer> => {
@@ -19,7 +29,9 @@ export async function start({ node, settings, liveSettings, api, use, fatal, mem
     }
     return api.call('status', {});
   };
-  const known = async (aid: string): Promise<{ holdings: readonly Holding[] }> => ({ holdings: await workloads.holdings(aid) });
+  const known = async (aid: string): Promise<{ holdings: readonly Holding[] }> => ({
+    holdings: await workloads.holdings(aid),
+  });
   return {
     rpc: { 'members.own-holdings': () => known(members.self().aid) },
     api: {
@@ -44,10 +56,14 @@ export async function start({ node, settings, liveSettings, api, use, fatal, mem
           })),
       init: async (request) => {
         if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
-          throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`, {
-            effect: 'No mesh was created.',
-            changedNothing: true,
-          });
+          throw new Fault(
+            'RN-AGENT-015',
+            `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`,
+            {
+              effect: 'No mesh was created.',
+              changedNothing: true,
+            },
+          );
         }
         await node.found(request);
         return changed();

@@ -27,7 +27,8 @@ export async function installedAgent(invocation: Invocation, context: VerbContex
   const { output, signal } = context;
   const client = localClient(invocation);
   const steps = await setupSteps(invocation, context);
-  if (steps.length > 0) output.note(hasSystemd() ? 'installing the robonet service, which starts at boot' : NO_SYSTEMD_NOTE);
+  if (steps.length > 0)
+    output.note(hasSystemd() ? 'installing the robonet service, which starts at boot' : NO_SYSTEMD_NOTE);
   for (const warning of await perform(steps, (step) => output.detail(describeStep(step)))) output.note(warning);
   await answering(client, signal);
   if (steps.length > 0) shareSocket();

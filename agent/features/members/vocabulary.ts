@@ -18,7 +18,9 @@ export const vocabulary: Vocabulary = {
       input: ({ node }) => ({ node }),
       answer: ({ peer: { name, trust } }) => ({
         text:
-          trust === null ? `The trust of ${name} is unknown.` : `${name} has the trust level ${String(trust.level)}; \`robonet trust ${name}\` explains why.`,
+          trust === null
+            ? `The trust of ${name} is unknown.`
+            : `${name} has the trust level ${String(trust.level)}; \`robonet trust ${name}\` explains why.`,
       }),
     }),
     frame({
@@ -31,9 +33,15 @@ export const vocabulary: Vocabulary = {
       slots: { first: { type: { choices: { lowest: 'lowest, least', highest: 'highest, most' } } } },
       input: () => ({}),
       answer: ({ nodes }, { first: [first = 'lowest'] = [] }) => {
-        const peers = nodes.filter(({ self }) => !self).toSorted((a, b) => (a.trust?.level ?? -1) - (b.trust?.level ?? -1));
-        const levels = (first === 'lowest' ? peers : peers.toReversed()).map(({ name, trust }) => `${name} ${String(trust?.level ?? 'unknown')}`);
-        return { text: levels.length === 0 ? 'This node has no peers.' : `Trust levels, ${first} first: ${listOf(levels)}.` };
+        const peers = nodes
+          .filter(({ self }) => !self)
+          .toSorted((a, b) => (a.trust?.level ?? -1) - (b.trust?.level ?? -1));
+        const levels = (first === 'lowest' ? peers : peers.toReversed()).map(
+          ({ name, trust }) => `${name} ${String(trust?.level ?? 'unknown')}`,
+        );
+        return {
+          text: levels.length === 0 ? 'This node has no peers.' : `Trust levels, ${first} first: ${listOf(levels)}.`,
+        };
       },
     }),
     frame({
@@ -45,7 +53,12 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: (all) => ({
         text: `${counted(all.filter(({ standing }) => standing === 'open').length, 'open invitation')}, of ${String(all.length)} in all.`,
-        rows: all.map(({ tokenId, standing, uses, expiresAt }) => ({ invitation: tokenId, state: standing, uses, expires: momentWords(expiresAt) })),
+        rows: all.map(({ tokenId, standing, uses, expiresAt }) => ({
+          invitation: tokenId,
+          state: standing,
+          uses,
+          expires: momentWords(expiresAt),
+        })),
       }),
     }),
     commandFrame({

@@ -46,7 +46,8 @@ export function isSeriesOf(series: string, metric: string): boolean {
 export function describeMetric(name: SeriesName): { readonly title: string; readonly unit: Unit } {
   if (!isPluginMetric(name)) return METRICS[name];
   const [metric = '', ...label] = name.slice('robonet_plugin_'.length).split(':');
-  const unit = (['percent', 'bytes', 'celsius', 'seconds'] as const).find((suffix) => metric.endsWith(`_${suffix}`)) ?? 'count';
+  const unit =
+    (['percent', 'bytes', 'celsius', 'seconds'] as const).find((suffix) => metric.endsWith(`_${suffix}`)) ?? 'count';
   return { title: [metric.replace(`_${unit}`, '').replaceAll('_', ' '), label.join(':')].join(' ').trim(), unit };
 }
 

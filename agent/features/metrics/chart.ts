@@ -5,9 +5,15 @@ export const NO_DATA = '·';
 
 /** `height` lines, top first, from 0 to `top`. Every known value has a visible bar. */
 export function drawBars(values: readonly (number | null)[], top: number, height: number): readonly string[] {
-  const levels = values.map((value) => (value === null ? null : Math.max(1, Math.round((value / (top || 1)) * height * 8))));
+  const levels = values.map((value) =>
+    value === null ? null : Math.max(1, Math.round((value / (top || 1)) * height * 8)),
+  );
   return Array.from({ length: height }, (_, line) => {
     const below = (height - 1 - line) * 8;
-    return levels.map((level) => (level === null ? (below === 0 ? NO_DATA : ' ') : BLOCKS[Math.min(8, Math.max(0, level - below))])).join('');
+    return levels
+      .map((level) =>
+        level === null ? (below === 0 ? NO_DATA : ' ') : BLOCKS[Math.min(8, Math.max(0, level - below))],
+      )
+      .join('');
   });
 }

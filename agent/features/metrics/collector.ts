@@ -59,22 +59,32 @@ function writtenBytes(): number | null {
 
 /** Of space or inodes, whichever runs out first. */
 const usedPercent = (filesystem: Filesystem): number => Math.max(...Object.values(percentUsed(filesystem)));
-const fullestOf = ({ filesystems }: Snapshot): Filesystem | undefined => filesystems.toSorted((a, b) => usedPercent(b) - usedPercent(a))[0];
+const fullestOf = ({ filesystems }: Snapshot): Filesystem | undefined =>
+  filesystems.toSorted((a, b) => usedPercent(b) - usedPercent(a))[0];
 
 function failedServices({ failedUnits, samples }: Snapshot): readonly string[] {
-  const replicas = samples.filter(({ name, value }) => name === 'robonet_service_healthy' && value === 0).map(({ labels }) => labels?.['service'] ?? '');
+  const replicas = samples
+    .filter(({ name, value }) => name === 'robonet_service_healthy' && value === 0)
+    .map(({ labels }) => labels?.['service'] ?? '');
   return [...failedUnits.filter((unit) => !unit.startsWith('robonet-')), ...replicas];
 }
 
 export function valuesBetween(before: Snapshot, after: Snapshot): Values {
   const seconds = (after.uptimeMs - before.uptimeMs) / SECOND;
-  const rate = (from: number | null | undefined, to: number | null): number => Math.max(0, (to ?? Number.NaN) - (from ?? Number.NaN)) / seconds;
+  const rate = (from: number | null | undefined, to: number | null): number =>
+    Math.max(0, (to ?? Number.NaN) - (from ?? Number.NaN)) / seconds;
   const total = (kind: 'disks' | 'interfaces', direction: 'input' | 'output'): number | null => {
     // A device that was just attached adds nothing.
-    const earlier = (now: DeviceCounters): DeviceCounters => before[kind].find(({ device }) => device === now.device) ?? now;
-    return after[kind].length === 0 ? null : after[kind].reduce((sum, now) => sum + rate(earlier(now)[direction], now[direction]), 0);
+    const earlier = (now: DeviceCounters): DeviceCounters =>
+      before[kind].find(({ device }) => device === now.device) ?? now;
+    return after[kind].length === 0
+      ? null
+      : after[kind].reduce((sum, now) => sum + rate(earlier(now)[direction], now[direction]), 0);
   };
-  const [busy, idle] = [rate(before.cpuSeconds?.busy, after.cpuSeconds?.busy ?? null), rate(before.cpuSeconds?.idle, after.cpuSeconds?.idle ?? null)];
+  const [busy, idle] = [
+    rate(before.cpuSeconds?.busy, after.cpuSeconds?.busy ?? null),
+    rate(before.cpuSeconds?.idle, after.cpuSeconds?.idle ?? null),
+  ];
   const { memory, temperatureCelsius, underVoltage } = after.sensors;
   const fullest = fullestOf(after);
   const values: Record<MetricName, number | null> = {
@@ -96,14 +106,19 @@ export function valuesBetween(before: Snapshot, after: Snapshot): Values {
     agent_cpu: 100 * rate(before.agent.cpuSeconds, after.agent.cpuSeconds),
     agent_memory: after.agent.memoryBytes,
     agent_write: rate(before.agent.writtenBytes, after.agent.writtenBytes),
-    agent_network: rate(before.agent.sentBytes + before.agent.receivedBytes, after.agent.sentBytes + after.agent.receivedBytes),
+    agent_network: rate(
+      before.agent.sentBytes + before.agent.receivedBytes,
+      after.agent.sentBytes + after.agent.receivedBytes,
+    ),
   };
   return Object.fromEntries(Object.entries(values).filter(([, value]) => Number.isFinite(value))) as Values;
 }
 
 export function partsOf(snapshot: Snapshot): Parts {
   return {
-    disk: snapshot.filesystems.map((filesystem) => ({ name: filesystem.mount, value: usedPercent(filesystem) })).sort((a, b) => b.value - a.value),
+    disk: snapshot.filesystems
+      .map((filesystem) => ({ name: filesystem.mount, value: usedPercent(filesystem) }))
+      .sort((a, b) => b.value - a.value),
     failed_services: failedServices(snapshot).map((name, _, all) => ({ name, value: all.length })),
   };
 }

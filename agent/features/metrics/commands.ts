@@ -16,7 +16,12 @@ export const commands: readonly CommandGroup[] = [
         summary: 'show the load of all nodes, live',
         description: 'DISK is the fullest file system. Without a terminal it prints the table once.',
         options: [
-          { flags: '--sort <column>', text: 'order of the rows', choices: ['name', 'cpu', 'memory', 'disk', 'temperature'], default: 'name' },
+          {
+            flags: '--sort <column>',
+            text: 'order of the rows',
+            choices: ['name', 'cpu', 'memory', 'disk', 'temperature'],
+            default: 'name',
+          },
           { flags: '--once', text: 'print the table once' },
         ],
         examples: [
@@ -34,8 +39,16 @@ export const commands: readonly CommandGroup[] = [
         options: [
           { flags: '--since <duration>', text: 'how far back, from 1m to 30d (default: 1h)', parse: parseDuration },
           { flags: '--metric <name>', text: 'draw only this metric, as a larger chart (repeatable)', repeatable: true },
-          { flags: '--prometheus', text: 'print the current values in the Prometheus text format', conflicts: ['since', 'metric', 'cost'] },
-          { flags: '--cost', text: 'show what the agent itself uses on each node, without large transfers', conflicts: ['since', 'metric'] },
+          {
+            flags: '--prometheus',
+            text: 'print the current values in the Prometheus text format',
+            conflicts: ['since', 'metric', 'cost'],
+          },
+          {
+            flags: '--cost',
+            text: 'show what the agent itself uses on each node, without large transfers',
+            conflicts: ['since', 'metric'],
+          },
         ],
         examples: [
           ['robonet metrics attic --since 1h', 'all metrics of one node'],
@@ -63,7 +76,8 @@ export const commands: readonly CommandGroup[] = [
             summary: 'print the scrape configuration again',
             examples: [['robonet prometheus status', 'address, token and certificate']],
             exits: [agentSilent],
-            run: async (invocation, context) => (await import('./prometheus-command.ts')).showEndpoint(invocation, context),
+            run: async (invocation, context) =>
+              (await import('./prometheus-command.ts')).showEndpoint(invocation, context),
           },
           {
             name: 'disable',

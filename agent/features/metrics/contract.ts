@@ -12,7 +12,9 @@ import { METRICS_LIMITS as LIMITS } from './limits.ts';
 const values = z.record(z.string(), z.number());
 
 const workloads = z
-  .array(z.object({ kind: z.string(), name: z.string(), principal: z.string().optional().describe('whom it runs for') }))
+  .array(
+    z.object({ kind: z.string(), name: z.string(), principal: z.string().optional().describe('whom it runs for') }),
+  )
   .optional()
   .describe('what the node runs for the mesh');
 
@@ -31,8 +33,12 @@ const history = z.object({
   name: z.string(),
   stepMs: z.number(),
   times: z.array(z.number()).describe('the start of each step'),
-  series: z.record(z.string(), z.array(z.number().nullable())).describe('by metric, the mean of each step; null without a sample'),
-  gaps: z.array(z.object({ from: z.number(), to: z.number().nullable() })).describe('periods without samples; `to` is null if it lasts until now'),
+  series: z
+    .record(z.string(), z.array(z.number().nullable()))
+    .describe('by metric, the mean of each step; null without a sample'),
+  gaps: z
+    .array(z.object({ from: z.number(), to: z.number().nullable() }))
+    .describe('periods without samples; `to` is null if it lasts until now'),
   sources: z.array(z.string()).describe('the nodes that supplied samples'),
 });
 
@@ -52,7 +58,9 @@ const rows = z.instanceof(Uint8Array);
 
 export interface MetricsInterface {
   /** Calls back with each sample of this node. `details` names what is behind a value, such as the fullest disk. */
-  onSample(listener: (reading: Reading, details: Readonly<Partial<Record<keyof Values, string>>>, parts: Parts) => void): void;
+  onSample(
+    listener: (reading: Reading, details: Readonly<Partial<Record<keyof Values, string>>>, parts: Parts) => void,
+  ): void;
 }
 
 export type NodeCost = z.output<typeof nodeCost>;
@@ -61,7 +69,10 @@ export type History = z.output<typeof history>;
 
 export const contract = {
   settings: z.object({
-    enabled: z.boolean().default(true).describe('whether the node records its history and checks alert rules on metrics'),
+    enabled: z
+      .boolean()
+      .default(true)
+      .describe('whether the node records its history and checks alert rules on metrics'),
   }),
   rpc: {
     'metrics.read': {
@@ -84,13 +95,22 @@ export const contract = {
       input: z.object({ node: nodeReference, stepMs, after: z.number() }),
       output: rows,
     },
-    'metrics.exposition': { summary: 'This node in the Prometheus text format.', access: 'read', input: z.object({}), output: z.string() },
+    'metrics.exposition': {
+      summary: 'This node in the Prometheus text format.',
+      access: 'read',
+      input: z.object({}),
+      output: z.string(),
+    },
   },
-  events: { HISTORY_NOT_STORED: 'this node cannot write its metrics history; the agent keeps running and its peers still receive new samples' },
+  events: {
+    HISTORY_NOT_STORED:
+      'this node cannot write its metrics history; the agent keeps running and its peers still receive new samples',
+  },
   api: {
     'metrics.dependants': dependantsMethod,
     'metrics.current': {
-      summary: 'The current values of all nodes. Answers within about two seconds, with the last known values of slow nodes.',
+      summary:
+        'The current values of all nodes. Answers within about two seconds, with the last known values of slow nodes.',
       role: 'viewer',
       risk: 'read',
       input: nothing,
@@ -118,7 +138,13 @@ export const contract = {
       input: nothing,
       output: z.object({ nodes: z.array(z.object({ aid: z.string(), name: z.string(), cost: nodeCost.nullable() })) }),
     },
-    'metrics.endpoint': { summary: "The state and token of this node's Prometheus endpoint.", role: 'admin', risk: 'read', input: nothing, output: endpoint },
+    'metrics.endpoint': {
+      summary: "The state and token of this node's Prometheus endpoint.",
+      role: 'admin',
+      risk: 'read',
+      input: nothing,
+      output: endpoint,
+    },
     'metrics.serve': {
       summary: 'Open the Prometheus endpoint on this node, or close it with null.',
       role: 'admin',

@@ -62,7 +62,12 @@ export class Copies {
     let after = Math.min(this.#sent.get(key) ?? Number.POSITIVE_INFINITY, latest.at - stepMs);
     for (;;) {
       const readings = after === latest.at - stepMs ? [latest] : await this.#store.read(series, after, latest.at);
-      const newest = await rpc.call(holder, 'metrics.copy', { stepMs, after, now: latest.at, rows: packRows(readings) }, { signal });
+      const newest = await rpc.call(
+        holder,
+        'metrics.copy',
+        { stepMs, after, now: latest.at, rows: packRows(readings) },
+        { signal },
+      );
       this.#sent.set(key, newest);
       if (newest >= latest.at || newest === after) return;
       after = newest;

@@ -5,13 +5,25 @@ import { costOf, countTransfer, NO_USAGE } from './cost.ts';
 const at = (seconds, stored = 0, nodesUp = 5) => ({
   uptimeMs: seconds * 1_000,
   nodesUp,
-  agent: { cpuSeconds: seconds / 100, memoryBytes: 80e6, sentBytes: seconds * 1_000, receivedBytes: stored, writtenBytes: seconds * 100 + stored },
+  agent: {
+    cpuSeconds: seconds / 100,
+    memoryBytes: 80e6,
+    sentBytes: seconds * 1_000,
+    receivedBytes: stored,
+    writtenBytes: seconds * 100 + stored,
+  },
 });
 
 test('a transfer is not extrapolated as the cost of the agent', () => {
   const snapshots = [at(10), at(20), at(30, 50e6), at(40, 50e6)];
-  const transfers = snapshots.slice(1).reduce((sum, after, index) => countTransfer(sum, snapshots[index]!, after), NO_USAGE);
-  expect(costOf(at(40, 50e6), transfers)).toMatchObject({ uptimeMs: 40_000, networkBytesPerDay: 86_400_000, writtenBytesPerDay: 8_640_000 });
+  const transfers = snapshots
+    .slice(1)
+    .reduce((sum, after, index) => countTransfer(sum, snapshots[index]!, after), NO_USAGE);
+  expect(costOf(at(40, 50e6), transfers)).toMatchObject({
+    uptimeMs: 40_000,
+    networkBytesPerDay: 86_400_000,
+    writtenBytesPerDay: 8_640_000,
+  });
 });
 
 test("the traffic of a large mesh is the agent's own", () => {

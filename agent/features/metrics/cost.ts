@@ -16,7 +16,12 @@ export interface Usage {
 export const NO_USAGE: Usage = { ms: 0, cpuSeconds: 0, networkBytes: 0, writtenBytes: 0 };
 
 function usageOf({ uptimeMs, agent }: Counters): Usage {
-  return { ms: uptimeMs, cpuSeconds: agent.cpuSeconds, networkBytes: agent.sentBytes + agent.receivedBytes, writtenBytes: agent.writtenBytes ?? 0 };
+  return {
+    ms: uptimeMs,
+    cpuSeconds: agent.cpuSeconds,
+    networkBytes: agent.sentBytes + agent.receivedBytes,
+    writtenBytes: agent.writtenBytes ?? 0,
+  };
 }
 
 function add(a: Usage, b: Usage, sign: 1 | -1 = 1): Usage {

@@ -26,8 +26,13 @@ export class CurrentValues {
   async read(waitMs: number): Promise<readonly NodeAnswer[]> {
     const { members, streams } = this.#platform;
     const ageOf = (aid: string): number => Math.abs(Date.now() - (this.#answers.get(aid)?.at ?? 0));
-    const due = members.online().filter(({ aid, self }) => ageOf(aid) >= LIMITS.currentMs / 2 && (self || streams.isSupportedBy(aid)));
-    await Promise.race([Promise.all(due.map(({ aid }) => this.#request(aid))), sleep(waitMs, undefined, { ref: false })]);
+    const due = members
+      .online()
+      .filter(({ aid, self }) => ageOf(aid) >= LIMITS.currentMs / 2 && (self || streams.isSupportedBy(aid)));
+    await Promise.race([
+      Promise.all(due.map(({ aid }) => this.#request(aid))),
+      sleep(waitMs, undefined, { ref: false }),
+    ]);
     return members.list().map((node) => ({
       node,
       answer: this.#answers.get(node.aid),

@@ -44,15 +44,23 @@ export class HistoryStore {
   }
 
   async add(series: Series, readings: readonly Reading[]): Promise<void> {
-    this.#pending = this.#pending.concat(readings.map((reading) => ({ ...series, reading }))).slice(-LIMITS.pendingRowsMax);
+    this.#pending = this.#pending
+      .concat(readings.map((reading) => ({ ...series, reading })))
+      .slice(-LIMITS.pendingRowsMax);
     if (this.#pending.length > LIMITS.pendingRowsMax / 4 && this.failure === null) await this.flush();
   }
 
   /** The oldest samples in (after, until], as many as fit one message. */
   async read(series: Series, after: number, until: number): Promise<readonly Reading[]> {
-    const stored = await this.#select(series, 'at > ? AND at <= ? ORDER BY at LIMIT ?', [after, until, LIMITS.rowsPerMessage]);
+    const stored = await this.#select(series, 'at > ? AND at <= ? ORDER BY at LIMIT ?', [
+      after,
+      until,
+      LIMITS.rowsPerMessage,
+    ]);
     const all = [...stored, ...this.#pendingOf(series).filter(({ at }) => at > after && at <= until)];
-    return [...new Map(all.map((reading) => [reading.at, reading])).values()].sort((a, b) => a.at - b.at).slice(0, LIMITS.rowsPerMessage);
+    return [...new Map(all.map((reading) => [reading.at, reading])).values()]
+      .sort((a, b) => a.at - b.at)
+      .slice(0, LIMITS.rowsPerMessage);
   }
 
   /** The time of the newest sample up to `until`; 0 without one. */
@@ -70,19 +78,26 @@ export class HistoryStore {
       this.#pending = this.#pending.filter((row) => !batch.has(row));
       this.failure = null;
     } catch (error) {
-      if (this.failure === null) this.#platform.log('warning', `the metrics history cannot be written: ${messageOf(error)}`);
+      if (this.failure === null)
+        this.#platform.log('warning', `the metrics history cannot be written: ${messageOf(error)}`);
       this.failure = messageOf(error);
       clearTimeout(this.#retry);
-      if (this.#platform.signal?.aborted !== true) this.#retry = setTimeout(() => void this.flush(), LIMITS.sampleMs).unref();
+      if (this.#platform.signal?.aborted !== true)
+        this.#retry = setTimeout(() => void this.flush(), LIMITS.sampleMs).unref();
     }
   }
 
   #write(database: DatabaseSync, batch: ReadonlySet<Row>): void {
     // The limit spreads a backlog over several writes.
-    const expire = database.prepare('DELETE FROM samples WHERE (step, at, node) IN (SELECT step, at, node FROM samples WHERE step = ? AND at < ? LIMIT ?)');
-    for (const [stepMs, keptMs] of RETENTION) expire.run(stepMs, this.#platform.state.retention.cutoff(keptMs), Math.ceil((20 * LIMITS.flushMs) / stepMs));
+    const expire = database.prepare(
+      'DELETE FROM samples WHERE (step, at, node) IN (SELECT step, at, node FROM samples WHERE step = ? AND at < ? LIMIT ?)',
+    );
+    for (const [stepMs, keptMs] of RETENTION)
+      expire.run(stepMs, this.#platform.state.retention.cutoff(keptMs), Math.ceil((20 * LIMITS.flushMs) / stepMs));
     const addNode = database.prepare('INSERT OR IGNORE INTO nodes (aid) VALUES (?)');
-    const insert = database.prepare('INSERT OR REPLACE INTO samples VALUES (?, ?, (SELECT id FROM nodes WHERE aid = ?), ?)');
+    const insert = database.prepare(
+      'INSERT OR REPLACE INTO samples VALUES (?, ?, (SELECT id FROM nodes WHERE aid = ?), ?)',
+    );
     for (const { node, stepMs, reading } of batch) {
       addNode.run(node);
       insert.run(stepMs, reading.at, node, packRows([reading]));
@@ -90,13 +105,21 @@ export class HistoryStore {
   }
 
   #pendingOf(series: Series): readonly Reading[] {
-    return this.#pending.filter(({ node, stepMs }) => node === series.node && stepMs === series.stepMs).map(({ reading }) => reading);
+    return this.#pending
+      .filter(({ node, stepMs }) => node === series.node && stepMs === series.stepMs)
+      .map(({ reading }) => reading);
   }
 
-  async #select({ node, stepMs }: Series, condition: string, parameters: readonly number[]): Promise<readonly Reading[]> {
+  async #select(
+    { node, stepMs }: Series,
+    condition: string,
+    parameters: readonly number[],
+  ): Promise<readonly Reading[]> {
     try {
       const rows =
-        (await this.#database.existing())?.prepare(`SELECT data FROM samples WHERE ${OF_NODE} AND ${condition}`).all(stepMs, node, ...parameters) ?? [];
+        (await this.#database.existing())
+          ?.prepare(`SELECT data FROM samples WHERE ${OF_NODE} AND ${condition}`)
+          .all(stepMs, node, ...parameters) ?? [];
       return rows.flatMap(({ data }) => (data instanceof Uint8Array ? unpackRows(data) : []));
     } catch (error) {
       // Damage is reported by the platform, and the file is replaced.

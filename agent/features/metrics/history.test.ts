@@ -15,14 +15,20 @@ import { findGaps, toColumns, meanOf } from './series.ts';
 const STEP = 10_000;
 const START = 1_800_000_000_000;
 const series = { node: 'a', stepMs: STEP };
-const readings = (from, count) => Array.from({ length: count }, (_, index) => ({ at: from + index * STEP, values: { cpu: index % 100 } }));
+const readings = (from, count) =>
+  Array.from({ length: count }, (_, index) => ({ at: from + index * STEP, values: { cpu: index % 100 } }));
 
 function openStore(bytesMax?) {
   const directory = mkdtempSync(join(tmpdir(), 'history-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const [path, time] = [join(directory, 'features/metrics/data.sqlite'), { wall: START, mono: 0 }];
   const platform = { state: stateIn(directory, 'metrics', { now: () => time }), log: () => undefined };
-  return { store: new HistoryStore(platform as never, bytesMax), reopen: () => new HistoryStore(platform as never), path, time };
+  return {
+    store: new HistoryStore(platform as never, bytesMax),
+    reopen: () => new HistoryStore(platform as never),
+    path,
+    time,
+  };
 }
 
 test('the stored order of the metrics never changes', () => {
@@ -37,7 +43,8 @@ test('every truncation or changed byte of packed rows gives only whole, finite r
   expect(unpackRows(bytes)).toEqual(rows);
   for (let index = 0; index < bytes.length; index += 1) {
     expect(unpackRows(bytes.subarray(0, index))).toEqual(rows.slice(0, Math.floor(index / (bytes.length / 3))));
-    for (const { at, values } of unpackRows(bytes.with(index, 255))) expect([at, ...Object.values(values)].every(Number.isFinite)).toBe(true);
+    for (const { at, values } of unpackRows(bytes.with(index, 255)))
+      expect([at, ...Object.values(values)].every(Number.isFinite)).toBe(true);
   }
 });
 
@@ -56,7 +63,8 @@ test('samples survive a restart and expire after a day, while the means stay for
   const means = { node: 'a', stepMs: 300_000 };
   for (const each of [series, means]) await store.add(each, readings(START, 1));
   await store.flush();
-  const counts = async () => Promise.all([series, means].map(async (each) => (await reopen().read(each, 0, START)).length));
+  const counts = async () =>
+    Promise.all([series, means].map(async (each) => (await reopen().read(each, 0, START)).length));
   for (const [ageMs, expected] of [
     [DAY - HOUR, [1, 1]],
     [29 * DAY, [0, 1]],

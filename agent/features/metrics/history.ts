@@ -26,7 +26,10 @@ export async function readHistory(
   const fetchFrom = async (source: (typeof sources)[number]): Promise<void> => {
     try {
       const query = { node: aid, stepMs, after: period.from };
-      for await (const rows of streams.open(source.aid, 'metrics.rows', query, { signal, idleTimeoutMs: LIMITS.peerTimeoutMs })) {
+      for await (const rows of streams.open(source.aid, 'metrics.rows', query, {
+        signal,
+        idleTimeoutMs: LIMITS.peerTimeoutMs,
+      })) {
         for (const reading of unpackRows(rows)) if (reading.at <= to + stepMs) byTime.set(reading.at, reading);
         suppliers.add(source.name);
       }

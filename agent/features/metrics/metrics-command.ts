@@ -31,22 +31,40 @@ export async function showMetrics(invocation: Invocation, context: VerbContext):
   }
   const sinceMs = invocation.number('since') ?? HOUR;
   if (sinceMs < MINUTE || sinceMs > LIMITS.rollupsKeptMs)
-    throw new Fault('RN-CLI-001', '--since must be between 1m and 30d', { next: 'For longer retention, scrape the nodes with Prometheus.' });
+    throw new Fault('RN-CLI-001', '--since must be between 1m and 30d', {
+      next: 'For longer retention, scrape the nodes with Prometheus.',
+    });
   const chosen = invocation.texts('metric').map(metricNamed);
   const points = output.json ? 360 : Math.min(360, Math.max(20, output.columns - MARGIN));
   const history = await client.call('metrics.history', { node, sinceMs, points }, { signal });
-  const known = [...METRIC_NAMES.filter((name) => name in history.series), ...Object.keys(history.series).filter(isPluginMetric)];
-  const names = chosen.length > 0 ? chosen.flatMap((metric) => known.filter((name) => isSeriesOf(name, metric))) : known;
-  output.document('metrics', { ...history, series: Object.fromEntries(names.map((name) => [name, history.series[name]])) });
+  const known = [
+    ...METRIC_NAMES.filter((name) => name in history.series),
+    ...Object.keys(history.series).filter(isPluginMetric),
+  ];
+  const names =
+    chosen.length > 0 ? chosen.flatMap((metric) => known.filter((name) => isSeriesOf(name, metric))) : known;
+  output.document('metrics', {
+    ...history,
+    series: Object.fromEntries(names.map((name) => [name, history.series[name]])),
+  });
   const heading = `${printable(history.name)}, last ${formatDuration(sinceMs)}`;
   if (names.length === 0) {
-    output.line(`${heading}: no samples${chosen.length > 0 ? ` of ${chosen.join(', ')}` : ''}. A node takes one every 10 seconds, if it has the sensor.`);
+    output.line(
+      `${heading}: no samples${chosen.length > 0 ? ` of ${chosen.join(', ')}` : ''}. A node takes one every 10 seconds, if it has the sensor.`,
+    );
     return undefined;
   }
-  output.line(`${heading}, ${formatDuration(history.stepMs)} per column, from ${history.sources.map(printable).join(', ')}`, '');
-  output.line(...(chosen.length > 0 ? names.flatMap((name) => largeChart(history, name)) : overview(history, names, output)));
+  output.line(
+    `${heading}, ${formatDuration(history.stepMs)} per column, from ${history.sources.map(printable).join(', ')}`,
+    '',
+  );
+  output.line(
+    ...(chosen.length > 0 ? names.flatMap((name) => largeChart(history, name)) : overview(history, names, output)),
+  );
   for (const { from, to } of history.gaps.slice(-GAPS_SHOWN))
-    output.line(`${NO_DATA} no data ${to === null ? `since ${formatTimestamp(from)}` : `from ${formatTimestamp(from)} to ${formatTimestamp(to)}`}`);
+    output.line(
+      `${NO_DATA} no data ${to === null ? `since ${formatTimestamp(from)}` : `from ${formatTimestamp(from)} to ${formatTimestamp(to)}`}`,
+    );
   return undefined;
 }
 
@@ -60,7 +78,10 @@ function metricNamed(text: string): SeriesName {
   return name;
 }
 
-function seriesOf({ series }: History, name: SeriesName): { values: readonly (number | null)[]; last: number | undefined; max: number; top: number } {
+function seriesOf(
+  { series }: History,
+  name: SeriesName,
+): { values: readonly (number | null)[]; last: number | undefined; max: number; top: number } {
   const values = series[name] ?? [];
   const known = values.filter((value) => value !== null);
   const max = Math.max(...known);
@@ -72,13 +93,19 @@ function overview(history: History, names: readonly SeriesName[], output: Output
     const { values, last, max, top } = seriesOf(history, name);
     return [printable(name), ...drawBars(values, top, 1), formatValue(name, last), formatValue(name, max)];
   });
-  const columns = [{ heading: 'METRIC' }, { heading: 'HISTORY' }, { heading: 'LAST', align: 'right' }, { heading: 'MAX', align: 'right' }] as const;
+  const columns = [
+    { heading: 'METRIC' },
+    { heading: 'HISTORY' },
+    { heading: 'LAST', align: 'right' },
+    { heading: 'MAX', align: 'right' },
+  ] as const;
   return renderTable(columns, rows, output.palette.dim);
 }
 
 function largeChart(history: History, name: SeriesName): readonly string[] {
   const { values, last, max } = seriesOf(history, name);
-  const labelOf = (line: number): string => (line === 0 ? formatValue(name, max) : line === CHART_LINES - 1 ? formatValue(name, 0) : '');
+  const labelOf = (line: number): string =>
+    line === 0 ? formatValue(name, max) : line === CHART_LINES - 1 ? formatValue(name, 0) : '';
   return [
     `${printable(describeMetric(name).title)}: last ${formatValue(name, last)}`,
     ...drawBars(values, max, CHART_LINES).map((bars, line) => `${pad(labelOf(line), 12, 'right')} │${bars}`),
@@ -90,8 +117,13 @@ function largeChart(history: History, name: SeriesName): readonly string[] {
 async function showCost(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
   const named = invocation.argument(0);
-  const only = named === undefined ? undefined : (await client.call('metrics.history', { node: named, sinceMs: MINUTE }, { signal })).aid;
-  const nodes = (await client.call('metrics.cost', {}, { signal })).nodes.filter(({ aid }) => only === undefined || aid === only);
+  const only =
+    named === undefined
+      ? undefined
+      : (await client.call('metrics.history', { node: named, sinceMs: MINUTE }, { signal })).aid;
+  const nodes = (await client.call('metrics.cost', {}, { signal })).nodes.filter(
+    ({ aid }) => only === undefined || aid === only,
+  );
   output.document('metrics-cost', { nodes });
   const rows = nodes.map(({ name, cost }) => [
     printable(name),
@@ -105,9 +137,12 @@ async function showCost(invocation: Invocation, { output, signal }: VerbContext)
           formatDuration(cost.uptimeMs),
         ]),
   ]);
-  const columns = ['NAME', 'CPU', 'MEMORY', 'NETWORK/DAY', 'WRITTEN/DAY', 'MEASURED OVER'].map((heading) => ({ heading }));
+  const columns = ['NAME', 'CPU', 'MEMORY', 'NETWORK/DAY', 'WRITTEN/DAY', 'MEASURED OVER'].map((heading) => ({
+    heading,
+  }));
   output.line(...renderTable(columns, rows, output.palette.dim));
   output.note(`The write budget of an idle node is ${String(LIMITS.writeBudgetBytesPerDay / 1e6)} MB a day.`);
-  if (nodes.some(({ cost }) => cost !== null && cost.uptimeMs < HOUR)) output.note("In an agent's first hour, its start inflates these figures.");
+  if (nodes.some(({ cost }) => cost !== null && cost.uptimeMs < HOUR))
+    output.note("In an agent's first hour, its start inflates these figures.");
   return undefined;
 }

@@ -26,8 +26,14 @@ afterAll(async () => {
 });
 
 test('top shows the sensors of every node', async () => {
-  await eventually(async () => expect((await desk.robonet(['top'])).out).toMatch(/^desk +[\d.]+% .* up\npi .* 83 °C .* under-voltage/m));
-  expect((await json(desk, 'top', '--sort', 'temperature')).nodes[0]).toMatchObject({ name: 'pi', stale: false, values: { nodes_up: 2 } });
+  await eventually(async () =>
+    expect((await desk.robonet(['top'])).out).toMatch(/^desk +[\d.]+% .* up\npi .* 83 °C .* under-voltage/m),
+  );
+  expect((await json(desk, 'top', '--sort', 'temperature')).nodes[0]).toMatchObject({
+    name: 'pi',
+    stale: false,
+    values: { nodes_up: 2 },
+  });
   expect((await json(desk, 'metrics', '--cost', 'pi')).nodes[0].cost.networkBytesPerDay).toBeGreaterThan(0);
   expect((await json(pi, 'status')).overview).toMatchObject({ tasks: 0, alerts: 0, historyCopies: 1 });
 });
@@ -35,14 +41,19 @@ test('top shows the sensors of every node', async () => {
 test('promtool accepts the exposition', async () => {
   const { out } = await desk.robonet(['metrics', 'pi', '--prometheus']);
   expect(out).toContain('robonet_temperature_celsius 83.2');
-  expect(spawnSync('promtool', ['check', 'metrics'], { input: out, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
+  expect(spawnSync('promtool', ['check', 'metrics'], { input: out, encoding: 'utf8' })).toMatchObject({
+    status: 0,
+    stderr: '',
+  });
 });
 
 test('the endpoint needs its token and relays to the other members', async () => {
   const { urls, token } = await desk.client.call('metrics.serve', { listen: { host: '127.0.0.1', port: 0 } });
   const get = (path) => fetch(urls[0] + path, { headers: { authorization: `Bearer ${token}` } });
   expect((await fetch(`${urls[0]}/metrics`)).status).toBe(401);
-  const { labels } = JSON.parse(await (await get('/sd')).text()).find((target) => target.labels.__meta_robonet_name === 'pi');
+  const { labels } = JSON.parse(await (await get('/sd')).text()).find(
+    (target) => target.labels.__meta_robonet_name === 'pi',
+  );
   expect(await (await get(labels.__metrics_path__)).text()).toContain('robonet_under_voltage 1');
   expect((await get('/nodes/nobody/metrics')).status).toBe(404);
   expect(await json(desk, 'prometheus', 'disable')).toMatchObject({ enabled: false, token: null });
@@ -52,7 +63,10 @@ test('a holder receives the samples that it missed', async () => {
   const platform = { ...pi.platform('metrics'), directory: join(facts, 'none') };
   const store = new HistoryStore(platform);
   const now = Math.floor(Date.now() / 300_000) * 300_000;
-  const means = Array.from({ length: 900 }, (_, index) => ({ at: now - (900 - index) * 300_000, values: { power: 4 } }));
+  const means = Array.from({ length: 900 }, (_, index) => ({
+    at: now - (900 - index) * 300_000,
+    values: { power: 4 },
+  }));
   await store.add({ node: platform.members.self().aid, stepMs: 300_000 }, means);
   new Copies(platform, store).send(300_000, means.at(-1)!);
   await eventually(async () => {

@@ -11,10 +11,27 @@ type Value = number | boolean | null | undefined;
 /** A value that is not known gives no sample. */
 function sample(name: string, help: string, value: Value, labels: Record<string, string> = {}): readonly Sample[] {
   if (value === null || value === undefined) return [];
-  return [{ name: `robonet_${name}`, help, type: name.endsWith('_total') ? 'counter' : 'gauge', value: Number(value), labels }];
+  return [
+    {
+      name: `robonet_${name}`,
+      help,
+      type: name.endsWith('_total') ? 'counter' : 'gauge',
+      value: Number(value),
+      labels,
+    },
+  ];
 }
 
-function machineSamples({ sensors, cpuSeconds, load, filesystems, disks, interfaces, watts, failedUnits }: Snapshot): readonly Sample[] {
+function machineSamples({
+  sensors,
+  cpuSeconds,
+  load,
+  filesystems,
+  disks,
+  interfaces,
+  watts,
+  failedUnits,
+}: Snapshot): readonly Sample[] {
   return [
     sample('cpu_seconds_total', 'Time that all cores spent busy or idle.', cpuSeconds?.busy, { mode: 'busy' }),
     sample('cpu_seconds_total', 'Time that all cores spent busy or idle.', cpuSeconds?.idle, { mode: 'idle' }),
@@ -69,9 +86,16 @@ function meshSamples({ mesh, nodes }: StatusView): readonly Sample[] {
         sample('member_up', 'Whether the member answers.', isUp, { member }),
         sample('member_voter', 'Whether the member votes.', voter, { member }),
         sample('member_leader', 'Whether the member leads.', leader, { member }),
-        sample('member_last_seen_timestamp_seconds', 'When the member last answered.', lastSeen && lastSeen / SECOND, { member }),
+        sample('member_last_seen_timestamp_seconds', 'When the member last answered.', lastSeen && lastSeen / SECOND, {
+          member,
+        }),
         // Left out for a dead member, so that Prometheus marks the series stale.
-        sample('member_round_trip_seconds', 'Round-trip time to the member.', isUp && rttMs !== null ? rttMs / SECOND : null, { member }),
+        sample(
+          'member_round_trip_seconds',
+          'Round-trip time to the member.',
+          isUp && rttMs !== null ? rttMs / SECOND : null,
+          { member },
+        ),
         sample('member_trust_score', "This node's trust in the member.", trust?.score, { member }),
       ];
     }),

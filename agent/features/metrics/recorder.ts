@@ -51,7 +51,10 @@ export class Recorder {
     this.#timer = setTimeout(
       () => {
         this.#schedule();
-        if (config.raw('enabled') !== false) this.#sample().catch((error: unknown) => log('warning', `metrics could not be collected: ${messageOf(error)}`));
+        if (config.raw('enabled') !== false)
+          this.#sample().catch((error: unknown) =>
+            log('warning', `metrics could not be collected: ${messageOf(error)}`),
+          );
       },
       Math.max(TIMER_MS_MIN, clock.realDelay(waitMs)),
     ).unref();
@@ -60,12 +63,16 @@ export class Recorder {
   async #sample(): Promise<void> {
     const { wall, mono } = this.#platform.clock.now();
     const snapshot = this.#collect();
-    const reading = { at: floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs), values: valuesBetween(this.previous, snapshot) };
+    const reading = {
+      at: floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs),
+      values: valuesBetween(this.previous, snapshot),
+    };
     this.transfers = countTransfer(this.transfers, this.previous, snapshot);
     this.previous = snapshot;
     const plugins = pluginValuesOf(snapshot);
     const [details, parts] = [detailsOf(snapshot), partsOf(snapshot)];
-    for (const listener of this.listeners) listener({ ...reading, values: { ...reading.values, ...Object.fromEntries(plugins) } }, details, parts);
+    for (const listener of this.listeners)
+      listener({ ...reading, values: { ...reading.values, ...Object.fromEntries(plugins) } }, details, parts);
     reading.values = { ...reading.values, ...Object.fromEntries(plugins.slice(0, LIMITS.pluginSeriesMax)) };
     await this.#record(LIMITS.sampleMs, reading);
 

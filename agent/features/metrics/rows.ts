@@ -20,7 +20,8 @@ export function packRows(readings: readonly Reading[]): Uint8Array<ArrayBuffer> 
   for (const [row, { at, values }] of readings.entries()) {
     view.setFloat64(row * rowBytes, at);
     view.setUint8(row * rowBytes + 8, METRIC_NAMES.length);
-    for (const [column, name] of METRIC_NAMES.entries()) view.setFloat32(row * rowBytes + HEADER_BYTES + 4 * column, values[name] ?? Number.NaN);
+    for (const [column, name] of METRIC_NAMES.entries())
+      view.setFloat32(row * rowBytes + HEADER_BYTES + 4 * column, values[name] ?? Number.NaN);
   }
   const names = pluginMetricsIn(readings).slice(0, 2 * LIMITS.pluginSeriesMax);
   if (names.length === 0) return new Uint8Array(view.buffer);
@@ -28,7 +29,9 @@ export function packRows(readings: readonly Reading[]): Uint8Array<ArrayBuffer> 
   marker.writeDoubleBE(Number.NaN);
   for (const [index, value] of readings.flatMap(({ values }) => names.map((name) => values[name])).entries())
     numbers.writeFloatBE(value ?? Number.NaN, 4 * index);
-  return new Uint8Array(Buffer.concat([new Uint8Array(view.buffer), marker, Buffer.from(`${names.join('\n')}\0`), numbers]));
+  return new Uint8Array(
+    Buffer.concat([new Uint8Array(view.buffer), marker, Buffer.from(`${names.join('\n')}\0`), numbers]),
+  );
 }
 
 function addPluginValues(rows: readonly Row[], bytes: Buffer): void {

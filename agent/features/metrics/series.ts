@@ -1,5 +1,12 @@
 /** Pure functions over samples: means, chart columns and gaps. */
-import { isPluginMetric, METRIC_NAMES, type PluginMetric, type Reading, type Values, type WritableValues } from './catalog.ts';
+import {
+  isPluginMetric,
+  METRIC_NAMES,
+  type PluginMetric,
+  type Reading,
+  type Values,
+  type WritableValues,
+} from './catalog.ts';
 import type { History } from './contract.ts';
 
 /** A late timer skips a sample or two; that is no outage. */
@@ -28,20 +35,35 @@ interface Period {
 }
 
 /** At most `points` steps, each a whole number of samples long. */
-export function toColumns(readings: readonly Reading[], { from, to, sampleMs }: Period, points: number): Pick<History, 'stepMs' | 'times' | 'series'> {
+export function toColumns(
+  readings: readonly Reading[],
+  { from, to, sampleMs }: Period,
+  points: number,
+): Pick<History, 'stepMs' | 'times' | 'series'> {
   const stepMs = Math.ceil((to - from) / points / sampleMs) * sampleMs;
   const count = Math.ceil((to - from) / stepMs);
   const last = floorTo(to, stepMs);
   const times = Array.from({ length: count }, (_, index) => last - (count - 1 - index) * stepMs);
   const steps = Map.groupBy(readings, ({ at }) => floorTo(at, stepMs));
   const means = times.map((at) => meanOf(steps.get(at) ?? []));
-  const present = [...METRIC_NAMES, ...pluginMetricsIn(readings)].filter((name) => means.some((values) => name in values));
-  const rounded = (value: number | undefined): number | null => (value === undefined ? null : Math.round(value * 100) / 100);
-  return { stepMs, times, series: Object.fromEntries(present.map((name) => [name, means.map((values) => rounded(values[name]))])) };
+  const present = [...METRIC_NAMES, ...pluginMetricsIn(readings)].filter((name) =>
+    means.some((values) => name in values),
+  );
+  const rounded = (value: number | undefined): number | null =>
+    value === undefined ? null : Math.round(value * 100) / 100;
+  return {
+    stepMs,
+    times,
+    series: Object.fromEntries(present.map((name) => [name, means.map((values) => rounded(values[name]))])),
+  };
 }
 
 /** `readings` are in order. The end of a node that is down is a gap however short it is. */
-export function findGaps(readings: readonly Reading[], { from, to, sampleMs }: Period, isDown: boolean): History['gaps'] {
+export function findGaps(
+  readings: readonly Reading[],
+  { from, to, sampleMs }: Period,
+  isDown: boolean,
+): History['gaps'] {
   const gaps: History['gaps'] = [];
   let covered = from;
   for (const { at } of readings) {

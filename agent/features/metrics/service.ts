@@ -27,12 +27,15 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
   const copies = new Copies(platform, store);
   const recorder = new Recorder(platform, collect, store, copies);
   const current = new CurrentValues(platform);
-  const exposition = async (): Promise<string> => (await import('./prometheus.ts')).exposition(collect(), node.status());
+  const exposition = async (): Promise<string> =>
+    (await import('./prometheus.ts')).exposition(collect(), node.status());
   let lastRead = recorder.previous;
   let endpoint: HttpEndpoint | undefined;
   const openEndpoint = async (): Promise<HttpEndpoint> => {
     const { HttpEndpoint: Endpoint } = await import('#agent/platform/http/endpoint.ts');
-    return (endpoint ??= new Endpoint(platform, ENDPOINT, async () => (await import('./prometheus-app.ts')).application(platform)));
+    return (endpoint ??= new Endpoint(platform, ENDPOINT, async () =>
+      (await import('./prometheus-app.ts')).application(platform),
+    ));
   };
   if (isEndpointEnabled(platform.directory, ENDPOINT)) await (await openEndpoint()).restore();
   return {
@@ -56,30 +59,53 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
           cost: stale ? null : (answer?.cost ?? null),
         })),
       }),
-      'metrics.endpoint': async (_, { principal }) => ({ ...(await openEndpoint()).status(), token: endpoint?.issue(principal) ?? null }),
+      'metrics.endpoint': async (_, { principal }) => ({
+        ...(await openEndpoint()).status(),
+        token: endpoint?.issue(principal) ?? null,
+      }),
       'metrics.dependants': (holder) => endpoint?.dependants(holder, 'robonet metrics prometheus status') ?? [],
       'metrics.serve': async ({ listen }, { principal }) => {
         const opened = await openEndpoint();
-        return { ...(await (listen === null ? opened.disable() : opened.enable(listen))), token: opened.issue(principal) ?? null };
+        return {
+          ...(await (listen === null ? opened.disable() : opened.enable(listen))),
+          token: opened.issue(principal) ?? null,
+        };
       },
-      'metrics.history': async (query, { signal }) => (await import('./history.ts')).readHistory(platform, query, signal),
+      'metrics.history': async (query, { signal }) =>
+        (await import('./history.ts')).readHistory(platform, query, signal),
       'metrics.prometheus': async ({ node: reference = members.self().aid }, { signal }) => {
         let text = '';
-        for await (const part of streams.open(reference, 'metrics.exposition', {}, { signal, idleTimeoutMs: 5 * SECOND })) text += part;
+        for await (const part of streams.open(
+          reference,
+          'metrics.exposition',
+          {},
+          { signal, idleTimeoutMs: 5 * SECOND },
+        ))
+          text += part;
         return { text };
       },
     },
     rpc: {
       'metrics.read': async () => {
         const ageOf = ({ uptimeMs }: Snapshot): number => performance.now() - uptimeMs;
-        const usable = [lastRead, recorder.previous].filter((snapshot) => ageOf(snapshot) < 2 * LIMITS.sampleMs).sort((a, b) => ageOf(a) - ageOf(b));
+        const usable = [lastRead, recorder.previous]
+          .filter((snapshot) => ageOf(snapshot) < 2 * LIMITS.sampleMs)
+          .sort((a, b) => ageOf(a) - ageOf(b));
         const before = usable.find((snapshot) => ageOf(snapshot) >= RATE_MS_MIN) ?? usable.at(-1) ?? collect();
         await sleep(Math.max(0, before.uptimeMs + RATE_MS_MIN - performance.now()));
         lastRead = collect();
         const workloads = platform.workloads
           .list()
-          .map(({ kind, name, principal }) => ({ kind, name, ...(principal && { principal: describePrincipal(principal) }) }));
-        return { workloads, values: valuesBetween(before, lastRead), cost: costOf(lastRead, countTransfer(recorder.transfers, recorder.previous, lastRead)) };
+          .map(({ kind, name, principal }) => ({
+            kind,
+            name,
+            ...(principal && { principal: describePrincipal(principal) }),
+          }));
+        return {
+          workloads,
+          values: valuesBetween(before, lastRead),
+          cost: costOf(lastRead, countTransfer(recorder.transfers, recorder.previous, lastRead)),
+        };
       },
       'metrics.copy': (input, { from }) => copies.accept(from, input),
     },
@@ -98,7 +124,10 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
       },
     },
     overview: async () => (node.ownStatus().mesh === null ? [] : overviewOf(current, copies)),
-    problems: () => [...(store.failure === null ? [] : [notStored(store.failure, platform.directory)]), ...(endpoint?.problems() ?? [])],
+    problems: () => [
+      ...(store.failure === null ? [] : [notStored(store.failure, platform.directory)]),
+      ...(endpoint?.problems() ?? []),
+    ],
     stop: async () => {
       await endpoint?.stop();
       await recorder.stop();
@@ -109,16 +138,21 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
 async function overviewOf(current: CurrentValues, copies: Copies): Promise<readonly OverviewItem[]> {
   const nodes = await current.read(OVERVIEW_WAIT_MS);
   const tasks = nodes.reduce((sum, { answer, stale }) => sum + (stale ? 0 : (answer?.values['tasks'] ?? 0)), 0);
-  const others = nodes.flatMap(({ answer, stale }) => (stale ? [] : (answer?.workloads ?? []))).filter(({ kind }) => kind !== 'task');
+  const others = nodes
+    .flatMap(({ answer, stale }) => (stale ? [] : (answer?.workloads ?? [])))
+    .filter(({ kind }) => kind !== 'task');
   // A node is never its own holder, so the node that is itself the first choice of holder has the fewest.
   const holders = copies.holdersOf(copies.holdersOf('')[0]?.aid ?? '').length;
   return [
     { name: 'tasks', value: tasks, text: `${String(tasks)} task${tasks === 1 ? '' : 's'} running` },
-    ...(others.length === 0 ? [] : [{ name: 'workloads', value: others.length, text: `${countWorkloads(others)} running` }]),
+    ...(others.length === 0
+      ? []
+      : [{ name: 'workloads', value: others.length, text: `${countWorkloads(others)} running` }]),
     {
       name: 'historyCopies',
       value: holders,
-      text: holders === 0 ? 'history has no copy' : `history copied to ${String(holders)} peer${holders === 1 ? '' : 's'}`,
+      text:
+        holders === 0 ? 'history has no copy' : `history copied to ${String(holders)} peer${holders === 1 ? '' : 's'}`,
     },
   ];
 }

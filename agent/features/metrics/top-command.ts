@@ -24,7 +24,10 @@ const SORT_KEYS: Readonly<Record<string, string>> = { n: 'name', c: 'cpu', m: 'm
 /** The alternate screen, without cursor and line wrapping. */
 const [ENTER_SCREEN, LEAVE_SCREEN] = ['\u001b[?1049h\u001b[?25l\u001b[?7l', '\u001b[?7h\u001b[?25h\u001b[?1049l'];
 
-export async function showTop(invocation: Invocation, { output, signal: interrupted }: VerbContext): Promise<undefined> {
+export async function showTop(
+  invocation: Invocation,
+  { output, signal: interrupted }: VerbContext,
+): Promise<undefined> {
   const client = clientFor(invocation);
   let sort = invocation.text('sort') ?? 'name';
   let { nodes } = await client.call('metrics.current', {}, { signal: interrupted });
@@ -41,7 +44,10 @@ export async function showTop(invocation: Invocation, { output, signal: interrup
     const up = nodes.filter(({ stale }) => !stale).length;
     const title = `${new Date().toTimeString().slice(0, 8)}  ${failure || `${String(up)} of ${String(nodes.length)} nodes answer`}`;
     const keys = output.palette.dim('sort: n name, c cpu, m memory, d disk, t temperature; q quits');
-    const lines = [title, keys, ...table(sorted(nodes, sort), output.palette)].slice(0, process.stdout.rows || undefined);
+    const lines = [title, keys, ...table(sorted(nodes, sort), output.palette)].slice(
+      0,
+      process.stdout.rows || undefined,
+    );
     output.raw(`\u001b[H${lines.join('\u001b[K\r\n')}\u001b[K\u001b[J`);
   };
   const onKey = (key: Buffer): void => {
@@ -76,7 +82,9 @@ function sorted(nodes: readonly NodeMetrics[], sort: string): readonly NodeMetri
 }
 
 function table(nodes: readonly NodeMetrics[], paint: Palette): readonly string[] {
-  const running = nodes.map(({ workloads = [] }) => printable(nameWorkloads(workloads.filter(({ kind }) => kind !== 'task'))));
+  const running = nodes.map(({ workloads = [] }) =>
+    printable(nameWorkloads(workloads.filter(({ kind }) => kind !== 'task'))),
+  );
   const isAnyRunning = running.some((text) => text !== '');
   const rows = nodes.map(({ name, liveness, stale, values }, index) => {
     const failed = values['failed_services'] ?? 0;
@@ -85,7 +93,11 @@ function table(nodes: readonly NodeMetrics[], paint: Palette): readonly string[]
       values['overheating'] === 1 && 'hot',
       failed > 0 && `${String(failed)} failed service${failed === 1 ? '' : 's'}`,
     ].filter((text) => text !== false);
-    const state = stale ? paint.bad(liveness === 'up' ? 'no answer' : liveness) : warnings.length > 0 ? paint.warn(warnings.join(', ')) : paint.good('up');
+    const state = stale
+      ? paint.bad(liveness === 'up' ? 'no answer' : liveness)
+      : warnings.length > 0
+        ? paint.warn(warnings.join(', '))
+        : paint.good('up');
     return [
       printable(name),
       ...COLUMNS.map(([, metric]) => formatValue(metric, stale ? null : values[metric])),

@@ -1,6 +1,13 @@
 /** Sentences about the metrics history. */
 import { isWithin, listOf, momentWords } from '#agent/platform/answers.ts';
-import { type Answer, type AnswerContext, commandFrame, frame, type TimeRange, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  type Answer,
+  type AnswerContext,
+  commandFrame,
+  frame,
+  type TimeRange,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
@@ -12,7 +19,8 @@ const MEASURES = {
   load: 'load, loaded, overloaded',
   memory: 'memory, ram, mem',
   disk: 'disk, disc, drive, space, full, fuller, fullest, storage, sd card, fill up, filling',
-  temperature: 'temperature, temp, hot, hotter, hottest, warm, warmer, warmest, heat, thermal, cool, cooler, coolest, cold, overheat, degrees',
+  temperature:
+    'temperature, temp, hot, hotter, hottest, warm, warmer, warmest, heat, thermal, cool, cooler, coolest, cold, overheat, degrees',
   network_in: 'network, traffic, bandwidth, throughput',
   power: 'power, watts, energy, electricity',
   under_voltage: 'under-voltage, undervoltage, voltage',
@@ -24,10 +32,16 @@ const ALSO = `${CHART}, history, use, usage, used, using, high, low, average, me
         shrink, gone up, gone down, gotten, behave, like, stable, steady, problem, issue, throughout, overall, point, value, what time, short,
         run out, running out, nearly, almost, hard, work, handle, move, push, transfer, send, receive, serve, usually, typically`;
 /** "Prometheus" alone may be a service. */
-const ENDPOINT = 'prometheus endpoint, prometheus exporter, prometheus export, prometheus metrics, metrics endpoint, scrape endpoint';
+const ENDPOINT =
+  'prometheus endpoint, prometheus exporter, prometheus export, prometheus metrics, metrics endpoint, scrape endpoint';
 const lastHour = { type: 'range', fallback: 'in the last hour' } as const;
 const extreme = {
-  type: { choices: { high: 'highest, max, maximum, most, worst, top, biggest, largest, higher', low: 'lowest, min, minimum, least, lower' } },
+  type: {
+    choices: {
+      high: 'highest, max, maximum, most, worst, top, biggest, largest, higher',
+      low: 'lowest, min, minimum, least, lower',
+    },
+  },
 } as const;
 const measures = { type: { choices: MEASURES } } as const;
 
@@ -79,7 +93,9 @@ async function answerOf(first: History, asked: Asked, { api, members }: AnswerCo
       }));
     const [top] = rows;
     const missing = nodes.filter((node) => !known.some((one) => one.node === node));
-    const [bottom] = known.map(({ node, values }) => ({ node, value: Math.min(...values) })).sort((a, b) => a.value - b.value);
+    const [bottom] = known
+      .map(({ node, values }) => ({ node, value: Math.min(...values) }))
+      .sort((a, b) => a.value - b.value);
     const ends =
       top === undefined || bottom === undefined
         ? []
@@ -88,13 +104,30 @@ async function answerOf(first: History, asked: Asked, { api, members }: AnswerCo
             `was lowest at ${formatValue(metric, bottom.value)} on ${bottom.node}`,
           ];
     const course =
-      known.length === 1 ? known.map(({ values }) => `went from ${formatValue(metric, values[0] ?? 0)} to ${formatValue(metric, values.at(-1) ?? 0)}`) : [];
-    const clauses = [...(extreme?.[0] === 'low' ? ends.toReversed() : ends), ...course, ...(missing.length === 0 ? [] : [`is unknown for ${listOf(missing)}`])];
+      known.length === 1
+        ? known.map(
+            ({ values }) =>
+              `went from ${formatValue(metric, values[0] ?? 0)} to ${formatValue(metric, values.at(-1) ?? 0)}`,
+          )
+        : [];
+    const clauses = [
+      ...(extreme?.[0] === 'low' ? ends.toReversed() : ends),
+      ...course,
+      ...(missing.length === 0 ? [] : [`is unknown for ${listOf(missing)}`]),
+    ];
     return { text: `${title} ${range.text} ${listOf(clauses)}.`, rows };
   });
-  const isPartial = histories.some((history) => history?.gaps.some(({ from, to }) => from < (range.to ?? Infinity) && (to ?? Infinity) > range.from));
-  const notes = [...(isPartial ? ['Part of that time has no samples.'] : []), ...(sinceMs >= 30 * DAY ? ['Only 30 days are kept.'] : [])];
-  return { text: [...summaries.map(({ text }) => text), ...notes].join(' '), rows: summaries.flatMap(({ rows }) => rows) };
+  const isPartial = histories.some((history) =>
+    history?.gaps.some(({ from, to }) => from < (range.to ?? Infinity) && (to ?? Infinity) > range.from),
+  );
+  const notes = [
+    ...(isPartial ? ['Part of that time has no samples.'] : []),
+    ...(sinceMs >= 30 * DAY ? ['Only 30 days are kept.'] : []),
+  ];
+  return {
+    text: [...summaries.map(({ text }) => text), ...notes].join(' '),
+    rows: summaries.flatMap(({ rows }) => rows),
+  };
 }
 
 export const vocabulary: Vocabulary = {
@@ -109,7 +142,12 @@ export const vocabulary: Vocabulary = {
         'what was the {measures} (of|on) [the] {nodes} {range}',
       ],
       also: ALSO,
-      slots: { nodes: { type: 'nodes' }, measures: { ...measures, isRequired: true }, range: { type: 'range', isRequired: true }, extreme },
+      slots: {
+        nodes: { type: 'nodes' },
+        measures: { ...measures, isRequired: true },
+        range: { type: 'range', isRequired: true },
+        extreme,
+      },
       input: inputOf,
       answer: answerOf,
     }),

@@ -17,13 +17,23 @@ import { Transport } from './transport.ts';
 export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: AbortSignal): Environment {
   const { members, clock, node, log, state, authority, health } = platform;
   const transport = new Transport(platform);
-  let cached: { views: readonly NodeView[]; members: readonly Member[]; policy: Policy; lists: readonly string[] } | undefined;
+  let cached:
+    | { views: readonly NodeView[]; members: readonly Member[]; policy: Policy; lists: readonly string[] }
+    | undefined;
   const current = (): NonNullable<typeof cached> => {
     const views = members.list();
-    if (cached?.views !== views) cached = { views, members: storageMembers(platform, views), policy: policyOf(platform), lists: approvedLists(platform) };
+    if (cached?.views !== views)
+      cached = {
+        views,
+        members: storageMembers(platform, views),
+        policy: policyOf(platform),
+        lists: approvedLists(platform),
+      };
     return cached;
   };
-  const unsubscribe = members.onChange(() => transport.keepOnly(current().members.flatMap(({ id, isUp }) => (isUp ? [id] : []))));
+  const unsubscribe = members.onChange(() =>
+    transport.keepOnly(current().members.flatMap(({ id, isUp }) => (isUp ? [id] : []))),
+  );
   const activities = new Set<string>();
   signal.addEventListener('abort', () => {
     for (const activity of activities) health.loop(activity).succeeded();
@@ -52,7 +62,9 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
     loop: (activity, round) => {
       activities.add(activity);
       // Work that ends because the engine stops has not failed.
-      return health.loop(activity).run(() => round().catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error))));
+      return health
+        .loop(activity)
+        .run(() => round().catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error))));
     },
     after: (ms, callback) => {
       if (ms === 0) {
@@ -78,7 +90,10 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
 
 function storageMembers({ streams }: Platform, views: readonly NodeView[]): Member[] {
   return views
-    .filter(({ self, aid, liveness, access }) => self || (liveness !== 'left' && access?.rights.host === true && streams.isSupportedBy(aid)))
+    .filter(
+      ({ self, aid, liveness, access }) =>
+        self || (liveness !== 'left' && access?.rights.host === true && streams.isSupportedBy(aid)),
+    )
     .map(({ self, aid, name, liveness, access, capabilities }) => ({
       id: aid,
       name,
@@ -92,7 +107,8 @@ function storageMembers({ streams }: Platform, views: readonly NodeView[]): Memb
 export function policyOf(platform: Platform): Policy {
   const { config, members } = platform;
   const { copies, grace, keep, purge_grace: purgeGrace, capacity, daily_writes: daily } = config.read(settings);
-  const valueOf = (parsed: Parsed<number>): number => (parsed.kind === 'value' ? parsed.value : Number.POSITIVE_INFINITY);
+  const valueOf = (parsed: Parsed<number>): number =>
+    parsed.kind === 'value' ? parsed.value : Number.POSITIVE_INFINITY;
   const isCard = ['sd', 'emmc'].includes(members.self().capabilities?.storage.kind ?? '');
   return {
     copies,

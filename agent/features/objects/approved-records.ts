@@ -28,8 +28,15 @@ export function requestFreeing(platform: Platform, digests: readonly string[], r
     .list('')
     .entries.toSorted((a, b) => b.revision - a.revision)
     .slice(LIMITS.freeListsMax - 1);
-  const put = { kind: 'put' as const, key: `${randomBytes(8).toString('hex')}-${Math.floor(platform.clock.now().wall)}`, value: [...digests] };
-  return lists.requestApproval({ writes: [put, ...oldest.map(({ key }) => ({ kind: 'delete', key }) as const)] }, reason);
+  const put = {
+    kind: 'put' as const,
+    key: `${randomBytes(8).toString('hex')}-${Math.floor(platform.clock.now().wall)}`,
+    value: [...digests],
+  };
+  return lists.requestApproval(
+    { writes: [put, ...oldest.map(({ key }) => ({ kind: 'delete', key }) as const)] },
+    reason,
+  );
 }
 
 /** Milliseconds by top-level folder. */
@@ -39,7 +46,15 @@ export function folderRetention(platform: Platform): Map<string, number> {
 }
 
 /** Null returns the folder to the setting `objects.keep`. */
-export function requestRetention(platform: Platform, folder: string, keepMs: number | null, reason: string): Promise<PendingWrite> {
+export function requestRetention(
+  platform: Platform,
+  folder: string,
+  keepMs: number | null,
+  reason: string,
+): Promise<PendingWrite> {
   const key = encodeURIComponent(folder);
-  return retentionOf(platform).requestApproval({ writes: [keepMs === null ? { kind: 'delete', key } : { kind: 'put', key, value: keepMs }] }, reason);
+  return retentionOf(platform).requestApproval(
+    { writes: [keepMs === null ? { kind: 'delete', key } : { kind: 'put', key, value: keepMs }] },
+    reason,
+  );
 }

@@ -26,7 +26,10 @@ interface State {
 
 export async function stateAt(client: AgentClient, name: string, time: number, context: VerbContext): Promise<State> {
   const prefix = name === '/' ? '' : name;
-  const [all, purged] = [await historyUnder(client, prefix, context.signal), await purgedSince(client, prefix, time, context)];
+  const [all, purged] = [
+    await historyUnder(client, prefix, context.signal),
+    await purgedSince(client, prefix, time, context),
+  ];
   for (const each of purged.keys()) all.set(each, all.get(each) ?? []);
   const now = Date.now();
   const choose = (each: string): ReturnType<typeof versionAt<ObjectInfo>> => {
@@ -50,21 +53,38 @@ export async function stateAt(client: AgentClient, name: string, time: number, c
     });
   }
   const gap = isFolder ? await whyIncomplete(client, asFolder(name), time, now) : undefined;
-  if (gap !== undefined) context.output.note(`${gap}, so objects that were deleted since may be missing; a backup may have them`);
+  if (gap !== undefined)
+    context.output.note(`${gap}, so objects that were deleted since may be missing; a backup may have them`);
   return { isFolder, objects, history, unknown };
 }
 
 /** For each name, the newest version from before the time that was purged after it and is still held. */
-async function purgedSince(client: AgentClient, prefix: string, time: number, context: VerbContext): Promise<Map<string, ObjectInfo>> {
+async function purgedSince(
+  client: AgentClient,
+  prefix: string,
+  time: number,
+  context: VerbContext,
+): Promise<Map<string, ObjectInfo>> {
   const versions = new Map<string, ObjectInfo>();
-  for (const { object, purgedAt } of (await Array.fromAsync(client.stream('objects.purged', { prefix }, patient(context))).catch(ifOlderAgent)) ?? [])
+  for (const { object, purgedAt } of (await Array.fromAsync(
+    client.stream('objects.purged', { prefix }, patient(context)),
+  ).catch(ifOlderAgent)) ?? [])
     if (object.storedAt <= time && time < purgedAt && !versions.has(object.name)) versions.set(object.name, object);
   return versions;
 }
 
 /** A deleted object leaves no trace once it is freed. */
-async function whyIncomplete(client: AgentClient, folder: string, time: number, now: number): Promise<string | undefined> {
-  const { keepMs = Infinity, folders = [], freedAt = 0 } = (await client.call('objects.retention', {}).catch(ifOlderAgent)) ?? {};
+async function whyIncomplete(
+  client: AgentClient,
+  folder: string,
+  time: number,
+  now: number,
+): Promise<string | undefined> {
+  const {
+    keepMs = Infinity,
+    folders = [],
+    freedAt = 0,
+  } = (await client.call('objects.retention', {}).catch(ifOlderAgent)) ?? {};
   const own = folders.find((each) => each.folder === folderOf(folder))?.keepMs ?? keepMs;
   const shortest = folder === '' ? Math.min(keepMs, ...folders.map((each) => each.keepMs)) : own;
   if (now - time > shortest) return `old versions are kept for only ${formatLimit(shortest)}`;
@@ -76,18 +96,30 @@ function ifOlderAgent(error: unknown): undefined {
 }
 
 /** Adds versions and removes none, so it can be undone in the same way. */
-export async function restoreAsOf(invocation: Invocation, context: VerbContext, time: number): Promise<number | undefined> {
+export async function restoreAsOf(
+  invocation: Invocation,
+  context: VerbContext,
+  time: number,
+): Promise<number | undefined> {
   const [client, name, acceptRisk] = [clientFor(invocation), invocation.argument(0), invocation.flag('acceptRisk')];
-  if (name === undefined || name === '') throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object or a folder.' });
+  if (name === undefined || name === '')
+    throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object or a folder.' });
   const { objects, history, unknown } = await stateAt(client, name, time, context);
   const isCurrent = (object: ObjectInfo): boolean => {
     const [latest] = history.get(object.name) ?? [];
-    return latest?.deleted === false && latest.etag === object.etag && JSON.stringify(latest.metadata) === JSON.stringify(object.metadata);
+    return (
+      latest?.deleted === false &&
+      latest.etag === object.etag &&
+      JSON.stringify(latest.metadata) === JSON.stringify(object.metadata)
+    );
   };
   const existed = new Set([...objects, ...unknown].map((object) => object.name));
-  const added = [...history.values()].flatMap(([latest]) => (latest?.deleted === false && !existed.has(latest.name) ? [latest] : []));
+  const added = [...history.values()].flatMap(([latest]) =>
+    latest?.deleted === false && !existed.has(latest.name) ? [latest] : [],
+  );
   const gone = invocation.flag('mirror') ? added : [];
-  if (gone.length < added.length) context.output.note(`${counted(added.length, 'newer object')} left in place; --mirror deletes them`);
+  if (gone.length < added.length)
+    context.output.note(`${counted(added.length, 'newer object')} left in place; --mirror deletes them`);
   const isDryRun = invocation.flag('dryRun');
   const report = await transfer(context, objects, false, async (object) => {
     if (isCurrent(object)) {
@@ -98,7 +130,15 @@ export async function restoreAsOf(invocation: Invocation, context: VerbContext, 
       requireCopy(object);
       return object;
     }
-    return (await client.call('objects.restore', { name: object.name, version: object.version, acceptRisk }, patient(context))).object ?? object;
+    return (
+      (
+        await client.call(
+          'objects.restore',
+          { name: object.name, version: object.version, acceptRisk },
+          patient(context),
+        )
+      ).object ?? object
+    );
   });
   const [failed, toDelete] = [report.failed.concat(unknown), report.failed.length === 0 ? gone : []];
   if (isDryRun) {
@@ -106,5 +146,9 @@ export async function restoreAsOf(invocation: Invocation, context: VerbContext, 
     return finishDryRun(context, would.concat(toDelete.map((object) => `delete ${object.name}`)), 'restore', failed);
   }
   await removeObjects(client, toDelete, acceptRisk, context);
-  return finish(context, { ...report, failed, ...(toDelete.length > 0 && { removed: toDelete.map((object) => object.name) }) }, 'restored');
+  return finish(
+    context,
+    { ...report, failed, ...(toDelete.length > 0 && { removed: toDelete.map((object) => object.name) }) },
+    'restored',
+  );
 }

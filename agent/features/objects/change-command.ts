@@ -19,13 +19,21 @@ const DELETIONS_AT_ONCE = 16;
 export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
-  const [purge, acceptRisk, isRecursive] = [invocation.flag('purge'), invocation.flag('acceptRisk'), invocation.flag('recursive')];
+  const [purge, acceptRisk, isRecursive] = [
+    invocation.flag('purge'),
+    invocation.flag('acceptRisk'),
+    invocation.flag('recursive'),
+  ];
   if (typed === '') throw new Fault('RN-CLI-001', 'the name is empty');
-  const found = (await latestUnder(client, typed, signal)).flatMap(({ name, deleted }) => (purge || !deleted ? [name] : []));
+  const found = (await latestUnder(client, typed, signal)).flatMap(({ name, deleted }) =>
+    purge || !deleted ? [name] : [],
+  );
   const inFolder = found.filter((name) => name.startsWith(asFolder(typed)));
   const names = [...new Set([...found.filter((name) => name === typed), ...(isRecursive ? inFolder : [])])];
   if (names.length === 0 && inFolder.length > 0)
-    throw new Fault(errors['RN-OBJECT-005'], `"${typed}" is a folder with ${counted(inFolder.length, 'object')}`, { next: 'Add -r to delete all of them.' });
+    throw new Fault(errors['RN-OBJECT-005'], `"${typed}" is a folder with ${counted(inFolder.length, 'object')}`, {
+      next: 'Add -r to delete all of them.',
+    });
   if (names.length === 0) throw notFound(typed);
   const what = names.length === 1 ? names.join() : counted(names.length, 'object');
   if (invocation.flag('dryRun'))
@@ -37,7 +45,10 @@ export async function remove(invocation: Invocation, context: VerbContext): Prom
   await forEachLimited(names, DELETIONS_AT_ONCE, async (name) => {
     ({ freeing } = await client.call('objects.remove', { name, purge, acceptRisk }, patient(context)));
   });
-  const held = freeing !== undefined && freeing !== 'automatic' && !(await freeAsAdmin(client, { name: typed, isRecursive }, freeing === 'signed', context));
+  const held =
+    freeing !== undefined &&
+    freeing !== 'automatic' &&
+    !(await freeAsAdmin(client, { name: typed, isRecursive }, freeing === 'signed', context));
   output.document('store-remove', { removed: names, ...(purge && { held }) });
   const again = `${isRecursive ? '-r ' : ''}${typed}`;
   output.line(printable(`${purge ? 'purged' : 'deleted'} ${what}`));
@@ -51,7 +62,12 @@ export async function remove(invocation: Invocation, context: VerbContext): Prom
 }
 
 /** Returns whether the voters approved. The purge stands either way. A key with a passphrase is used only at a terminal. */
-async function freeAsAdmin(client: AgentClient, scope: { name: string; isRecursive: boolean }, isSigned: boolean, context: VerbContext): Promise<boolean> {
+async function freeAsAdmin(
+  client: AgentClient,
+  scope: { name: string; isRecursive: boolean },
+  isSigned: boolean,
+  context: VerbContext,
+): Promise<boolean> {
   if (!isSigned && (!process.stdin.isTTY || (await currentAdmin(client, context)) === null)) return false;
   try {
     const { request } = await client.call('objects.free', { what: 'purged', ...scope }, patient(context));
@@ -64,7 +80,11 @@ async function freeAsAdmin(client: AgentClient, scope: { name: string; isRecursi
 }
 
 /** The deleted objects in a folder, and the purged ones that have not been stored again. */
-async function goneFrom(client: AgentClient, folder: string, context: VerbContext): Promise<{ readonly name: string; readonly size: number }[]> {
+async function goneFrom(
+  client: AgentClient,
+  folder: string,
+  context: VerbContext,
+): Promise<{ readonly name: string; readonly size: number }[]> {
   const latest = await latestUnder(client, folder, context.signal);
   const known = new Set(latest.map(({ name }) => name));
   const gone = latest.filter(({ deleted }) => deleted);
@@ -80,9 +100,15 @@ async function goneFrom(client: AgentClient, folder: string, context: VerbContex
 
 export async function restore(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [client, typed, isRecursive] = [clientFor(invocation), invocation.argument(0), invocation.flag('recursive')];
-  const input = { version: invocation.text('versionId'), acceptRisk: invocation.flag('acceptRisk'), dryRun: invocation.flag('dryRun') };
-  if (typed === undefined) throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object, or a backup with --from FOLDER.' });
-  if (isRecursive && input.version !== undefined) throw new Fault('RN-CLI-001', '--version-id names a version of one object, so it cannot be used with -r');
+  const input = {
+    version: invocation.text('versionId'),
+    acceptRisk: invocation.flag('acceptRisk'),
+    dryRun: invocation.flag('dryRun'),
+  };
+  if (typed === undefined)
+    throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object, or a backup with --from FOLDER.' });
+  if (isRecursive && input.version !== undefined)
+    throw new Fault('RN-CLI-001', '--version-id names a version of one object, so it cannot be used with -r');
   const items = isRecursive ? await goneFrom(client, asFolder(typed), context) : [{ name: typed, size: 0 }];
   if (items.length === 0) throw new Fault(errors['RN-OBJECT-001'], `there are no deleted objects in "${typed}"`);
   const report = await transfer(context, items, !isRecursive, async ({ name }) => {

@@ -36,12 +36,18 @@ export class ChangeReports {
   add(node: Unlocked, change: Change): void {
     if (change.source.kind === 'push') this.#count(change);
     if (change.kind === 'purged' && change.source.kind !== 'journal' && isReporter(node, change))
-      this.#collect([change.origin, change.author, change.source.operator].join(), change.target, (batch, what) => this.#recordPurges(change, batch, what));
+      this.#collect([change.origin, change.author, change.source.operator].join(), change.target, (batch, what) =>
+        this.#recordPurges(change, batch, what),
+      );
   }
 
   addRestore(by: Principal, object: Named): void {
     this.#collect(['restore', by.kind, by.name, by.via].join(), object, ({ versions, bytes }, what) =>
-      this.#platform.authority.record(by, { code: 'OBJECT_RESTORED', text: `${what} restored`, data: { versions, bytes } }),
+      this.#platform.authority.record(by, {
+        code: 'OBJECT_RESTORED',
+        text: `${what} restored`,
+        data: { versions, bytes },
+      }),
     );
   }
 
@@ -57,7 +63,11 @@ export class ChangeReports {
     const isOthers = isOperators || (target.writer !== writerOf(source.from) && target.writerName !== sender?.name);
     // Only the sender knows whether a request came through S3. restic and rclone delete in bulk, but mostly what came through S3 too.
     const hasExcuse = via === 's3' && kind !== 'overwritten';
-    const details = { operator: source.operator, harmsOthers: isOthers && !(hasExcuse && target.via === 's3'), hasExcuse };
+    const details = {
+      operator: source.operator,
+      harmsOthers: isOthers && !(hasExcuse && target.via === 's3'),
+      hasExcuse,
+    };
     this.#platform.activity.record(source.from, kind === 'overwritten' ? 'overwrites' : 'deletions', details);
   }
 
@@ -65,10 +75,17 @@ export class ChangeReports {
     const { members, authority } = this.#platform;
     const origin = members.list().find(({ aid }) => writerOf(aid) === writer);
     const { operator } = source;
-    const by = { kind: operator === undefined ? 'node' : 'operator', name: operator ?? origin?.name ?? writer, node: origin?.aid ?? writer } as const;
+    const by = {
+      kind: operator === undefined ? 'node' : 'operator',
+      name: operator ?? origin?.name ?? writer,
+      node: origin?.aid ?? writer,
+    } as const;
     // An author without a verified signature is only what the origin claims.
     const via = path === 's3' ? 'S3' : author === by.name ? undefined : author && `as ${author}`;
-    authority.record({ ...by, via }, { code: 'OBJECT_PURGED', text: `${what} purged`, severity: 'warning', data: { versions, bytes } });
+    authority.record(
+      { ...by, via },
+      { code: 'OBJECT_PURGED', text: `${what} purged`, severity: 'warning', data: { versions, bytes } },
+    );
   }
 
   #collect(key: string, { name, size }: Named, report: Batch['report']): void {
@@ -90,12 +107,17 @@ export class ChangeReports {
     const { prefix, isOneName, versions, bytes } = batch;
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     const where = isOneName ? ` of "${prefix}"` : folder === '' ? '' : ` in "${folder}"`;
-    batch.report(batch, `${counted(versions, 'stored version')}${where} (${formatBytes(bytes)}) ${versions === 1 ? 'was' : 'were'}`);
+    batch.report(
+      batch,
+      `${counted(versions, 'stored version')}${where} (${formatBytes(bytes)}) ${versions === 1 ? 'was' : 'were'}`,
+    );
   }
 }
 
 /** The origin reports its purge, and so does one other node, in case the origin hides it. */
 function isReporter({ env, cluster }: Unlocked, { source, origin }: Change): boolean {
-  const witnesses = cluster.reachable().filter(({ id, report }) => report.hasKey && report.index !== undefined && writerOf(id) !== origin);
+  const witnesses = cluster
+    .reachable()
+    .filter(({ id, report }) => report.hasKey && report.index !== undefined && writerOf(id) !== origin);
   return source.kind === 'own' || witnesses.every(({ id }) => id >= env.self);
 }

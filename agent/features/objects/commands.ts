@@ -12,7 +12,10 @@ const verbs: readonly VerbSpec[] = [
     name: 'ls',
     summary: 'list objects with their redundancy',
     arguments: [{ form: '[prefix]', text: 'a folder, or the beginning of names' }],
-    options: [recursive('include subfolders'), { flags: '--deleted', text: 'list deleted objects that can be restored' }],
+    options: [
+      recursive('include subfolders'),
+      { flags: '--deleted', text: 'list deleted objects that can be restored' },
+    ],
     examples: [['robonet store ls photos', 'list one folder']],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./list-command.ts')).list(invocation, context),
@@ -51,7 +54,8 @@ const verbs: readonly VerbSpec[] = [
   {
     name: 'conflicts',
     summary: 'list objects that two nodes changed at once',
-    description: 'The later change wins, and the other is kept under a name of its own. Delete that copy to clear the conflict.',
+    description:
+      'The later change wins, and the other is kept under a name of its own. Delete that copy to clear the conflict.',
     examples: [['robonet store conflicts', 'list the kept copies']],
     exits: [agentSilent],
     run: async (invocation, context) => (await import('./list-command.ts')).conflicts(invocation, context),

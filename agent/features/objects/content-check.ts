@@ -38,7 +38,12 @@ export class ContentCheck {
     const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = this.#context.env;
     const base = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
     if (!base) return;
-    this.#file = join(base, 'robonet', 'folders', hash('sha256', JSON.stringify([resolve(folder), prefix])).slice(0, 32));
+    this.#file = join(
+      base,
+      'robonet',
+      'folders',
+      hash('sha256', JSON.stringify([resolve(folder), prefix])).slice(0, 32),
+    );
     this.#cached = new Set((await readFile(this.#file, 'utf8').catch(() => '')).split('\n'));
   }
 
@@ -48,7 +53,8 @@ export class ContentCheck {
       await mkdir(dirname(this.#file), { recursive: true, mode: 0o700 });
       await writeFile(this.#file, [...this.#confirmed].join('\n'));
     } catch (error) {
-      if (this.#context.output.verbose) this.#context.output.note(printable(`the next run reads every file again: ${messageOf(error)}`));
+      if (this.#context.output.verbose)
+        this.#context.output.note(printable(`the next run reads every file again: ${messageOf(error)}`));
     }
   }
 
@@ -59,7 +65,10 @@ export class ContentCheck {
 
   async matches(path: string, stats: Stats, object: ObjectInfo): Promise<boolean> {
     if (stats.size !== object.size) return false;
-    const isSame = this.#cached.has(keyOf(path, stats, object.etag)) || (await hasContentOf(bytesOf(path), object)) || (await this.#matchesWhole(path, object));
+    const isSame =
+      this.#cached.has(keyOf(path, stats, object.etag)) ||
+      (await hasContentOf(bytesOf(path), object)) ||
+      (await this.#matchesWhole(path, object));
     if (isSame) this.confirm(path, stats, object);
     return isSame;
   }
@@ -68,7 +77,8 @@ export class ContentCheck {
   async #matchesWhole(path: string, { name, version, etag, size, copies }: ObjectInfo): Promise<boolean> {
     if (!etag.includes('-') || copies === 0) return false;
     const md5 = createHash('md5');
-    for await (const piece of this.#client.stream('objects.get', { name, version }, { signal: this.#context.signal })) md5.update(piece);
+    for await (const piece of this.#client.stream('objects.get', { name, version }, { signal: this.#context.signal }))
+      md5.update(piece);
     return hasContentOf(bytesOf(path), { etag: md5.digest('hex'), size });
   }
 }

@@ -10,7 +10,9 @@ import { DISK_STATES, shortage, REQUESTS } from './engine/protocol.ts';
 
 const prefix = z
   .string()
-  .refine((text) => Buffer.byteLength(text) <= LIMITS.nameBytesMax, { error: `expected at most ${LIMITS.nameBytesMax} bytes` })
+  .refine((text) => Buffer.byteLength(text) <= LIMITS.nameBytesMax, {
+    error: `expected at most ${LIMITS.nameBytesMax} bytes`,
+  })
   .refine((text) => !/[\p{Cc}\p{Cs}]/u.test(text), { error: 'it contains a control character, such as a line break' });
 export const objectName = prefix.min(1);
 const version = z.string().regex(/^[0-9a-f]{32}$/, 'expected a version as `robonet store versions` shows it');
@@ -31,7 +33,10 @@ export const objectInfo = z.strictObject({
   copies: count.describe('reachable copies of its least replicated part'),
   copiesWanted: count,
   author: z.string().optional().describe('who asked for the write, as the node that accepted it states'),
-  previousAt: z.number().optional().describe('when the version that this one replaced was stored; absent in the first version of a name'),
+  previousAt: z
+    .number()
+    .optional()
+    .describe('when the version that this one replaced was stored; absent in the first version of a name'),
 });
 export type ObjectInfo = z.infer<typeof objectInfo>;
 
@@ -42,7 +47,11 @@ export const keptAttributes = z.object({
     .max(10)
     .optional(),
   checksum: z
-    .object({ algorithm: z.string().regex(/^[\w-]{1,16}$/), isComposite: z.boolean(), value: z.string().regex(/^[\w+/=-]{0,128}$/) })
+    .object({
+      algorithm: z.string().regex(/^[\w-]{1,16}$/),
+      isComposite: z.boolean(),
+      value: z.string().regex(/^[\w+/=-]{0,128}$/),
+    })
     .optional()
     .describe('stored as given; only the S3 endpoint verifies it'),
   partSizes: z
@@ -66,7 +75,9 @@ export type Listing = z.infer<typeof listing>;
 
 export const location = z.strictObject({
   object: objectInfo,
-  holders: z.array(z.strictObject({ aid: z.string(), name: z.string(), bytes: count.describe('of this object') })).describe('most bytes first'),
+  holders: z
+    .array(z.strictObject({ aid: z.string(), name: z.string(), bytes: count.describe('of this object') }))
+    .describe('most bytes first'),
   unreachable: z.array(z.string()).describe('nodes that could not be asked'),
 });
 export type Location = z.infer<typeof location>;
@@ -89,7 +100,10 @@ const nodeStatus = z.strictObject({
 });
 export type NodeStatus = z.infer<typeof nodeStatus>;
 
-const usage = z.strictObject({ versions: count, bytes: count.describe('of one copy; equal content is stored once but counted each time') });
+const usage = z.strictObject({
+  versions: count,
+  bytes: count.describe('of one copy; equal content is stored once but counted each time'),
+});
 
 export const storeStatus = z.strictObject({
   complete: z.boolean().describe('false while this node rebuilds its index; the counts are then too low'),
@@ -115,7 +129,10 @@ export const scrubReport = z.strictObject({
   checkedBytes: count,
   damaged: z.array(z.strictObject({ node: z.string(), disk: z.string(), copies: count })),
   unavailable: z.array(z.string()).describe('names with a version that has no intact, reachable copy'),
-  onlyOldVersions: z.array(z.string()).optional().describe('those of them that have lost only replaced or deleted versions'),
+  onlyOldVersions: z
+    .array(z.string())
+    .optional()
+    .describe('those of them that have lost only replaced or deleted versions'),
   unlisted: count.optional().describe('how many further names have such a version'),
   skipped: z.array(z.string()).describe('nodes that could not be checked'),
 });
@@ -136,7 +153,11 @@ const freeRequest = z.strictObject({
   reason: z.string().optional(),
 });
 export type FreeRequest = z.output<typeof freeRequest>;
-const freeResult = z.strictObject({ versions: count, bytes: count, request: z.string().nullable().describe('to be approved; null if nothing is needed') });
+const freeResult = z.strictObject({
+  versions: count,
+  bytes: count,
+  request: z.string().nullable().describe('to be approved; null if nothing is needed'),
+});
 export type FreeResult = z.infer<typeof freeResult>;
 
 export const retentionPolicy = z.strictObject({
@@ -146,7 +167,10 @@ export const retentionPolicy = z.strictObject({
   freedAt: count.optional().describe('when versions in any folder were last freed before their time; 0 if never'),
 });
 
-const moveRequest = z.strictObject({ path: z.string().startsWith('/').nullable().describe('null for the system disk'), replace: flag });
+const moveRequest = z.strictObject({
+  path: z.string().startsWith('/').nullable().describe('null for the system disk'),
+  replace: flag,
+});
 const movePlan = z.strictObject({
   from: z.string().nullable().describe('null if that disk is missing'),
   to: z.string(),
@@ -158,17 +182,29 @@ export const diskStatus = z.strictObject({
   path: z.string().nullable().describe('of the data disk; null if none is chosen'),
   problem: z.string().nullable().describe('why the store cannot use it'),
 });
-export const rebuildStatus = z.strictObject({ complete: z.boolean(), objects: count, waitingFor: z.array(z.string()).describe('unreachable nodes') });
+export const rebuildStatus = z.strictObject({
+  complete: z.boolean(),
+  objects: count,
+  waitingFor: z.array(z.string()).describe('unreachable nodes'),
+});
 
-const duration = z.string().refine((text) => parseDuration(text).kind === 'value', { error: 'expected a duration such as 90s or 30d' });
-const bytes = z.string().refine((text) => parseBytes(text).kind === 'value', { error: 'expected a size such as 500M or 20G' });
+const duration = z
+  .string()
+  .refine((text) => parseDuration(text).kind === 'value', { error: 'expected a duration such as 90s or 30d' });
+const bytes = z
+  .string()
+  .refine((text) => parseBytes(text).kind === 'value', { error: 'expected a size such as 500M or 20G' });
 export const settings = z.object({
   copies: z.int().min(1).max(9).default(3).describe('nodes that hold each chunk'),
   grace: duration.default('30s').describe('how long a node may be absent before its chunks are copied elsewhere'),
   keep: duration.default('30d').describe('how long replaced and deleted versions can be restored'),
-  purge_grace: duration.default('30d').describe("how long a version that was purged without the voters' approval can be restored"),
+  purge_grace: duration
+    .default('30d')
+    .describe("how long a version that was purged without the voters' approval can be restored"),
   capacity: bytes.optional().describe("the most that the store keeps on a node; by default the disk's size"),
-  daily_writes: bytes.optional().describe('chunk bytes that a node writes per day; by default 16G on SD cards and eMMC, otherwise unlimited'),
+  daily_writes: bytes
+    .optional()
+    .describe('chunk bytes that a node writes per day; by default 16G on SD cards and eMMC, otherwise unlimited'),
 });
 
 const secret = z.string().regex(/^[0-9a-f]{64}$/);
@@ -193,22 +229,37 @@ export const contract = {
   errors,
   settings,
   events: {
-    OBJECT_CONFLICT: 'Two nodes changed the same stored object without knowing of each other. Both results are kept; see `robonet store conflicts`.',
-    OBJECT_DAMAGED: 'Stored data on a disk failed verification and is replaced from other nodes. If it happens again, replace the disk.',
-    OBJECT_DISK: 'A node takes no more stored data, because its disk is full or read-only or it has used its daily write budget.',
-    OBJECT_DISK_MISSING: "The disk that holds a node's part of the store is not mounted. The node stores nothing until it is back.",
-    OBJECT_INDEX: "A node's index of the store is incomplete. Until it is rebuilt, the node lists nothing and deletes nothing.",
-    OBJECT_PURGED: 'Stored versions were purged. Unless the voters approved freeing them, `robonet store purged` lists them and an admin can restore them.',
+    OBJECT_CONFLICT:
+      'Two nodes changed the same stored object without knowing of each other. Both results are kept; see `robonet store conflicts`.',
+    OBJECT_DAMAGED:
+      'Stored data on a disk failed verification and is replaced from other nodes. If it happens again, replace the disk.',
+    OBJECT_DISK:
+      'A node takes no more stored data, because its disk is full or read-only or it has used its daily write budget.',
+    OBJECT_DISK_MISSING:
+      "The disk that holds a node's part of the store is not mounted. The node stores nothing until it is back.",
+    OBJECT_INDEX:
+      "A node's index of the store is incomplete. Until it is rebuilt, the node lists nothing and deletes nothing.",
+    OBJECT_PURGED:
+      'Stored versions were purged. Unless the voters approved freeing them, `robonet store purged` lists them and an admin can restore them.',
     OBJECT_RESTORED: 'Earlier or purged versions of stored objects were made current again.',
-    OBJECT_KEY_ROTATED: 'New data is encrypted with a new key, which a removed node does not have. Older data and backups keep their key.',
-    OBJECT_REDUNDANCY: 'Stored objects have fewer copies than wanted. Repair starts by itself when enough nodes are reachable.',
+    OBJECT_KEY_ROTATED:
+      'New data is encrypted with a new key, which a removed node does not have. Older data and backups keep their key.',
+    OBJECT_REDUNDANCY:
+      'Stored objects have fewer copies than wanted. Repair starts by itself when enough nodes are reachable.',
     OBJECT_KEY: "Only one node has the store's key. Without that node or the recovery key, nothing can be read.",
   },
   operations: {
-    'objects.free-unreferenced': { summary: 'Delete the chunk files that no known object uses.', risk: 'policy', input: z.object({}) },
+    'objects.free-unreferenced': {
+      summary: 'Delete the chunk files that no known object uses.',
+      risk: 'policy',
+      input: z.object({}),
+    },
   },
   rpc: {
-    'objects.changes': { summary: "This node's state, and the records that it has learned of since a position.", ...REQUESTS.changes },
+    'objects.changes': {
+      summary: "This node's state, and the records that it has learned of since a position.",
+      ...REQUESTS.changes,
+    },
     'objects.share-key': {
       summary: "The store's key, if the caller may start work.",
       access: 'read',
@@ -233,7 +284,14 @@ export const contract = {
     },
   },
   api: {
-    'objects.put': { summary: 'Store the request body under a name.', role: 'user', risk: 'write', upload: true, input: putInput, output: objectInfo },
+    'objects.put': {
+      summary: 'Store the request body under a name.',
+      role: 'user',
+      risk: 'write',
+      upload: true,
+      input: putInput,
+      output: objectInfo,
+    },
     'objects.attributes': {
       summary: 'The S3 tags, checksums and part sizes of those versions that have any.',
       role: 'user',
@@ -256,10 +314,23 @@ export const contract = {
       input: reference,
       output: objectInfo.nullable(),
     },
-    'objects.list': { summary: 'One page of the objects under a prefix, by name.', role: 'viewer', risk: 'read', input: listInput, output: listing },
-    'objects.where': { summary: 'Ask the nodes which of them hold an object.', role: 'viewer', risk: 'read', input: reference, output: location },
+    'objects.list': {
+      summary: 'One page of the objects under a prefix, by name.',
+      role: 'viewer',
+      risk: 'read',
+      input: listInput,
+      output: listing,
+    },
+    'objects.where': {
+      summary: 'Ask the nodes which of them hold an object.',
+      role: 'viewer',
+      risk: 'read',
+      input: reference,
+      output: location,
+    },
     'objects.remove': {
-      summary: 'Delete an object. Its versions stay for the retention period. A purge hides them, and holders keep them until `objects.free` is approved.',
+      summary:
+        'Delete an object. Its versions stay for the retention period. A purge hides them, and holders keep them until `objects.free` is approved.',
       role: 'user',
       risk: 'write',
       input: z.strictObject({ name: objectName, purge: flag, acceptRisk: flag }),
@@ -268,7 +339,9 @@ export const contract = {
         freeing: z
           .enum(['automatic', 'signed', 'unsigned'])
           .optional()
-          .describe('after a purge: this node is the sole voter and frees the space itself, or else whether an admin signed the call'),
+          .describe(
+            'after a purge: this node is the sole voter and frees the space itself, or else whether an admin signed the call',
+          ),
       }),
     },
     'objects.purged': {
@@ -286,12 +359,22 @@ export const contract = {
       input: freeRequest,
       output: freeResult,
     },
-    'objects.retention': { summary: 'How long old versions are kept.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: retentionPolicy },
+    'objects.retention': {
+      summary: 'How long old versions are kept.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: retentionPolicy,
+    },
     'objects.set-retention': {
       summary: "Ask the voters to set a top-level folder's retention; null returns it to the default.",
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ folder: objectName.max(64).regex(/^[^/]+$/), keepMs: count.nullable(), reason: z.string().optional() }),
+      input: z.strictObject({
+        folder: objectName.max(64).regex(/^[^/]+$/),
+        keepMs: count.nullable(),
+        reason: z.string().optional(),
+      }),
       output: z.strictObject({ request: z.string() }),
     },
     'objects.revert-node': revertNodeMethod,
@@ -303,7 +386,13 @@ export const contract = {
       input: z.strictObject({}),
       output: diskStatus,
     },
-    'objects.plan-move': { summary: 'Check a move to another disk.', role: 'local', risk: 'read', input: moveRequest, output: movePlan },
+    'objects.plan-move': {
+      summary: 'Check a move to another disk.',
+      role: 'local',
+      risk: 'read',
+      input: moveRequest,
+      output: movePlan,
+    },
     'objects.move': {
       summary: "Make a disk this node's data disk and move the store there, with progress.",
       role: 'local',
@@ -320,7 +409,8 @@ export const contract = {
       output: rebuildStatus,
     },
     'objects.watch': {
-      summary: 'Stream each new version under a prefix. With `since`, retained versions stored at or after that time come first.',
+      summary:
+        'Stream each new version under a prefix. With `since`, retained versions stored at or after that time come first.',
       role: 'viewer',
       risk: 'read',
       input: z.strictObject({ prefix: prefix.default(''), since: z.number().optional() }),
@@ -336,7 +426,8 @@ export const contract = {
       streams: 'items',
     },
     'objects.restore': {
-      summary: 'Make an earlier version the current one: by default the one before the last change. Only an admin can restore a purged one.',
+      summary:
+        'Make an earlier version the current one: by default the one before the last change. Only an admin can restore a purged one.',
       role: 'user',
       risk: 'write',
       input: reference.extend({ acceptRisk: flag, dryRun: flag }),
@@ -386,7 +477,13 @@ export const contract = {
       input: upload.extend({ parts: z.array(part).min(1) }),
       output: objectInfo,
     },
-    'objects.upload-abort': { summary: 'Delete the parts.', role: 'user', risk: 'write', input: upload, output: z.null() },
+    'objects.upload-abort': {
+      summary: 'Delete the parts.',
+      role: 'user',
+      risk: 'write',
+      input: upload,
+      output: z.null(),
+    },
     'objects.key': {
       summary: 'The recovery key, which decrypts the store and its backups.',
       role: 'admin',

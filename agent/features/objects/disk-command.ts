@@ -16,17 +16,22 @@ import { patient, progressLine, rethrowLocal } from './transfer.ts';
 export async function disk(invocation: Invocation, context: VerbContext): Promise<number> {
   const [client, typed, isSystem] = [clientFor(invocation), invocation.argument(0), invocation.flag('system')];
   if (isSystem && typed !== undefined) throw new Fault('RN-CLI-001', 'name a folder or --system, not both');
-  if (!isSystem && typed === undefined && invocation.flag('replace')) throw new Fault('RN-CLI-001', '--replace needs a folder or --system');
+  if (!isSystem && typed === undefined && invocation.flag('replace'))
+    throw new Fault('RN-CLI-001', '--replace needs a folder or --system');
   if (isSystem || typed !== undefined) {
     const request = { path: typed === undefined ? null : resolve(typed), replace: invocation.flag('replace') };
     const { from, to, bytes, isWritable } = await client.call('objects.plan-move', request, patient(context));
-    const what = from === null ? `continue in ${to}, and copy what it lacks from the other nodes` : `move ${formatBytes(bytes)} from ${from} to ${to}`;
+    const what =
+      from === null
+        ? `continue in ${to}, and copy what it lacks from the other nodes`
+        : `move ${formatBytes(bytes)} from ${from} to ${to}`;
     if (invocation.flag('dryRun')) return sayWould(context, from === to ? `leave the store in ${to}` : what) ?? EXIT.ok;
     if (request.path !== null) await grantAccess(request.path, isWritable, context);
     const { output } = context;
     const startedAt = performance.now();
     for await (const { copiedBytes } of client.stream('objects.move', request, patient(context)))
-      if (output.noteInteractive) output.noteRaw(`\r\u001B[K${progressLine(copiedBytes, bytes, performance.now() - startedAt)}`);
+      if (output.noteInteractive)
+        output.noteRaw(`\r\u001B[K${progressLine(copiedBytes, bytes, performance.now() - startedAt)}`);
     if (output.noteInteractive) output.noteRaw('\r\u001B[K');
     if (from !== null && from !== to && bytes > 0) output.note(`moved ${formatBytes(bytes)}`);
   }
@@ -49,13 +54,27 @@ async function grantAccess(path: string, isWritable: boolean, { output }: VerbCo
 
 export async function rebuild(invocation: Invocation, context: VerbContext): Promise<number> {
   const [acceptLoss, dryRun] = [invocation.flag('acceptLoss'), invocation.flag('dryRun')];
-  const result = await clientFor(invocation).call('objects.rebuild', { acceptLoss: acceptLoss && !dryRun }, patient(context));
+  const result = await clientFor(invocation).call(
+    'objects.rebuild',
+    { acceptLoss: acceptLoss && !dryRun },
+    patient(context),
+  );
   const { complete, waitingFor, objects } = result;
-  if (dryRun) return sayWould(context, complete || !acceptLoss ? 'change nothing' : `declare the index complete with ${objects} objects`) ?? EXIT.ok;
+  if (dryRun)
+    return (
+      sayWould(
+        context,
+        complete || !acceptLoss ? 'change nothing' : `declare the index complete with ${objects} objects`,
+      ) ?? EXIT.ok
+    );
   context.output.document('store-rebuild', result);
   const cause = waitingFor.length > 0 ? `it waits for ${waitingFor.join(', ')}` : 'no node has a complete copy';
   context.output.line(
-    printable(complete ? `the index is complete, with ${objects} objects` : `the index is incomplete, with ${objects} objects so far: ${cause}`),
+    printable(
+      complete
+        ? `the index is complete, with ${objects} objects`
+        : `the index is incomplete, with ${objects} objects so far: ${cause}`,
+    ),
   );
   if (!complete) context.output.note('to continue with these objects only, add --accept-loss; no data is deleted');
   return complete ? EXIT.ok : EXIT.tryAgain;

@@ -1,7 +1,17 @@
 /** What the store commands print with `--json`. */
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { diskStatus, listing, location, objectInfo, purgedVersion, rebuildStatus, retentionPolicy, scrubReport, storeStatus } from './contract.ts';
+import {
+  diskStatus,
+  listing,
+  location,
+  objectInfo,
+  purgedVersion,
+  rebuildStatus,
+  retentionPolicy,
+  scrubReport,
+  storeStatus,
+} from './contract.ts';
 
 const transfer = {
   done: z.array(objectInfo),
@@ -32,7 +42,9 @@ const transfer = {
 
 export const documents = {
   'store-transfer': documentOf('store-transfer', transfer).describe('`store put`, `get`, `restore` and `backup`'),
-  'store-list': documentOf('store-list', listing.omit({ next: true }).shape).describe('`store ls`, `versions` and `conflicts`'),
+  'store-list': documentOf('store-list', listing.omit({ next: true }).shape).describe(
+    '`store ls`, `versions` and `conflicts`',
+  ),
   'store-remove': documentOf('store-remove', {
     removed: z.array(z.string()),
     held: z.boolean().optional().describe('after a purge: holders keep the data for the grace period'),
@@ -45,7 +57,8 @@ export const documents = {
   'store-retention': documentOf('store-retention', retentionPolicy.shape).describe('`store retention`'),
   'store-disk': documentOf('store-disk', diskStatus.shape).describe('`store disk`'),
   'store-rebuild': documentOf('store-rebuild', rebuildStatus.shape).describe('`store rebuild`'),
-  'store-key': documentOf('store-key', { key: z.string(), dataKeys: z.array(z.string()).describe('the keys that replaced it for new data') }).describe(
-    '`store key`',
-  ),
+  'store-key': documentOf('store-key', {
+    key: z.string(),
+    dataKeys: z.array(z.string()).describe('the keys that replaced it for new data'),
+  }).describe('`store key`'),
 } as const;

@@ -34,13 +34,21 @@ export function safeParts(relative: string): string[] {
 }
 
 /** The path of `parts` below the root. Throws if one of them is a link or a file. `create` is called for each that is missing. */
-export async function checkFolders(root: string, parts: readonly string[], create?: (path: string, depth: number) => Promise<void>): Promise<string> {
+export async function checkFolders(
+  root: string,
+  parts: readonly string[],
+  create?: (path: string, depth: number) => Promise<void>,
+): Promise<string> {
   let path = root;
   for (const [index, part] of parts.entries()) {
     path = join(path, part);
     const found = await statIfExists(path);
     if (found === undefined) await create?.(path, index + 1);
-    else if (!found.isDirectory()) throw new Fault(errors['RN-OBJECT-006'], `${path} is a ${found.isSymbolicLink() ? 'link' : 'file'}, not a folder`);
+    else if (!found.isDirectory())
+      throw new Fault(
+        errors['RN-OBJECT-006'],
+        `${path} is a ${found.isSymbolicLink() ? 'link' : 'file'}, not a folder`,
+      );
   }
   return path;
 }
@@ -65,14 +73,23 @@ export function mtimeOf(object: ObjectInfo): number {
 }
 
 /** `current` goes by content. A file with other content is `newer` also after an edit that kept its date. */
-export async function compare(path: string, object: ObjectInfo, content: ContentCheck): Promise<'absent' | 'current' | 'newer' | 'older'> {
+export async function compare(
+  path: string,
+  object: ObjectInfo,
+  content: ContentCheck,
+): Promise<'absent' | 'current' | 'newer' | 'older'> {
   const found = await statIfExists(path);
   if (found === undefined) return 'absent';
   if (!found.isFile() && !found.isSymbolicLink())
-    throw new Fault(errors['RN-OBJECT-006'], `${path} is ${found.isDirectory() ? 'a folder, ' : ''}not a regular file`, {
-      next: 'Choose another path, or - for standard output.',
-    });
-  if (found.isSymbolicLink() === isLink(object) && (await content.matches(path, found, object).catch(ignoreUnreadable))) return 'current';
+    throw new Fault(
+      errors['RN-OBJECT-006'],
+      `${path} is ${found.isDirectory() ? 'a folder, ' : ''}not a regular file`,
+      {
+        next: 'Choose another path, or - for standard output.',
+      },
+    );
+  if (found.isSymbolicLink() === isLink(object) && (await content.matches(path, found, object).catch(ignoreUnreadable)))
+    return 'current';
   // A date in the future would make every local edit look older.
   if (mtimeOf(object) > Date.now() + CLOCK_SKEW_MS) return 'newer';
   return found.mtimeMs < mtimeOf(object) && !isSameTime(mtimeOf(object), found.mtimeMs) ? 'older' : 'newer';
@@ -97,7 +114,8 @@ export function differingAttributes(found: Stats | undefined, { mode, mtimeMs }:
 export async function updateAttributes(path: string, object: ObjectInfo): Promise<void> {
   const [found, { mode }] = [await statIfExists(path), attributesOf(object)];
   if (found === undefined) return;
-  if (!isSameTime(mtimeOf(object), found.mtimeMs)) await lutimes(bytesOf(path), new Date(), timeOf(mtimeOf(object))).catch(ignoreUnsupported);
+  if (!isSameTime(mtimeOf(object), found.mtimeMs))
+    await lutimes(bytesOf(path), new Date(), timeOf(mtimeOf(object))).catch(ignoreUnsupported);
   if (found.isFile() && mode !== undefined && ((found.mode ^ mode) & FILE_MODE_BITS) !== 0)
     await chmod(bytesOf(path), mode & FILE_MODE_BITS).catch(ignoreUnsupported);
 }
@@ -109,7 +127,8 @@ export async function asidePath(path: string): Promise<string> {
   for (let count = 1; ; count += 1) {
     const tag = `.local-${stamp}${count === 1 ? '' : `-${count}`}`;
     const long = path.slice(0, path.length - extension.length) + tag + extension;
-    const candidate = bytesOf(long.split('/').at(-1) ?? '').length <= FILE_NAME_BYTES_MAX ? long : join(dirname(path), `file${tag}`);
+    const candidate =
+      bytesOf(long.split('/').at(-1) ?? '').length <= FILE_NAME_BYTES_MAX ? long : join(dirname(path), `file${tag}`);
     if ((await statIfExists(candidate)) === undefined) return candidate;
   }
 }
@@ -126,17 +145,26 @@ interface Download {
 export async function download(object: ObjectInfo, path: string, options: Download): Promise<void> {
   const { dev, ino } = await stat(bytesOf(dirname(path)), { bigint: true });
   let release;
-  while ((release = await tryLock(`download-${dev}-${ino}-${object.version}`)) === undefined) await sleep(LOCK_RETRY_MS, undefined, { signal: options.signal });
+  while ((release = await tryLock(`download-${dev}-${ino}-${object.version}`)) === undefined)
+    await sleep(LOCK_RETRY_MS, undefined, { signal: options.signal });
   await downloadLocked(object, path, options).finally(release);
 }
 
 /** Appends to what an earlier attempt at the same version has left, and renames the file when it is complete. */
-async function downloadLocked(object: ObjectInfo, path: string, { client, signal, advance, beforeReplacing }: Download): Promise<void> {
+async function downloadLocked(
+  object: ObjectInfo,
+  path: string,
+  { client, signal, advance, beforeReplacing }: Download,
+): Promise<void> {
   const { name, version, size } = object;
   const partial = bytesOf(join(dirname(path), `.robonet-${version}.part`));
   if (isLink(object)) {
-    const target = size > LINK_BYTES_MAX ? Buffer.alloc(0) : await buffer(client.stream('objects.get', { name, version }, { signal }));
-    if (target.length === 0 || target.includes(0)) throw new Fault(errors['RN-OBJECT-005'], `"${name}" is marked as a link, but its content is not a path`);
+    const target =
+      size > LINK_BYTES_MAX
+        ? Buffer.alloc(0)
+        : await buffer(client.stream('objects.get', { name, version }, { signal }));
+    if (target.length === 0 || target.includes(0))
+      throw new Fault(errors['RN-OBJECT-005'], `"${name}" is marked as a link, but its content is not a path`);
     await rm(partial, { force: true });
     await symlink(target, partial).catch((error: NodeJS.ErrnoException) => {
       ignoreUnsupported(error);
@@ -146,7 +174,11 @@ async function downloadLocked(object: ObjectInfo, path: string, { client, signal
     return moveIntoPlace(partial, path, beforeReplacing);
   }
   const { mode } = attributesOf(object);
-  const file = await open(partial, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, ((mode ?? 0o666) & FILE_MODE_BITS) | 0o600);
+  const file = await open(
+    partial,
+    constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW,
+    ((mode ?? 0o666) & FILE_MODE_BITS) | 0o600,
+  );
   try {
     if ((await file.stat()).size > size) await file.truncate();
     const offset = (await file.stat()).size;
@@ -154,8 +186,13 @@ async function downloadLocked(object: ObjectInfo, path: string, { client, signal
     // Writes by position, because on a system without locks another command may be writing to this file.
     const fill = async (start: number, end: number, count: Advance): Promise<void> => {
       let position = start;
-      for await (const piece of client.stream('objects.get', { name, version, offset: start, length: end - start }, { signal })) {
-        for (let at = 0; at < piece.length;) at += (await file.write(piece, at, piece.length - at, position + at)).bytesWritten;
+      for await (const piece of client.stream(
+        'objects.get',
+        { name, version, offset: start, length: end - start },
+        { signal },
+      )) {
+        for (let at = 0; at < piece.length;)
+          at += (await file.write(piece, at, piece.length - at, position + at)).bytesWritten;
         position += piece.length;
         count(piece.length);
       }
@@ -187,7 +224,11 @@ async function moveIntoPlace(partial: Buffer, path: string, beforeReplacing: () 
     if (!['EINVAL', 'ENOENT'].includes(error.code ?? '')) throw error;
     // If the partial file is gone, that was the cause.
     await rm(partial);
-    throw new Fault(errors['RN-OBJECT-006'], `the disk does not accept the name ${path}; download it by itself, under another name`, { cause: error });
+    throw new Fault(
+      errors['RN-OBJECT-006'],
+      `the disk does not accept the name ${path}; download it by itself, under another name`,
+      { cause: error },
+    );
   });
 }
 

@@ -14,9 +14,12 @@ export async function hasContentOf(path: Buffer, { etag, size }: Pick<ObjectInfo
   if (stats.isSymbolicLink()) return hash('md5', await readlink(path, 'buffer')) === etag;
   const [digest, count] = etag.split('-');
   if (count === undefined) return (await md5Of(path)).toString('hex') === digest;
-  for (const partSize of count === '1' ? [size] : PART_SIZES.filter((each) => Math.ceil(size / each) === Number(count))) {
+  for (const partSize of count === '1'
+    ? [size]
+    : PART_SIZES.filter((each) => Math.ceil(size / each) === Number(count))) {
     const parts: Buffer[] = [];
-    for (let start = 0; start < size; start += partSize) parts.push(await md5Of(path, { start, end: start + partSize - 1 }));
+    for (let start = 0; start < size; start += partSize)
+      parts.push(await md5Of(path, { start, end: start + partSize - 1 }));
     if (hash('md5', Buffer.concat(parts)) === digest) return true;
   }
   return false;

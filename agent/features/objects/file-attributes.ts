@@ -23,7 +23,10 @@ export type Described = Pick<ObjectInfo, 'name' | 'metadata'>;
 type Local = Pick<Stats, 'mode' | 'mtimeMs'>;
 
 export function metadataOf(stats: Local, parents: readonly Local[] = [], sequence?: number): Record<string, string> {
-  const fields = ({ mode, mtimeMs }: Local): { mode: string; mtime: string } => ({ mode: mode.toString(8), mtime: (mtimeMs / 1_000).toFixed(6) });
+  const fields = ({ mode, mtimeMs }: Local): { mode: string; mtime: string } => ({
+    mode: mode.toString(8),
+    mtime: (mtimeMs / 1_000).toFixed(6),
+  });
   const folders = parents.slice(0, PARENTS_MAX).map((parent) => Object.values(fields(parent)).join(' '));
   return {
     ...fields(stats),
@@ -41,7 +44,10 @@ export function nextSequence(objects: readonly Described[], now: number): number
 
 function parse(mode = '', mtime = ''): Attributes {
   const isTime = /^-?\d+(?:\.\d+)?$/.test(mtime) && Math.abs(Number(mtime)) < SECONDS_MAX;
-  return { mode: /^[0-7]{1,7}$/.test(mode) ? Number.parseInt(mode, 8) : undefined, mtimeMs: isTime ? 1_000 * Number(mtime) : undefined };
+  return {
+    mode: /^[0-7]{1,7}$/.test(mode) ? Number.parseInt(mode, 8) : undefined,
+    mtimeMs: isTime ? 1_000 * Number(mtime) : undefined,
+  };
 }
 
 export function attributesOf({ metadata }: Pick<ObjectInfo, 'metadata'>): Attributes {
@@ -67,7 +73,8 @@ export function hasAttributes(attributes: Attributes | undefined, stats: Local):
 
 /** An S3 client records no mode and often no date. The file that `get` makes of such an object has nothing new to store. */
 export function describesFile(object: Pick<ObjectInfo, 'metadata' | 'storedAt'>, stats: Local): boolean {
-  const { mode = DEFAULT_FILE_MODES.find((each) => each === stats.mode), mtimeMs = object.storedAt } = attributesOf(object);
+  const { mode = DEFAULT_FILE_MODES.find((each) => each === stats.mode), mtimeMs = object.storedAt } =
+    attributesOf(object);
   return hasAttributes({ mode, mtimeMs }, stats);
 }
 

@@ -13,26 +13,35 @@ import { hasContentOf } from './etag.ts';
 // Below a folder named exfat, a path finds an existing entry whatever its case, and a name cannot contain a colon.
 vi.mock('node:fs/promises', async (original) => {
   const real = await original();
-  const find = (folder, part) => (existsSync(folder) && readdirSync(folder).find((name) => name.toLowerCase() === part.toLowerCase())) || part;
+  const find = (folder, part) =>
+    (existsSync(folder) && readdirSync(folder).find((name) => name.toLowerCase() === part.toLowerCase())) || part;
   const resolve = (given) => {
     const [root, rest] = String(given).split('/exfat/');
-    return rest === undefined ? given : rest.split('/').reduce((folder, part) => join(folder, find(folder, part)), `${root}/exfat`);
+    return rest === undefined
+      ? given
+      : rest.split('/').reduce((folder, part) => join(folder, find(folder, part)), `${root}/exfat`);
   };
   const onePath = ['lstat', 'stat', 'open', 'mkdir', 'readdir', 'utimes', 'chmod'].map((name) => [
     name,
     (first, ...rest) => real[name](resolve(first), ...rest),
   ]);
   const rename = (from, to) =>
-    /\/exfat\/.*:/.test(String(to)) ? Promise.reject(Object.assign(new Error('EINVAL'), { code: 'EINVAL' })) : real.rename(resolve(from), resolve(to));
+    /\/exfat\/.*:/.test(String(to))
+      ? Promise.reject(Object.assign(new Error('EINVAL'), { code: 'EINVAL' }))
+      : real.rename(resolve(from), resolve(to));
   const calls = { ...real, ...Object.fromEntries(onePath), rename };
   // Below a folder named strict, a read-only folder binds root too.
   for (const name of ['unlink', 'rmdir', 'mkdir', 'rename', 'symlink']) {
     const call = calls[name];
     calls[name] = (...given) => {
       const changed = String(given[['rename', 'symlink'].includes(name) ? 1 : 0]);
-      const isRefused = changed.includes('/strict/') && ((statSync(dirname(changed), { throwIfNoEntry: false })?.mode ?? 0o200) & 0o200) === 0;
+      const isRefused =
+        changed.includes('/strict/') &&
+        ((statSync(dirname(changed), { throwIfNoEntry: false })?.mode ?? 0o200) & 0o200) === 0;
       return isRefused
-        ? Promise.reject(Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES', syscall: name, path: changed }))
+        ? Promise.reject(
+            Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES', syscall: name, path: changed }),
+          )
         : call(...given);
     };
   }
@@ -55,10 +64,13 @@ const sh = (script) => execFileSync('bash', ['-ec', script], { cwd: path(''), en
 const store = (...words) => agent.robonet(['store', ...words]);
 const json = async (...words) => JSON.parse((await store(...words, '--json')).out);
 const names = async (prefix) => (await json('ls', '-r', prefix)).objects.map(({ name }) => name);
-const describeTree = (name) => sh(`cd ${name}; find . -printf '%p %y %m %TY-%Tm-%Td %TH:%TM:%.2TS %l\\0' | sort -z`).split('\0');
+const describeTree = (name) =>
+  sh(`cd ${name}; find . -printf '%p %y %m %TY-%Tm-%Td %TH:%TM:%.2TS %l\\0' | sort -z`).split('\0');
 
 test('every byte string is a valid object name and comes back, and no other name decodes to a separator', () => {
-  const pieces = ['a', '\n', '\u007F', '\u0085', '‛', '0A', '2F', '猫', '🐈', '/', '.'].map((text) => Buffer.from(text));
+  const pieces = ['a', '\n', '\u007F', '\u0085', '‛', '0A', '2F', '猫', '🐈', '/', '.'].map((text) =>
+    Buffer.from(text),
+  );
   pieces.push(...[0xff, 0xe2, 0x80, 0x9b, 0xc2, 0xed].map((byte) => Buffer.of(byte)));
   let seed = 1;
   const pick = () => pieces[(seed = (seed * 48_271) % 2_147_483_647) % pieces.length];
@@ -87,7 +99,9 @@ test('links, empty folders, modes, dates and odd names come back, also through a
   expect(await preview()).not.toContain('would set');
   sh('chmod 644 back/zero; touch back/zero; chmod 755 back/private');
   const changed = describeTree('back');
-  expect(await preview()).toBe(`would set the mode and date of ${path('back/zero')}\nwould set the mode of ${path('back/private')}\n`);
+  expect(await preview()).toBe(
+    `would set the mode and date of ${path('back/zero')}\nwould set the mode of ${path('back/private')}\n`,
+  );
   expect(describeTree('back')).toEqual(changed);
 
   await store('backup', path('backup'));
@@ -99,7 +113,8 @@ test('links, empty folders, modes, dates and odd names come back, also through a
 
 test('a stored link leads no write and no change of mode outside the target', async () => {
   sh('mkdir -m 700 outside');
-  const put = (name, content, metadata = {}) => agent.client.call('objects.put', { name, metadata }, { body: [Buffer.from(content)] });
+  const put = (name, content, metadata = {}) =>
+    agent.client.call('objects.put', { name, metadata }, { body: [Buffer.from(content)] });
   await put('evil/link', path('outside'), { mode: '120777' });
   await store('get', 'evil', path('target'));
   await put('evil/link/file', 'x', { folders: '40777 0' });
@@ -115,7 +130,9 @@ test('a newer local file is kept and named, unless it is forced or has the same 
   sh('mkdir docs; echo draft > docs/thesis.txt; echo same > docs/same; touch -d yesterday docs/*');
   await store('put', path('docs'));
   sh('echo "new work" > docs/thesis.txt; touch docs/same');
-  expect((await store('get', 'docs', path('docs'), '--dry-run')).out).toMatch(/would keep the newer .*thesis\.txt as .*thesis\.local-\w+\.txt/);
+  expect((await store('get', 'docs', path('docs'), '--dry-run')).out).toMatch(
+    /would keep the newer .*thesis\.txt as .*thesis\.local-\w+\.txt/,
+  );
   expect((await store('get', 'docs', path('docs'))).err).toMatch(/thesis\.txt was newer/);
   expect(sh('cat docs/*')).toBe('same\nnew work\ndraft\n');
   sh('echo more > docs/thesis.txt');
@@ -133,8 +150,13 @@ test('a mirror passes on deletions in both directions, and refuses a source that
   expect((await store('put', path('music'), '--mirror', '--dry-run')).out).toContain('would delete music/gone/x');
   expect(await names('music')).toHaveLength(25);
   expect((await json('put', path('music'), '--mirror')).removed).toEqual(['music/1', 'music/2', 'music/gone/x']);
-  expect((await store('get', 'music', path('copy'), '--mirror', '--dry-run')).out).toContain(`would delete ${path('copy/gone')}\n`);
-  expect((await json('get', 'music', path('copy'), '--mirror')).kept.map((kept) => kept.path)).toEqual([path('copy/2'), path('copy/mine')]);
+  expect((await store('get', 'music', path('copy'), '--mirror', '--dry-run')).out).toContain(
+    `would delete ${path('copy/gone')}\n`,
+  );
+  expect((await json('get', 'music', path('copy'), '--mirror')).kept.map((kept) => kept.path)).toEqual([
+    path('copy/2'),
+    path('copy/mine'),
+  ]);
   expect(['1', '2', 'gone', 'mine'].filter((name) => existsSync(path(`copy/${name}`)))).toEqual(['2', 'mine']);
 
   sh('rm music/??');
@@ -163,7 +185,10 @@ test('a folder is restored as of a time, to a local folder and in place', async 
   expect((await store('restore', 'notes', '--as-of', '2001-01-01')).err).toContain('no version of "notes"');
   expect((await json('restore', 'notes', '--as-of', then)).done).toHaveLength(2);
   expect(await names('notes')).toContain('notes/added');
-  expect(await json('restore', 'notes', '--as-of', then, '--mirror')).toMatchObject({ done: [], removed: ['notes/added'] });
+  expect(await json('restore', 'notes', '--as-of', then, '--mirror')).toMatchObject({
+    done: [],
+    removed: ['notes/added'],
+  });
   await store('get', '/', path('all'));
   expect((await store('get', '/', path('all'), '--mirror', '--force', '--dry-run')).out).not.toContain('delete');
   await store('get', 'notes', path('now'));
@@ -186,10 +211,15 @@ test('a name without a version from that time is reported and not deleted', asyn
   expect((await store('get', 'aged', path('aged-then'), '--as-of', then, '--dry-run')).code).toBe(2);
   const preview = await store('restore', 'aged', '--as-of', then, '--mirror', '--dry-run');
   expect(preview).toMatchObject({ code: 2, out: expect.not.stringContaining('delete aged/freed') });
-  expect((await store('get', '/', path('aged-all'), '--as-of', then, '--dry-run')).out).toContain('would write aged/same');
+  expect((await store('get', '/', path('aged-all'), '--as-of', then, '--dry-run')).out).toContain(
+    'would write aged/same',
+  );
   await store('retention', 'aged', '0');
   expect((await store('get', 'aged', path('aged-then'), '--as-of', then)).err).toContain('kept for only 0');
-  expect(await json('restore', 'aged', '--as-of', then, '--mirror')).toMatchObject({ removed: ['aged/added'], failed: [{ name: 'aged/freed' }] });
+  expect(await json('restore', 'aged', '--as-of', then, '--mirror')).toMatchObject({
+    removed: ['aged/added'],
+    failed: [{ name: 'aged/freed' }],
+  });
   expect(await names('aged')).toContain('aged/freed');
 });
 
@@ -202,30 +232,42 @@ test('--as-of names an object that was purged since, and accepts its restored co
   const then = new Date().toISOString();
   await sleep(5);
   await store('rm', '--purge', 'held/purged').finally(() => held.mockRestore());
-  expect(await store('restore', 'held', '--as-of', then)).toMatchObject({ code: 2, err: expect.stringContaining('held/purged: it was purged') });
+  expect(await store('restore', 'held', '--as-of', then)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('held/purged: it was purged'),
+  });
   await store('restore', 'held/purged');
   expect((await store('restore', 'held', '--as-of', then, '--mirror')).code).toBe(0);
   expect(await names('held')).toEqual(['held/purged', 'held/same']);
 });
 
 test('times that could mean days, months or a date are refused', async () => {
-  for (const duration of ['30', '6m', '1M']) expect((await store('retention', 'docs', duration)).err).toContain('ambiguous');
-  for (const time of ['20260301', '1M']) expect((await store('get', 'docs', '--as-of', time)).err).toContain('ambiguous');
+  for (const duration of ['30', '6m', '1M'])
+    expect((await store('retention', 'docs', duration)).err).toContain('ambiguous');
+  for (const time of ['20260301', '1M'])
+    expect((await store('get', 'docs', '--as-of', time)).err).toContain('ambiguous');
 });
 
 test('an older local file is overwritten only if the store has its content', async () => {
-  sh('mkdir camera; echo first > camera/a.jpg; echo first > camera/b.jpg; touch -d 2020-01-01 camera/*; cp -a camera card');
+  sh(
+    'mkdir camera; echo first > camera/a.jpg; echo first > camera/b.jpg; touch -d 2020-01-01 camera/*; cp -a camera card',
+  );
   await store('put', path('camera'));
   sh('echo second | tee camera/*.jpg; echo "only copy" > card/b.jpg; touch -d 1970-01-02 card/b.jpg');
   await store('put', path('camera'));
-  expect((await json('get', 'camera', path('card'), '--dry-run')).would.filter((line) => line.startsWith('keep'))).toHaveLength(1);
+  expect(
+    (await json('get', 'camera', path('card'), '--dry-run')).would.filter((line) => line.startsWith('keep')),
+  ).toHaveLength(1);
   expect((await store('get', 'camera', path('card'))).err).toContain('b.jpg had content that the store lacks');
   expect(sh('cat card/*')).toBe('second\nsecond\nonly copy\n');
 });
 
 test('a dry run fails for the files that an upload would refuse', async () => {
   sh('mkdir huge; truncate -s 65G huge/image');
-  expect(await store('put', path('huge'), '--dry-run')).toMatchObject({ code: 2, out: expect.stringContaining('would fail to store huge/image') });
+  expect(await store('put', path('huge'), '--dry-run')).toMatchObject({
+    code: 2,
+    out: expect.stringContaining('would fail to store huge/image'),
+  });
   expect((await store('put', path('huge/image'), '--dry-run')).err).toContain('the limit is');
   sh('rm -r huge');
 });
@@ -267,7 +309,9 @@ test('a resumed download replaces damaged bytes, and keeps intact ones', async (
 });
 
 test('names that a disk cannot tell apart do not overwrite each other', async () => {
-  sh('mkdir -p cased/{D,d} exfat; cd cased; echo upper > A.jpg; echo lower > a.jpg; echo first > D/x; echo second > d/x; echo other > d/y');
+  sh(
+    'mkdir -p cased/{D,d} exfat; cd cased; echo upper > A.jpg; echo lower > a.jpg; echo first > D/x; echo second > d/x; echo other > d/y',
+  );
   await store('put', path('cased'));
   for (const flags of [[], ['--force']]) {
     const { failed } = await json('get', 'cased', path('exfat'), ...flags);
@@ -280,46 +324,69 @@ test('names that a disk cannot tell apart do not overwrite each other', async ()
 });
 
 test('a copy whose times were rounded is neither downloaded again nor left out of a mirror', async () => {
-  sh('mkdir fine; echo a > fine/stays; echo b > fine/goes; touch -d @1600000001.5 fine/*; cp -r fine coarse; touch -d @1600000000 coarse/*');
+  sh(
+    'mkdir fine; echo a > fine/stays; echo b > fine/goes; touch -d @1600000001.5 fine/*; cp -r fine coarse; touch -d @1600000000 coarse/*',
+  );
   await store('put', path('fine'));
   await store('rm', 'fine/goes');
-  expect(await json('get', 'fine', path('coarse'), '--mirror')).toMatchObject({ done: [], removed: [path('coarse/goes')] });
+  expect(await json('get', 'fine', path('coarse'), '--mirror')).toMatchObject({
+    done: [],
+    removed: [path('coarse/goes')],
+  });
 });
 
-test.each([1, 2, 3])('after random edits, both mirrors give the same tree and do what their dry runs said (seed %i)', async (first) => {
-  let seed = first * 7_919;
-  const pick = (choices) => choices[(seed = (seed * 48_271) % 2_147_483_647) % choices.length];
-  const [name, source, copy] = [`random${first}`, `random${first}`, `strict/copy${first}`];
-  const somewhere = () => Array.from({ length: pick([1, 1, 2, 2, 3]) }, () => pick(['a', 'b', 'c'])).join('/');
-  const clear = (at) => `room ${at}; rm -rf ${at}`;
-  const edits = [
-    (at) => `${clear(at)}; echo ${seed % 10} > ${at}; touch -d @${pick([1e9, 1e9, 1.5e9])} ${at}`,
-    (at) => `${clear(at)}; echo ${seed % 10} > ${at}; touch -d @${1e9} ${at}; chmod ${pick([444, 600, 755])} ${at}`,
-    (at) => `${clear(at)}; mkdir ${at}`,
-    (at) => `${clear(at)}; ln -s ${pick(['a', 'b', '..', 'none'])} ${at}`,
-    clear,
-    () => `if [ -e a -a -e b ]; then mv -T a t; mv -T b a; mv -T t b; fi`,
-  ];
-  const room = 'room() { local p=$(dirname $1); [ $p = . ] || { room $p; [ -d $p -a ! -L $p ] || { rm -f $p; mkdir $p; }; }; }';
-  const contents = (folder) => [describeTree(folder).slice(1), sh(`cd ${folder}; find . -type f | sort | xargs md5sum`)];
-  const planned = (would, pattern) => would.flatMap((line) => pattern.exec(line)?.[1] ?? []).sort();
-  const namesOf = (objects) => objects.map((object) => object.name).sort();
-  sh(`mkdir -p strict ${source}; echo stays > ${source}/stays`);
-  for (let round = 0; round < 8; round += 1) {
-    const script = Array.from({ length: 5 }, () => pick(edits)(somewhere())).join('\n');
-    sh(`${room}; cd ${source}; chmod -R u+w .\n${script}\nfind . -type d -name ${pick(['a', 'b', 'c', '.'])} -exec chmod 555 {} +`);
-    const [up, down] = [
-      ['put', path(source), '--mirror'],
-      ['get', name, path(copy), '--mirror', ...pick([[], [], ['--force']])],
+test.each([1, 2, 3])(
+  'after random edits, both mirrors give the same tree and do what their dry runs said (seed %i)',
+  async (first) => {
+    let seed = first * 7_919;
+    const pick = (choices) => choices[(seed = (seed * 48_271) % 2_147_483_647) % choices.length];
+    const [name, source, copy] = [`random${first}`, `random${first}`, `strict/copy${first}`];
+    const somewhere = () => Array.from({ length: pick([1, 1, 2, 2, 3]) }, () => pick(['a', 'b', 'c'])).join('/');
+    const clear = (at) => `room ${at}; rm -rf ${at}`;
+    const edits = [
+      (at) => `${clear(at)}; echo ${seed % 10} > ${at}; touch -d @${pick([1e9, 1e9, 1.5e9])} ${at}`,
+      (at) => `${clear(at)}; echo ${seed % 10} > ${at}; touch -d @${1e9} ${at}; chmod ${pick([444, 600, 755])} ${at}`,
+      (at) => `${clear(at)}; mkdir ${at}`,
+      (at) => `${clear(at)}; ln -s ${pick(['a', 'b', '..', 'none'])} ${at}`,
+      clear,
+      () => `if [ -e a -a -e b ]; then mv -T a t; mv -T b a; mv -T t b; fi`,
     ];
-    const [upPlan, stored] = [(await json(...up, '--dry-run')).would, await json(...up)];
-    const [downPlan, fetched] = [(await json(...down, '--dry-run')).would, await json(...down)];
-    expect([stored.failed, fetched.failed, fetched.kept, planned([...upPlan, ...downPlan], /^((?:fail|keep) .*)/)], script).toEqual([[], [], undefined, []]);
-    expect([planned(upPlan, /^store .* as (.*[^/])$/), planned(upPlan, /^delete (.*)/)], script).toEqual([namesOf(stored.done), stored.removed.sort()]);
-    expect([planned(downPlan, /^write (\S+)/), planned(downPlan, /^delete (.*)/)], script).toEqual([namesOf(fetched.done), fetched.removed.sort()]);
-    expect(contents(copy), script).toEqual(contents(source));
-  }
-});
+    const room =
+      'room() { local p=$(dirname $1); [ $p = . ] || { room $p; [ -d $p -a ! -L $p ] || { rm -f $p; mkdir $p; }; }; }';
+    const contents = (folder) => [
+      describeTree(folder).slice(1),
+      sh(`cd ${folder}; find . -type f | sort | xargs md5sum`),
+    ];
+    const planned = (would, pattern) => would.flatMap((line) => pattern.exec(line)?.[1] ?? []).sort();
+    const namesOf = (objects) => objects.map((object) => object.name).sort();
+    sh(`mkdir -p strict ${source}; echo stays > ${source}/stays`);
+    for (let round = 0; round < 8; round += 1) {
+      const script = Array.from({ length: 5 }, () => pick(edits)(somewhere())).join('\n');
+      sh(
+        `${room}; cd ${source}; chmod -R u+w .\n${script}\nfind . -type d -name ${pick(['a', 'b', 'c', '.'])} -exec chmod 555 {} +`,
+      );
+      const [up, down] = [
+        ['put', path(source), '--mirror'],
+        ['get', name, path(copy), '--mirror', ...pick([[], [], ['--force']])],
+      ];
+      const [upPlan, stored] = [(await json(...up, '--dry-run')).would, await json(...up)];
+      const [downPlan, fetched] = [(await json(...down, '--dry-run')).would, await json(...down)];
+      expect(
+        [stored.failed, fetched.failed, fetched.kept, planned([...upPlan, ...downPlan], /^((?:fail|keep) .*)/)],
+        script,
+      ).toEqual([[], [], undefined, []]);
+      expect([planned(upPlan, /^store .* as (.*[^/])$/), planned(upPlan, /^delete (.*)/)], script).toEqual([
+        namesOf(stored.done),
+        stored.removed.sort(),
+      ]);
+      expect([planned(downPlan, /^write (\S+)/), planned(downPlan, /^delete (.*)/)], script).toEqual([
+        namesOf(fetched.done),
+        fetched.removed.sort(),
+      ]);
+      expect(contents(copy), script).toEqual(contents(source));
+    }
+  },
+);
 
 test('a change that keeps size and date is noticed, also when the earlier comparison is cached', async () => {
   const write = (file, text) => sh(`echo ${text} > ${file}; touch -d 2020-01-01 ${file}`);
@@ -330,7 +397,10 @@ test('a change that keeps size and date is noticed, also when the earlier compar
   const now = Date.now;
   const later = vi.spyOn(Date, 'now').mockImplementation(() => now() + 2_500);
   sh(`find '${mesh.folder}' -path '*/.cache/robonet/folders/*' -delete`);
-  expect([(await json('put', path('alike'))).done, (await json('get', 'alike', path('alike-copy'))).done]).toEqual([[], []]);
+  expect([(await json('put', path('alike'))).done, (await json('get', 'alike', path('alike-copy'))).done]).toEqual([
+    [],
+    [],
+  ]);
   later.mockRestore();
   expect(sh(`find '${mesh.folder}' -path '*/.cache/robonet/folders/*' -size +0 | wc -l`)).toBe('2\n');
   write('alike/x', 'BBBB');
@@ -349,7 +419,10 @@ test('without --mirror, a folder replaces a stored file, and a file does not rep
   sh('mkdir -p kinds/d; echo 1 > kinds/f; echo 2 > kinds/d/x');
   await store('put', path('kinds'));
   sh('rm -r kinds/*; mkdir kinds/f; echo 3 > kinds/f/y; echo 4 > kinds/d');
-  expect(await json('put', path('kinds'))).toMatchObject({ removed: ['kinds/f'], failed: [{ name: 'kinds/d', error: expect.stringContaining('--mirror') }] });
+  expect(await json('put', path('kinds'))).toMatchObject({
+    removed: ['kinds/f'],
+    failed: [{ name: 'kinds/d', error: expect.stringContaining('--mirror') }],
+  });
   await store('put', path('kinds/d'), 'kinds/d');
   expect((await json('get', 'kinds', path('kinds-copy'))).failed).toMatchObject([{ name: 'kinds/d' }]);
   expect(sh('cd kinds-copy; find . -type f | sort')).toBe('./d/x\n./f/y\n');
@@ -360,11 +433,19 @@ test('an error after the first change does not say that nothing was changed', as
   const [{ ObjectStore }, { Fault }] = [await import('./object-store.ts'), await import('#core/errors/fault.ts')];
   const { put } = ObjectStore.prototype;
   const refusing = vi.spyOn(ObjectStore.prototype, 'put').mockImplementation(function (name, ...rest) {
-    return name.endsWith('/') ? Promise.reject(new Fault('RN-AGENT-001', 'the agent is stopping')) : put.call(this, name, ...rest);
+    return name.endsWith('/')
+      ? Promise.reject(new Fault('RN-AGENT-001', 'the agent is stopping'))
+      : put.call(this, name, ...rest);
   });
-  const effects = [(await json('put', path('halfway'))).error.effect, (await json('put', path('halfway'))).error.effect];
+  const effects = [
+    (await json('put', path('halfway'))).error.effect,
+    (await json('put', path('halfway'))).error.effect,
+  ];
   refusing.mockRestore();
-  expect(effects).toEqual([expect.stringMatching(/^The earlier steps of this command stay in effect/), 'Nothing was changed.']);
+  expect(effects).toEqual([
+    expect.stringMatching(/^The earlier steps of this command stay in effect/),
+    'Nothing was changed.',
+  ]);
 });
 
 test('a mirror keeps a local file whose stored version has no copy left', async () => {
@@ -375,12 +456,19 @@ test('a mirror keeps a local file whose stored version has no copy left', async 
   await store('scrub');
   expect((await store('get', 'album', path('album'), '--mirror')).err).toContain(`kept ${path('album/only')}`);
   expect(readdirSync(path('album'))).toEqual(['only', 'other']);
-  expect(await store('restore', '-r', 'album', '--dry-run')).toMatchObject({ code: 2, out: expect.stringContaining('fail to restore album/only') });
+  expect(await store('restore', '-r', 'album', '--dry-run')).toMatchObject({
+    code: 2,
+    out: expect.stringContaining('fail to restore album/only'),
+  });
 });
 
 test('a folder that S3 clients wrote goes down and up without losing their metadata and tags', async () => {
   const [metadata, attributes] = [{ who: 'me' }, { tags: [['keep', '1']] }];
-  await agent.client.call('objects.put', { name: 'tagged/cat', metadata, attributes }, { body: Readable.from([Buffer.from('meow')]) });
+  await agent.client.call(
+    'objects.put',
+    { name: 'tagged/cat', metadata, attributes },
+    { body: Readable.from([Buffer.from('meow')]) },
+  );
   await store('get', 'tagged', path('tagged'));
   sh(`chmod 644 tagged/cat; echo half > tagged/.robonet-${'0'.repeat(32)}.part`);
   const before = await agent.client.call('objects.stat', { name: 'tagged/cat' });

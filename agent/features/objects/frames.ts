@@ -46,11 +46,16 @@ export class FrameReader {
   *push(piece: Uint8Array): Generator<{ readonly header: unknown; readonly data: Pieces }> {
     this.#buffered.push(piece);
     this.#available += piece.length;
-    for (let lengths = this.#lengths; this.#available >= (lengths === undefined ? PREFIX_BYTES : lengths[0] + lengths[1]); lengths = this.#lengths) {
+    for (
+      let lengths = this.#lengths;
+      this.#available >= (lengths === undefined ? PREFIX_BYTES : lengths[0] + lengths[1]);
+      lengths = this.#lengths
+    ) {
       if (lengths === undefined) {
         const prefix = Buffer.concat(this.#take(PREFIX_BYTES));
         this.#lengths = [prefix.readUInt32BE(0), prefix.readUInt32BE(4)];
-        if (this.#lengths[0] + this.#lengths[1] > FRAME_BYTES_MAX) throw new Fault('RN-AGENT-008', 'a frame from another node is too large');
+        if (this.#lengths[0] + this.#lengths[1] > FRAME_BYTES_MAX)
+          throw new Fault('RN-AGENT-008', 'a frame from another node is too large');
       } else {
         this.#lengths = undefined;
         yield { header: unpack(Buffer.concat(this.#take(lengths[0]))), data: this.#take(lengths[1]) };

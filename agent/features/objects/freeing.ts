@@ -33,20 +33,30 @@ export class Freeing {
 
   /** Uploads are freed at once. The rest is freed on each node when the returned request has been approved. */
   async free(node: Unlocked, { what, name, isRecursive, dryRun, reason }: FreeRequest): Promise<FreeResult> {
-    const isChosen = (each: string): boolean => each === name || (isRecursive && each.startsWith(name === '' ? '' : name.replace(/\/?$/, '/')));
-    const trashed = (isPurge: boolean): Entry[] => node.trash.under(name).filter(({ purge }) => (purge !== undefined) === isPurge);
+    const isChosen = (each: string): boolean =>
+      each === name || (isRecursive && each.startsWith(name === '' ? '' : name.replace(/\/?$/, '/')));
+    const trashed = (isPurge: boolean): Entry[] =>
+      node.trash.under(name).filter(({ purge }) => (purge !== undefined) === isPurge);
     const entries =
       what === 'uploads'
         ? new ObjectStore(node).uploadEntries(isChosen)
-        : (what === 'purged' ? trashed(true) : [...trashed(false), ...node.catalog.retiredUnder(name)]).filter((entry) => isChosen(entry.name));
+        : (what === 'purged' ? trashed(true) : [...trashed(false), ...node.catalog.retiredUnder(name)]).filter(
+            (entry) => isChosen(entry.name),
+          );
     const ids = entries.map(({ id }) => id);
     // Deletion markers and the store's own records are freed too, but are not versions that a user could restore.
-    const versions = what === 'uploads' ? ids.length : entries.filter((entry) => !entry.deleted && !entry.name.startsWith(SYSTEM_PREFIX)).length;
+    const versions =
+      what === 'uploads'
+        ? ids.length
+        : entries.filter((entry) => !entry.deleted && !entry.name.startsWith(SYSTEM_PREFIX)).length;
     const result = { versions, bytes: entries.reduce((sum, { size }) => sum + size, 0), request: null };
     if (dryRun || ids.length === 0) return result;
     if (what === 'uploads') return node.writer.purge(ids, { acceptRisk: true }).then(() => result);
     const summary = `free ${counted(versions, what === 'purged' ? 'purged version' : 'old version')} (${formatBytes(result.bytes)}) for good`;
-    return { ...result, request: (await this.#request(ids, `${summary}${reason === undefined ? '' : `: ${reason}`}`)).request };
+    return {
+      ...result,
+      request: (await this.#request(ids, `${summary}${reason === undefined ? '' : `: ${reason}`}`)).request,
+    };
   }
 
   /** Call it for each version that this node has purged. */
@@ -60,12 +70,15 @@ export class Freeing {
     const ids = [...this.#ownPurges];
     this.#ownPurges.clear();
     try {
-      await (await this.#request(ids, `free ${counted(ids.length, 'purged version')} for good`)).result(this.#platform.signal);
+      await (
+        await this.#request(ids, `free ${counted(ids.length, 'purged version')} for good`)
+      ).result(this.#platform.signal);
     } catch (error) {
       const text = `purged objects could not be freed at once, and keep their space for the grace period: ${messageOf(error)}`;
       if (!this.#platform.signal.aborted) this.#platform.log('warning', text);
     }
-    this.#timer = this.#ownPurges.size === 0 ? undefined : setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
+    this.#timer =
+      this.#ownPurges.size === 0 ? undefined : setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
   }
 
   async #request(ids: readonly string[], reason: string): ReturnType<typeof requestFreeing> {

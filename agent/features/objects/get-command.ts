@@ -32,7 +32,16 @@ import { readTree } from './local-tree.ts';
 import { asFolder, foldersOf, historyUnder, objectsUnder } from './names.ts';
 import { ReadOnlyFolders } from './read-only-folders.ts';
 import { SimilarNames } from './similar-names.ts';
-import { type Advance, finish, finishDryRun, patient, requireCopy, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
+import {
+  type Advance,
+  finish,
+  finishDryRun,
+  patient,
+  requireCopy,
+  rethrowLocal,
+  transfer,
+  type TransferReport,
+} from './transfer.ts';
 
 /** A file that is `newer`, or `unstored` because the store lacks its content, is kept under another name. */
 type LocalState = 'current' | 'replaceable' | 'newer' | 'unstored';
@@ -59,7 +68,9 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   // /dev/stdout is a link, which a download would replace.
   if (typed === '-' || typed === '/dev/stdout') {
     if (object === undefined || output.json)
-      throw new Fault('RN-CLI-001', 'standard output takes one object, without --json', { next: 'Name a file or folder instead of -.' });
+      throw new Fault('RN-CLI-001', 'standard output takes one object, without --json', {
+        next: 'Name a file or folder instead of -.',
+      });
     if (invocation.flag('dryRun')) {
       requireCopy(object);
       return sayWould(context, `write ${name} to standard output`);
@@ -72,7 +83,8 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
   }
 
   const isMirror = invocation.flag('mirror');
-  if (object !== undefined && isMirror) throw new Fault('RN-CLI-001', `--mirror needs a folder, and "${name}" is an object`);
+  if (object !== undefined && isMirror)
+    throw new Fault('RN-CLI-001', `--mirror needs a folder, and "${name}" is an object`);
   const session: Session = {
     client,
     context,
@@ -85,7 +97,8 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
     kept: [],
   };
   const lastPart = (): string => safeParts(name.replace(/\/$/, '').split('/').at(-1) ?? '').join('');
-  const isInFolder = typed === undefined || typed.endsWith('/') || (await stat(typed).catch(() => undefined))?.isDirectory() === true;
+  const isInFolder =
+    typed === undefined || typed.endsWith('/') || (await stat(typed).catch(() => undefined))?.isDirectory() === true;
   const given = encodePath(typed ?? '');
   const target = object === undefined ? given || lastPart() : isInFolder ? join(given, lastPart()) : given;
   const getFolderAndRelock = async (): ReturnType<typeof getFolder> => {
@@ -104,7 +117,12 @@ export async function get(invocation: Invocation, context: VerbContext): Promise
         });
   const failed = report.failed.concat(unknown);
   if (session.isDryRun) return finishDryRun(context, session.would, 'download', failed);
-  return finish(context, { ...report, failed, ...(session.kept.length > 0 && { kept: session.kept }) }, 'downloaded', ` to ${target}`);
+  return finish(
+    context,
+    { ...report, failed, ...(session.kept.length > 0 && { kept: session.kept }) },
+    'downloaded',
+    ` to ${target}`,
+  );
 }
 
 /** One object, or else the content of the folder. */
@@ -113,50 +131,74 @@ async function select(
   name: string,
   invocation: Invocation,
   context: VerbContext,
-): Promise<{ readonly object?: ObjectInfo; readonly objects: readonly ObjectInfo[]; readonly unknown?: TransferReport['failed'] }> {
+): Promise<{
+  readonly object?: ObjectInfo;
+  readonly objects: readonly ObjectInfo[];
+  readonly unknown?: TransferReport['failed'];
+}> {
   const [version, asOf] = [invocation.text('versionId'), invocation.number('asOf')];
   if (asOf !== undefined) {
     const { objects, isFolder, unknown } = await stateAt(client, name, asOf, context);
     return isFolder || objects[0] === undefined ? { objects, unknown } : { object: objects[0], objects };
   }
   const object = name.endsWith('/') ? null : await client.call('objects.stat', { name, version }, patient(context));
-  const objects = object === null && version === undefined ? await Array.fromAsync(objectsUnder(client, asFolder(name), context.signal)) : [];
+  const objects =
+    object === null && version === undefined
+      ? await Array.fromAsync(objectsUnder(client, asFolder(name), context.signal))
+      : [];
   if (object === null ? objects.length === 0 : object.deleted) throw notFound(name, version);
   return object === null ? { objects } : { object, objects };
 }
 
-async function getFolder(session: Session, prefix: string, objects: readonly ObjectInfo[], target: string): Promise<TransferReport> {
+async function getFolder(
+  session: Session,
+  prefix: string,
+  objects: readonly ObjectInfo[],
+  target: string,
+): Promise<TransferReport> {
   const { context, isDryRun, content, readOnly } = session;
   const isMirror = session.history !== undefined;
   if (!session.isForced) await content.load(target, prefix);
   const deletions = await mirrorDeletions(session, prefix, objects, target);
   const [folders, folderNames] = [folderAttributes(objects), foldersOf(objects.map(({ name }) => name))];
-  const partsOf = (name: string): string[] => (name === prefix ? [] : safeParts(name.slice(prefix.length).replace(/\/$/, '')));
-  const attributesAt = (parts: readonly string[]): ReturnType<typeof folders.get> => folders.get(prefix + asFolder(parts.join('/')));
+  const partsOf = (name: string): string[] =>
+    name === prefix ? [] : safeParts(name.slice(prefix.length).replace(/\/$/, ''));
+  const attributesAt = (parts: readonly string[]): ReturnType<typeof folders.get> =>
+    folders.get(prefix + asFolder(parts.join('/')));
   // A dry run still finds what the mirror deletes first.
   const pretended = new Set(isDryRun ? deletions.removed : []);
-  const isCleared = (parts: readonly string[]): boolean => parts.some((_, index) => pretended.has(join(target, ...parts.slice(0, index + 1))));
+  const isCleared = (parts: readonly string[]): boolean =>
+    parts.some((_, index) => pretended.has(join(target, ...parts.slice(0, index + 1))));
   // A folder that the user made read-only stays so, unless it is a copy of a stored one.
   const unlock = async (parts: readonly string[]): Promise<void> => {
     const mode = attributesAt(parts)?.mode;
-    if (isMirror || (mode !== undefined && (parts.length > 0 || (mode & 0o200) === 0))) await readOnly.unlock(join(target, ...parts));
+    if (isMirror || (mode !== undefined && (parts.length > 0 || (mode & 0o200) === 0)))
+      await readOnly.unlock(join(target, ...parts));
   };
   const create = (parts: readonly string[]): Promise<string> =>
-    checkFolders(target, parts, (path, depth) => unlock(parts.slice(0, depth - 1)).then(() => makeFolder(path, attributesAt(parts.slice(0, depth)))));
+    checkFolders(target, parts, (path, depth) =>
+      unlock(parts.slice(0, depth - 1)).then(() => makeFolder(path, attributesAt(parts.slice(0, depth)))),
+    );
   const isNew = (await stat(bytesOf(target)).catch(() => undefined)) === undefined;
-  if (isNew && !isDryRun) await makeFolder(dirname(target), undefined).then(() => makeFolder(target, folders.get(prefix)));
+  if (isNew && !isDryRun)
+    await makeFolder(dirname(target), undefined).then(() => makeFolder(target, folders.get(prefix)));
   const similar = new SimilarNames(objects.map(({ name }) => name));
   const getFile = async (object: ObjectInfo, advance: Advance): Promise<ObjectInfo | undefined> => {
     const parts = partsOf(object.name);
     const [parents, path] = [parts.slice(0, -1), join(target, ...parts)];
     if (folderNames.has(`${object.name}/`))
-      throw new Fault(errors['RN-OBJECT-006'], 'the store also has a folder of that name; download the object by itself, under another name');
+      throw new Fault(
+        errors['RN-OBJECT-006'],
+        'the store also has a folder of that name; download the object by itself, under another name',
+      );
     if (isCleared(parts)) return write(session, object, path, 'replaceable', advance);
     return similar.guard(object.name, target, parts, async () => {
       await checkFolders(target, parents);
       const state = await stateOf(session, path, object);
-      if (!isDryRun) await (state === 'current' ? updateAttributes(path, object) : create(parents).then(() => unlock(parents)));
-      else if (state === 'current') wouldSet(session, path, await lstat(bytesOf(path)), { ...attributesOf(object), mtimeMs: mtimeOf(object) });
+      if (!isDryRun)
+        await (state === 'current' ? updateAttributes(path, object) : create(parents).then(() => unlock(parents)));
+      else if (state === 'current')
+        wouldSet(session, path, await lstat(bytesOf(path)), { ...attributesOf(object), mtimeMs: mtimeOf(object) });
       return state === 'current' ? undefined : write(session, object, path, state, advance);
     });
   };
@@ -173,7 +215,10 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
   await inTurn(objects.filter(isFolderMarker), async ({ name }) => {
     const parts = partsOf(name);
     if (!isDryRun) await create(parts);
-    else if (isCleared(parts) || (await stat(bytesOf(await checkFolders(target, parts))).catch(() => undefined)) === undefined)
+    else if (
+      isCleared(parts) ||
+      (await stat(bytesOf(await checkFolders(target, parts))).catch(() => undefined)) === undefined
+    )
       session.would.push(`create the folder ${join(target, ...parts)}`);
     return undefined;
   });
@@ -184,11 +229,16 @@ async function getFolder(session: Session, prefix: string, objects: readonly Obj
   );
   await readOnly.relock();
   const described = [...folders].filter(([name]) => name.startsWith(prefix) && (isNew || isMirror || name !== prefix));
-  const deepestFirst = described.map(([name, attributes]) => ({ name, attributes, size: 0 })).sort((a, b) => b.name.length - a.name.length);
+  const deepestFirst = described
+    .map(([name, attributes]) => ({ name, attributes, size: 0 }))
+    .sort((a, b) => b.name.length - a.name.length);
   await inTurn(deepestFirst, async ({ name, attributes }) => {
     try {
       // A target that existed is the user's own folder, and keeps its mode.
-      const [parts, wanted] = [partsOf(name), isNew || name !== prefix ? attributes : { ...attributes, mode: undefined }];
+      const [parts, wanted] = [
+        partsOf(name),
+        isNew || name !== prefix ? attributes : { ...attributes, mode: undefined },
+      ];
       if (!isDryRun) await setFolderAttributes(await create(parts), wanted);
       else if (!isCleared(parts)) {
         const path = await checkFolders(target, parts);
@@ -214,23 +264,36 @@ function wouldSet({ would }: Session, path: string, found: Stats | undefined, at
 }
 
 /** A date proves nothing about the content, so a file is replaced only if the store retains that. Only a mirror replaces a newer one. */
-async function stateOf({ client, context, content, history, isForced }: Session, path: string, object: ObjectInfo): Promise<LocalState> {
+async function stateOf(
+  { client, context, content, history, isForced }: Session,
+  path: string,
+  object: ObjectInfo,
+): Promise<LocalState> {
   const state = await compare(path, object, content);
   if (state === 'current') return state;
   if (state === 'absent' || isForced) return 'replaceable';
   if (state === 'newer' && history === undefined) return state;
   const stats = await lstat(bytesOf(path));
-  const versions = history?.get(object.name) ?? (await Array.fromAsync(client.stream('objects.versions', { name: object.name }, patient(context))));
+  const versions =
+    history?.get(object.name) ??
+    (await Array.fromAsync(client.stream('objects.versions', { name: object.name }, patient(context))));
   const others = versions.filter(({ version }) => version !== object.version);
   if ((state === 'older' && stats.size === 0) || (await isRetained(content, path, stats, others))) return 'replaceable';
   return state === 'newer' ? state : 'unstored';
 }
 
-async function write(session: Session, object: ObjectInfo, path: string, state: LocalState, advance: Advance): Promise<ObjectInfo> {
+async function write(
+  session: Session,
+  object: ObjectInfo,
+  path: string,
+  state: LocalState,
+  advance: Advance,
+): Promise<ObjectInfo> {
   const { client, context, isForced, would } = session;
   if (session.isDryRun) {
     requireCopy(object);
-    if (state === 'newer' || state === 'unstored') would.push(`keep ${state === 'newer' ? 'the newer ' : ''}${path} as ${await asidePath(path)}`);
+    if (state === 'newer' || state === 'unstored')
+      would.push(`keep ${state === 'newer' ? 'the newer ' : ''}${path} as ${await asidePath(path)}`);
     would.push(`write ${object.name} to ${path}`);
     return object;
   }
@@ -257,14 +320,24 @@ function keep({ kept, context }: Session, path: string, keptAs: string, text: st
   if (!context.output.json) context.output.complain(printable(text));
 }
 
-async function mirrorDeletions(session: Session, prefix: string, objects: readonly ObjectInfo[], target: string): ReturnType<typeof deleteExtra> {
+async function mirrorDeletions(
+  session: Session,
+  prefix: string,
+  objects: readonly ObjectInfo[],
+  target: string,
+): ReturnType<typeof deleteExtra> {
   const { history, isDryRun } = session;
   const stats = await stat(bytesOf(target)).catch(() => undefined);
   if (history === undefined || stats?.isDirectory() !== true) return { removed: [], kept: [], failed: [] };
-  const deletions = await deleteExtra(await readTree({ path: target, name: prefix.slice(0, -1), stats }), { prefix, objects, history }, session);
+  const deletions = await deleteExtra(
+    await readTree({ path: target, name: prefix.slice(0, -1), stats }),
+    { prefix, objects, history },
+    session,
+  );
   // Before a link can take the place of a deleted folder.
   await session.readOnly.relock();
-  for (const path of deletions.kept) keep(session, path, path, `kept ${path}: the store has no copy of it; --force deletes it`);
+  for (const path of deletions.kept)
+    keep(session, path, path, `kept ${path}: the store has no copy of it; --force deletes it`);
   if (isDryRun) for (const path of deletions.removed) session.would.push(`delete ${path}`);
   else if (deletions.removed.length > 0) session.client.noteChange();
   return deletions;

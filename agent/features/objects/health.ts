@@ -8,7 +8,16 @@ import { counted } from './wording.ts';
 
 /** Damage stays a problem for this long after it was found. */
 const DAMAGE_SHOWN_MS = 7 * 86_400_000;
-const NO_REPORT = { hasKey: false, disk: '', usedBytes: 0, freeBytes: 0, writtenTodayBytes: 0, dailyBytesMax: null, damaged: 0, damagedAt: null };
+const NO_REPORT = {
+  hasKey: false,
+  disk: '',
+  usedBytes: 0,
+  freeBytes: 0,
+  writtenTodayBytes: 0,
+  dailyBytesMax: null,
+  damaged: 0,
+  damagedAt: null,
+};
 
 const totalsCache = new WeakMap<Unlocked, Pick<StoreStatus, 'objects' | 'bytes' | 'conflicts'> & { seq: number }>();
 
@@ -49,11 +58,15 @@ function freeableOf(node: Unlocked): Freeable {
 /** Problems are read often, and these sums are slow. */
 export function recentFreeableOf(node: Unlocked, mono: number): Freeable {
   let cached = freeableCache.get(node);
-  if (cached === undefined || mono - cached.at > FREEABLE_VALID_MS) freeableCache.set(node, (cached = { at: mono, ...freeableOf(node) }));
+  if (cached === undefined || mono - cached.at > FREEABLE_VALID_MS)
+    freeableCache.set(node, (cached = { at: mono, ...freeableOf(node) }));
   return cached;
 }
 
-function spaceAdvice({ oldVersions, purged, uploads }: Freeable, { name, usedBytes, unreferencedBytes, shortage }: NodeStatus): string {
+function spaceAdvice(
+  { oldVersions, purged, uploads }: Freeable,
+  { name, usedBytes, unreferencedBytes, shortage }: NodeStatus,
+): string {
   const sizes = {
     '`robonet store prune --old-versions`': oldVersions.bytes,
     '`robonet store prune --purged`': purged.bytes,
@@ -73,7 +86,14 @@ export function statusOf(node: Unlocked): BasicStatus {
   const { env, cluster, catalog, log, repair } = node;
   let totals = totalsCache.get(node);
   if (totals?.seq !== log.durableSeq)
-    totalsCache.set(node, (totals = { seq: log.durableSeq, ...catalog.totals(), conflicts: catalog.conflictCopies(LIMITS.pageEntriesMax).length }));
+    totalsCache.set(
+      node,
+      (totals = {
+        seq: log.durableSeq,
+        ...catalog.totals(),
+        conflicts: catalog.conflictCopies(LIMITS.pageEntriesMax).length,
+      }),
+    );
   const { objects, bytes, conflicts } = totals;
   const copiesWanted = cluster.copiesWanted();
   const { degraded, unavailable } = repair.shortfall();
@@ -94,17 +114,38 @@ export function statusOf(node: Unlocked): BasicStatus {
       .members()
       .map(({ id, name, isDraining }): NodeStatus => {
         const { report, absentSince } = cluster.peer(id);
-        const { hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt } = report ?? NO_REPORT;
+        const { hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt } =
+          report ?? NO_REPORT;
         const state = absentSince !== null || report === undefined ? 'offline' : isDraining ? 'draining' : report.state;
-        const [complete, unreferencedBytes] = [(report?.index ?? 'complete') === 'complete', report?.unreferencedBytes ?? 0];
+        const [complete, unreferencedBytes] = [
+          (report?.index ?? 'complete') === 'complete',
+          report?.unreferencedBytes ?? 0,
+        ];
         const space = { usedBytes, freeBytes, ...(report?.shortage && { shortage: report.shortage }) };
-        return { aid: id, name, state, complete, unreferencedBytes, hasKey, disk, ...space, writtenTodayBytes, dailyBytesMax, damaged, damagedAt };
+        return {
+          aid: id,
+          name,
+          state,
+          complete,
+          unreferencedBytes,
+          hasKey,
+          disk,
+          ...space,
+          writtenTodayBytes,
+          dailyBytesMax,
+          damaged,
+          damagedAt,
+        };
       })
       .sort((a, b) => a.name.localeCompare(b.name)),
   };
 }
 
-export function problemsOf({ nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus, now: number, freeable: () => Freeable): Problem[] {
+export function problemsOf(
+  { nodes, objects, degraded, unavailable, copiesWanted }: BasicStatus,
+  now: number,
+  freeable: () => Freeable,
+): Problem[] {
   const problems = nodes.flatMap((node) => diskProblems(node, now, () => spaceAdvice(freeable(), node)));
   if (unavailable > 0)
     problems.push({
@@ -137,7 +178,9 @@ export function unreachable({ members }: Platform, { cluster }: StorageNode): st
   const reachable = cluster.reachable().map(({ id }) => id);
   return members
     .list()
-    .flatMap(({ aid, name, access, liveness }) => (access?.rights.host === true && liveness !== 'left' && !reachable.includes(aid) ? name : []));
+    .flatMap(({ aid, name, access, liveness }) =>
+      access?.rights.host === true && liveness !== 'left' && !reachable.includes(aid) ? name : [],
+    );
 }
 
 export function indexProblem(waitingFor: readonly string[], isWorking: boolean): Problem {
@@ -150,7 +193,13 @@ export function indexProblem(waitingFor: readonly string[], isWorking: boolean):
       text: `${text}; it waits for ${waitingFor.join(', ')}`,
       next: `Start one of them. If they are gone for good, ${giveUp}.`,
     };
-  if (isWorking) return { code: 'OBJECT_INDEX', severity: 'warning', text: `${text}; it is being rebuilt`, next: 'Wait, or use another node.' };
+  if (isWorking)
+    return {
+      code: 'OBJECT_INDEX',
+      severity: 'warning',
+      text: `${text}; it is being rebuilt`,
+      next: 'Wait, or use another node.',
+    };
   const next = `Put the index back if you have it. Otherwise ${giveUp}, and restore what is missing from a backup.`;
   return { code: 'OBJECT_INDEX', severity: 'critical', text: `${text}; no node has a complete copy`, next };
 }
@@ -166,8 +215,10 @@ function diskProblems(node: NodeStatus, now: number, advice: () => string): Prob
   const problems: Problem[] = [];
   const add = (severity: Problem['severity'], text: string, next: string): number =>
     problems.push({ code: 'OBJECT_DISK', subject: name, severity, text, next });
-  if (state === 'full' || state === 'overfull') add('warning', `${name} is full and takes no more stored data${whyFull(node)}`, advice());
-  if (state === 'read-only') add('warning', `${name} cannot write to ${disk}; its data is copied to other nodes`, 'Check or replace the disk.');
+  if (state === 'full' || state === 'overfull')
+    add('warning', `${name} is full and takes no more stored data${whyFull(node)}`, advice());
+  if (state === 'read-only')
+    add('warning', `${name} cannot write to ${disk}; its data is copied to other nodes`, 'Check or replace the disk.');
   if (state === 'budget')
     add(
       'notice',
@@ -208,6 +259,10 @@ export function metricsOf(node: StorageNode): Sample[] {
     sample('degraded', 'Versions with fewer copies than wanted.', status.degraded),
     sample('unavailable', 'Versions with a part that no reachable node holds.', status.unavailable),
     sample('repair_pending_bytes', 'Bytes that repair and rebalancing still have to copy.', status.pendingBytes),
-    sample('repair_bytes_total', 'Bytes that this node has copied for repair and rebalancing.', node.unlocked.repair.copiedBytes),
+    sample(
+      'repair_bytes_total',
+      'Bytes that this node has copied for repair and rebalancing.',
+      node.unlocked.repair.copiedBytes,
+    ),
   ];
 }

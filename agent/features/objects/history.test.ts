@@ -10,7 +10,12 @@ function written(...days) {
   const versions = [];
   for (const label of days) {
     const previousAt = versions[0]?.storedAt;
-    versions.unshift({ label, version: recordId(day(label), '0'.repeat(20)), storedAt: Math.max(day(label), (previousAt ?? 0) + 1), previousAt });
+    versions.unshift({
+      label,
+      version: recordId(day(label), '0'.repeat(20)),
+      storedAt: Math.max(day(label), (previousAt ?? 0) + 1),
+      previousAt,
+    });
   }
   return versions;
 }
@@ -22,13 +27,27 @@ function at(versions, time, now) {
 
 test('a missing version is not replaced by an earlier one', () => {
   const versions = written(1, 3, 5).filter(({ label }) => label !== 3);
-  expect([0, 2, 4, 6].map((time) => at(versions, time, 9))).toEqual([undefined, 1, expect.stringContaining('expired'), 5]);
+  expect([0, 2, 4, 6].map((time) => at(versions, time, 9))).toEqual([
+    undefined,
+    1,
+    expect.stringContaining('expired'),
+    5,
+  ]);
 });
 
 test('a write with a clock in the future hides no later version', () => {
   const versions = written(1, 40, 3, 5);
-  expect([0, 2, 4, 6].map((time) => at(versions, time, 9))).toEqual([undefined, expect.stringContaining('in the future'), 3, 5]);
-  expect([2, 4, 41].map((time) => at(versions, time, 50))).toEqual([1, expect.stringContaining('a clock was wrong'), 5]);
+  expect([0, 2, 4, 6].map((time) => at(versions, time, 9))).toEqual([
+    undefined,
+    expect.stringContaining('in the future'),
+    3,
+    5,
+  ]);
+  expect([2, 4, 41].map((time) => at(versions, time, 50))).toEqual([
+    1,
+    expect.stringContaining('a clock was wrong'),
+    5,
+  ]);
 });
 
 test('a write with a clock in the past does not stand for an earlier time', () => {

@@ -37,7 +37,8 @@ export function versionAt<Version extends Dated>(
   if (replacedAt !== undefined && (version === undefined || (replacedAt > version.storedAt && replacedAt <= time)))
     return { whyUnknown: 'its earlier versions have expired or were freed; a backup may have them' };
   const choose = 'choose a version from `robonet store versions`';
-  if (next !== undefined && isInFuture(writtenAt(next, now), now)) return { whyUnknown: `it has a version that is dated in the future; ${choose}` };
+  if (next !== undefined && isInFuture(writtenAt(next, now), now))
+    return { whyUnknown: `it has a version that is dated in the future; ${choose}` };
   // Once a wrong date has passed, nothing tells which of the two clocks was right.
   const since = version === undefined ? 0 : writtenAt(version, now);
   if (later.map(overruledClock).some((clock) => clock !== undefined && clock > since && clock <= time))

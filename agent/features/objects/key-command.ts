@@ -14,11 +14,15 @@ export async function key(invocation: Invocation, context: VerbContext): Promise
   const [client, file] = [clientFor(invocation), invocation.text('import')];
   const secret = file === undefined ? await client.call('objects.key', {}, patient(context)) : readKey(file);
   // An older agent has no data keys, and knows neither the method nor the field.
-  const none = (error: unknown): string[] | Promise<never> => (isFault(error, 'RN-AGENT-008') ? [] : Promise.reject(error as Error));
-  const dataKeys = file === undefined ? await client.call('objects.data-keys', {}, patient(context)).catch(none) : readDataKeys(file);
-  if (file !== undefined) await client.call('objects.import-key', { secret, ...(dataKeys.length > 0 && { dataKeys }) }, patient(context));
+  const none = (error: unknown): string[] | Promise<never> =>
+    isFault(error, 'RN-AGENT-008') ? [] : Promise.reject(error as Error);
+  const dataKeys =
+    file === undefined ? await client.call('objects.data-keys', {}, patient(context)).catch(none) : readDataKeys(file);
+  if (file !== undefined)
+    await client.call('objects.import-key', { secret, ...(dataKeys.length > 0 && { dataKeys }) }, patient(context));
   context.output.document('store-key', { key: grouped(secret), dataKeys: dataKeys.map(grouped) });
-  if (file === undefined) context.output.line(grouped(secret), ...dataKeys.map((each) => `${DATA_KEY_LABEL} ${grouped(each)}`));
+  if (file === undefined)
+    context.output.line(grouped(secret), ...dataKeys.map((each) => `${DATA_KEY_LABEL} ${grouped(each)}`));
   else context.output.line('imported the key; the other verified nodes fetch it from this one');
 }
 
@@ -39,7 +43,8 @@ function readText(path: string): string {
 
 function parseKey(text: string, path: string): string {
   const secret = text.replaceAll(/[\s\p{Pd}]/gu, '').toLowerCase();
-  if (!/^[0-9a-f]{64}$/.test(secret)) throw new Fault(errors['RN-OBJECT-008'], `${path} does not hold a recovery key, which has 64 hexadecimal digits`);
+  if (!/^[0-9a-f]{64}$/.test(secret))
+    throw new Fault(errors['RN-OBJECT-008'], `${path} does not hold a recovery key, which has 64 hexadecimal digits`);
   return secret;
 }
 

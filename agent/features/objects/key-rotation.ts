@@ -10,7 +10,9 @@ import { ignoreFault, type StoreKeys } from './store-keys.ts';
 /** Whether a node that has been removed had this key. */
 export function isExposed({ node: mesh }: Platform, node: StorageNode, keys: StoreKeys, id: string): boolean {
   // Nodes of earlier releases report no key ids, and have only the first key.
-  return [...node.keyHolders()].some(([aid, ids]) => (id === keys.id || ids.includes(id)) && mesh.credentials.removal(aid) !== undefined);
+  return [...node.keyHolders()].some(
+    ([aid, ids]) => (id === keys.id || ids.includes(id)) && mesh.credentials.removal(aid) !== undefined,
+  );
 }
 
 export class KeyRotation {
@@ -26,26 +28,42 @@ export class KeyRotation {
   async step(node: StorageNode, keys: StoreKeys): Promise<void> {
     const { rpc, node: mesh } = this.#platform;
     const { unlocked } = node;
-    if (unlocked === undefined || unlocked.keys.lacksKeys || !isExposed(this.#platform, node, keys, unlocked.keys.active.id)) return;
+    if (
+      unlocked === undefined ||
+      unlocked.keys.lacksKeys ||
+      !isExposed(this.#platform, node, keys, unlocked.keys.active.id)
+    )
+      return;
     const { env, cluster, replicator } = unlocked;
     const holders = cluster.reachable().filter(({ isTrusted, report }) => isTrusted && report.hasKey);
     if (holders.some(({ id }) => id < env.self)) return;
     const waiting = (text: string, next: string): Fault =>
       new Fault(errors['RN-OBJECT-004'], `a removed node still has the key for new data; ${text}`, { next });
     const trusted = env.members().filter(({ isTrusted }) => isTrusted);
-    const isCurrent = (id: string): boolean => cluster.peer(id).report?.keys !== undefined || (node.keyHolders().get(id)?.length ?? 0) > 0;
+    const isCurrent = (id: string): boolean =>
+      cluster.peer(id).report?.keys !== undefined || (node.keyHolders().get(id)?.length ?? 0) > 0;
     const outdated = trusted.find(({ id }) => !isCurrent(id));
-    if (outdated !== undefined) throw waiting(`${outdated.name} could not read data under a new key`, 'Start that node, or run `robonet update --everywhere`.');
+    if (outdated !== undefined)
+      throw waiting(
+        `${outdated.name} could not read data under a new key`,
+        'Start that node, or run `robonet update --everywhere`.',
+      );
     const key = (this.#pending ??= new StoreKey(randomBytes(KEY_BYTES)));
     keys.save(key);
     await node.unlock(unlocked.keys);
-    await Promise.all(holders.map(async ({ id }) => id === env.self || rpc.call(id, 'objects.join', { key: key.id }).catch(ignoreFault)));
+    await Promise.all(
+      holders.map(
+        async ({ id }) => id === env.self || rpc.call(id, 'objects.join', { key: key.id }).catch(ignoreFault),
+      ),
+    );
     await replicator.copyAll();
     const copies = cluster.reachable().filter(({ report }) => report.keys?.includes(key.id) === true).length;
-    if (copies < Math.min(2, trusted.length)) throw waiting('a second node must hold the new key first', 'Start the nodes that are offline.');
+    if (copies < Math.min(2, trusted.length))
+      throw waiting('a second node must hold the new key first', 'Start the nodes that are offline.');
     const isPublished = await keys.publish(key.id);
     this.#pending = undefined;
-    const text = 'the store uses a new key for new data, because a node that had the old one was removed; save the output of `robonet store key` again';
+    const text =
+      'the store uses a new key for new data, because a node that had the old one was removed; save the output of `robonet store key` again';
     if (isPublished) mesh.record({ code: 'OBJECT_KEY_ROTATED', severity: 'warning', text });
   }
 }

@@ -95,7 +95,11 @@ export class Lifecycle {
       const attempts = node.rebuild().then(() => node.rebuild());
       await Promise.race([attempts, sleep(LIMITS.rebuildWaitMs, undefined, { ref: false })]);
     }
-    if (!node.isComplete) throw new Fault(errors['RN-OBJECT-009'], `${this.#platform.members.self().name} is rebuilding its index of the store`);
+    if (!node.isComplete)
+      throw new Fault(
+        errors['RN-OBJECT-009'],
+        `${this.#platform.members.self().name} is rebuilding its index of the store`,
+      );
     await node.replicator.catchUp();
     return unlocked;
   }
@@ -119,7 +123,8 @@ export class Lifecycle {
   async importKeys(secrets: readonly string[]): Promise<void> {
     const engine = await this.serving();
     const keys = secrets.map((secret) => new StoreKey(Buffer.from(secret, 'hex')));
-    const isOurs = ({ id }: StoreKey, index: number): boolean => (index === 0 ? id === engine.keys.id : engine.keys.published.includes(id));
+    const isOurs = ({ id }: StoreKey, index: number): boolean =>
+      index === 0 ? id === engine.keys.id : engine.keys.published.includes(id);
     if (!keys.every(isOurs)) throw new Fault(errors['RN-OBJECT-008'], "this is not the key of this mesh's store");
     for (const key of keys) engine.keys.save(key);
     await this.#useKeys(engine);
@@ -164,7 +169,9 @@ export class Lifecycle {
   async #create(): Promise<void> {
     const { members, rpc, node, directory } = this.#platform;
     if (node.ownStatus().mesh === null)
-      throw new Fault('RN-MESH-005', 'this node belongs to no mesh', { next: 'Run `robonet init`; a mesh of one node is enough.' });
+      throw new Fault('RN-MESH-005', 'this node belongs to no mesh', {
+        next: 'Run `robonet init`; a mesh of one node is enough.',
+      });
     if (members.list().find(({ self }) => self)?.access?.rights.work !== true) throw this.#locked();
     if ((await this.#record.get('')) !== undefined) return;
     const key = new StoreKey(randomBytes(KEY_BYTES));
@@ -189,7 +196,11 @@ export class Lifecycle {
     const running: Running = {
       id,
       engine: opening.then(async (disk) => {
-        const engine = { node: new StorageNode(agentEnvironment(platform, disk, stopped.signal)), keys: new StoreKeys(platform, id), disk };
+        const engine = {
+          node: new StorageNode(agentEnvironment(platform, disk, stopped.signal)),
+          keys: new StoreKeys(platform, id),
+          disk,
+        };
         await engine.node.start(engine.keys.ring, this.#createdId === id);
         if (this.#createdId === id) this.#createdId = undefined;
         if (engine.node.unlocked !== undefined) this.#onUnlock(engine.node.unlocked);
@@ -211,7 +222,10 @@ export class Lifecycle {
     const self = this.#platform.members.list().find((member) => member.self);
     const name = self?.name ?? 'this node';
     if (self?.access?.rights.work !== true)
-      return new Fault(errors['RN-OBJECT-004'], `${name} holds only encrypted data: ${self?.access?.remedy ?? 'it may not start work'}`);
+      return new Fault(
+        errors['RN-OBJECT-004'],
+        `${name} holds only encrypted data: ${self?.access?.remedy ?? 'it may not start work'}`,
+      );
     return new Fault(errors['RN-OBJECT-004'], `${name} does not have the store's key, and no reachable node has it`, {
       next: 'Start a node that has it, or run `robonet store key --import FILE` with the recovery key.',
     });

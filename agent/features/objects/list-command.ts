@@ -14,10 +14,18 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
   const read = async (prefix: string): Promise<Omit<Listing, 'next'>> => {
-    if (invocation.flag('deleted')) return { objects: (await latestUnder(client, prefix, context.signal)).filter(({ deleted }) => deleted), folders: [] };
+    if (invocation.flag('deleted'))
+      return {
+        objects: (await latestUnder(client, prefix, context.signal)).filter(({ deleted }) => deleted),
+        folders: [],
+      };
     const all: Listing = { objects: [], folders: [], next: '' };
     while (all.next !== null) {
-      const page = await client.call('objects.list', { prefix, after: all.next, delimiter: invocation.flag('recursive') ? '' : '/' }, patient(context));
+      const page = await client.call(
+        'objects.list',
+        { prefix, after: all.next, delimiter: invocation.flag('recursive') ? '' : '/' },
+        patient(context),
+      );
       all.objects.push(...page.objects);
       all.folders.push(...page.folders);
       all.next = page.next;
@@ -26,9 +34,17 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
   };
   const inFolder = await read(asFolder(typed));
   const { objects, folders } = inFolder.objects.length + inFolder.folders.length > 0 ? inFolder : await read(typed);
-  const empty = typed === '' && !invocation.flag('deleted') ? 'the store is empty; add a file with `robonet store put FILE`' : 'no objects match';
+  const empty =
+    typed === '' && !invocation.flag('deleted')
+      ? 'the store is empty; add a file with `robonet store put FILE`'
+      : 'no objects match';
   // A folder's own marker is not part of its content.
-  print(context, { objects: objects.filter(({ name, deleted }) => deleted || name !== asFolder(typed)), folders }, ['NAME', (object) => object.name], empty);
+  print(
+    context,
+    { objects: objects.filter(({ name, deleted }) => deleted || name !== asFolder(typed)), folders },
+    ['NAME', (object) => object.name],
+    empty,
+  );
 }
 
 export async function versions(invocation: Invocation, context: VerbContext): Promise<undefined> {
@@ -41,10 +57,16 @@ export async function versions(invocation: Invocation, context: VerbContext): Pr
 export async function conflicts(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const objects = await clientFor(invocation).call('objects.conflicts', {}, patient(context));
   print(context, { objects, folders: [] }, ['KEPT AS', (object) => object.name], 'no conflicts');
-  if (objects.length > 0) context.output.note('compare each copy with its original, then delete it with `robonet store rm NAME`');
+  if (objects.length > 0)
+    context.output.note('compare each copy with its original, then delete it with `robonet store rm NAME`');
 }
 
-function print({ output }: VerbContext, listing: Omit<Listing, 'next'>, [heading, label]: [string, (object: ObjectInfo) => string], empty: string): void {
+function print(
+  { output }: VerbContext,
+  listing: Omit<Listing, 'next'>,
+  [heading, label]: [string, (object: ObjectInfo) => string],
+  empty: string,
+): void {
   if (output.json) return output.document('store-list', listing);
   const rows = [
     ...listing.folders.map((name) => [printable(name), '', '', '', '']),
@@ -57,6 +79,12 @@ function print({ output }: VerbContext, listing: Omit<Listing, 'next'>, [heading
     ]),
   ];
   if (rows.length === 0) return output.note(empty);
-  const columns = [{ heading }, { heading: 'SIZE', align: 'right' } as const, { heading: 'STORED' }, { heading: 'BY' }, { heading: 'REDUNDANCY' }];
+  const columns = [
+    { heading },
+    { heading: 'SIZE', align: 'right' } as const,
+    { heading: 'STORED' },
+    { heading: 'BY' },
+    { heading: 'REDUNDANCY' },
+  ];
   output.line(renderTable(columns, rows, output.palette.dim).join('\n'));
 }

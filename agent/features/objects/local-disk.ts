@@ -44,7 +44,12 @@ export class LocalDisk implements Disk {
     const file = { name: `${id}/${INDEX}`, path: join(folder, INDEX), isRebuilt: true };
     const database = await state.database({ ...file, migrations: MIGRATIONS, pragmas: LARGE_LOG, onClosed });
     try {
-      const disk = new LocalDisk(folder, database, await open(join(folder, WRITE_AHEAD_LOG)), await open(join(folder, CHUNKS)));
+      const disk = new LocalDisk(
+        folder,
+        database,
+        await open(join(folder, WRITE_AHEAD_LOG)),
+        await open(join(folder, CHUNKS)),
+      );
       for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await syncFolder(path);
       // An agent that was killed may have left commits that are not durable yet.
       await disk.flush();
@@ -71,8 +76,12 @@ export class LocalDisk implements Disk {
 
   async restoreBallast(): Promise<void> {
     const { totalBytes, freeBytes, isReadOnly } = this.space();
-    const [path, bytes] = [join(this.description, BALLAST), Math.floor(Math.min(LIMITS.ballastBytesMax, totalBytes * BALLAST_SHARE))];
-    if (!isReadOnly && freeBytes > 2 * bytes + FULL_BYTES && !existsSync(path)) await writeFile(path, zeros(bytes), { mode: STATE_FILE_MODE });
+    const [path, bytes] = [
+      join(this.description, BALLAST),
+      Math.floor(Math.min(LIMITS.ballastBytesMax, totalBytes * BALLAST_SHARE)),
+    ];
+    if (!isReadOnly && freeBytes > 2 * bytes + FULL_BYTES && !existsSync(path))
+      await writeFile(path, zeros(bytes), { mode: STATE_FILE_MODE });
   }
 
   /** Equivalent to `synchronous = FULL`, but on the thread pool, so that a slow card does not stall the agent. */
@@ -84,7 +93,8 @@ export class LocalDisk implements Disk {
   async write(chunk: string, data: Pieces): Promise<void> {
     const file = await open(this.#pathOf(chunk), constants.O_WRONLY | constants.O_CREAT, STATE_FILE_MODE);
     try {
-      if ((await file.writev([...data])).bytesWritten !== lengthOf(data)) throw new Error(`no space left in ${this.description}`);
+      if ((await file.writev([...data])).bytesWritten !== lengthOf(data))
+        throw new Error(`no space left in ${this.description}`);
       await file.truncate(lengthOf(data));
       await Promise.all([file.datasync(), this.#chunks.sync()]);
     } finally {

@@ -34,13 +34,23 @@ export interface Deletions {
 }
 
 /** Whether one of the versions is readable and has the file's content. */
-export async function isRetained(content: ContentCheck, path: string, stats: Stats, versions: readonly ObjectInfo[] = []): Promise<boolean> {
+export async function isRetained(
+  content: ContentCheck,
+  path: string,
+  stats: Stats,
+  versions: readonly ObjectInfo[] = [],
+): Promise<boolean> {
   for (const version of versions)
-    if (!version.deleted && version.copies > 0 && (await content.matches(path, stats, version).catch(ignoreUnreadable))) return true;
+    if (!version.deleted && version.copies > 0 && (await content.matches(path, stats, version).catch(ignoreUnreadable)))
+      return true;
   return false;
 }
 
-export async function deleteExtra(tree: LocalTree, { prefix, objects, history }: MirrorSource, options: MirrorOptions): Promise<Deletions> {
+export async function deleteExtra(
+  tree: LocalTree,
+  { prefix, objects, history }: MirrorSource,
+  options: MirrorOptions,
+): Promise<Deletions> {
   const { isForced, isDryRun, content, readOnly } = options;
   const [names, versions] = [new Set(objects.map(({ name }) => name)), new Set(objects.map(({ version }) => version))];
   const [gone, abandoned, kept] = [[] as LocalEntry[], [] as LocalEntry[], [] as string[]];
@@ -50,7 +60,12 @@ export async function deleteExtra(tree: LocalTree, { prefix, objects, history }:
     else if (isForced || (await isRetained(content, file.path, file.stats, history.get(file.name)))) gone.push(file);
     else kept.push(file.path);
   }
-  if (!isForced && gone.length > 0) refuseIfEmptied(`"${prefix}"`, countFiles(objects), tree.files.filter(({ name }) => names.has(name)).length + gone.length);
+  if (!isForced && gone.length > 0)
+    refuseIfEmptied(
+      `"${prefix}"`,
+      countFiles(objects),
+      tree.files.filter(({ name }) => names.has(name)).length + gone.length,
+    );
 
   const [removed, failed] = [new Set<string>(), [...tree.unreadable]];
   const remove = async ({ path, name }: LocalEntry, how: typeof unlink): Promise<void> => {
@@ -65,7 +80,13 @@ export async function deleteExtra(tree: LocalTree, { prefix, objects, history }:
   const [current, former] = [foldersOf(names), foldersOf(history.keys())];
   for (const folder of tree.folders) {
     const { name, path } = folder;
-    if (name === prefix || current.has(name) || !(isForced || former.has(name)) || tree.unreadable.some((each) => `${each.name}/` === name)) continue;
+    if (
+      name === prefix ||
+      current.has(name) ||
+      !(isForced || former.has(name)) ||
+      tree.unreadable.some((each) => `${each.name}/` === name)
+    )
+      continue;
     if ((await namesIn(path)).every((part) => removed.has(join(path, part)))) await remove(folder, rmdir);
   }
   return { removed: [...removed], kept, failed };

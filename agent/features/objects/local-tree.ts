@@ -29,10 +29,12 @@ export interface LocalTree {
 
 export async function readTree(root: Pick<LocalEntry, 'path' | 'name' | 'stats'>): Promise<LocalTree> {
   const tree: LocalTree = { files: [], folders: [], special: [], unreadable: [] };
-  const fail = (name: string) => (error: unknown) => void tree.unreadable.push({ name, error: messageOf(localFault(error)) });
+  const fail = (name: string) => (error: unknown) =>
+    void tree.unreadable.push({ name, error: messageOf(localFault(error)) });
   const visit = async (entry: LocalEntry): Promise<void> => {
     const { stats } = entry;
-    if (!stats.isDirectory()) return void (stats.isFile() || stats.isSymbolicLink() ? tree.files : tree.special).push(entry);
+    if (!stats.isDirectory())
+      return void (stats.isFile() || stats.isSymbolicLink() ? tree.files : tree.special).push(entry);
     const parents = [stats, ...entry.parents];
     for (const part of (await namesIn(entry.path).catch(fail(entry.name))) ?? []) {
       const [path, name] = [join(entry.path, part), asFolder(entry.name) + part];

@@ -33,15 +33,32 @@ export function deletedLocally(tree: LocalTree, stored: readonly ObjectInfo[]): 
 }
 
 /** The objects whose name a local folder has taken, and the empty folders whose name a local file has taken. No disk could hold both. */
-export function replacedByOtherKind(tree: LocalTree, stored: readonly ObjectInfo[], failed: readonly { readonly name: string }[]): ObjectInfo[] {
+export function replacedByOtherKind(
+  tree: LocalTree,
+  stored: readonly ObjectInfo[],
+  failed: readonly { readonly name: string }[],
+): ObjectInfo[] {
   const unfinished = foldersOf(failed.map(({ name }) => `${name}/`));
   const folders = new Set(tree.folders.map(({ name }) => name).filter((name) => !unfinished.has(name)));
   const files = new Set(tree.files.map(({ name }) => `${name}/`).filter((name) => !unfinished.has(name)));
-  return stored.filter((object) => (isFolderMarker(object) ? [...foldersOf([object.name])].some((name) => files.has(name)) : folders.has(`${object.name}/`)));
+  return stored.filter((object) =>
+    isFolderMarker(object)
+      ? [...foldersOf([object.name])].some((name) => files.has(name))
+      : folders.has(`${object.name}/`),
+  );
 }
 
-export function removeObjects(client: AgentClient, objects: readonly ObjectInfo[], acceptRisk: boolean, context: VerbContext): Promise<void> {
-  return forEachLimited(objects, DELETIONS_AT_ONCE, async ({ name }) => void (await client.call('objects.remove', { name, acceptRisk }, patient(context))));
+export function removeObjects(
+  client: AgentClient,
+  objects: readonly ObjectInfo[],
+  acceptRisk: boolean,
+  context: VerbContext,
+): Promise<void> {
+  return forEachLimited(
+    objects,
+    DELETIONS_AT_ONCE,
+    async ({ name }) => void (await client.call('objects.remove', { name, acceptRisk }, patient(context))),
+  );
 }
 
 export function countFiles(objects: readonly ObjectInfo[]): number {

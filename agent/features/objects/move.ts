@@ -33,13 +33,18 @@ export class Mover {
   async *move(request: MoveRequest, signal: AbortSignal): AsyncGenerator<{ readonly copiedBytes: number }> {
     const id = this.#lifecycle.storeId;
     const { from, to } = await this.plan(request);
-    if (this.#isMoving) throw new Fault(errors['RN-OBJECT-011'], 'the store is already being moved', { next: 'Wait for that command to end.' });
+    if (this.#isMoving)
+      throw new Fault(errors['RN-OBJECT-011'], 'the store is already being moved', {
+        next: 'Wait for that command to end.',
+      });
     this.#isMoving = true;
     const copy = id === undefined || from === null || isSameFolder(from, to) ? undefined : new StoreCopy(from, to);
     // An empty mount point would be copied as an empty store, or be filled instead of the disk.
     const checkMounted = (): void => {
-      if (copy !== undefined && this.#lifecycle.location.folderIfPresent(id ?? '') !== from) throw new Error('the old disk was unmounted');
-      if (request.path !== null && !this.#platform.dataDisk.isPrepared(request.path)) throw new Error('the new disk was unmounted');
+      if (copy !== undefined && this.#lifecycle.location.folderIfPresent(id ?? '') !== from)
+        throw new Error('the old disk was unmounted');
+      if (request.path !== null && !this.#platform.dataDisk.isPrepared(request.path))
+        throw new Error('the new disk was unmounted');
     };
     const work = async (): Promise<void> => {
       try {
@@ -53,7 +58,11 @@ export class Mover {
           this.#lifecycle.location.switchTo(request.path, copy === undefined ? undefined : (from ?? undefined));
         });
       } catch (error) {
-        throw signal.aborted ? error : new Fault(errors['RN-OBJECT-011'], `the store could not be copied to ${to}: ${messageOf(error)}`, { cause: error });
+        throw signal.aborted
+          ? error
+          : new Fault(errors['RN-OBJECT-011'], `the store could not be copied to ${to}: ${messageOf(error)}`, {
+              cause: error,
+            });
       } finally {
         this.#isMoving = false;
       }

@@ -11,9 +11,17 @@ export function foldersOf(names: Iterable<string>): Set<string> {
   return new Set([...names].flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))));
 }
 
-export async function* objectsUnder(client: AgentClient, prefix: string, signal: AbortSignal): AsyncGenerator<ObjectInfo> {
+export async function* objectsUnder(
+  client: AgentClient,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<ObjectInfo> {
   for (let after: string | null = ''; after !== null;) {
-    const page: { objects: ObjectInfo[]; next: string | null } = await client.call('objects.list', { prefix, after }, { signal, timeoutMs: 0 });
+    const page: { objects: ObjectInfo[]; next: string | null } = await client.call(
+      'objects.list',
+      { prefix, after },
+      { signal, timeoutMs: 0 },
+    );
     yield* page.objects;
     after = page.next;
   }
@@ -28,6 +36,13 @@ export async function latestUnder(client: AgentClient, prefix: string, signal: A
 }
 
 /** The retained versions of each name under a prefix, newest first. */
-export async function historyUnder(client: AgentClient, prefix: string, signal: AbortSignal): Promise<Map<string, ObjectInfo[]>> {
-  return Map.groupBy(await Array.fromAsync(client.stream('objects.versions', { name: prefix, isPrefix: true }, { signal })), ({ name }) => name);
+export async function historyUnder(
+  client: AgentClient,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<Map<string, ObjectInfo[]>> {
+  return Map.groupBy(
+    await Array.fromAsync(client.stream('objects.versions', { name: prefix, isPrefix: true }, { signal })),
+    ({ name }) => name,
+  );
 }

@@ -10,7 +10,10 @@ const LINKS_MAX = 40;
 
 /** For a path without links. The root file system does not count: the agent depends on it anyway. */
 function networkMountAt(path: string): Mount | undefined {
-  const mount = mountOf(readMounts({ exists: existsSync, text: (file) => (existsSync(file) ? readFileSync(file, 'utf8') : null) }), path);
+  const mount = mountOf(
+    readMounts({ exists: existsSync, text: (file) => (existsSync(file) ? readFileSync(file, 'utf8') : null) }),
+    path,
+  );
   return mount !== undefined && mount.at !== '/' && NETWORK_TYPES.test(mount.type) ? mount : undefined;
 }
 

@@ -69,7 +69,11 @@ export class ObjectStore {
     return entry === undefined ? undefined : this.#describe([entry])[0];
   }
 
-  async *read({ name, version }: { readonly name: string; readonly version?: string | undefined }, offset = 0, length?: number): AsyncGenerator<Uint8Array> {
+  async *read(
+    { name, version }: { readonly name: string; readonly version?: string | undefined },
+    offset = 0,
+    length?: number,
+  ): AsyncGenerator<Uint8Array> {
     const { reader } = this.#node;
     const entry = this.#require(name, version);
     if (offset > entry.size) throw new Fault(errors['RN-OBJECT-005'], `"${name}" has only ${entry.size} bytes`);
@@ -110,7 +114,8 @@ export class ObjectStore {
 
   /** With the tags as they were last changed. Undefined if it has none. */
   keptAttributesOf(version: string, written = this.detailsOf(version)?.attributes): KeptAttributes | undefined {
-    const kept = keptAttributes.safeParse({ ...written, ...this.#find(`${AMENDMENTS}${version}/tags`)?.attributes }).data ?? {};
+    const kept =
+      keptAttributes.safeParse({ ...written, ...this.#find(`${AMENDMENTS}${version}/tags`)?.attributes }).data ?? {};
     return Object.keys(kept).length === 0 ? undefined : kept;
   }
 
@@ -120,24 +125,43 @@ export class ObjectStore {
 
   /** Undefined if there was nothing to delete, unless the deletion is `always` recorded. */
   async remove(name: string, options?: WriteOptions & { readonly always?: boolean }): Promise<ObjectInfo | undefined> {
-    return options?.always === true || this.has(name) ? this.#written(await this.#node.writer.remove(name, { ...options, author: this.#author })) : undefined;
+    return options?.always === true || this.has(name)
+      ? this.#written(await this.#node.writer.remove(name, { ...options, author: this.#author }))
+      : undefined;
   }
 
   /** Hides one version, or all of them; holders keep the data for the grace period. Returns false if there was none. */
   async purge(name: string, version?: string, acceptRisk?: boolean): Promise<boolean> {
-    const ids = this.#node.catalog.versions(name).flatMap(({ id }) => (version === undefined || id === version ? [id] : []));
-    if (ids.length > 0) await this.#node.writer.purge(ids.reverse(), { acceptRisk: acceptRisk === true, author: this.#author });
+    const ids = this.#node.catalog
+      .versions(name)
+      .flatMap(({ id }) => (version === undefined || id === version ? [id] : []));
+    if (ids.length > 0)
+      await this.#node.writer.purge(ids.reverse(), { acceptRisk: acceptRisk === true, author: this.#author });
     return ids.length > 0;
   }
 
   /** Shares the source's chunks. */
   async copy(source: ObjectInfo, name: string, options: WriteOptions = {}): Promise<ObjectInfo> {
     const entry = this.#require(source.name, source.version);
-    return this.#written(await this.#node.writer.copy(name, [entry], { metadata: entry.metadata, ...options, author: this.#author, etag: entry.etag }));
+    return this.#written(
+      await this.#node.writer.copy(name, [entry], {
+        metadata: entry.metadata,
+        ...options,
+        author: this.#author,
+        etag: entry.etag,
+      }),
+    );
   }
 
   /** The purged versions with content that this node still holds, by name and then newest first. */
-  purged(prefix: string): { readonly object: ObjectInfo; readonly purgedAt: number; readonly purgedBy: string; readonly isRestored: boolean }[] {
+  purged(
+    prefix: string,
+  ): {
+    readonly object: ObjectInfo;
+    readonly purgedAt: number;
+    readonly purgedBy: string;
+    readonly isRestored: boolean;
+  }[] {
     const { catalog, env, trash } = this.#node;
     return trash.under(prefix).flatMap((entry) => {
       const { purge, purgeOperator, deleted, name } = entry;
@@ -145,7 +169,12 @@ export class ObjectStore {
       const node = env.members().find(({ id }) => writerOf(id) === purge.node)?.name ?? purge.node;
       const [current] = catalog.versions(name);
       const isRestored = current?.deleted === false && current.etag === entry.etag;
-      return { object: this.#written(entry), isRestored, purgedAt: purge.at, purgedBy: purgeOperator === undefined ? node : `${purgeOperator} on ${node}` };
+      return {
+        object: this.#written(entry),
+        isRestored,
+        purgedAt: purge.at,
+        purgedBy: purgeOperator === undefined ? node : `${purgeOperator} on ${node}`,
+      };
     });
   }
 
@@ -156,20 +185,34 @@ export class ObjectStore {
       version,
       acceptRisk,
       dryRun,
-    }: { readonly name: string; readonly version?: string | undefined; readonly acceptRisk: boolean; readonly dryRun: boolean },
+    }: {
+      readonly name: string;
+      readonly version?: string | undefined;
+      readonly acceptRisk: boolean;
+      readonly dryRun: boolean;
+    },
     mayRestorePurged: () => void,
   ): Promise<{ readonly from: ObjectInfo; readonly object: ObjectInfo | null }> {
     const { catalog, trash, writer } = this.#node;
     const live = catalog.versions(name);
-    const fits = ({ deleted, id }: Entry): boolean => !deleted && (version === undefined ? id !== live[0]?.id : id === version);
+    const fits = ({ deleted, id }: Entry): boolean =>
+      !deleted && (version === undefined ? id !== live[0]?.id : id === version);
     const entry = live.find(fits) ?? trash.versions(name).find(fits);
     if (entry === undefined)
-      throw live.length === 0 || version !== undefined ? notFound(name, version) : new Fault(errors['RN-OBJECT-001'], `"${name}" has no earlier version`);
+      throw live.length === 0 || version !== undefined
+        ? notFound(name, version)
+        : new Fault(errors['RN-OBJECT-001'], `"${name}" has no earlier version`);
     if (!live.includes(entry)) mayRestorePurged();
     const from = this.#describe([entry])[0] as ObjectInfo;
     if (dryRun) return { from, object: null };
     const kept = this.keptAttributesOf(entry.id, entry.attributes);
-    const options = { metadata: entry.metadata, etag: entry.etag, acceptRisk, author: this.#author, ...(kept && { attributes: () => kept }) };
+    const options = {
+      metadata: entry.metadata,
+      etag: entry.etag,
+      acceptRisk,
+      author: this.#author,
+      ...(kept && { attributes: () => kept }),
+    };
     return { from, object: this.#written(await writer.copy(name, [entry], options)) };
   }
 
@@ -177,11 +220,17 @@ export class ObjectStore {
     const { env, repair, cluster } = this.#node;
     const entry = this.#require(name, version);
     const { bytes, copies } = await repair.locate(entry);
-    const holders = env.members().flatMap((member) => (bytes.has(member.id) ? [{ aid: member.id, name: member.name, bytes: bytes.get(member.id) ?? 0 }] : []));
+    const holders = env
+      .members()
+      .flatMap((member) =>
+        bytes.has(member.id) ? [{ aid: member.id, name: member.name, bytes: bytes.get(member.id) ?? 0 }] : [],
+      );
     return {
       object: infoOf(entry, copies, cluster.copiesWanted()),
       holders: holders.sort((a, b) => b.bytes - a.bytes || a.name.localeCompare(b.name)),
-      unreachable: env.members().flatMap((member) => (cluster.peer(member.id).absentSince === null ? [] : [member.name])),
+      unreachable: env
+        .members()
+        .flatMap((member) => (cluster.peer(member.id).absentSince === null ? [] : [member.name])),
     };
   }
 
@@ -198,7 +247,8 @@ export class ObjectStore {
         const entries = catalog.since(seq, LIMITS.pageEntriesMax).filter((entry) => entry.seq <= log.durableSeq);
         seq = entries.at(-1)?.seq ?? seq;
         if (entries.length === 0) await new Promise<void>((resolve) => (wake = resolve));
-        const isWanted = (entry: Entry): boolean => entry.name.startsWith(prefix) && (entry.seq > known || entry.time >= (since ?? 0));
+        const isWanted = (entry: Entry): boolean =>
+          entry.name.startsWith(prefix) && (entry.seq > known || entry.time >= (since ?? 0));
         yield* this.#describe(entries.filter((entry) => isWanted(entry) && !entry.name.startsWith(SYSTEM_PREFIX)));
       }
     } finally {
@@ -243,12 +293,18 @@ export class ObjectStore {
     }));
   }
 
-  async completeUpload(id: UploadId, parts: readonly Part[], acceptRisk = false, options: Pick<WriteOptions, 'attributes'> = {}): Promise<ObjectInfo> {
+  async completeUpload(
+    id: UploadId,
+    parts: readonly Part[],
+    acceptRisk = false,
+    options: Pick<WriteOptions, 'attributes'> = {},
+  ): Promise<ObjectInfo> {
     const { metadata } = this.#head(id);
     const digest = createHash('md5');
     const sources = parts.map(({ number, etag }) => {
       const entry = this.#find(partOf(id, number));
-      if (entry?.etag !== etag) throw new Fault(errors['RN-OBJECT-005'], `part ${number} of "${id.name}" is missing or has other content`);
+      if (entry?.etag !== etag)
+        throw new Fault(errors['RN-OBJECT-005'], `part ${number} of "${id.name}" is missing or has other content`);
       digest.update(etag, 'hex');
       return entry;
     });
@@ -275,18 +331,22 @@ export class ObjectStore {
   /** All records of the unfinished uploads of the chosen names. Parts whose upload has expired count as the name ''. */
   uploadEntries(isChosen: (name: string) => boolean): Entry[] {
     const names = new Map(this.uploads('').map(({ name, upload }) => [upload, name]));
-    const uploadOf = (name: string): string => (name.startsWith(HEADS_PREFIX) ? name.split(SYSTEM_PREFIX).at(-1) : name.split('/').at(-2)) ?? '';
+    const uploadOf = (name: string): string =>
+      (name.startsWith(HEADS_PREFIX) ? name.split(SYSTEM_PREFIX).at(-1) : name.split('/').at(-2)) ?? '';
     return this.#all(UPLOADS_PREFIX, 'listVersions').filter(({ name }) => isChosen(names.get(uploadOf(name)) ?? ''));
   }
 
   #head(id: UploadId): Entry {
     const head = this.#find(headOf(id));
-    if (head === undefined) throw new Fault(errors['RN-OBJECT-001'], `the upload of "${id.name}" was finished, cancelled or has expired`);
+    if (head === undefined)
+      throw new Fault(errors['RN-OBJECT-001'], `the upload of "${id.name}" was finished, cancelled or has expired`);
     return head;
   }
 
   #all(prefix: string, method: 'list' | 'listVersions'): Entry[] {
-    return [...this.#node.catalog[method]({ prefix, after: '', delimiter: '', limit: Number.MAX_SAFE_INTEGER - 1 }).entries];
+    return [
+      ...this.#node.catalog[method]({ prefix, after: '', delimiter: '', limit: Number.MAX_SAFE_INTEGER - 1 }).entries,
+    ];
   }
 
   #find(name: string, version?: string): Entry | undefined {

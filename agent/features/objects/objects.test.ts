@@ -1,5 +1,16 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, watch, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  watch,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { buffer } from 'node:stream/consumers';
@@ -33,7 +44,8 @@ const storeFolder = (agent) => {
   const { directory } = agent.platform('objects');
   return join(directory, readdirSync(directory)[0]);
 };
-const chunkFiles = (agent) => readdirSync(join(storeFolder(agent), 'chunks')).map((name) => join(storeFolder(agent), 'chunks', name));
+const chunkFiles = (agent) =>
+  readdirSync(join(storeFolder(agent), 'chunks')).map((name) => join(storeFolder(agent), 'chunks', name));
 
 test('reading an unused store creates nothing, and a watch waits for the first write', async () => {
   expect((await store(b, 'ls')).err).toContain('the store is empty');
@@ -48,25 +60,35 @@ test('reading an unused store creates nothing, and a watch waits for the first w
   await changes.return();
 });
 
-test.each([0, 1, 4096, 4097, MIB, 2 * MIB + 1])('%i bytes are readable at once on another node, whole and by range', async (size) => {
-  const content = randomBytes(size);
-  await put(a, 'sized', content);
-  expect((await get(b, 'sized')).equals(content)).toBe(true);
-  const offset = Math.floor(size / 3);
-  expect((await get(c, 'sized', { offset, length: offset + 1 })).equals(content.subarray(offset, 2 * offset + 1))).toBe(true);
-});
+test.each([0, 1, 4096, 4097, MIB, 2 * MIB + 1])(
+  '%i bytes are readable at once on another node, whole and by range',
+  async (size) => {
+    const content = randomBytes(size);
+    await put(a, 'sized', content);
+    expect((await get(b, 'sized')).equals(content)).toBe(true);
+    const offset = Math.floor(size / 3);
+    expect(
+      (await get(c, 'sized', { offset, length: offset + 1 })).equals(content.subarray(offset, 2 * offset + 1)),
+    ).toBe(true);
+  },
+);
 
 test('a folder comes back with its Unicode names, empty files and modes, and a second run copies nothing', async () => {
   const names = ['empty', 'grüße 🐈/猫.txt', 'a/..b/c..'];
   for (const name of names) file(`tree/${name}`, name === 'empty' ? '' : name);
   writeFileSync(path('tree/run'), '#!/bin/sh', { mode: 0o755 });
-  expect(await store(a, 'put', path('tree'), '--dry-run')).toMatchObject({ out: expect.stringContaining('as tree/empty') });
+  expect(await store(a, 'put', path('tree'), '--dry-run')).toMatchObject({
+    out: expect.stringContaining('as tree/empty'),
+  });
   expect(await store(a, 'put', path('tree'))).toMatchObject({
     code: 0,
     out: expect.stringMatching(/stored 4 objects .*3 copies/),
   });
   expect((await json(b, 'put', path('tree'))).unchanged).toHaveLength(4);
-  expect(await json(c, 'ls', 'tree')).toMatchObject({ folders: ['tree/a/', 'tree/grüße 🐈/'], objects: [{ name: 'tree/empty' }, { name: 'tree/run' }] });
+  expect(await json(c, 'ls', 'tree')).toMatchObject({
+    folders: ['tree/a/', 'tree/grüße 🐈/'],
+    objects: [{ name: 'tree/empty' }, { name: 'tree/run' }],
+  });
   expect((await json(c, 'get', 'tree', path('back'))).done).toHaveLength(4);
   for (const name of names) expect(readFileSync(path(`back/${name}`))).toEqual(readFileSync(path(`tree/${name}`)));
   expect(statSync(path('back/run')).mode & 0o100).toBe(0o100);
@@ -121,7 +143,10 @@ test('a download resumes in its partial file, and replaces wrong bytes there', a
   const { ino } = statSync(path(`resume/.robonet-${version}.part`));
   await store(b, 'get', 'resumed', path('resume'));
   expect(readdirSync(path('resume'))).toEqual(['resumed']);
-  expect([statSync(path('resume/resumed')).ino, readFileSync(path('resume/resumed'), 'utf8')]).toEqual([ino, 'hello world']);
+  expect([statSync(path('resume/resumed')).ino, readFileSync(path('resume/resumed'), 'utf8')]).toEqual([
+    ino,
+    'hello world',
+  ]);
 });
 
 test('versions are restored, and purging frees their chunks', async () => {
@@ -155,9 +180,14 @@ test('a scrub names the disk of a damaged copy, which is then replaced', async (
   });
   const intact = readFileSync(chunk);
   writeFileSync(chunk, intact.subarray(1));
-  expect(await json(a, 'scrub')).toMatchObject({ damaged: [{ node: 'b', disk: storeFolder(b), copies: 1 }], unavailable: [] });
+  expect(await json(a, 'scrub')).toMatchObject({
+    damaged: [{ node: 'b', disk: storeFolder(b), copies: 1 }],
+    unavailable: [],
+  });
   await eventually(() => expect(readFileSync(chunk).equals(intact)).toBe(true));
-  await eventually(() => expect(c.platform('objects').problems()).toContainEqual(expect.objectContaining({ code: 'OBJECT_DAMAGED' })));
+  await eventually(() =>
+    expect(c.platform('objects').problems()).toContainEqual(expect.objectContaining({ code: 'OBJECT_DAMAGED' })),
+  );
 });
 
 test('an interrupted upload of a large file resumes after its last whole part', async () => {
@@ -231,5 +261,7 @@ test('status, sentences, the panel and the metrics show the store', async () => 
   expect(disks.rows).toHaveLength(3);
   expect(objects.rows[0].cells[0].link.item).toBe('evil/');
   expect((await panels[0].load({ api: a.client, item: 'sized' }))[0].rows[1].actions[0].method).toBe('objects.restore');
-  expect(a.platform('objects').metrics()).toContainEqual(expect.objectContaining({ name: 'robonet_objects_current', value: figures.figures[0].value }));
+  expect(a.platform('objects').metrics()).toContainEqual(
+    expect.objectContaining({ name: 'robonet_objects_current', value: figures.figures[0].value }),
+  );
 });

@@ -17,7 +17,10 @@ const bytes = (value: number): Cell => ({ value, unit: 'bytes' });
 const link = (name: string): Cell => ({ text: name, link: { panel: 'store', item: name } });
 
 function copies(object: Pick<ObjectInfo, 'copies' | 'copiesWanted'>): Cell {
-  return { text: redundancy(object), tone: object.copies === 0 ? 'critical' : object.copies < Math.max(2, object.copiesWanted) ? 'warning' : 'good' };
+  return {
+    text: redundancy(object),
+    tone: object.copies === 0 ? 'critical' : object.copies < Math.max(2, object.copiesWanted) ? 'warning' : 'good',
+  };
 }
 
 async function overview(api: PanelRequest['api']): Promise<Block[]> {
@@ -58,7 +61,14 @@ async function folder(api: PanelRequest['api'], prefix: string): Promise<Block> 
     columns: ['Name', 'Size', 'Stored', 'Redundancy'],
     rows: [
       ...folders.map((name) => ({ cells: [link(name), null, null, null] })),
-      ...objects.map((object) => ({ cells: [link(object.name), bytes(object.size), { value: object.storedAt, unit: 'time' } as const, copies(object)] })),
+      ...objects.map((object) => ({
+        cells: [
+          link(object.name),
+          bytes(object.size),
+          { value: object.storedAt, unit: 'time' } as const,
+          copies(object),
+        ],
+      })),
     ],
     empty: 'Nothing is stored. Add a file with `robonet store put FILE`.',
   };
@@ -79,7 +89,10 @@ async function versions(api: PanelRequest['api'], name: string): Promise<Block> 
         object.storedBy,
         copies(object),
       ],
-      actions: index === 0 || object.deleted ? [] : [{ label: 'Restore', method: 'objects.restore', input: { name, version: object.version } }],
+      actions:
+        index === 0 || object.deleted
+          ? []
+          : [{ label: 'Restore', method: 'objects.restore', input: { name, version: object.version } }],
     })),
     empty: 'No versions are retained.',
   };

@@ -20,11 +20,27 @@ import { versionOfPartial } from './download.ts';
 import { errors } from './engine/errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { redundancy } from './wording.ts';
-import { type Described, describesFile, folderAttributes, hasAttributes, isFolderMarker, metadataOf, nextSequence } from './file-attributes.ts';
+import {
+  type Described,
+  describesFile,
+  folderAttributes,
+  hasAttributes,
+  isFolderMarker,
+  metadataOf,
+  nextSequence,
+} from './file-attributes.ts';
 import { type LocalEntry, readTree } from './local-tree.ts';
 import { countFiles, deletedLocally, refuseIfEmptied, removeObjects, replacedByOtherKind } from './mirror.ts';
 import { asFolder, foldersOf, objectsUnder } from './names.ts';
-import { type Advance, finish, finishDryRun, patient, rethrowLocal, transfer, type TransferReport } from './transfer.ts';
+import {
+  type Advance,
+  finish,
+  finishDryRun,
+  patient,
+  rethrowLocal,
+  transfer,
+  type TransferReport,
+} from './transfer.ts';
 
 const READ_BYTES = 256 * 1024;
 
@@ -53,8 +69,12 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
     note: (text) => context.output.note(printable(text)),
   };
   const isNamed = typed !== '' && !typed.endsWith('/');
-  if (typedPath === '-' && !isNamed) throw new Fault('RN-CLI-001', 'standard input needs a name', { next: 'Run `robonet store put - NAME`.' });
-  const [path, name] = [encodePath(typedPath), isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath)))];
+  if (typedPath === '-' && !isNamed)
+    throw new Fault('RN-CLI-001', 'standard input needs a name', { next: 'Run `robonet store put - NAME`.' });
+  const [path, name] = [
+    encodePath(typedPath),
+    isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath))),
+  ];
   validate(contract.api['objects.stat'].input, { name });
   collectBuffersEarly();
   if (stats?.isDirectory() === true) return putFolder(invocation, context, session, { path, name, stats });
@@ -63,21 +83,40 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
     if (stats !== undefined) await checkStorable({ path, name, stats }).catch(rethrowLocal);
     return sayWould(context, `store ${path} as ${name}`);
   }
-  const { objects: namesakes } = await session.client.call('objects.list', { prefix: asFolder(name), limit: 1 }, session.options);
-  if (namesakes.length > 0) session.note(`the store also has a folder ${name}, which stays; write ${name}/ to mean the folder`);
+  const { objects: namesakes } = await session.client.call(
+    'objects.list',
+    { prefix: asFolder(name), limit: 1 },
+    session.options,
+  );
+  if (namesakes.length > 0)
+    session.note(`the store also has a folder ${name}, which stays; write ${name}/ to mean the folder`);
   const send = stats?.isFile() !== true || stats.size === 0 ? putStream : putFile;
-  const report = await transfer(context, [{ path, name, size: stats?.size ?? 0, parents: [] }], true, (source, advance) => send(session, source, advance));
+  const report = await transfer(
+    context,
+    [{ path, name, size: stats?.size ?? 0, parents: [] }],
+    true,
+    (source, advance) => send(session, source, advance),
+  );
   return finishPut(context, report);
 }
 
-async function putFolder(invocation: Invocation, context: VerbContext, session: Session, root: Parameters<typeof readTree>[0]): Promise<number | undefined> {
+async function putFolder(
+  invocation: Invocation,
+  context: VerbContext,
+  session: Session,
+  root: Parameters<typeof readTree>[0],
+): Promise<number | undefined> {
   const { client, options, acceptRisk } = session;
-  const [whole, stored] = await Promise.all([readTree(root), Array.fromAsync(objectsUnder(client, asFolder(root.name), context.signal))]);
+  const [whole, stored] = await Promise.all([
+    readTree(root),
+    Array.fromAsync(objectsUnder(client, asFolder(root.name), context.signal)),
+  ]);
   const tree = { ...whole, files: whole.files.filter(({ path }) => versionOfPartial(basename(path)) === undefined) };
   for (const { path } of tree.special) session.note(`skipped ${path}: not a file, folder or link`);
   const [isMirror, isDryRun] = [invocation.flag('mirror'), invocation.flag('dryRun')];
   const missing = isMirror ? deletedLocally(tree, stored) : [];
-  if (missing.length > 0 && !invocation.flag('force')) refuseIfEmptied(root.path, tree.files.length, countFiles(stored));
+  if (missing.length > 0 && !invocation.flag('force'))
+    refuseIfEmptied(root.path, tree.files.length, countFiles(stored));
   const objects = new Map(stored.map((object) => [object.name, object]));
   const sequence = nextSequence(stored, Date.now());
   const content = new ContentCheck(client, context);
@@ -90,13 +129,18 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
     const known = folderAttributes(described);
     return tree.folders.filter(({ name, stats }) => !hasAttributes(known.get(name), stats));
   };
-  const filledFolders = foldersOf(isMirror ? [] : stored.flatMap((object) => (isFolderMarker(object) ? [] : [object.name])));
+  const filledFolders = foldersOf(
+    isMirror ? [] : stored.flatMap((object) => (isFolderMarker(object) ? [] : [object.name])),
+  );
   const toSend = new Set<LocalEntry>();
   const report = await transfer(context, tree.files, false, async (file, advance) => {
     const same = await withSameContent(file);
     if (same !== undefined && same.copies > 0 && describesFile(same, file.stats)) return undefined;
     if (filledFolders.has(`${file.name}/`))
-      throw new Fault(errors['RN-OBJECT-005'], 'the store has a folder of that name; delete it with `robonet store rm -r`, or add --mirror');
+      throw new Fault(
+        errors['RN-OBJECT-005'],
+        'the store has a folder of that name; delete it with `robonet store rm -r`, or add --mirror',
+      );
     if (isDryRun) {
       await checkStorable(file);
       return void toSend.add(file);
@@ -111,15 +155,21 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
   const isWhole = report.failed.length === 0;
   if (isMirror && !isWhole) session.note(`nothing ${isDryRun ? 'would be' : 'was'} deleted, because some files failed`);
   const namesake = root.name.endsWith('/') ? null : await client.call('objects.stat', { name: root.name }, options);
-  const replaced = isMirror && !isWhole ? [] : replacedByOtherKind(tree, namesake === null ? stored : [namesake, ...stored], report.failed);
+  const replaced =
+    isMirror && !isWhole
+      ? []
+      : replacedByOtherKind(tree, namesake === null ? stored : [namesake, ...stored], report.failed);
   const gone = [...new Set([...(isWhole ? missing : []), ...replaced])];
   for (const object of report.done) objects.set(object.name, object);
   for (const { name } of gone) objects.delete(name);
   if (isDryRun) {
     const files = tree.files.filter((file) => toSend.has(file));
     const described = new Map<string, Described>(objects);
-    for (const { name, stats, parents } of files) described.set(name, { name, metadata: metadataOf(stats, parents, sequence) });
-    const would = [...files, ...undescribed([...described.values()])].map(({ path, name }) => `store ${path} as ${name}`);
+    for (const { name, stats, parents } of files)
+      described.set(name, { name, metadata: metadataOf(stats, parents, sequence) });
+    const would = [...files, ...undescribed([...described.values()])].map(
+      ({ path, name }) => `store ${path} as ${name}`,
+    );
     const lines = [...would, ...gone.map(({ name }) => `delete ${name}`)];
     return finishDryRun(context, lines.length === 0 && isWhole ? ['store nothing'] : lines, 'store', report.failed);
   }
@@ -128,7 +178,11 @@ async function putFolder(invocation: Invocation, context: VerbContext, session: 
   await removeObjects(client, gone, acceptRisk, context);
   if ((isMirror && isWhole) || gone.length > 0) report.removed = gone.map(({ name }) => name);
   const markers = await transfer(context, undescribed([...objects.values()]), false, ({ name, stats }) =>
-    client.call('objects.put', { name, metadata: metadataOf(stats, [], sequence + 1), acceptRisk }, { ...options, body: Readable.from([]) }),
+    client.call(
+      'objects.put',
+      { name, metadata: metadataOf(stats, [], sequence + 1), acceptRisk },
+      { ...options, body: Readable.from([]) },
+    ),
   );
   report.failed.push(...markers.failed);
   return finishPut(context, report);
@@ -143,9 +197,13 @@ async function checkStorable({ path, name, stats }: Pick<LocalEntry, 'path' | 'n
 
 function checkSize(path: string, size: number): void {
   if (size > LIMITS.objectBytesMax)
-    throw new Fault(errors['RN-OBJECT-005'], `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`, {
-      next: 'Split the file.',
-    });
+    throw new Fault(
+      errors['RN-OBJECT-005'],
+      `${path} has ${formatBytes(size)}; the limit is ${formatBytes(LIMITS.objectBytesMax)}`,
+      {
+        next: 'Split the file.',
+      },
+    );
 }
 
 function finishPut(context: VerbContext, report: TransferReport): number {
@@ -159,13 +217,25 @@ async function inheritedFrom({ client, options }: Session, object: ObjectInfo | 
   return { metadata: object.metadata, tags: found?.attributes.tags };
 }
 
-async function putLink({ client, options, acceptRisk }: Session, { path, name, stats, parents }: LocalEntry, sequence: number): Promise<ObjectInfo> {
+async function putLink(
+  { client, options, acceptRisk }: Session,
+  { path, name, stats, parents }: LocalEntry,
+  sequence: number,
+): Promise<ObjectInfo> {
   const body = Readable.from([await readlink(bytesOf(path), 'buffer')]);
-  return client.call('objects.put', { name, metadata: metadataOf(stats, parents, sequence), acceptRisk }, { ...options, body });
+  return client.call(
+    'objects.put',
+    { name, metadata: metadataOf(stats, parents, sequence), acceptRisk },
+    { ...options, body },
+  );
 }
 
 /** For pipes, and for files such as those in /proc, whose size is unknown. */
-async function putStream({ client, options, acceptRisk }: Session, { path, name }: Source, advance: Advance): Promise<ObjectInfo> {
+async function putStream(
+  { client, options, acceptRisk }: Session,
+  { path, name }: Source,
+  advance: Advance,
+): Promise<ObjectInfo> {
   const file = path === '-' ? undefined : await open(bytesOf(path));
   const stats = await file?.stat();
   const metadata = stats?.isFile() === true ? metadataOf(stats) : {};
@@ -176,10 +246,18 @@ async function putStream({ client, options, acceptRisk }: Session, { path, name 
       yield piece;
     }
   }
-  return client.call('objects.put', { name, metadata, acceptRisk }, { ...options, body: body() }).finally(() => input.destroy());
+  return client
+    .call('objects.put', { name, metadata, acceptRisk }, { ...options, body: body() })
+    .finally(() => input.destroy());
 }
 
-async function putFile(session: Session, { path, name, parents }: Source, advance: Advance, sequence?: number, inherited: Inherited = {}): Promise<ObjectInfo> {
+async function putFile(
+  session: Session,
+  { path, name, parents }: Source,
+  advance: Advance,
+  sequence?: number,
+  inherited: Inherited = {},
+): Promise<ObjectInfo> {
   const { client, options, acceptRisk } = session;
   const file = await open(bytesOf(path));
   try {
@@ -187,18 +265,30 @@ async function putFile(session: Session, { path, name, parents }: Source, advanc
     const { size } = stats;
     checkSize(path, size);
     const metadata = { ...inherited.metadata, ...metadataOf(stats, parents, sequence) };
-    const range = (start: number, count: Advance): AsyncGenerator<Uint8Array> => readUnchanged(file, path, stats, start, count);
+    const range = (start: number, count: Advance): AsyncGenerator<Uint8Array> =>
+      readUnchanged(file, path, stats, start, count);
     async function* body(): AsyncGenerator<Uint8Array> {
       for (let start = 0; start === 0 || start < size; start += LIMITS.partBytes) yield* range(start, advance);
     }
     const { tags } = inherited;
     // An upload in parts cannot carry tags.
     if (size <= LIMITS.partBytes || tags !== undefined)
-      return await client.call('objects.put', { name, metadata, acceptRisk, ...(tags && { attributes: { tags } }) }, { ...options, body: body() });
+      return await client.call(
+        'objects.put',
+        { name, metadata, acceptRisk, ...(tags && { attributes: { tags } }) },
+        { ...options, body: body() },
+      );
 
-    const id = { name, acceptRisk, upload: createHash('md5').update([name, size, stats.mtimeMs].join('\n')).digest('hex') };
+    const id = {
+      name,
+      acceptRisk,
+      upload: createHash('md5').update([name, size, stats.mtimeMs].join('\n')).digest('hex'),
+    };
     const earlier = await client.call('objects.upload-begin', { ...id, metadata }, options);
-    if (earlier.length > 0) session.note(`resuming ${name}: ${earlier.length} of ${Math.ceil(size / LIMITS.partBytes)} parts are already stored`);
+    if (earlier.length > 0)
+      session.note(
+        `resuming ${name}: ${earlier.length} of ${Math.ceil(size / LIMITS.partBytes)} parts are already stored`,
+      );
     const parts: typeof earlier = [];
     try {
       for (let start = 0, number = 1; start < size; start += LIMITS.partBytes, number += 1) {
@@ -206,7 +296,10 @@ async function putFile(session: Session, { path, name, parents }: Source, advanc
         if (known !== undefined && known.etag === (await md5Of(range(start, () => undefined)))) {
           parts.push(known);
           advance(Math.min(LIMITS.partBytes, size - start));
-        } else parts.push(await client.call('objects.upload-part', { ...id, number }, { ...options, body: range(start, advance) }));
+        } else
+          parts.push(
+            await client.call('objects.upload-part', { ...id, number }, { ...options, body: range(start, advance) }),
+          );
       }
     } catch (error) {
       if (hasChanged(stats, await file.stat())) await client.call('objects.upload-abort', id, options);
@@ -219,18 +312,29 @@ async function putFile(session: Session, { path, name, parents }: Source, advanc
 }
 
 /** One part of a file. It throws before its end if the file has changed, which cancels the upload. */
-async function* readUnchanged(file: FileHandle, path: string, stats: Stats, start: number, advance: Advance): AsyncGenerator<Uint8Array> {
+async function* readUnchanged(
+  file: FileHandle,
+  path: string,
+  stats: Stats,
+  start: number,
+  advance: Advance,
+): AsyncGenerator<Uint8Array> {
   const end = Math.min(stats.size, start + LIMITS.partBytes);
   let position = start;
   while (position < end) {
-    const { buffer, bytesRead } = await file.read({ buffer: Buffer.allocUnsafe(Math.min(READ_BYTES, end - position)), position });
+    const { buffer, bytesRead } = await file.read({
+      buffer: Buffer.allocUnsafe(Math.min(READ_BYTES, end - position)),
+      position,
+    });
     if (bytesRead === 0) break;
     position += bytesRead;
     advance(bytesRead);
     yield buffer.subarray(0, bytesRead);
   }
   if (position < end || hasChanged(stats, await file.stat()))
-    throw new Fault(errors['RN-OBJECT-006'], `${path} changed while it was being read`, { next: 'Run the command again when nothing writes to the file.' });
+    throw new Fault(errors['RN-OBJECT-006'], `${path} changed while it was being read`, {
+      next: 'Run the command again when nothing writes to the file.',
+    });
 }
 
 function hasChanged(before: Stats, after: Stats): boolean {

@@ -1,5 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -18,7 +28,9 @@ beforeAll(async () => {
   await put(a, 'kept', photo);
   // Nodes agree on who reports a purge only once each knows that the others have the key.
   for (const { client } of mesh.agents)
-    await eventually(async () => expect((await client.call('objects.status', {})).nodes.map(({ hasKey }) => hasKey)).toEqual([true, true, true]));
+    await eventually(async () =>
+      expect((await client.call('objects.status', {})).nodes.map(({ hasKey }) => hasKey)).toEqual([true, true, true]),
+    );
 });
 afterAll(async () => {
   await mesh.stop();
@@ -26,14 +38,16 @@ afterAll(async () => {
 });
 
 const store = (agent, ...words) => agent.robonet(['store', ...words]);
-const withoutKey = (agent, ...words) => runRobonet(agent.client.path, ['store', ...words], undefined, { HOME: join(mesh.folder, 'nobody') });
+const withoutKey = (agent, ...words) =>
+  runRobonet(agent.client.path, ['store', ...words], undefined, { HOME: join(mesh.folder, 'nobody') });
 const json = async (agent, ...words) => {
   const document = JSON.parse((await store(agent, ...words, '--json')).out);
   return documents[document.type]?.parse(document) ?? document;
 };
 const put = (agent, name, content) => agent.client.call('objects.put', { name }, { body: [Buffer.from(content)] });
 const get = (agent, name) => buffer(agent.client.stream('objects.get', { name }));
-const folderOf = (agent) => join(agent.platform('objects').directory, readdirSync(agent.platform('objects').directory)[0]);
+const folderOf = (agent) =>
+  join(agent.platform('objects').directory, readdirSync(agent.platform('objects').directory)[0]);
 const chunkCount = (agent) => readdirSync(join(folderOf(agent), 'chunks')).length;
 const codes = (agent) =>
   agent
@@ -44,14 +58,23 @@ const codes = (agent) =>
 
 test("a lone node's purge is hidden, named in the timeline and restorable; an admin's frees the space", async () => {
   const events = [];
-  const unsubscribe = [a, b, c].map(({ node }) => node.onEvent(({ code, text }) => code === 'OBJECT_PURGED' && events.push(text)));
+  const unsubscribe = [a, b, c].map(({ node }) =>
+    node.onEvent(({ code, text }) => code === 'OBJECT_PURGED' && events.push(text)),
+  );
   const content = randomBytes(9_000);
   await put(a, 'photos/cat', content);
-  expect(await withoutKey(c, 'rm', '--purge', '-r', 'photos')).toMatchObject({ code: 0, err: expect.stringContaining('keep the data') });
+  expect(await withoutKey(c, 'rm', '--purge', '-r', 'photos')).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('keep the data'),
+  });
   expect((await json(a, 'ls', 'photos')).objects).toEqual([]);
-  await eventually(() => expect(events).toEqual(Array(2).fill('1 stored version of "photos/cat" (8.8 KiB) was purged by c')));
+  await eventually(() =>
+    expect(events).toEqual(Array(2).fill('1 stored version of "photos/cat" (8.8 KiB) was purged by c')),
+  );
   for (const stop of unsubscribe) stop();
-  expect((await json(b, 'purged')).versions).toMatchObject([{ object: { name: 'photos/cat', author: 'a' }, purgedBy: 'c' }]);
+  expect((await json(b, 'purged')).versions).toMatchObject([
+    { object: { name: 'photos/cat', author: 'a' }, purgedBy: 'c' },
+  ]);
   const user = a.platform('objects').as({ kind: 'key', name: 'app', node: '', role: 'user' });
   await expect(user.api.call('objects.restore', { name: 'photos/cat' })).rejects.toThrow('only an admin');
   expect((await withoutKey(c, 'restore', 'photos/cat')).err).toContain('only an admin');
@@ -59,7 +82,9 @@ test("a lone node's purge is hidden, named in the timeline and restorable; an ad
   expect(undone.skips).toContainEqual({ name: 'photos/cat', reason: expect.stringContaining('only an admin') });
   expect((await store(a, 'restore', '-r', 'photos')).code).toBe(0);
   await eventually(() =>
-    expect(a.node.recentEvents(50).map(({ text }) => text)).toContainEqual(expect.stringMatching(/"photos\/cat" .* was restored by \S+ on a/)),
+    expect(a.node.recentEvents(50).map(({ text }) => text)).toContainEqual(
+      expect.stringMatching(/"photos\/cat" .* was restored by \S+ on a/),
+    ),
   );
   expect(await get(b, 'photos/cat')).toEqual(content);
   expect(await json(a, 'rm', '--purge', '-r', 'photos')).toMatchObject({ held: false });
@@ -73,7 +98,13 @@ test('status accounts for old versions, purged versions and uploads, and each is
   const upload = { name: 'docs/z', upload: '1'.repeat(32) };
   await a.client.call('objects.upload-begin', { ...upload, metadata: {} });
   await a.client.call('objects.upload-part', { ...upload, number: 1 }, { body: [randomBytes(8_000)] });
-  const sizes = async () => json(b, 'status').then(({ bytes, oldVersions, purged, uploads }) => [bytes, oldVersions.bytes, purged.bytes, uploads.bytes]);
+  const sizes = async () =>
+    json(b, 'status').then(({ bytes, oldVersions, purged, uploads }) => [
+      bytes,
+      oldVersions.bytes,
+      purged.bytes,
+      uploads.bytes,
+    ]);
   expect((await store(a, 'prune', '--old-versions', '--dry-run')).out).toContain('1 old version');
   expect(await json(a, 'prune', '--old-versions', '--purged', '--uploads', 'doc')).toMatchObject({ versions: 0 });
   expect(await sizes()).toEqual([56_000, 5_000, 7_000, 8_000]);
@@ -89,7 +120,9 @@ test('status accounts for old versions, purged versions and uploads, and each is
   await store(a, 'rm', 'docs/x');
   expect((await store(a, 'prune', '--old-versions', 'docs', '--dry-run')).out).toContain('1 old version ');
   await store(a, 'restore', 'docs/x');
-  expect(await json(a, 'retention', 'docs/', '2d')).toMatchObject({ folders: [{ folder: 'docs', keepMs: 172_800_000 }] });
+  expect(await json(a, 'retention', 'docs/', '2d')).toMatchObject({
+    folders: [{ folder: 'docs', keepMs: 172_800_000 }],
+  });
   expect((await store(a, 'retention', 'docs/sub', '2d')).err).toContain('not a top-level folder');
 });
 
@@ -120,7 +153,9 @@ test('the store moves to a data disk, stops while that is missing, and moves bac
   await put(a, 'meanwhile', randomBytes(5_000));
   expect([existsSync(disk), stored()]).toEqual([false, ['key']]);
   renameSync(`${disk}.away`, disk);
-  await eventually(async () => expect([(await json(b, 'where', 'meanwhile')).holders.length, codes(b)]).toEqual([3, []]));
+  await eventually(async () =>
+    expect([(await json(b, 'where', 'meanwhile')).holders.length, codes(b)]).toEqual([3, []]),
+  );
   expect(await json(b, 'disk', '--system')).toMatchObject({ path: null });
   expect([chunkCount(b), await get(b, 'kept')]).toEqual([3, photo]);
 });
@@ -139,7 +174,10 @@ test('a move fails if the old or the new disk is unmounted meanwhile, and the st
     unmounting.mockRestore();
     rmSync(disk, { recursive: true, force: true });
     renameSync(`${disk}.away`, disk);
-    expect([err, await json(b, 'disk')]).toMatchObject([expect.stringContaining('was unmounted'), { path, problem: null }]);
+    expect([err, await json(b, 'disk')]).toMatchObject([
+      expect.stringContaining('was unmounted'),
+      { path, problem: null },
+    ]);
     expect((await store(b, 'disk', target)).code).toBe(0);
   }
   expect([chunkCount(b), await get(b, 'kept')]).toEqual([3, photo]);
@@ -148,7 +186,9 @@ test('a move fails if the old or the new disk is unmounted meanwhile, and the st
 test("holders count a node's overwrites, and its changes are reverted", async () => {
   const since = Date.now();
   const seen = [];
-  const unsubscribe = a.platform('objects').activity.subscribe((from, kind, { harmsOthers }) => seen.push([from, kind, harmsOthers]));
+  const unsubscribe = a
+    .platform('objects')
+    .activity.subscribe((from, kind, { harmsOthers }) => seen.push([from, kind, harmsOthers]));
   await put(c, 'kept', 'bad');
   await withoutKey(c, 'rm', 'kept');
   unsubscribe();
@@ -171,7 +211,9 @@ test("what an operator stored through a node is not that node's own", async () =
   writeFileSync(file, 'good');
   for (const name of ['relayed/one', 'relayed/two']) expect((await store(c, 'put', file, name)).code).toBe(0);
   const seen = [];
-  const unsubscribe = a.platform('objects').activity.subscribe((_from, kind, { harmsOthers }) => seen.push([kind, harmsOthers]));
+  const unsubscribe = a
+    .platform('objects')
+    .activity.subscribe((_from, kind, { harmsOthers }) => seen.push([kind, harmsOthers]));
   await put(c, 'relayed/one', 'bad');
   await put(c, 'relayed/one', 'worse');
   await withoutKey(c, 'rm', '--purge', 'relayed/two');
@@ -192,7 +234,9 @@ test('a quarantined writer is told so', async () => {
   const errors = [];
   for (const content of ['x', 'x', photo]) errors.push(await put(c, 'refused', content).catch((error) => error));
   restrict([]);
-  expect(errors).toMatchObject(Array(3).fill({ code: 'RN-MESH-030', message: expect.stringContaining('robonet sentinel release c') }));
+  expect(errors).toMatchObject(
+    Array(3).fill({ code: 'RN-MESH-030', message: expect.stringContaining('robonet sentinel release c') }),
+  );
   await eventually(() => put(c, 'after', 'x'));
 });
 
@@ -206,7 +250,10 @@ test('removing a holder rotates the key for new data, and the recovery key then 
     expect(code, err).toBe(0);
   });
   await eventually(async () =>
-    expect(await Promise.all([a, b].map(({ client }) => client.call('objects.data-keys', {})))).toMatchObject([{ length: 1 }, { length: 1 }]),
+    expect(await Promise.all([a, b].map(({ client }) => client.call('objects.data-keys', {})))).toMatchObject([
+      { length: 1 },
+      { length: 1 },
+    ]),
   );
   const before = chunkCount(b);
   await put(a, 'again', photo);
@@ -215,7 +262,8 @@ test('removing a holder rotates the key for new data, and the recovery key then 
   const file = join(mesh.folder, 'store.key');
   writeFileSync(file, (await store(a, 'key')).out);
   for (const agent of [a, b]) await agent.stop();
-  for (const agent of [a, b]) for (const name of readdirSync(folderOf(agent))) if (name.startsWith('key')) rmSync(join(folderOf(agent), name));
+  for (const agent of [a, b])
+    for (const name of readdirSync(folderOf(agent))) if (name.startsWith('key')) rmSync(join(folderOf(agent), name));
   for (const agent of [a, b]) await agent.start();
   await eventually(async () => expect((await store(a, 'key', '--import', file)).code).toBe(0));
   await eventually(async () => expect([await get(b, 'again'), await get(b, 'kept')]).toEqual([photo, photo]));

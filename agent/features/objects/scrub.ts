@@ -11,10 +11,17 @@ const NAMES_MAX = 100;
 
 export async function* scrubNode(node: StorageNode): AsyncGenerator<ScrubProgress> {
   const progress: ScrubProgress = { checkedBytes: 0, unavailable: [] };
-  yield* snapshots(node.scrub(progress), () => ({ ...progress, unavailable: progress.unavailable.slice(0, NAMES_MAX) }));
+  yield* snapshots(node.scrub(progress), () => ({
+    ...progress,
+    unavailable: progress.unavailable.slice(0, NAMES_MAX),
+  }));
 }
 
-export async function* scrubMesh({ streams }: Platform, { env, cluster, replicator, repair }: Unlocked, signal: AbortSignal): AsyncGenerator<ScrubReport> {
+export async function* scrubMesh(
+  { streams }: Platform,
+  { env, cluster, replicator, repair }: Unlocked,
+  signal: AbortSignal,
+): AsyncGenerator<ScrubReport> {
   await replicator.pullAll();
   const before = cluster.reachable();
   const progress = new Map<string, ScrubProgress>();
@@ -63,5 +70,9 @@ function namesOf(unreadable: readonly Entry[]): Pick<ScrubReport, 'unavailable' 
   const old = new Set(unreadable.flatMap(({ name }) => (current.has(name) ? [] : name)));
   const names = [...[...current].sort(), ...[...old].sort()];
   const shown = names.slice(0, NAMES_MAX);
-  return { unavailable: shown, onlyOldVersions: shown.filter((name) => old.has(name)), unlisted: names.length - shown.length };
+  return {
+    unavailable: shown,
+    onlyOldVersions: shown.filter((name) => old.has(name)),
+    unlisted: names.length - shown.length,
+  };
 }

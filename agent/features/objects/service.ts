@@ -16,7 +16,16 @@ import { planRevert, revert, withoutPurged } from './engine/revert.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import type { Author } from './engine/writer.ts';
 import { Freeing } from './freeing.ts';
-import { emptyStatus, fullStatusOf, indexProblem, metricsOf, problemsOf, recentFreeableOf, statusOf, unreachable } from './health.ts';
+import {
+  emptyStatus,
+  fullStatusOf,
+  indexProblem,
+  metricsOf,
+  problemsOf,
+  recentFreeableOf,
+  statusOf,
+  unreachable,
+} from './health.ts';
 import { isExposed, KeyRotation } from './key-rotation.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { Mover } from './move.ts';
@@ -57,7 +66,10 @@ declare module '#agent/platform/contract.ts' {
 }
 
 function authorOf(principal: Principal): Author {
-  return { name: describePrincipal(principal), ...(principal.kind === 'operator' && { operator: principal.name, proof: principal.proof }) };
+  return {
+    name: describePrincipal(principal),
+    ...(principal.kind === 'operator' && { operator: principal.name, proof: principal.proof }),
+  };
 }
 
 export function start(platform: Platform): Service<'objects'> {
@@ -72,16 +84,24 @@ export function start(platform: Platform): Service<'objects'> {
       if (change.kind === 'purged' && change.source.kind === 'own') freeing.onOwnPurge(change.target.id);
     });
   });
-  const [freeing, mover, rotation] = [new Freeing(platform, lifecycle), new Mover(platform, lifecycle), new KeyRotation(platform)];
-  const forWriting = async (principal?: Principal): Promise<ObjectStore> => new ObjectStore(await lifecycle.openForWriting(), principal && authorOf(principal));
+  const [freeing, mover, rotation] = [
+    new Freeing(platform, lifecycle),
+    new Mover(platform, lifecycle),
+    new KeyRotation(platform),
+  ];
+  const forWriting = async (principal?: Principal): Promise<ObjectStore> =>
+    new ObjectStore(await lifecycle.openForWriting(), principal && authorOf(principal));
   const ifCreated = async (principal?: Principal): Promise<ObjectStore | undefined> => {
     const node = await lifecycle.open();
     return node === undefined ? undefined : new ObjectStore(node, principal && authorOf(principal));
   };
-  const containing = async (name: string, principal?: Principal): Promise<ObjectStore> => (await ifCreated(principal)) ?? Promise.reject(notFound(name));
+  const containing = async (name: string, principal?: Principal): Promise<ObjectStore> =>
+    (await ifCreated(principal)) ?? Promise.reject(notFound(name));
   const serving = async (): Promise<StorageNode> => (await lifecycle.serving()).node;
-  const isAdmin = ({ key, kind }: Principal): boolean => kind === 'operator' && platform.node.credentials.operator(key ?? '')?.role === 'admin';
-  const mayRestorePurged = (principal: Principal): boolean => ['local', 'admin'].includes(principal.role) && platform.authority.actsAsAdmin(principal);
+  const isAdmin = ({ key, kind }: Principal): boolean =>
+    kind === 'operator' && platform.node.credentials.operator(key ?? '')?.role === 'admin';
+  const mayRestorePurged = (principal: Principal): boolean =>
+    ['local', 'admin'].includes(principal.role) && platform.authority.actsAsAdmin(principal);
   const hex = (secret: Uint8Array): string => Buffer.from(secret).toString('hex');
 
   const maintain = async (): Promise<void> => {
@@ -99,7 +119,11 @@ export function start(platform: Platform): Service<'objects'> {
   const join = (): void => void maintain().then(() => health.loop("fetching the store's key").run(fetchKeys));
   health.every("checking the store's disk", MAINTAIN_MS, maintain);
   health.every("fetching the store's key", KEY_RETRY_MS, fetchKeys);
-  health.every("replacing the store's key", MAINTAIN_MS, () => lifecycle.engine && rotation.step(lifecycle.engine.node, lifecycle.engine.keys));
+  health.every(
+    "replacing the store's key",
+    MAINTAIN_MS,
+    () => lifecycle.engine && rotation.step(lifecycle.engine.node, lifecycle.engine.keys),
+  );
   const onDataKeys = (): void => {
     lifecycle.engine?.keys.refresh();
     join();
@@ -116,13 +140,16 @@ export function start(platform: Platform): Service<'objects'> {
         return (keys.get(id ?? '') ?? keys.root).derive(`secret ${purpose}`);
       },
       activeKey: async () => (await lifecycle.openForWriting()).keys.active.id,
-      isExposed: (id) => lifecycle.engine !== undefined && isExposed(platform, lifecycle.engine.node, lifecycle.engine.keys, id ?? lifecycle.engine.keys.id),
+      isExposed: (id) =>
+        lifecycle.engine !== undefined &&
+        isExposed(platform, lifecycle.engine.node, lifecycle.engine.keys, id ?? lifecycle.engine.keys.id),
       soleHoldings: async () => (await lifecycle.start())?.node.soleHoldings(),
     },
     operations: {
       'objects.free-unreferenced': async () => {
         const node = await serving();
-        if (!node.isComplete) throw new Fault(errors['RN-OBJECT-009'], 'this node is rebuilding its index of the store');
+        if (!node.isComplete)
+          throw new Fault(errors['RN-OBJECT-009'], 'this node is rebuilding its index of the store');
         return `freed ${formatBytes(await node.freeUnreferenced())}`;
       },
     },
@@ -172,23 +199,31 @@ export function start(platform: Platform): Service<'objects'> {
         return { keepMs, purgeGraceMs, folders, freedAt: lastFreedAt(platform) };
       },
       'objects.set-retention': async ({ folder, keepMs, reason }) => {
-        const text = reason ?? `keep old versions in ${folder}/ for ${keepMs === null ? 'the default time' : formatLimit(keepMs)}`;
+        const text =
+          reason ?? `keep old versions in ${folder}/ for ${keepMs === null ? 'the default time' : formatLimit(keepMs)}`;
         return { request: (await requestRetention(platform, folder, keepMs, text)).request };
       },
       'objects.revert-node': async ({ node: suspect, since, dryRun, includeUnverified }, { principal }) => {
         const node = await lifecycle.open();
         if (node === undefined) return revertReport('objects', [], []);
         await node.replicator.copyAll();
-        if (!dryRun && suspect !== node.env.self && members.online().some(({ aid }) => aid === suspect)) await node.replicator.pullRestricted(suspect);
+        if (!dryRun && suspect !== node.env.self && members.online().some(({ aid }) => aid === suspect))
+          await node.replicator.pullRestricted(suspect);
         const whole = await planRevert(node, suspect, since, includeUnverified);
         const plan = mayRestorePurged(principal) ? whole : withoutPurged(whole);
         const { reversals, skips } = dryRun ? plan : await revert(node.writer, plan, authorOf(principal));
-        const changes = reversals.map(({ name, restore }) => ({ name, action: restore === undefined ? 'delete it' : 'restore the earlier version' }));
+        const changes = reversals.map(({ name, restore }) => ({
+          name,
+          action: restore === undefined ? 'delete it' : 'restore the earlier version',
+        }));
         return revertReport('objects', changes, skips);
       },
       'objects.dependants': ({ node }) => {
-        const next = 'It can still read the data stored so far, if it gets a copy. New data gets a new key: save the output of `robonet store key` again.';
-        return lifecycle.engine?.node.keyHolders().has(node ?? '') === true ? [{ what: "its copy of the store's key", ends: false, next }] : [];
+        const next =
+          'It can still read the data stored so far, if it gets a copy. New data gets a new key: save the output of `robonet store key` again.';
+        return lifecycle.engine?.node.keyHolders().has(node ?? '') === true
+          ? [{ what: "its copy of the store's key", ends: false, next }]
+          : [];
       },
       'objects.disk': () => {
         const status = dataDisk.status();
@@ -207,7 +242,11 @@ export function start(platform: Platform): Service<'objects'> {
         if (node === undefined) return { complete: true, objects: 0, waitingFor: [] };
         await (acceptLoss ? node.acceptLoss() : node.rebuild());
         await maintain();
-        return { complete: node.isComplete, objects: node.unlocked?.catalog.totals().objects ?? 0, waitingFor: unreachable(platform, node) };
+        return {
+          complete: node.isComplete,
+          objects: node.unlocked?.catalog.totals().objects ?? 0,
+          waitingFor: unreachable(platform, node),
+        };
       },
       async *'objects.watch'({ prefix, since }, { signal }) {
         let objects = await ifCreated();
@@ -219,7 +258,10 @@ export function start(platform: Platform): Service<'objects'> {
         const objects = await ifCreated();
         if (objects === undefined || !isPrefix) return yield* objects?.versions(name) ?? [];
         for (let next: { after: string; afterVersion?: string | undefined } | null = { after: '' }; next !== null;) {
-          const page = objects.listVersions({ prefix: name, after: next.after, delimiter: '', limit: LIMITS.pageEntriesMax }, next.afterVersion);
+          const page = objects.listVersions(
+            { prefix: name, after: next.after, delimiter: '', limit: LIMITS.pageEntriesMax },
+            next.afterVersion,
+          );
           yield* page.objects;
           ({ next } = page);
         }
@@ -247,7 +289,9 @@ export function start(platform: Platform): Service<'objects'> {
       },
       async *'objects.scrub'(_, { signal }) {
         const node = await lifecycle.open();
-        yield* node === undefined ? [{ done: true, checkedBytes: 0, damaged: [], unavailable: [], skipped: [] }] : scrubMesh(platform, node, signal);
+        yield* node === undefined
+          ? [{ done: true, checkedBytes: 0, damaged: [], unavailable: [], skipped: [] }]
+          : scrubMesh(platform, node, signal);
       },
       'objects.upload-begin': async ({ metadata, acceptRisk, ...id }) => {
         const objects = await forWriting();
@@ -258,19 +302,24 @@ export function start(platform: Platform): Service<'objects'> {
         number,
         etag: (await (await forWriting()).putPart(id, number, body, { acceptRisk })).etag,
       }),
-      'objects.upload-complete': async ({ parts, acceptRisk, ...id }, { principal }) => (await forWriting(principal)).completeUpload(id, parts, acceptRisk),
+      'objects.upload-complete': async ({ parts, acceptRisk, ...id }, { principal }) =>
+        (await forWriting(principal)).completeUpload(id, parts, acceptRisk),
       'objects.upload-abort': async (id) => (await forWriting()).abortUpload(id).then(() => null),
-      'objects.key': async () => hex(((await lifecycle.unlock()) ?? (await lifecycle.openForWriting())).keys.root.secret),
+      'objects.key': async () =>
+        hex(((await lifecycle.unlock()) ?? (await lifecycle.openForWriting())).keys.root.secret),
       'objects.data-keys': async () => {
         const keys = (await lifecycle.unlock())?.keys;
-        return lifecycle.engine?.keys.published.flatMap((id) => keys?.get(id) ?? []).map(({ secret }) => hex(secret)) ?? [];
+        return (
+          lifecycle.engine?.keys.published.flatMap((id) => keys?.get(id) ?? []).map(({ secret }) => hex(secret)) ?? []
+        );
       },
       'objects.import-key': ({ secret, dataKeys }) => lifecycle.importKeys([secret, ...dataKeys]).then(() => null),
     },
     rpc: {
       'objects.changes': async (value, { from }) => (await (await serving()).serve(from, 'changes', { value })).value,
       'objects.share-key': ({ id }, { from }) => lifecycle.shareKey(id, from),
-      'objects.join': async ({ key }) => lifecycle.fetchKeys(await lifecycle.serving(), key === undefined ? [] : [key]).then(() => null),
+      'objects.join': async ({ key }) =>
+        lifecycle.fetchKeys(await lifecycle.serving(), key === undefined ? [] : [key]).then(() => null),
     },
     streams: {
       async *'objects.read'(_, context) {
@@ -287,13 +336,20 @@ export function start(platform: Platform): Service<'objects'> {
       if (lifecycle.engine === undefined) return [];
       const { node, startedAt } = lifecycle.engine;
       const [{ unlocked }, { wall, mono }] = [node, clock.now()];
-      if (node.isComplete) return unlocked === undefined ? [] : problemsOf(statusOf(unlocked), wall, () => recentFreeableOf(unlocked, mono));
-      return clock.now().mono - startedAt < REBUILD_QUIET_MS ? [] : [indexProblem(unreachable(platform, node), !node.isRebuildStuck)];
+      if (node.isComplete)
+        return unlocked === undefined
+          ? []
+          : problemsOf(statusOf(unlocked), wall, () => recentFreeableOf(unlocked, mono));
+      return clock.now().mono - startedAt < REBUILD_QUIET_MS
+        ? []
+        : [indexProblem(unreachable(platform, node), !node.isRebuildStuck)];
     },
     overview: () => {
       const node = lifecycle.engine?.node.unlocked;
       const status = node && statusOf(node);
-      return status === undefined ? [] : [{ name: 'objectsAtRisk', value: status.degraded, text: `store: ${summary(status)}` }];
+      return status === undefined
+        ? []
+        : [{ name: 'objectsAtRisk', value: status.degraded, text: `store: ${summary(status)}` }];
     },
     metrics: () => (lifecycle.engine === undefined ? [] : metricsOf(lifecycle.engine.node)),
     stop: () => {
@@ -305,6 +361,12 @@ export function start(platform: Platform): Service<'objects'> {
 }
 
 function startProblem(error: unknown): Problem {
-  if (isFault(error, 'RN-OBJECT-010')) return { code: 'OBJECT_DISK_MISSING', severity: 'critical', text: error.message, next: error.next };
-  return { code: 'OBJECT_DISK', severity: 'critical', text: `the object store did not start: ${messageOf(error)}`, next: 'Run `robonet doctor`.' };
+  if (isFault(error, 'RN-OBJECT-010'))
+    return { code: 'OBJECT_DISK_MISSING', severity: 'critical', text: error.message, next: error.next };
+  return {
+    code: 'OBJECT_DISK',
+    severity: 'critical',
+    text: `the object store did not start: ${messageOf(error)}`,
+    next: 'Run `robonet doctor`.',
+  };
 }

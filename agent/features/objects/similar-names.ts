@@ -27,7 +27,10 @@ export class SimilarNames {
     if (other === undefined) return write();
     return this.#lock.run(folded(name), async () => {
       if ((await statIfExists(join(root, ...parts))) === undefined || (await isListed(root, parts))) return write();
-      throw new Fault(errors['RN-OBJECT-006'], `this disk cannot tell its name from "${other}"; download it by itself, under another name`);
+      throw new Fault(
+        errors['RN-OBJECT-006'],
+        `this disk cannot tell its name from "${other}"; download it by itself, under another name`,
+      );
     });
   }
 }

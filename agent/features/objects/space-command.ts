@@ -41,12 +41,18 @@ export async function prune(invocation: Invocation, context: VerbContext): Promi
 }
 
 async function pruneUnreferenced(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  if (invocation.argument(0) !== undefined) throw new Fault('RN-CLI-001', 'unreferenced data belongs to no folder', { next: 'Leave the folder out.' });
+  if (invocation.argument(0) !== undefined)
+    throw new Fault('RN-CLI-001', 'unreferenced data belongs to no folder', { next: 'Leave the folder out.' });
   const { nodes } = await clientFor(invocation).call('objects.status', {}, patient(context));
   const holders = nodes.filter(({ state, unreferencedBytes }) => state !== 'offline' && unreferencedBytes > 0);
   const bytes = holders.reduce((sum, node) => sum + node.unreferencedBytes, 0);
   const what = `delete ${formatBytes(bytes)} of unreferenced data on ${holders.map(({ name }) => name).join(', ')}`;
-  const operation = { name: 'objects.free-unreferenced', input: {}, nodes: holders.map(({ aid }) => aid), what } as const;
+  const operation = {
+    name: 'objects.free-unreferenced',
+    input: {},
+    nodes: holders.map(({ aid }) => aid),
+    what,
+  } as const;
   if (holders.length === 0 && invocation.flag('dryRun')) return sayWould(context, 'free nothing');
   if (holders.length > 0 && (await runOperation(invocation, context, operation)) === null) return;
   context.output.document('store-prune', { versions: 0, bytes });
@@ -64,30 +70,47 @@ export async function retention(invocation: Invocation, context: VerbContext): P
   if (folder !== undefined && duration !== undefined) {
     // Somebody who means days or months would lose the old versions at once.
     if (/^[\d.]+m?$/i.test(duration.trim()) && Number.parseFloat(duration) !== 0)
-      throw new Fault('RN-CLI-001', `'${duration}' is ambiguous`, { next: 'Write days or weeks, such as 30d or 26w, or minutes as 5min.' });
+      throw new Fault('RN-CLI-001', `'${duration}' is ambiguous`, {
+        next: 'Write days or weeks, such as 30d or 26w, or minutes as 5min.',
+      });
     const keep = duration === 'default' ? undefined : parseDuration(duration);
     if (keep?.kind === 'problem') throw new Fault('RN-CLI-001', keep.problem);
     const what = `keep old versions in ${folder}/ for ${keep === undefined ? 'the default time' : formatLimit(keep.value)}`;
     if (invocation.flag('dryRun')) return sayWould(context, what);
-    const { request } = await client.call('objects.set-retention', { folder, keepMs: keep?.value ?? null, reason: invocation.text('reason') });
+    const { request } = await client.call('objects.set-retention', {
+      folder,
+      keepMs: keep?.value ?? null,
+      reason: invocation.text('reason'),
+    });
     await approved(client, { request, value: null }, context);
   }
   const policy = await client.call('objects.retention', {});
   output.document('store-retention', policy);
   const folders = policy.folders.filter((each) => folder === undefined || each.folder === folder);
   const rest =
-    folder === undefined || folders.length === 0 ? [[folder === undefined ? '(all others)' : `${folder}/`, `${formatLimit(policy.keepMs)} (default)`]] : [];
-  const rows = [...folders.map((each) => [`${each.folder}/`, formatLimit(each.keepMs)]), ...rest].map((row) => row.map(printable));
-  output.line(...renderTable([{ heading: 'FOLDER' }, { heading: 'OLD VERSIONS ARE KEPT FOR' }], rows, output.palette.dim));
+    folder === undefined || folders.length === 0
+      ? [[folder === undefined ? '(all others)' : `${folder}/`, `${formatLimit(policy.keepMs)} (default)`]]
+      : [];
+  const rows = [...folders.map((each) => [`${each.folder}/`, formatLimit(each.keepMs)]), ...rest].map((row) =>
+    row.map(printable),
+  );
+  output.line(
+    ...renderTable([{ heading: 'FOLDER' }, { heading: 'OLD VERSIONS ARE KEPT FOR' }], rows, output.palette.dim),
+  );
 }
 
 export async function purged(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output } = context;
-  const versions = await Array.fromAsync(clientFor(invocation).stream('objects.purged', { prefix: invocation.argument(0) ?? '' }, patient(context)));
+  const versions = await Array.fromAsync(
+    clientFor(invocation).stream('objects.purged', { prefix: invocation.argument(0) ?? '' }, patient(context)),
+  );
   output.document('store-purged', { versions });
   const missing = versions.filter(({ isRestored }) => isRestored !== true);
   const restored = versions.length - missing.length;
-  if (restored > 0) output.note(`not listed: ${String(restored)} that were restored; \`robonet store prune --purged\` frees their purged copies too`);
+  if (restored > 0)
+    output.note(
+      `not listed: ${String(restored)} that were restored; \`robonet store prune --purged\` frees their purged copies too`,
+    );
   const rows = missing.map(({ object, purgedAt, purgedBy }) => [
     printable(object.name),
     object.version,
@@ -99,7 +122,15 @@ export async function purged(invocation: Invocation, context: VerbContext): Prom
     if (restored === 0) output.note('no purged versions are held');
     return undefined;
   }
-  const columns = [{ heading: 'NAME' }, { heading: 'VERSION' }, { heading: 'SIZE', align: 'right' } as const, { heading: 'PURGED' }, { heading: 'BY' }];
+  const columns = [
+    { heading: 'NAME' },
+    { heading: 'VERSION' },
+    { heading: 'SIZE', align: 'right' } as const,
+    { heading: 'PURGED' },
+    { heading: 'BY' },
+  ];
   output.line(renderTable(columns, rows, output.palette.dim).join('\n'));
-  output.note('an admin can bring them back with `robonet store restore NAME`, or free them with `robonet store prune --purged`');
+  output.note(
+    'an admin can bring them back with `robonet store restore NAME`, or free them with `robonet store prune --purged`',
+  );
 }

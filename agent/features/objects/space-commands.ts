@@ -15,13 +15,18 @@ export const spaceVerbs: readonly VerbSpec[] = [
   {
     name: 'prune',
     summary: 'free old versions, purged versions or unfinished uploads',
-    description: "Current objects are never touched. All but --uploads need the voters' approval, which an admin's key gives in one step.",
+    description:
+      "Current objects are never touched. All but --uploads need the voters' approval, which an admin's key gives in one step.",
     arguments: [{ form: '[folder]', text: 'a folder or one object; default: the whole store' }],
     options: [
       { flags: '--old-versions', text: 'replaced and deleted versions' },
       { flags: '--purged', text: 'purged versions that are in their grace period' },
       { flags: '--uploads', text: 'unfinished uploads, including those under way' },
-      { flags: '--unreferenced', text: 'chunk files that no known object uses', conflicts: ['oldVersions', 'purged', 'uploads'] },
+      {
+        flags: '--unreferenced',
+        text: 'chunk files that no known object uses',
+        conflicts: ['oldVersions', 'purged', 'uploads'],
+      },
       ...operationOptions,
     ],
     examples: [
@@ -50,7 +55,8 @@ export const spaceVerbs: readonly VerbSpec[] = [
   {
     name: 'disk',
     summary: "show or change the disk that holds this node's part of the store",
-    description: 'The store keeps running while its data moves. If the command is interrupted, the old disk stays in use; run it again to resume.',
+    description:
+      'The store keeps running while its data moves. If the command is interrupted, the old disk stays in use; run it again to resume.',
     arguments: [{ form: '[folder]', text: 'where the disk is mounted' }],
     options: [
       { flags: '--system', text: 'move back to the system disk' },

@@ -34,9 +34,18 @@ export async function status(invocation: Invocation, context: VerbContext): Prom
     node.disk === '' ? '' : node.hasKey ? 'yes' : 'no',
     String(node.damaged),
   ]);
-  const columns = [{ heading: 'NODE' }, { heading: 'STATE' }, right('USED'), right('FREE'), right('WRITTEN TODAY'), { heading: 'KEY' }, right('DAMAGED')];
+  const columns = [
+    { heading: 'NODE' },
+    { heading: 'STATE' },
+    right('USED'),
+    right('FREE'),
+    right('WRITTEN TODAY'),
+    { heading: 'KEY' },
+    right('DAMAGED'),
+  ];
   if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
-  if (nodes.some(({ state }) => state === 'offline')) output.note('the store of a node is also offline without its data disk; `robonet status` has the cause');
+  if (nodes.some(({ state }) => state === 'offline'))
+    output.note('the store of a node is also offline without its data disk; `robonet status` has the cause');
 }
 
 /** What uses space besides the current objects, each with the command that frees it. An older agent reports none of it. */
@@ -44,7 +53,9 @@ function spaceRows({ oldVersions, purged, uploads, nodes }: Partial<StoreStatus>
   const unreferenced = nodes?.reduce((sum, node) => sum + (node.unreferencedBytes || 0), 0) ?? 0;
   const row = (label: string, flag: string, usage?: { versions: number; bytes: number }): readonly [string, string] => [
     label,
-    usage === undefined || usage.versions === 0 ? 'none' : `${formatBytes(usage.bytes)}; free it with \`robonet store prune ${flag}\``,
+    usage === undefined || usage.versions === 0
+      ? 'none'
+      : `${formatBytes(usage.bytes)}; free it with \`robonet store prune ${flag}\``,
   ];
   if (oldVersions === undefined) return [];
   return [
@@ -61,7 +72,9 @@ export async function where(invocation: Invocation, context: VerbContext): Promi
   const location = await clientFor(invocation).call('objects.where', input, patient(context));
   const { object, holders, unreachable } = location;
   output.document('store-where', location);
-  output.line(printable(`${object.name} (${formatBytes(object.size)}): ${redundancy(object)}; ${guarantee(object.copies)}`));
+  output.line(
+    printable(`${object.name} (${formatBytes(object.size)}): ${redundancy(object)}; ${guarantee(object.copies)}`),
+  );
   const rows = holders.map(({ name, bytes }) => [printable(name), formatBytes(bytes)]);
   output.line(...renderTable([{ heading: 'NODE' }, right('HOLDS')], rows, output.palette.dim));
   if (unreachable.length > 0) output.line(printable(`unreachable, and not counted: ${unreachable.join(', ')}`));
@@ -72,7 +85,8 @@ export async function scrub(invocation: Invocation, context: VerbContext): Promi
   const startedAt = performance.now();
   for await (const report of clientFor(invocation).stream('objects.scrub', {}, patient(context))) {
     const { done, checkedBytes, damaged, unavailable, onlyOldVersions = [], unlisted = 0, skipped } = report;
-    if (output.noteInteractive) output.noteRaw(`\r\u001B[K${done ? '' : progressLine(checkedBytes, 0, performance.now() - startedAt)}`);
+    if (output.noteInteractive)
+      output.noteRaw(`\r\u001B[K${done ? '' : progressLine(checkedBytes, 0, performance.now() - startedAt)}`);
     if (!done) continue;
     output.document('store-scrub', report);
     const findings = [
@@ -80,11 +94,16 @@ export async function scrub(invocation: Invocation, context: VerbContext): Promi
         ({ node, disk, copies }) =>
           `${counted(copies, 'damaged copy', 'damaged copies')} on ${node} in ${disk}${unavailable.length === 0 ? '; repair has started' : ''}`,
       ),
-      ...unavailable.map((name) => `no intact copy is reachable: ${name}${onlyOldVersions.includes(name) ? ' (old versions only)' : ''}`),
+      ...unavailable.map(
+        (name) => `no intact copy is reachable: ${name}${onlyOldVersions.includes(name) ? ' (old versions only)' : ''}`,
+      ),
       ...(unlisted === 0 ? [] : [`and of ${counted(unlisted, 'more name')}`]),
       ...skipped.map((name) => `not checked: ${name} is unreachable, lacks its disk or is rebuilding its index`),
     ];
-    output.line(`verified ${formatBytes(checkedBytes)}${findings.length === 0 ? '; no damage found' : ''}`, ...findings.map(printable));
+    output.line(
+      `verified ${formatBytes(checkedBytes)}${findings.length === 0 ? '; no damage found' : ''}`,
+      ...findings.map(printable),
+    );
     return unavailable.length + skipped.length > 0 ? EXIT.failed : EXIT.ok;
   }
   return EXIT.failed;

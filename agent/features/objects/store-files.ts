@@ -51,7 +51,9 @@ export class StoreCopy {
       const size = await sizeOfFile(source);
       if (size !== undefined && size !== (await sizeOfFile(target))) {
         // The chunk may be freed meanwhile. Any other failure ends the move, so that the old disk keeps what could not be copied.
-        await this.#write([source], target).catch((error: unknown) => (existsSync(source) ? Promise.reject(error as Error) : undefined));
+        await this.#write([source], target).catch((error: unknown) =>
+          existsSync(source) ? Promise.reject(error as Error) : undefined,
+        );
         this.#copied.push(chunk);
       }
       this.bytes = Math.max(this.bytes, (bytes += size ?? 0));
@@ -62,12 +64,15 @@ export class StoreCopy {
   async finish(): Promise<void> {
     const [from, to] = [this.#from, this.#to];
     await this.copyChunks();
-    for (const chunk of this.#copied) if (!existsSync(join(from, CHUNKS, chunk))) await rm(join(to, CHUNKS, chunk), { force: true });
+    for (const chunk of this.#copied)
+      if (!existsSync(join(from, CHUNKS, chunk))) await rm(join(to, CHUNKS, chunk), { force: true });
     // The store may have been on this disk before. Its journal is appended, so the next start merges the records that only it has.
     await this.#write([join(from, JOURNAL), join(to, JOURNAL)].filter(existsSync), join(to, JOURNAL));
     const aside = `.replaced-${String(Math.floor((await stat(join(to, JOURNAL))).mtimeMs))}`;
-    for (const name of INDEX_FILES) if (existsSync(join(to, name))) await rename(join(to, name), join(to, name + aside));
-    for (const name of [INDEX, WRITE_AHEAD_LOG]) if (existsSync(join(from, name))) await this.#write([join(from, name)], join(to, name));
+    for (const name of INDEX_FILES)
+      if (existsSync(join(to, name))) await rename(join(to, name), join(to, name + aside));
+    for (const name of [INDEX, WRITE_AHEAD_LOG])
+      if (existsSync(join(from, name))) await this.#write([join(from, name)], join(to, name));
     for (const path of [join(to, CHUNKS), to, dirname(to), dirname(dirname(to))]) await syncFolder(path);
   }
 
@@ -75,7 +80,9 @@ export class StoreCopy {
     const partial = join(this.#to, 'copy.part');
     const file = await open(partial, 'w', STATE_FILE_MODE);
     try {
-      for (const source of sources) for await (const piece of createReadStream(source, { highWaterMark: COPY_BYTES })) await file.appendFile(piece as Buffer);
+      for (const source of sources)
+        for await (const piece of createReadStream(source, { highWaterMark: COPY_BYTES }))
+          await file.appendFile(piece as Buffer);
       await file.datasync();
     } finally {
       await file.close();
@@ -86,7 +93,8 @@ export class StoreCopy {
 
 /** Leaves the keys, and files that were set aside. */
 export async function removeStoreFiles(folder: string): Promise<void> {
-  for (const name of [...INDEX_FILES, JOURNAL, BALLAST, CHUNKS]) await rm(join(folder, name), { recursive: true, force: true });
+  for (const name of [...INDEX_FILES, JOURNAL, BALLAST, CHUNKS])
+    await rm(join(folder, name), { recursive: true, force: true });
 }
 
 export async function* chunksIn(folder: string): AsyncGenerator<string> {

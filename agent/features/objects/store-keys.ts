@@ -30,7 +30,9 @@ export class StoreKeys {
     this.#folder = join(platform.directory, id);
     this.#list = platform.store.at(DATA_KEYS, keyId);
     this.refresh();
-    const dataKeys = (existsSync(this.#folder) ? readdirSync(this.#folder) : []).flatMap((name) => DATA_KEY_FILE.exec(name)?.[1] ?? []);
+    const dataKeys = (existsSync(this.#folder) ? readdirSync(this.#folder) : []).flatMap(
+      (name) => DATA_KEY_FILE.exec(name)?.[1] ?? [],
+    );
     for (const key of [id, ...dataKeys].flatMap((each) => this.#read(each) ?? [])) this.#add(key);
   }
 
@@ -63,7 +65,9 @@ export class StoreKeys {
     for (const id of ids)
       for (const { aid } of members.online().filter(({ self, access }) => !self && access?.rights.work === true)) {
         if (this.ring?.get(id) !== undefined || (this.ring === undefined && id !== this.id)) break;
-        const secret = await rpc.call(aid, 'objects.share-key', { id }, { timeoutMs: KEY_TIMEOUT_MS }).catch(ignoreFault);
+        const secret = await rpc
+          .call(aid, 'objects.share-key', { id }, { timeoutMs: KEY_TIMEOUT_MS })
+          .catch(ignoreFault);
         const key = typeof secret === 'string' ? new StoreKey(Buffer.from(secret, 'hex')) : undefined;
         if (key?.id === id) this.save(key);
       }

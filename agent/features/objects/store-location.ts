@@ -26,7 +26,10 @@ export class StoreLocation {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.#file = platform.state.file({ name: 'location.json', path: join(platform.stateDirectory, 'objects-location.json') });
+    this.#file = platform.state.file({
+      name: 'location.json',
+      path: join(platform.stateDirectory, 'objects-location.json'),
+    });
     this.#record = this.#file.readJson((json) => recordSchema.parse(json)).value ?? {};
   }
 
@@ -38,11 +41,16 @@ export class StoreLocation {
       throw new Fault(errors['RN-OBJECT-010'], "the record of this node's data disk is lost", {
         next: 'Run `sudo robonet store disk FOLDER` with the folder that you chose before, or `sudo robonet store disk --system --replace` if there was none.',
       });
-    if (base === undefined) throw new Fault(errors['RN-OBJECT-010'], `the data disk is missing: ${'path' in status ? status.path : ''} is not mounted`);
+    if (base === undefined)
+      throw new Fault(
+        errors['RN-OBJECT-010'],
+        `the data disk is missing: ${'path' in status ? status.path : ''} is not mounted`,
+      );
     const folder = join(base, id);
     if (status.kind !== 'system') return folder;
     const isMounted = !dataDisk.isOnSystemDisk(folder);
-    if (this.#record.mounted === folder && !isMounted) throw new Fault(errors['RN-OBJECT-010'], `the store's disk is missing: ${folder} is not mounted`);
+    if (this.#record.mounted === folder && !isMounted)
+      throw new Fault(errors['RN-OBJECT-010'], `the store's disk is missing: ${folder} is not mounted`);
     if (isMounted && this.#record.mounted !== folder) this.#save({ ...this.#record, mounted: folder });
     return folder;
   }
@@ -99,7 +107,10 @@ export class StoreLocation {
         'Choose a disk that is attached to this node. To keep a copy on the share, use `robonet store backup`.',
       );
     if (!existsSync(path) || !statSync(path).isDirectory())
-      throw refusal(`${path} is not a folder that the agent can see`, 'Mount the disk under /mnt or /srv, in a folder that all users may enter.');
+      throw refusal(
+        `${path} is not a folder that the agent can see`,
+        'Mount the disk under /mnt or /srv, in a folder that all users may enter.',
+      );
     if (this.#platform.dataDisk.isOnSystemDisk(path))
       throw refusal(
         `${path} is on the system disk; no other disk is mounted there`,

@@ -38,8 +38,15 @@ export const transferVerbs: readonly VerbSpec[] = [
     options: [
       versionId,
       asOf,
-      { flags: '--mirror', text: 'also delete the local files that were deleted in the store', conflicts: ['versionId', 'asOf'] },
-      { flags: '--force', text: 'overwrite local files without keeping them; with --mirror, delete every file that the store does not have' },
+      {
+        flags: '--mirror',
+        text: 'also delete the local files that were deleted in the store',
+        conflicts: ['versionId', 'asOf'],
+      },
+      {
+        flags: '--force',
+        text: 'overwrite local files without keeping them; with --mirror, delete every file that the store does not have',
+      },
       dryRunOption,
     ],
     examples: [

@@ -16,10 +16,20 @@ const REDRAW_MS = 200;
 const BAR_WIDTH = 24;
 const CLEAR_LINE = '\r\u001B[K';
 /** Errors that concern one object. Any other ends the command. */
-const OF_ONE_OBJECT = ['RN-OBJECT-001', 'RN-OBJECT-003', 'RN-OBJECT-005', 'RN-OBJECT-006', 'RN-OBJECT-008', 'RN-AGENT-008'];
+const OF_ONE_OBJECT = [
+  'RN-OBJECT-001',
+  'RN-OBJECT-003',
+  'RN-OBJECT-005',
+  'RN-OBJECT-006',
+  'RN-OBJECT-008',
+  'RN-AGENT-008',
+];
 
 /** For calls that wait for other nodes, which have their own deadlines. */
-export const patient = ({ signal }: VerbContext): { signal: AbortSignal; timeoutMs: number } => ({ signal, timeoutMs: 0 });
+export const patient = ({ signal }: VerbContext): { signal: AbortSignal; timeoutMs: number } => ({
+  signal,
+  timeoutMs: 0,
+});
 
 export type Advance = (bytes: number) => void;
 
@@ -80,7 +90,8 @@ export function progressLine(bytes: number, total: number, elapsedMs: number): s
 /** Prints "VERB what (size)SUFFIX" and the failures. */
 export function finish({ output }: VerbContext, report: TransferReport, verb: string, suffix = ''): ExitCode {
   const { done, unchanged, failed, removed = [] } = report;
-  const only = done.length + unchanged.length + failed.length + removed.length === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
+  const only =
+    done.length + unchanged.length + failed.length + removed.length === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
   const size = formatBytes(done.reduce((sum, object) => sum + object.size, 0));
   const rest = Object.entries({ unchanged, deleted: removed, failed })
     .flatMap(([word, { length }]) => (length > 0 ? [`; ${length} ${word}`] : []))
@@ -93,7 +104,12 @@ export function finish({ output }: VerbContext, report: TransferReport, verb: st
 }
 
 /** Ends a dry run with the exit code that the real run would have. `verb` is an infinitive. */
-export function finishDryRun(context: VerbContext, would: readonly string[], verb: string, failed: TransferReport['failed']): ExitCode {
+export function finishDryRun(
+  context: VerbContext,
+  would: readonly string[],
+  verb: string,
+  failed: TransferReport['failed'],
+): ExitCode {
   const failures = failed.map(({ name, error }) => `fail to ${verb} ${name}: ${error}`);
   sayWould(context, would, failures);
   return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
@@ -101,7 +117,8 @@ export function finishDryRun(context: VerbContext, would: readonly string[], ver
 
 /** For a dry run, which reads no content. */
 export function requireCopy({ name, copies }: ObjectInfo): void {
-  if (copies === 0) throw new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes`);
+  if (copies === 0)
+    throw new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes`);
 }
 
 /** Words an error of the local file system. */

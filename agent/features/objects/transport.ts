@@ -29,9 +29,12 @@ class Channel {
   constructor({ streams }: Platform, node: string, name: 'objects.read' | 'objects.write') {
     this.#timer = setInterval(() => {
       this.#quietTicks += 1;
-      if (this.#quietTicks * IDLE_MS > (this.#pending.size === 0 ? IDLE_MS : LIMITS.responseMsMax)) this.close(new Error('no response'));
+      if (this.#quietTicks * IDLE_MS > (this.#pending.size === 0 ? IDLE_MS : LIMITS.responseMsMax))
+        this.close(new Error('no response'));
     }, IDLE_MS).unref();
-    this.#receive(streams.open(node, name, {}, { upload: this.#frames, signal: this.closed.signal })).catch((error: unknown) => this.close(error));
+    this.#receive(streams.open(node, name, {}, { upload: this.#frames, signal: this.closed.signal })).catch(
+      (error: unknown) => this.close(error),
+    );
   }
 
   call(method: Method, { value, data }: Message<unknown>): Promise<Message<unknown>> {
@@ -71,9 +74,20 @@ export class Transport {
     this.#platform = platform;
   }
 
-  async call<Name extends Method>(node: string, method: Name, request: Message<Input<Name>>): Promise<Message<Output<Name>>> {
+  async call<Name extends Method>(
+    node: string,
+    method: Name,
+    request: Message<Input<Name>>,
+  ): Promise<Message<Output<Name>>> {
     // The regular poll is a plain call, so that an idle store keeps no stream open.
-    if (method === 'changes') return { value: (await this.#platform.rpc.call(node, 'objects.changes', request.value as Input<'changes'>)) as Output<Name> };
+    if (method === 'changes')
+      return {
+        value: (await this.#platform.rpc.call(
+          node,
+          'objects.changes',
+          request.value as Input<'changes'>,
+        )) as Output<Name>,
+      };
     const { access, output } = REQUESTS[method];
     let channel = this.#channels[access].get(node);
     if (channel === undefined || channel.closed.signal.aborted) {

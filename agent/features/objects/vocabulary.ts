@@ -1,5 +1,14 @@
 /** Sentences about the object store. */
-import { counted, isWithin, listing, listOf, momentWords, rangeWords, unknownFor, withLead } from '#agent/platform/answers.ts';
+import {
+  counted,
+  isWithin,
+  listing,
+  listOf,
+  momentWords,
+  rangeWords,
+  unknownFor,
+  withLead,
+} from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_STATE,
@@ -32,7 +41,8 @@ const STORED_FILE: NameType = { nouns: FILE.nouns, list: (api) => FILE.list(api)
 const LOCAL_PATH: NameType = { nouns: 'file, folder, directory', list: () => Promise.resolve([]), unlisted: /[/.]\w/ };
 const FOLDER: NameType = {
   nouns: 'folder, directory, bucket',
-  list: async (api) => (await api.call('objects.list', { delimiter: '/' })).folders.map((folder) => folder.slice(0, -1)),
+  list: async (api) =>
+    (await api.call('objects.list', { delimiter: '/' })).folders.map((folder) => folder.slice(0, -1)),
   isExact: true,
   unlisted: /^[^/.].*\/$|^[^/.][^.]*\/[^.]*$/,
 };
@@ -45,7 +55,11 @@ const RESTORE_TO = 'restore, recover, revert, roll back, rollback, put back, bri
 const AS_OF = `${STORE}, from, at, as of, as, state, version, how, what, way, it was, its, back, like, they were, was, were, it looked, whole, everything, copy, me`;
 const REMOVE = 'delete, remove, rm, erase, trash, get rid of, throw away, throw out, discard, bin, chuck, drop, del';
 
-async function removed(result: { readonly removed: boolean }, { name }: { readonly name: string }, { api }: AnswerContext): Promise<Answer> {
+async function removed(
+  result: { readonly removed: boolean },
+  { name }: { readonly name: string },
+  { api }: AnswerContext,
+): Promise<Answer> {
   if (result.removed) return { text: `Deleted ${name}; \`robonet store restore\` brings it back.` };
   const { objects, folders } = await api.call('objects.list', listInput({ folder: name }));
   if (objects.length + folders.length === 0) return { text: `${name} does not exist.` };
@@ -57,7 +71,9 @@ function put({ path, folder }: { readonly path: string; readonly folder: string 
 }
 
 function whereAnswer({ object, holders, unreachable }: OutputOf<Api['objects.where']>): Answer {
-  return { text: `${object.name} is on ${listOf(holders.map(({ name }) => name)) || 'no reachable node'}: ${redundancy(object)}.${unknownFor(unreachable)}` };
+  return {
+    text: `${object.name} is on ${listOf(holders.map(({ name }) => name)) || 'no reachable node'}: ${redundancy(object)}.${unknownFor(unreachable)}`,
+  };
 }
 
 function listInput({ folder = '' }: { readonly folder: string | undefined }): { prefix: string; delimiter: string } {
@@ -68,7 +84,8 @@ function listAnswer({ objects: all, folders, next }: Listing): Answer {
   // A folder's own marker is not part of its content.
   const objects = all.filter(({ name }) => !name.endsWith('/'));
   const names = [...folders, ...objects.map((object) => object.name)];
-  const lead = objects.length === 0 && folders.length > 0 ? 'All files are in subfolders, so their number is unknown. ' : '';
+  const lead =
+    objects.length === 0 && folders.length > 0 ? 'All files are in subfolders, so their number is unknown. ' : '';
   const [largest] = objects.length < 2 || next !== null ? [] : objects.toSorted((a, b) => b.size - a.size);
   const notes =
     (largest === undefined ? '' : ` The largest is ${largest.name} (${formatBytes(largest.size)}).`) +
@@ -89,12 +106,21 @@ function changeWords({ name, deleted, author, storedBy, storedAt }: ObjectInfo):
 }
 
 function versionRow({ name, version, storedAt, storedBy, author, size, deleted }: ObjectInfo): Record<string, Cell> {
-  return { name, version, stored: momentWords(storedAt), by: storedBy, author: author ?? null, size: deleted ? 'deleted' : formatBytes(size) };
+  return {
+    name,
+    version,
+    stored: momentWords(storedAt),
+    by: storedBy,
+    author: author ?? null,
+    size: deleted ? 'deleted' : formatBytes(size),
+  };
 }
 
 /** `versions` are those of the files in the folder, at any depth, with each file's newest first. */
 function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
-  const current = [...Map.groupBy(versions, ({ name }) => name).values()].flatMap((own) => own.slice(0, 1)).sort((a, b) => b.storedAt - a.storedAt);
+  const current = [...Map.groupBy(versions, ({ name }) => name).values()]
+    .flatMap((own) => own.slice(0, 1))
+    .sort((a, b) => b.storedAt - a.storedAt);
   const kept = current.filter(({ deleted }) => !deleted);
   const size = formatBytes(kept.reduce((sum, one) => sum + one.size, 0));
   const deletion = current.find(({ deleted }) => deleted);
@@ -109,28 +135,42 @@ function folderAnswer(folder: string, versions: readonly ObjectInfo[]): Answer {
 }
 
 /** Deleted files and nested folders are in no list of names, so a folder, or a name without its folder, is looked for here. A file's newest version is first. */
-async function lookUp(exact: readonly ObjectInfo[], name: string, { api }: AnswerContext): Promise<{ isFolder: boolean; versions: readonly ObjectInfo[] }> {
+async function lookUp(
+  exact: readonly ObjectInfo[],
+  name: string,
+  { api }: AnswerContext,
+): Promise<{ isFolder: boolean; versions: readonly ObjectInfo[] }> {
   const { prefix } = listInput({ folder: name });
   const inFolder: ObjectInfo[] = [];
-  if (exact.length === 0 || name === prefix) for await (const one of api.stream('objects.versions', { name: prefix, isPrefix: true })) inFolder.push(one);
+  if (exact.length === 0 || name === prefix)
+    for await (const one of api.stream('objects.versions', { name: prefix, isPrefix: true })) inFolder.push(one);
   if (inFolder.length > 0) return { isFolder: true, versions: inFolder };
   const versions = [...exact];
   if (exact.length === 0)
-    for await (const one of api.stream('objects.versions', { name: '', isPrefix: true })) if (one.name.endsWith(`/${name}`)) versions.push(one);
+    for await (const one of api.stream('objects.versions', { name: '', isPrefix: true }))
+      if (one.name.endsWith(`/${name}`)) versions.push(one);
   return { isFolder: false, versions: versions.sort((a, b) => b.storedAt - a.storedAt) };
 }
 
 /** Where a name is that no current object has. */
 async function absentAnswer({ name }: { readonly name: string }, context: AnswerContext): Promise<Answer> {
   const { api } = context;
-  const { isFolder, versions } = await lookUp(await Array.fromAsync(api.stream('objects.versions', { name })), name, context);
+  const { isFolder, versions } = await lookUp(
+    await Array.fromAsync(api.stream('objects.versions', { name })),
+    name,
+    context,
+  );
   if (isFolder) return folderAnswer(name, versions);
   const present = versions.find((one) => !one.deleted && one === versions.find((other) => other.name === one.name));
   if (present !== undefined) return whereAnswer(await api.call('objects.where', { name: present.name }));
   return withLead(fileAnswer(name, versions), versions.length === 0 ? '' : `${name} is no longer in the store.`);
 }
 
-async function versionsAnswer(exact: readonly ObjectInfo[], { name }: { readonly name: string }, context: AnswerContext): Promise<Answer> {
+async function versionsAnswer(
+  exact: readonly ObjectInfo[],
+  { name }: { readonly name: string },
+  context: AnswerContext,
+): Promise<Answer> {
   const { isFolder, versions } = await lookUp(exact, name, context);
   return isFolder ? folderAnswer(name, versions) : fileAnswer(name, versions);
 }
@@ -154,15 +194,23 @@ function scrubAnswer(reports: readonly ScrubReport[]): Answer {
     report.damaged.reduce((sum, { copies }) => sum + copies, 0),
     'damaged part',
   );
-  const names = report.unavailable.map((name) => (report.onlyOldVersions?.includes(name) === true ? `an old version of ${name}` : name));
-  const unlisted = (report.unlisted ?? 0) === 0 ? '' : ` The same holds for ${counted(report.unlisted ?? 0, 'more name')}.`;
+  const names = report.unavailable.map((name) =>
+    report.onlyOldVersions?.includes(name) === true ? `an old version of ${name}` : name,
+  );
+  const unlisted =
+    (report.unlisted ?? 0) === 0 ? '' : ` The same holds for ${counted(report.unlisted ?? 0, 'more name')}.`;
   const lost = names.length === 0 ? '' : ` No intact copy is reachable of ${listOf(names)}.${unlisted}`;
-  return { text: `Checked ${formatBytes(report.checkedBytes)}, and found ${damaged}.${lost}${unknownFor(report.skipped)}`, rows: report.damaged };
+  return {
+    text: `Checked ${formatBytes(report.checkedBytes)}, and found ${damaged}.${lost}${unknownFor(report.skipped)}`,
+    rows: report.damaged,
+  };
 }
 
 function statusAnswer(status: StoreStatus): Answer {
   const refusal = refusalOfWrites(status);
-  const disks = status.nodes.filter(({ state }) => state !== 'ok').map(({ name, state }) => `${name} (${DISK_WORDS[state]})`);
+  const disks = status.nodes
+    .filter(({ state }) => state !== 'ok')
+    .map(({ name, state }) => `${name} (${DISK_WORDS[state]})`);
   return {
     text: [
       `The store has ${summary(status)}.`,
@@ -186,7 +234,11 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'objects.list',
       commands: ['store ls'],
-      examples: ['(list|show [me]) [the|my] stored files [in {folder}]', 'what (is|files are) in the (store|{folder} folder)', '(list|show [me]) my files'],
+      examples: [
+        '(list|show [me]) [the|my] stored files [in {folder}]',
+        'what (is|files are) in the (store|{folder} folder)',
+        '(list|show [me]) my files',
+      ],
       nouns: [
         `file, object, stored, in store, in object store, in storage, contents, folder, ls, documents, bucket, directory, listing, i saved, i got saved, i uploaded,
         we saved, store list, list store`,
@@ -321,14 +373,22 @@ export const vocabulary: Vocabulary = {
       isStream: true,
       commands: ['store versions'],
       examples: ['which stored files were deleted [{range}]'],
-      nouns: ['=deleted, =removed, anyone delete, someone delete, anybody delete', `was, were, did, who, which, what, has, got`],
+      nouns: [
+        '=deleted, =removed, anyone delete, someone delete, anybody delete',
+        `was, were, did, who, which, what, has, got`,
+      ],
       also: `${STORE}, from, file, object, document, recently`,
       slots: { range: { type: 'range' } },
       input: () => ({ name: '', isPrefix: true }),
       answer: (versions, { range }) => {
-        const deletions = versions.filter(({ deleted, storedAt }) => deleted && isWithin(storedAt, range)).toSorted((a, b) => b.storedAt - a.storedAt);
+        const deletions = versions
+          .filter(({ deleted, storedAt }) => deleted && isWithin(storedAt, range))
+          .toSorted((a, b) => b.storedAt - a.storedAt);
         const none = `The store has no deletion of a file on record${rangeWords(range)}. ${FORGOTTEN}`;
-        return { text: deletions.length === 0 ? none : `${listOf(deletions.map(changeWords), 4)}.`, rows: deletions.map(versionRow) };
+        return {
+          text: deletions.length === 0 ? none : `${listOf(deletions.map(changeWords), 4)}.`,
+          rows: deletions.map(versionRow),
+        };
       },
     }),
     frame({
@@ -443,7 +503,10 @@ export const vocabulary: Vocabulary = {
       commands: ['store scrub'],
       examples: ['check the stored files for damage'],
       verbs: 'check, scan, test, look, search, inspect, run integrity check, do integrity check',
-      nouns: [`${STORE}, ${DATA}, copies, storage`, 'damage, corruption, corrupt, integrity, bit rot, bitrot, checksum, corrupted, damaged, errors, rot'],
+      nouns: [
+        `${STORE}, ${DATA}, copies, storage`,
+        'damage, corruption, corrupt, integrity, bit rot, bitrot, checksum, corrupted, damaged, errors, rot',
+      ],
       also: 'all, every, whole',
       input: () => ({}),
       answer: scrubAnswer,

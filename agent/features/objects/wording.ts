@@ -24,10 +24,19 @@ export function redundancy({ copies, copiesWanted }: Pick<ObjectInfo, 'copies' |
 
 export function guarantee(copies: number): string {
   if (copies === 0) return 'a part has no reachable copy';
-  return copies === 1 ? 'it is lost if one disk fails' : `it survives the loss of ${copies === 2 ? 'one node' : `any ${copies - 1} nodes`}`;
+  return copies === 1
+    ? 'it is lost if one disk fails'
+    : `it survives the loss of ${copies === 2 ? 'one node' : `any ${copies - 1} nodes`}`;
 }
 
-export function summary({ objects, bytes, copiesWanted, degraded, unavailable, complete }: Omit<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>): string {
+export function summary({
+  objects,
+  bytes,
+  copiesWanted,
+  degraded,
+  unavailable,
+  complete,
+}: Omit<StoreStatus, 'oldVersions' | 'purged' | 'uploads'>): string {
   const size = `${counted(objects, 'object')}, ${formatBytes(bytes)}`;
   // An older agent sends no such field.
   if ((complete as boolean | undefined) === false) return `at least ${size}; the index is being rebuilt`;

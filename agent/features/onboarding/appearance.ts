@@ -26,13 +26,26 @@ export function pendingProperties({ newcomer, hardware, interfaces }: Appearance
 }
 
 /** What screen and light show. */
-export function faceFacts({ newcomer, hardware, status, interfaces }: Appearance): Omit<ScreenFacts, 'isSought'> & { readonly mood: LightState } {
+export function faceFacts({
+  newcomer,
+  hardware,
+  status,
+  interfaces,
+}: Appearance): Omit<ScreenFacts, 'isSought'> & { readonly mood: LightState } {
   const { self, mesh, state } = status();
   const addresses = addressesOf(interfaces());
   const reason = reasonOf(newcomer.reason(), addresses);
   const mood = mesh !== null ? 'fine' : state === 'joining' ? 'looking' : state === 'lobby' ? 'waiting' : 'trouble';
   const conditions = hardware.conditions.filter(({ until }) => until === null).map(({ text }) => text);
-  return { name: self.name, fingerprint: self.fingerprint, mesh: mesh?.name ?? null, reason, addresses, conditions, mood };
+  return {
+    name: self.name,
+    fingerprint: self.fingerprint,
+    mesh: mesh?.name ?? null,
+    reason,
+    addresses,
+    conditions,
+    mood,
+  };
 }
 
 /** Addresses of the interfaces in use. */

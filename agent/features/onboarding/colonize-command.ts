@@ -1,5 +1,10 @@
 /** `robonet colonize`: the role in which a node adopts new machines. */
-import { applianceFacts, findProvision, lastReports, tryOptions } from '#agent/features/onboarding/colonize/appliance.ts';
+import {
+  applianceFacts,
+  findProvision,
+  lastReports,
+  tryOptions,
+} from '#agent/features/onboarding/colonize/appliance.ts';
 import { planOff, planOn } from '#agent/features/onboarding/colonize/plan.ts';
 import { colonizes } from '#agent/platform/peers/colonize-skill.ts';
 import { requireRoot } from '#agent/service/service.ts';
@@ -9,7 +14,11 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
-const HERE = { on: 'on', off: 'off; see `robonet colonize on --help`', failing: 'enabled, but its service is not running' } as const;
+const HERE = {
+  on: 'on',
+  off: 'off; see `robonet colonize on --help`',
+  failing: 'enabled, but its service is not running',
+} as const;
 
 export async function showRole(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const status = await localClient(invocation).call('status', {}, { signal });
@@ -38,7 +47,9 @@ export async function switchOn(invocation: Invocation, context: VerbContext): Pr
     requireRoot();
     const { state, self } = await localClient(invocation).call('status', {}, { signal });
     if (state === 'member' && !self.voter && !words.some((word) => word.startsWith('--via')))
-      output.note('this node is not a voter: it can invite machines once the mesh trusts it; until then, add --via VOTER');
+      output.note(
+        'this node is not a voter: it can invite machines once the mesh trusts it; until then, add --via VOTER',
+      );
     output.note('checking the options with a LAN scan that changes nothing');
     await tryOptions(executable, words, signal);
   }

@@ -15,9 +15,16 @@ const colonizeVerb: VerbSpec = {
       summary: 'watch the LAN and provision new machines, now and after every reboot',
       description:
         "Runs `provision --watch` as a service on this node, with root's SSH keys; `provision` must be installed. The options are first checked with a scan that changes nothing. Without --policy, new machines are only reported.",
-      arguments: [{ form: '[option...]', text: 'options for `provision --watch`, after --; use absolute paths', isForeign: true }],
+      arguments: [
+        { form: '[option...]', text: 'options for `provision --watch`, after --; use absolute paths', isForeign: true },
+      ],
       options: [dryRunOption],
-      examples: [['sudo robonet colonize on -- --policy known-vendor --user pi --accept-new', 'provision every new Raspberry Pi that accepts the SSH key']],
+      examples: [
+        [
+          'sudo robonet colonize on -- --policy known-vendor --user pi --accept-new',
+          'provision every new Raspberry Pi that accepts the SSH key',
+        ],
+      ],
       exits: [
         [EXIT.failed, 'provision, systemd or a mesh is missing, or the options are invalid'],
         [EXIT.notPermitted, 'not root'],

@@ -27,7 +27,8 @@ export const contract = {
       'writing a card failed: the image is truncated or altered, or the card is too small or was removed. The event says which; write the card again',
     CARD_SILENT:
       'a card was written but its board has not appeared: the card is unused, in an unsupported machine or badly written, or the board has no network',
-    UPDATE_REFUSED: 'a node refused a release that is for another architecture, truncated or altered; nothing was changed',
+    UPDATE_REFUSED:
+      'a node refused a release that is for another architecture, truncated or altered; nothing was changed',
     COLONIZE_BEGAN: 'this node watches the LAN and provisions the new machines that its policy allows',
     COLONIZE_ENDED: 'this node no longer provisions new machines: the role was disabled or its service exited',
   },

@@ -4,7 +4,9 @@ import { defineOutputs } from '#agent/platform/documents/outputs.ts';
 import { count, documentOf, fieldsOf, flag, name, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
-  reported: documentOf('reported', { heard: count.describe('nodes that recorded the event, including this one') }).describe('`invite failed`'),
+  reported: documentOf('reported', {
+    heard: count.describe('nodes that recorded the event, including this one'),
+  }).describe('`invite failed`'),
   blink: documentOf('blink', { name: text, signs: text.describe('the visible signal') }).describe('`blink NODE`'),
   seed: documentOf('seed', {
     state: z.enum(['followed', 'bad', 'missing']),

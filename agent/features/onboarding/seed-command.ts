@@ -19,7 +19,8 @@ export function checkSeed(invocation: Invocation, { output }: VerbContext): unde
   // As on the board: Raspberry Pi OS, whose card has cloud-init's files, keeps its own name, network and SSH settings.
   const onlyMesh = CLOUD_INIT_FILES.every((name) => existsSync(join(dirname(seed), name)));
   const { report, steps } = seedOrder({ seed, stateDirectory: '/nonexistent', runDirectory: RUN_DIRECTORY, onlyMesh });
-  if (report.state !== 'followed') throw new Fault('RN-AGENT-022', existsSync(seed) ? `${seed}: ${report.reason}` : `there is no file ${seed}`);
+  if (report.state !== 'followed')
+    throw new Fault('RN-AGENT-022', existsSync(seed) ? `${seed}: ${report.reason}` : `there is no file ${seed}`);
   output.document('seed', { state: report.state, steps: steps.map(describeSeedStep), warnings: report.warnings ?? [] });
   for (const warning of report.warnings ?? []) output.line(`warning: ${warning}`);
   output.line('The seed is valid. A board would:', ...steps.map((step) => `  ${describeSeedStep(step)}`));
@@ -42,8 +43,19 @@ export function applySeed(invocation: Invocation, context: VerbContext): ExitCod
   });
   const warnings = report.state === 'followed' ? (report.warnings ?? []) : [];
   for (const warning of warnings) output.line(`warning: ${warning}`);
-  output.document('seed', { state: report.state, reason: report.state === 'followed' ? null : report.reason, steps, warnings });
-  output.line(report.state !== 'followed' ? report.reason : steps.length === 0 ? 'The seed was already applied; nothing to do.' : 'The seed was applied.');
+  output.document('seed', {
+    state: report.state,
+    reason: report.state === 'followed' ? null : report.reason,
+    steps,
+    warnings,
+  });
+  output.line(
+    report.state !== 'followed'
+      ? report.reason
+      : steps.length === 0
+        ? 'The seed was already applied; nothing to do.'
+        : 'The seed was applied.',
+  );
   // A board with a bad seed still starts its agent, which tells the LAN what is wrong.
   return EXIT.ok;
 }

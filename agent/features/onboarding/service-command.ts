@@ -3,7 +3,15 @@ import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { applianceFacts } from '#agent/features/onboarding/colonize/appliance.ts';
 import { planOff } from '#agent/features/onboarding/colonize/plan.ts';
 import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
-import { hasSystemd, installPlan, NO_SYSTEMD_NOTE, perform, startService, stopService, uninstallPlan } from '#agent/service/service.ts';
+import {
+  hasSystemd,
+  installPlan,
+  NO_SYSTEMD_NOTE,
+  perform,
+  startService,
+  stopService,
+  uninstallPlan,
+} from '#agent/service/service.ts';
 import { shareSocket } from '#agent/service/socket-group.ts';
 import { answering } from '#agent/cli/connection.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
@@ -17,7 +25,9 @@ export async function installAgent(invocation: Invocation, context: VerbContext)
   if (await changed(steps, invocation, context, 'install', 'the agent is installed and up to date')) {
     if (start) await answering(createClient(SOCKET_PATH), context.signal);
     if (!hasSystemd()) context.output.note(NO_SYSTEMD_NOTE);
-    context.output.line(start ? 'The agent is installed and running.' : 'The agent is installed. Start it with `robonet agent start`.');
+    context.output.line(
+      start ? 'The agent is installed and running.' : 'The agent is installed. Start it with `robonet agent start`.',
+    );
   }
   if (!invocation.flag('dryRun')) shareSocket();
   return undefined;
@@ -28,14 +38,22 @@ export async function uninstallAgent(invocation: Invocation, context: VerbContex
   const steps = [...(purge ? planOff(applianceFacts()) : []), ...(await uninstallPlan(purge))];
   if (await changed(steps, invocation, context, 'uninstall', 'the agent is not installed')) {
     context.output.line(
-      purge ? 'The agent and all its data are removed.' : 'The agent is uninstalled. Its identity and state remain in /var/lib/robonet (--purge removes them).',
+      purge
+        ? 'The agent and all its data are removed.'
+        : 'The agent is uninstalled. Its identity and state remain in /var/lib/robonet (--purge removes them).',
     );
   }
   return undefined;
 }
 
 /** Runs the steps and returns whether any ran. Prints its own message for a dry run or an empty plan. */
-export async function changed(steps: readonly ServiceStep[], invocation: Invocation, context: VerbContext, action: string, nothing: string): Promise<boolean> {
+export async function changed(
+  steps: readonly ServiceStep[],
+  invocation: Invocation,
+  context: VerbContext,
+  action: string,
+  nothing: string,
+): Promise<boolean> {
   const { output } = context;
   if (invocation.flag('dryRun')) {
     sayWould(context, ...(steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep)));
@@ -60,7 +78,8 @@ export async function startAgent(invocation: Invocation, context: VerbContext): 
 }
 
 export async function stopAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  if (invocation.flag('dryRun')) return sayWould(context, 'stop the agent; the other nodes see it as offline until it is started again');
+  if (invocation.flag('dryRun'))
+    return sayWould(context, 'stop the agent; the other nodes see it as offline until it is started again');
   const stopped = await stopService();
   context.output.document('service', { action: 'stop', running: false, changed: stopped });
   context.output.line(stopped ? 'The agent is stopped.' : 'nothing to do: the agent was not running as a service.');

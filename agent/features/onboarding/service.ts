@@ -36,24 +36,45 @@ export async function start(platform: Platform): Promise<Service<'onboarding'>> 
     onChange: () => presence.refreshAdvertisement(),
     log,
   });
-  const appearance: Appearance = { newcomer, hardware: hardware.watch, status: () => node.ownStatus(), interfaces: () => presence.discovery.verdicts() };
-  const face = new StatusDisplay({ runDirectory, facts: () => faceFacts(appearance), isAppliance: newcomer.hasSeed, light: Light.find(), log });
+  const appearance: Appearance = {
+    newcomer,
+    hardware: hardware.watch,
+    status: () => node.ownStatus(),
+    interfaces: () => presence.discovery.verdicts(),
+  };
+  const face = new StatusDisplay({
+    runDirectory,
+    facts: () => faceFacts(appearance),
+    isAppliance: newcomer.hasSeed,
+    light: Light.find(),
+    log,
+  });
   discovery.onChange(() => face.refresh());
   discovery.describePending(() => pendingProperties(appearance));
 
-  const cards = new CardWatch({ node, pending: () => discovery.pendingBoards([]), clockRate: settings.clock_rate, log });
+  const cards = new CardWatch({
+    node,
+    pending: () => discovery.pendingBoards([]),
+    clockRate: settings.clock_rate,
+    log,
+  });
   const reports = shareReports(node);
   return {
     api: {
       report: reports.send,
       blink: async ({ node: reference }) => {
         const { self } = node.ownStatus();
-        if ([self.name, self.fingerprint, self.aid].includes(reference)) return { name: self.name, signs: face.showYourself() };
+        if ([self.name, self.fingerprint, self.aid].includes(reference))
+          return { name: self.name, signs: face.showYourself() };
         const signs = textOf(await node.request(reference, 'blink', new Uint8Array(0), 5 * SECOND)) ?? '';
         return { name: reference, signs: printable(signs).slice(0, 200) };
       },
     },
-    wire: { blink: () => utf8(face.showYourself()), 'report.card': reports.receive('card'), 'report.update': reports.receive('update') },
+    wire: {
+      blink: () => utf8(face.showYourself()),
+      'report.card': reports.receive('card'),
+      'report.update': reports.receive('update'),
+    },
     ready: () => void newcomer.settle().catch(platform.fatal),
     problems: () => cards.problems(),
     stop: () => {

@@ -35,18 +35,41 @@ export async function showStartFailure({ error, runDirectory, facts, log, signal
   const name = nodeNameOf(hostname());
   const { model, memoryBytes, macs } = await readCapabilities(openFacts(facts), buildIdentity.version);
   const pending = { reason, model, memoryMebibytes: Math.round(memoryBytes / 1024 ** 2), mac: macs[0] ?? null };
-  const discovery = new Discovery({ chosen: [], multicast: true, missesNobody: () => true, onHint: () => undefined, onInterfaces: () => face.refresh(), log });
+  const discovery = new Discovery({
+    chosen: [],
+    multicast: true,
+    missesNobody: () => true,
+    onHint: () => undefined,
+    onInterfaces: () => face.refresh(),
+    log,
+  });
   const face = new StatusDisplay({
     runDirectory,
     isAppliance: true,
     light: Light.find(),
     log,
-    facts: () => ({ name, fingerprint: '', mesh: null, reason, addresses: addressesOf(discovery.verdicts()), conditions: [], mood: 'trouble' }),
+    facts: () => ({
+      name,
+      fingerprint: '',
+      mesh: null,
+      reason,
+      addresses: addressesOf(discovery.verdicts()),
+      conditions: [],
+      mood: 'trouble',
+    }),
   });
   // There is no identity yet, so the MAC address names the announcement.
   const instance = `rn1${(macs[0] ?? name).replaceAll(':', '')}`;
   discovery.advertise(
-    { meshTag: null, state: 'unjoined', name, fingerprint: '', protocolVersion: 1, agentVersion: buildIdentity.version, pending },
+    {
+      meshTag: null,
+      state: 'unjoined',
+      name,
+      fingerprint: '',
+      protocolVersion: 1,
+      agentVersion: buildIdentity.version,
+      pending,
+    },
     instance,
     MESH_PORT,
   );

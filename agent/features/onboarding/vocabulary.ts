@@ -3,7 +3,9 @@ import { type Answer, frame, type Vocabulary } from '#agent/platform/vocabulary.
 
 const slots = { node: { type: 'node', isRequired: true } } as const;
 const PURPOSE = 'node, its, so i can find it, so i can see it, so that i can find it, so i know which one it is';
-const answer = ({ name, signs }: { readonly name: string; readonly signs: string }): Answer => ({ text: `${name}: ${signs}.` });
+const answer = ({ name, signs }: { readonly name: string; readonly signs: string }): Answer => ({
+  text: `${name}: ${signs}.`,
+});
 
 export const vocabulary: Vocabulary = {
   topic: 'members',

@@ -35,19 +35,30 @@ export function concludeFrom(graph: Graph, gathered: Gathered, verbs = BUILT_IN)
     question,
     answers: outcomes
       .filter((outcome) => outcome.kind === 'answered')
-      .map((answer) => (rank?.of === 'rows' && rank.question === question ? { ...answer, rows: rankRows(answer.rows, rank) } : answer)),
+      .map((answer) =>
+        rank?.of === 'rows' && rank.question === question ? { ...answer, rows: rankRows(answer.rows, rank) } : answer,
+      ),
   }));
   const absent = (kind: 'failed' | 'silent'): readonly Absent[] => [
     ...new Map(
-      [...gathered.values()].flat().flatMap((one) => (one.kind === kind ? [[one.aid, { aid: one.aid, name: one.name, why: one.why }] as const] : [])),
+      [...gathered.values()]
+        .flat()
+        .flatMap((one) =>
+          one.kind === kind ? [[one.aid, { aid: one.aid, name: one.name, why: one.why }] as const] : [],
+        ),
     ).values(),
   ];
   return {
     answered,
-    found: stepOf(graph, 'filter') === undefined && (rank === undefined || rank.of === 'rows') ? null : findingsOf(graph, gathered),
+    found:
+      stepOf(graph, 'filter') === undefined && (rank === undefined || rank.of === 'rows')
+        ? null
+        : findingsOf(graph, gathered),
     unknown: unknownOf(graph, gathered),
     anomalies:
-      stepOf(graph, 'synthesize')?.as === 'anomalies' ? answered.flatMap(({ question, answers }) => anomaliesOf(declared(question, verbs), answers)) : null,
+      stepOf(graph, 'synthesize')?.as === 'anomalies'
+        ? answered.flatMap(({ question, answers }) => anomaliesOf(declared(question, verbs), answers))
+        : null,
     failed: absent('failed'),
     silent: absent('silent'),
   };
@@ -56,7 +67,9 @@ export function concludeFrom(graph: Graph, gathered: Gathered, verbs = BUILT_IN)
 /** "temperature 83.2 °C", "disk / used 97 %". */
 export function reasonWords({ question, column, row }: Reason, verbs = BUILT_IN): string {
   const { columns } = declared(question, verbs);
-  const subjects = columns.filter(({ isSubject, name }) => isSubject === true && name !== column).map((subject) => cell(subject, row[subject.name] ?? null));
+  const subjects = columns
+    .filter(({ isSubject, name }) => isSubject === true && name !== column)
+    .map((subject) => cell(subject, row[subject.name] ?? null));
   const measured = columns.find(({ name }) => name === column);
   const value = measured === undefined ? '-' : cell(measured, row[column] ?? null);
   return [question, ...subjects, ...(column === question ? [] : [column]), value].join(' ');

@@ -27,7 +27,9 @@ type Verdict = readonly Reason[] | 'false' | 'unknown';
 
 /** The matching nodes, by rank or name. */
 export function findingsOf(graph: Graph, gathered: Gathered): readonly Found[] {
-  const matching = verdictsOf(graph, gathered).flatMap(({ aid, name, verdict }) => (typeof verdict === 'string' ? [] : [{ aid, name, reasons: verdict }]));
+  const matching = verdictsOf(graph, gathered).flatMap(({ aid, name, verdict }) =>
+    typeof verdict === 'string' ? [] : [{ aid, name, reasons: verdict }],
+  );
   const rank = stepOf(graph, 'rank');
   if (rank === undefined || rank.of === 'rows') return matching;
   const valueOf = ({ reasons }: Found): number => Number(reasons.at(-1)?.row[rank.column]);
@@ -35,9 +37,16 @@ export function findingsOf(graph: Graph, gathered: Gathered): readonly Found[] {
 }
 
 /** Nodes that answered every query, but without a value that decides whether they match. */
-export function unknownOf(graph: Graph, gathered: Gathered): readonly { readonly aid: string; readonly name: string; readonly why: string }[] {
+export function unknownOf(
+  graph: Graph,
+  gathered: Gathered,
+): readonly { readonly aid: string; readonly name: string; readonly why: string }[] {
   return verdictsOf(graph, gathered)
-    .filter(({ aid, verdict }) => verdict === 'unknown' && [...gathered.keys()].every((question) => answerOf(gathered, question, aid) !== undefined))
+    .filter(
+      ({ aid, verdict }) =>
+        verdict === 'unknown' &&
+        [...gathered.keys()].every((question) => answerOf(gathered, question, aid) !== undefined),
+    )
     .map(({ aid, name }) => ({ aid, name, why: `no value for ${missingValuesOf(graph, gathered, aid).join(' or ')}` }));
 }
 
@@ -51,7 +60,10 @@ export function missingValuesOf(graph: Graph, gathered: Gathered, aid: string): 
   return [...new Set(missing.map(({ question }) => question))];
 }
 
-export function rankRows(rows: readonly Row[], { column, order, count }: Pick<Rank, 'column' | 'order' | 'count'>): readonly Row[] {
+export function rankRows(
+  rows: readonly Row[],
+  { column, order, count }: Pick<Rank, 'column' | 'order' | 'count'>,
+): readonly Row[] {
   return rows
     .filter((row) => typeof row[column] === 'number')
     .sort((a, b) => (order === 'top' ? -1 : 1) * (Number(a[column]) - Number(b[column])))
@@ -60,7 +72,9 @@ export function rankRows(rows: readonly Row[], { column, order, count }: Pick<Ra
 
 /** Undefined if the row lacks a value that the condition needs. */
 export function rowPasses(row: Row, { column, is, value, match = {} }: Condition): boolean | undefined {
-  const matches = Object.entries(match).map(([name, word]) => (row[name] == null ? undefined : containsWords(String(row[name]), word)));
+  const matches = Object.entries(match).map(([name, word]) =>
+    row[name] == null ? undefined : containsWords(String(row[name]), word),
+  );
   if (matches.includes(false)) return false;
   const found = row[column];
   if (found == null || matches.includes(undefined)) return undefined;
@@ -77,19 +91,32 @@ function containsWords(text: string, words: string): boolean {
 }
 
 function answerOf(gathered: Gathered, question: string, aid: string): Answered | undefined {
-  return gathered.get(question)?.find((outcome): outcome is Answered => outcome.kind === 'answered' && outcome.aid === aid);
+  return gathered
+    .get(question)
+    ?.find((outcome): outcome is Answered => outcome.kind === 'answered' && outcome.aid === aid);
 }
 
 /** A ranked node's last reason is the value that it is ranked by. */
-function verdictsOf(graph: Graph, gathered: Gathered): readonly { readonly aid: string; readonly name: string; readonly verdict: Verdict }[] {
+function verdictsOf(
+  graph: Graph,
+  gathered: Gathered,
+): readonly { readonly aid: string; readonly name: string; readonly verdict: Verdict }[] {
   const { conditions = [], anyOf } = stepOf(graph, 'filter') ?? {};
   const rank = stepOf(graph, 'rank');
-  const nodes = new Map([...gathered.values()].flat().flatMap(({ kind, aid, name }) => (kind === 'answered' ? [[aid, name] as const] : [])));
+  const nodes = new Map(
+    [...gathered.values()].flat().flatMap(({ kind, aid, name }) => (kind === 'answered' ? [[aid, name] as const] : [])),
+  );
   return [...nodes].map(([aid, name]) => {
     const test = (condition: Condition): Verdict => verdictOf(condition, answerOf(gathered, condition.question, aid));
     const verdicts = conditions.map(test);
     if (anyOf !== undefined)
-      verdicts.push(anyHolds(anyOf.map((one) => (one.on.length === 0 || one.on.includes(name) ? allHold(one.conditions.map(test)) : 'false'))));
+      verdicts.push(
+        anyHolds(
+          anyOf.map((one) =>
+            one.on.length === 0 || one.on.includes(name) ? allHold(one.conditions.map(test)) : 'false',
+          ),
+        ),
+      );
     if (rank !== undefined && rank.of === undefined) {
       const [row] = rankRows(answerOf(gathered, rank.question, aid)?.rows ?? [], rank);
       verdicts.push(row === undefined ? 'unknown' : [{ question: rank.question, column: rank.column, row }]);
@@ -113,7 +140,8 @@ function verdictOf(condition: Condition, answer: Answered | undefined): Verdict 
   if (answer === undefined) return 'unknown';
   const { question, column, is, rows: quantifier } = condition;
   const results = answer.rows.map((row) => rowPasses(row, condition));
-  const reasonAt = (at: number): readonly Reason[] => answer.rows.slice(at, at + 1).map((row) => ({ question, column, row }));
+  const reasonAt = (at: number): readonly Reason[] =>
+    answer.rows.slice(at, at + 1).map((row) => ({ question, column, row }));
   const decisive = results.indexOf(quantifier !== 'all');
   if (decisive >= 0) return quantifier === undefined ? reasonAt(decisive) : 'false';
   // A query without rows has measured nothing, but does show that nothing exists.

@@ -26,7 +26,10 @@ const names = z.array(word).max(1_000);
 
 const timing = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('once'), at: z.int().min(0).max(Date.UTC(9999, 0)) }),
-  z.strictObject({ kind: z.literal('interval'), minutes: z.int().min(SCHEDULE_LIMITS.minutesMin).max(SCHEDULE_LIMITS.minutesMax) }),
+  z.strictObject({
+    kind: z.literal('interval'),
+    minutes: z.int().min(SCHEDULE_LIMITS.minutesMin).max(SCHEDULE_LIMITS.minutesMax),
+  }),
   z.strictObject({
     kind: z.literal('days'),
     days: z.array(z.enum(WEEKDAYS)).min(1).max(WEEKDAYS.length),
@@ -59,7 +62,13 @@ const step = z.discriminatedUnion('kind', [
       .max(WORDS_MAX)
       .optional(),
   }),
-  z.strictObject({ kind: z.literal('rank'), ...measured, order: z.enum(['top', 'bottom']), count: z.int().min(1), of: z.literal('rows').optional() }),
+  z.strictObject({
+    kind: z.literal('rank'),
+    ...measured,
+    order: z.enum(['top', 'bottom']),
+    count: z.int().min(1),
+    of: z.literal('rows').optional(),
+  }),
   z.strictObject({ kind: z.literal('synthesize'), as: z.enum(['table', 'count', 'anomalies', 'presence']) }),
   z.strictObject({ kind: z.literal('act'), action: verb, words: z.array(word).max(WORDS_MAX) }),
   z.strictObject({ kind: z.literal('tell'), if: z.enum(['failed', 'odd', 'any']), conditions }),

@@ -52,7 +52,11 @@ export type Step =
   | QueryStep
   | { readonly kind: 'scatter'; readonly questions: readonly string[] }
   | { readonly kind: 'gather' }
-  | { readonly kind: 'filter'; readonly conditions: readonly Condition[]; readonly anyOf?: readonly Alternative[] | undefined }
+  | {
+      readonly kind: 'filter';
+      readonly conditions: readonly Condition[];
+      readonly anyOf?: readonly Alternative[] | undefined;
+    }
   /** With `of: 'rows'`, it ranks the rows of each node instead of the nodes. */
   | {
       readonly kind: 'rank';
@@ -89,11 +93,17 @@ export function callWords({ method, input }: Extract<Step, { readonly kind: 'cal
 }
 
 /** The step of this kind. */
-export function stepOf<Kind extends Step['kind']>(graph: Graph, kind: Kind): Extract<Step, { readonly kind: Kind }> | undefined {
+export function stepOf<Kind extends Step['kind']>(
+  graph: Graph,
+  kind: Kind,
+): Extract<Step, { readonly kind: Kind }> | undefined {
   return graph.find((step): step is Extract<Step, { readonly kind: Kind }> => step.kind === kind);
 }
 
-export function stepsOf<Kind extends Step['kind']>(graph: Graph, kind: Kind): readonly Extract<Step, { readonly kind: Kind }>[] {
+export function stepsOf<Kind extends Step['kind']>(
+  graph: Graph,
+  kind: Kind,
+): readonly Extract<Step, { readonly kind: Kind }>[] {
   return graph.filter((step): step is Extract<Step, { readonly kind: Kind }> => step.kind === kind);
 }
 
@@ -137,7 +147,11 @@ export function stepWords(step: Step): string {
   }
 }
 
-const TOLD = { failed: 'if a node fails or does not respond', odd: 'if a node differs from the others', any: 'if any node matches' } as const;
+const TOLD = {
+  failed: 'if a node fails or does not respond',
+  odd: 'if a node differs from the others',
+  any: 'if any node matches',
+} as const;
 
 /** "in 10 minutes", "tomorrow at 06:00". */
 export function waitWords(step: WaitStep): string {
@@ -150,7 +164,9 @@ function queryWords({ anyOf, except, without, ...selector }: QueryStep): string 
     `${on.length > 0 ? on.join(', ') : 'all nodes'}${needs.length > 0 ? ` with ${needs.join(', ')}` : ''}`;
   const isEmpty = selector.on.length + selector.needs.length === 0;
   return [
-    ...(anyOf === undefined ? [selectorWords(selector)] : [...(isEmpty ? [] : [`${selectorWords(selector)}, among`]), anyOf.map(selectorWords).join(' or ')]),
+    ...(anyOf === undefined
+      ? [selectorWords(selector)]
+      : [...(isEmpty ? [] : [`${selectorWords(selector)}, among`]), anyOf.map(selectorWords).join(' or ')]),
     ...(without === undefined ? [] : [`without ${without.join(', ')}`]),
     ...(except === undefined ? [] : [`except ${except.join(', ')}`]),
   ].join(' ');
@@ -169,7 +185,8 @@ function conditionWords(conditions: readonly Condition[]): string {
           : ` with ${Object.entries(match)
               .map((pair) => pair.join(' '))
               .join(', ')}`;
-      if (is === 'exists') return `${rows === 'none' ? 'no' : 'any'} ${match === undefined ? column : `row of ${question}`}${matched}`;
+      if (is === 'exists')
+        return `${rows === 'none' ? 'no' : 'any'} ${match === undefined ? column : `row of ${question}`}${matched}`;
       return `${question}: ${rows === undefined ? '' : `${rows} `}${column} ${is} ${String(value)}${matched}`;
     })
     .join(' and ');

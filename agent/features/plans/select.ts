@@ -7,7 +7,10 @@ import type { QueryStep, Selector } from './graph.ts';
 type Members = Pick<StatusView, 'nodes' | 'self'>;
 
 /** Never empty: throws RN-TASK-001 if no node matches. An unknown name throws too, even in `except`. */
-export function selectNodes(status: Members, { needs, on, except = [], without = [], anyOf }: QueryStep): readonly NodeView[] {
+export function selectNodes(
+  status: Members,
+  { needs, on, except = [], without = [], anyOf }: QueryStep,
+): readonly NodeView[] {
   const matching = (selector: Selector): readonly NodeView[] => {
     try {
       return select(status, { needs: selector.needs.join(','), on: selector.on });
@@ -16,15 +19,23 @@ export function selectNodes(status: Members, { needs, on, except = [], without =
       throw error;
     }
   };
-  const excluded = [...except.map((name) => findMember(membersOf(status), name)), ...without.flatMap((need) => matching({ needs: [need], on: [] }))];
+  const excluded = [
+    ...except.map((name) => findMember(membersOf(status), name)),
+    ...without.flatMap((need) => matching({ needs: [need], on: [] })),
+  ];
   const allowed = anyOf?.flatMap(matching);
-  const nodes = select(status, { needs: needs.join(','), on }).filter((node) => !excluded.includes(node) && (allowed?.includes(node) ?? true));
+  const nodes = select(status, { needs: needs.join(','), on }).filter(
+    (node) => !excluded.includes(node) && (allowed?.includes(node) ?? true),
+  );
   if (nodes.length === 0) throw new Fault('RN-TASK-001', 'no node matches the selection');
   return nodes;
 }
 
 /** The `needs` and `on` to pass to `ask` and `act`. */
-export function selectorOf(status: Members, query: QueryStep): { readonly needs: string; readonly on: readonly string[] } {
+export function selectorOf(
+  status: Members,
+  query: QueryStep,
+): { readonly needs: string; readonly on: readonly string[] } {
   const isPlain = query.except === undefined && query.without === undefined && query.anyOf === undefined;
   return { needs: query.needs.join(','), on: isPlain ? query.on : selectNodes(status, query).map(({ aid }) => aid) };
 }

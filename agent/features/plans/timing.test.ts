@@ -28,7 +28,9 @@ describe('the next time', () => {
   it('of a time of day is that of the machine’s own zone', () => {
     expect(next(daily('03:00'), '2026-01-10T01:59:59Z')).toBe('2026-01-10T02:00:00.000Z');
     expect(next(daily('03:00'), '2026-01-10T02:00:00Z')).toBe('2026-01-11T02:00:00.000Z');
-    expect(next({ kind: 'days', days: ['monday', 'thursday'], at: '08:30' }, '2026-05-01T10:00:00Z')).toBe('2026-05-04T06:30:00.000Z');
+    expect(next({ kind: 'days', days: ['monday', 'thursday'], at: '08:30' }, '2026-05-01T10:00:00Z')).toBe(
+      '2026-05-04T06:30:00.000Z',
+    );
   });
 
   it('of a long interval is aligned to local midnight, also across daylight saving', () => {
@@ -44,7 +46,9 @@ describe('the next time', () => {
     delete process.env['TZ'];
     const linked = systemTimeZone(join(folder, 'localtime'));
     rmSync(folder, { recursive: true });
-    expect(nextTime(daily('03:00'), Date.parse('2026-01-10T00:00:00Z'), linked)).toBe(Date.parse('2026-01-10T06:30:00Z'));
+    expect(nextTime(daily('03:00'), Date.parse('2026-01-10T00:00:00Z'), linked)).toBe(
+      Date.parse('2026-01-10T06:30:00Z'),
+    );
   });
 
   it('comes once a day where the clock is put forward over it, or back to it', () => {
@@ -73,6 +77,8 @@ it('is told in words that mean the same when they are typed', () => {
     'every 90 minutes',
     'every 2 hours',
   ]);
-  expect(timingWords({ kind: 'days', days: ['monday', 'wednesday', 'friday'], at: '08:00' })).toBe('every monday, wednesday and friday at 08:00');
+  expect(timingWords({ kind: 'days', days: ['monday', 'wednesday', 'friday'], at: '08:00' })).toBe(
+    'every monday, wednesday and friday at 08:00',
+  );
   expect(nextTime({ kind: 'interval', minutes: 1 }, 0)).toBe(MINUTE);
 });

@@ -20,7 +20,11 @@ export function graphFault(graph: Graph, verbs: Verbs): string | undefined {
 /** The built-in verbs, and for each other query one with the columns that the graph uses. For checks that cannot ask which plugins are installed. */
 export function assumingInstalled(graph: Graph): Verbs {
   const rank = stepOf(graph, 'rank');
-  const uses = [...conditionsOf(graph), ...(stepOf(graph, 'tell')?.conditions ?? []), ...(rank === undefined ? [] : [rank])];
+  const uses = [
+    ...conditionsOf(graph),
+    ...(stepOf(graph, 'tell')?.conditions ?? []),
+    ...(rank === undefined ? [] : [rank]),
+  ];
   const assumed = (stepOf(graph, 'scatter')?.questions ?? []).flatMap((name): Verbs['questions'] => {
     if (named(BUILT_IN.questions, name) !== undefined) return [];
     const used = uses
@@ -35,13 +39,17 @@ export function assumingInstalled(graph: Graph): Verbs {
 /** A schedule is confirmed and reported as one query or action. */
 function scheduleFault(graph: Graph): string | undefined {
   const isSingle = stagesOf(graph).length === 1 && stepsOf(graph, 'act').length <= 1;
-  return isSingle ? undefined : 'a schedule takes one step; save the sentence without its time using --save, and add a trigger';
+  return isSingle
+    ? undefined
+    : 'a schedule takes one step; save the sentence without its time using --save, and add a trigger';
 }
 
 /** The same for a sentence's plan. Unless it is scheduled, it may have several stages and several actions in a stage. */
 export function planFault(graph: Graph, verbs: Verbs): string | undefined {
   // A plan that waits is stored as a schedule.
-  const steps = graph.map((step): Step => (step.kind === 'wait' ? { kind: 'schedule', timing: { kind: 'interval', minutes: 1 } } : step));
+  const steps = graph.map((step): Step =>
+    step.kind === 'wait' ? { kind: 'schedule', timing: { kind: 'interval', minutes: 1 } } : step,
+  );
   const unscheduled = steps[0]?.kind === 'schedule' ? scheduleFault(steps) : undefined;
   if (unscheduled !== undefined) return unscheduled;
   const singles = stagesOf(steps).flatMap((stage) => {
@@ -57,7 +65,8 @@ function findingFault(graph: Graph, { questions }: Verbs): string | undefined {
   if (unknown !== undefined) return `unknown query "${unknown}"`;
   const [filter, rank, tell] = [stepOf(graph, 'filter'), stepOf(graph, 'rank'), stepOf(graph, 'tell')];
   if (filter !== undefined && conditionsOf(graph).length === 0) return 'its filter has no condition';
-  if (rank !== undefined && !(Number.isInteger(rank.count) && rank.count > 0)) return `${String(rank.count)} is not a valid number of nodes`;
+  if (rank !== undefined && !(Number.isInteger(rank.count) && rank.count > 0))
+    return `${String(rank.count)} is not a valid number of nodes`;
   if (rank?.of === 'rows' && stepOf(graph, 'act') !== undefined) return 'a ranking of rows selects no nodes';
   for (const use of [...conditionsOf(graph), ...(tell?.conditions ?? []), ...(rank === undefined ? [] : [rank])]) {
     if (!asked.includes(use.question)) return `it uses ${use.question}, which no step queries`;
@@ -67,7 +76,8 @@ function findingFault(graph: Graph, { questions }: Verbs): string | undefined {
       (name) => named(named(questions, use.question)?.columns ?? [], name) === undefined,
     );
     if (unmatched !== undefined) return `${use.question} has no such column: "${unmatched}"`;
-    if (column.unit === 'text' && !('is' in use && use.is === 'exists')) return `${use.column} of ${use.question} is not a number`;
+    if (column.unit === 'text' && !('is' in use && use.is === 'exists'))
+      return `${use.column} of ${use.question} is not a number`;
   }
   return undefined;
 }
@@ -77,9 +87,14 @@ function actFault(graph: Graph, { questions, orders }: Verbs): string | undefine
   if (act === undefined) return undefined;
   const order = named(orders, act.action);
   if (order === undefined) return `unknown action "${act.action}"`;
-  if (order.isErrand === true && stepOf(graph, 'schedule') !== undefined) return `${order.name} needs a terminal, so it cannot be scheduled`;
-  const foreign = stepOf(graph, 'scatter')?.questions.find((name) => named(questions, name)?.speech?.isForeign === true);
+  if (order.isErrand === true && stepOf(graph, 'schedule') !== undefined)
+    return `${order.name} needs a terminal, so it cannot be scheduled`;
+  const foreign = stepOf(graph, 'scatter')?.questions.find(
+    (name) => named(questions, name)?.speech?.isForeign === true,
+  );
   if (foreign !== undefined) return `data that outsiders can influence (${foreign}) cannot select nodes for an action`;
   const lacking = termsFor(order, act.words).find((term) => stepOf(graph, 'query')?.needs.includes(term) !== true);
-  return wordsFault(order, act.words) ?? (lacking === undefined ? undefined : `${order.name} needs nodes with ${lacking}`);
+  return (
+    wordsFault(order, act.words) ?? (lacking === undefined ? undefined : `${order.name} needs nodes with ${lacking}`)
+  );
 }

@@ -17,7 +17,10 @@ export const BUILT_IN: Verbs = {
   orders: [...ACTIONS.filter((action) => !ERRANDS.some(({ operation }) => operation === action.operation)), ...ERRANDS],
 };
 
-export function named<Verb extends { readonly name: string }>(verbs: readonly Verb[], name: string | undefined): Verb | undefined {
+export function named<Verb extends { readonly name: string }>(
+  verbs: readonly Verb[],
+  name: string | undefined,
+): Verb | undefined {
   return verbs.find((verb) => verb.name === name);
 }
 

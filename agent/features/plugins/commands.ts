@@ -3,12 +3,23 @@ import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved, operationOptions, parseCount } from '#agent/cli/options.ts';
 import type { CommandGroup, Feature } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
-import { type ArgumentSpec, dryRunOption, type OptionSpec, under, type VerbSpec } from '#core/node/command-line/verb.ts';
+import {
+  type ArgumentSpec,
+  dryRunOption,
+  type OptionSpec,
+  under,
+  type VerbSpec,
+} from '#core/node/command-line/verb.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 
 const nameArgument: ArgumentSpec = { form: '<name>', text: 'the name of the plugin' };
 const folderArgument: ArgumentSpec = { form: '<folder>', text: 'the folder that holds plugin.yaml' };
-const onOption = (text: string): OptionSpec => ({ flags: '--on <node>', text: `${text} (repeatable)`, repeatable: true, complete: nodeNames });
+const onOption = (text: string): OptionSpec => ({
+  flags: '--on <node>',
+  text: `${text} (repeatable)`,
+  repeatable: true,
+  complete: nodeNames,
+});
 const signOption: OptionSpec = { flags: '--sign', text: 'sign this upload with your operator key' };
 const unknown = [EXIT.badInput, 'no such plugin'] as const;
 const installExits: NonNullable<VerbSpec['exits']> = [
@@ -25,7 +36,12 @@ const authoring: readonly VerbSpec[] = [
     summary: 'create a working plugin in a new folder',
     arguments: [nameArgument],
     options: [
-      { flags: '--template <name>', text: 'what to start from', choices: ['hello', 'shell', 'ds18b20', 'http-check', 'log-summary'], default: 'hello' },
+      {
+        flags: '--template <name>',
+        text: 'what to start from',
+        choices: ['hello', 'shell', 'ds18b20', 'http-check', 'log-summary'],
+        default: 'hello',
+      },
       dryRunOption,
     ],
     examples: [
@@ -37,9 +53,13 @@ const authoring: readonly VerbSpec[] = [
   {
     name: 'dev',
     summary: 'install a plugin after every edit, and show its log',
-    description: 'Tiers 1 and 2 are signed with your operator key. Ctrl-C removes the plugin, unless it was installed before.',
+    description:
+      'Tiers 1 and 2 are signed with your operator key. Ctrl-C removes the plugin, unless it was installed before.',
     arguments: [folderArgument],
-    options: [onOption('the node to run it on; default: the node you are connected to'), { flags: '--yes', text: 'do not ask before granting permissions' }],
+    options: [
+      onOption('the node to run it on; default: the node you are connected to'),
+      { flags: '--yes', text: 'do not ask before granting permissions' },
+    ],
     examples: [['robonet plugin dev ./greet --on attic-pi', 'then call it from another terminal']],
     endsOnSignal: true,
     run: async (invocation, context) => (await import('./cli/dev-command.ts')).develop(invocation, context),
@@ -49,7 +69,14 @@ const authoring: readonly VerbSpec[] = [
     summary: 'sign a plugin with your operator key',
     description: 'Writes plugin.sig. Another mesh accepts the plugin after `robonet plugin trust` with your key.',
     arguments: [folderArgument],
-    options: [{ flags: '--expires <duration>', text: 'it cannot be installed after this time (default: never)', parse: parseDuration }, dryRunOption],
+    options: [
+      {
+        flags: '--expires <duration>',
+        text: 'it cannot be installed after this time (default: never)',
+        parse: parseDuration,
+      },
+      dryRunOption,
+    ],
     examples: [['robonet plugin sign ./water --expires 90d', 'valid for three months']],
     run: async (invocation, context) => (await import('./cli/author-command.ts')).signPlugin(invocation, context),
   },
@@ -61,7 +88,12 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
     summary: 'install a plugin on nodes, and wait until it runs',
     description: 'A plugin has one version in the mesh. Permissions and tier 1 need approval.',
     arguments: [{ form: '<plugin>', text: 'its folder, or the name of a plugin that another node has' }],
-    options: [onOption('this node'), { flags: '--all', text: 'all nodes', conflicts: ['on'] }, signOption, ...operationOptions],
+    options: [
+      onOption('this node'),
+      { flags: '--all', text: 'all nodes', conflicts: ['on'] },
+      signOption,
+      ...operationOptions,
+    ],
     examples: [
       ['robonet plugin install ./greet --on attic-pi', 'from a folder'],
       ['robonet plugin install greet --on shed-pi', 'from a node that has it'],
@@ -72,7 +104,8 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
   {
     name: 'upgrade',
     summary: 'replace a plugin with a new version on all of its nodes',
-    description: 'Running calls finish on the old version. It also keeps running until new permissions are approved, and if the new version does not start.',
+    description:
+      'Running calls finish on the old version. It also keeps running until new permissions are approved, and if the new version does not start.',
     arguments: [folderArgument],
     options: [signOption, ...operationOptions],
     examples: [['robonet plugin upgrade ./water --dry-run', 'show how the permissions change']],
@@ -86,7 +119,8 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
     options: [dryRunOption],
     examples: [['robonet plugin rollback water', 'on all of its nodes']],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./cli/install-command.ts')).changePlugin('rollback', invocation, context),
+    run: async (invocation, context) =>
+      (await import('./cli/install-command.ts')).changePlugin('rollback', invocation, context),
   },
   {
     name: 'resume',
@@ -96,7 +130,8 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
     options: [dryRunOption],
     examples: [['robonet plugin resume water', 'after three crashes']],
     exits: [unknown, agentSilent],
-    run: async (invocation, context) => (await import('./cli/install-command.ts')).changePlugin('resume', invocation, context),
+    run: async (invocation, context) =>
+      (await import('./cli/install-command.ts')).changePlugin('resume', invocation, context),
   },
   {
     name: 'remove',
@@ -113,7 +148,8 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
     options: [{ flags: '--built-in', text: "also list tier 0, the agent's own features" }],
     examples: [['robonet plugin list', 'with their state on each node']],
     exits: [agentSilent],
-    run: async (invocation, context) => (await import('./cli/show-command.ts')).listPlugins(features, invocation, context),
+    run: async (invocation, context) =>
+      (await import('./cli/show-command.ts')).listPlugins(features, invocation, context),
   },
   {
     name: 'show',
@@ -142,8 +178,17 @@ const managing = (features: readonly Feature[]): readonly VerbSpec[] => [
     description:
       'It runs for at most 30 s, with no network and nothing writable, on nodes with the setting plugins.scripts. More than one node needs approval. `robonet tasks` keeps its text and output.',
     arguments: [{ form: '[file]', text: 'the script; default: standard input' }],
-    options: [onOption('this node'), { flags: '--all', text: 'all nodes that have opted in', conflicts: ['on'] }, ...operationOptions],
-    examples: [["echo 'uname -m' | robonet plugin script --on attic-pi", 'after `robonet config set plugins.scripts true --node attic-pi`']],
+    options: [
+      onOption('this node'),
+      { flags: '--all', text: 'all nodes that have opted in', conflicts: ['on'] },
+      ...operationOptions,
+    ],
+    examples: [
+      [
+        "echo 'uname -m' | robonet plugin script --on attic-pi",
+        'after `robonet config set plugins.scripts true --node attic-pi`',
+      ],
+    ],
     exits: [[EXIT.partlyFailed, 'it failed on some nodes'], [EXIT.unavailable, 'a node has not opted in'], notApproved],
     run: async (invocation, context) => (await import('./cli/script-command.ts')).runScript(invocation, context),
   },
@@ -200,7 +245,12 @@ export const commands = (features: readonly Feature[]): readonly CommandGroup[] 
           ['robonet plugin install ./greet --on attic-pi', 'install it'],
           ['robonet run --skill greet', 'call it'],
         ],
-        verbs: [...under('Write', authoring), ...under('Manage', managing(features)), ...under('Authors', authors), host],
+        verbs: [
+          ...under('Write', authoring),
+          ...under('Manage', managing(features)),
+          ...under('Authors', authors),
+          host,
+        ],
       },
     ],
   },

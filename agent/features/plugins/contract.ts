@@ -6,7 +6,19 @@ import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.t
 import { errors } from './model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from './model/limits.ts';
 import { manifestSchema, pluginName as name } from './model/manifest.ts';
-import { author, digest, logLine, nodeLogLine, nodeReport, plan, pluginView, release, row, script, settings } from './model/schemas.ts';
+import {
+  author,
+  digest,
+  logLine,
+  nodeLogLine,
+  nodeReport,
+  plan,
+  pluginView,
+  release,
+  row,
+  script,
+  settings,
+} from './model/schemas.ts';
 
 const on = z.array(nodeReference).max(1_000).default([]);
 const reason = approvalReason.optional();
@@ -23,7 +35,13 @@ export const contract = {
       input: z.strictObject({ name: name.optional() }),
       output: z.array(pluginView),
     },
-    'plugins.manifests': { summary: 'The manifests of installed plugins.', role: 'viewer', risk: 'read', input: nothing, output: z.array(manifestSchema) },
+    'plugins.manifests': {
+      summary: 'The manifests of installed plugins.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(manifestSchema),
+    },
     'plugins.metrics': {
       summary: 'The names of the metrics that installed plugins declare.',
       role: 'viewer',
@@ -46,7 +64,13 @@ export const contract = {
       input: z.strictObject({ digest, on, ifRevision: z.int(), reason }),
       output: requested,
     },
-    'plugins.rollback': { summary: 'Return to the previous version.', role: 'admin', risk: 'write', input: z.strictObject({ name, dryRun }), output: release },
+    'plugins.rollback': {
+      summary: 'Return to the previous version.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name, dryRun }),
+      output: release,
+    },
     'plugins.resume': {
       summary: 'Start a disabled or suspended plugin again.',
       role: 'admin',
@@ -65,11 +89,22 @@ export const contract = {
       summary: "A plugin's recent log lines from all of its nodes.",
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ name, on, lines: z.int().min(0).max(LIMITS.logLinesMax).default(50), follow: z.boolean().default(false) }),
+      input: z.strictObject({
+        name,
+        on,
+        lines: z.int().min(0).max(LIMITS.logLinesMax).default(50),
+        follow: z.boolean().default(false),
+      }),
       output: nodeLogLine,
       streams: 'items',
     },
-    'plugins.authors': { summary: 'The keys that may sign plugins, and revoked ones.', role: 'viewer', risk: 'read', input: nothing, output: z.array(author) },
+    'plugins.authors': {
+      summary: 'The keys that may sign plugins, and revoked ones.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(author),
+    },
     'plugins.set-author': {
       summary: "Pin or revoke an author's key.",
       role: 'admin',
@@ -103,14 +138,36 @@ export const contract = {
       input: z.object({ name, revision: z.int() }),
       output: nodeReport.nullable(),
     },
-    'plugins.expect-script': { summary: 'Allow one run of a raw script.', access: 'work', input: script, output: z.null() },
+    'plugins.expect-script': {
+      summary: 'Allow one run of a raw script.',
+      access: 'work',
+      input: script,
+      output: z.null(),
+    },
   },
   streams: {
-    'plugins.package': { summary: 'The files of a package.', access: 'read', input: z.object({ digest }), output: 'bytes' },
-    'plugins.query': { summary: "The rows of a plugin's query.", access: 'read', input: z.object({ name }), output: z.array(row).max(LIMITS.rowsMax) },
-    'plugins.tail': { summary: "A plugin's log on this node.", access: 'work', input: z.object({ name }), output: z.array(logLine) },
+    'plugins.package': {
+      summary: 'The files of a package.',
+      access: 'read',
+      input: z.object({ digest }),
+      output: 'bytes',
+    },
+    'plugins.query': {
+      summary: "The rows of a plugin's query.",
+      access: 'read',
+      input: z.object({ name }),
+      output: z.array(row).max(LIMITS.rowsMax),
+    },
+    'plugins.tail': {
+      summary: "A plugin's log on this node.",
+      access: 'work',
+      input: z.object({ name }),
+      output: z.array(logLine),
+    },
   },
-  operations: { 'plugins.run-script': { summary: 'Allow one run of a raw script on several nodes.', risk: 'policy', input: script } },
+  operations: {
+    'plugins.run-script': { summary: 'Allow one run of a raw script on several nodes.', risk: 'policy', input: script },
+  },
   settings,
   errors,
   events: {

@@ -14,7 +14,12 @@ export const plugins: Feature = {
   service: () => import('./service.ts'),
   background: ({ store, config, directory }, wake) => {
     const check = (): void => {
-      if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || config.raw('scripts') === true || existsSync(directory)) wake();
+      if (
+        store.local.list('trusted/', { limit: 1 }).entries.length > 0 ||
+        config.raw('scripts') === true ||
+        existsSync(directory)
+      )
+        wake();
     };
     check();
     const subscriptions = [store.onChange('trusted/', check), config.onChange(check)];

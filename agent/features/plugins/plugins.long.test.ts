@@ -20,7 +20,8 @@ const ok = async (...words: string[]) => {
   return out.trim();
 };
 const write = (name, code, manifest = {}) => writePlugin(mesh.folder, name, code, manifest);
-const install = (name, code, manifest = {}) => ok('plugin', 'install', write(name, code, manifest), '--on', 'pi', '--sign', '--yes');
+const install = (name, code, manifest = {}) =>
+  ok('plugin', 'install', write(name, code, manifest), '--on', 'pi', '--sign', '--yes');
 const run = (skill, ...args) => ok('run', '--no-input', '--skill', skill, '--', ...args);
 const show = async (name) => JSON.parse(await ok('plugin', 'show', name, '--json'));
 
@@ -35,8 +36,13 @@ test('a new plugin runs on another node, also after its agent restarts, until it
   await mesh.agents[1]!.start();
   await eventually(async () => expect(await run('greet')).toBe('Hello, world, from pi'));
   await ok('plugin', 'remove', 'greet', '--json');
-  await eventually(async () => expect((await robonet('run', '--no-input', '--skill', 'greet')).err).toContain('skill=greet'));
-  expect(JSON.parse(await ok('plugin', 'list', '--json'))).toMatchObject({ plugins: [], builtIn: expect.arrayContaining(['tasks']) });
+  await eventually(async () =>
+    expect((await robonet('run', '--no-input', '--skill', 'greet')).err).toContain('skill=greet'),
+  );
+  expect(JSON.parse(await ok('plugin', 'list', '--json'))).toMatchObject({
+    plugins: [],
+    builtIn: expect.arrayContaining(['tasks']),
+  });
 });
 
 test('an executable answers skills and queries', async () => {
@@ -44,15 +50,24 @@ test('an executable answers skills and queries', async () => {
   await ok('plugin', 'new', folder, '--template', 'shell');
   await ok('plugin', 'install', folder, '--all');
   expect(await run('shout', 'a  b', '$HOME')).toBe('A  B $HOME');
-  expect(JSON.parse(await ok('ask', 'shout', '--json')).answers).toMatchObject([{ name: 'laptop' }, { name: 'pi', rows: [{ kernel: expect.any(String) }] }]);
-  expect((await robonet('run', '--no-input', '--skill', 'shout', '--env', 'LD_PRELOAD=x')).err).toContain('accepts no --env');
+  expect(JSON.parse(await ok('ask', 'shout', '--json')).answers).toMatchObject([
+    { name: 'laptop' },
+    { name: 'pi', rows: [{ kernel: expect.any(String) }] },
+  ]);
+  expect((await robonet('run', '--no-input', '--skill', 'shout', '--env', 'LD_PRELOAD=x')).err).toContain(
+    'accepts no --env',
+  );
   expect(await robonet('ask', 'shuot')).toMatchObject({ code: 64, err: expect.stringContaining('did you mean shout') });
 });
 
 test('a query feeds metrics', async () => {
-  await install('tank', `#!/bin/sh\necho '{"level": 40}'`, { queries: { tank: { columns: { level: 'percent' }, metrics: true } } });
+  await install('tank', `#!/bin/sh\necho '{"level": 40}'`, {
+    queries: { tank: { columns: { level: 'percent' }, metrics: true } },
+  });
   const sample = { name: 'robonet_plugin_tank_level_percent', value: 40, labels: { plugin: 'tank' } };
-  await eventually(() => expect(mesh.agents[1].platform('plugins').metrics()).toContainEqual(expect.objectContaining(sample)));
+  await eventually(() =>
+    expect(mesh.agents[1].platform('plugins').metrics()).toContainEqual(expect.objectContaining(sample)),
+  );
   await ok('plugin', 'remove', 'tank');
 });
 
@@ -62,7 +77,16 @@ test('the examples pass the type checker', async () => {
     await ok('plugin', 'new', join(mesh.folder, template), '--template', template, '--json');
     mains.push(join(template, 'main.ts'));
   }
-  const tsc = [resolve('node_modules/typescript/bin/tsc'), '--noEmit', '--strict', '--lib', 'es2023', '--module', 'preserve', ...mains];
+  const tsc = [
+    resolve('node_modules/typescript/bin/tsc'),
+    '--noEmit',
+    '--strict',
+    '--lib',
+    'es2023',
+    '--module',
+    'preserve',
+    ...mains,
+  ];
   expect(execFileSync(process.execPath, tsc, { cwd: mesh.folder, encoding: 'utf8' })).toBe('');
 });
 
@@ -78,7 +102,13 @@ test('the API works within the permissions', async () => {
   expect(JSON.parse(await run('api'))).toEqual([[1], { b: 2 }, 3, 2, 'X\n']);
   server.close();
   expect(await ok('plugin', 'logs', 'api')).toMatch(/pi \| one\n.* pi \| \ufffd\[2Jtwo/);
-  expect((await show('api')).nodes[0].behaviour).toEqual({ calls: 1, failures: 0, crashes: 0, used: ['kv', 'state', 'http', 'nodes', 'skills'], denied: [] });
+  expect((await show('api')).nodes[0].behaviour).toEqual({
+    calls: 1,
+    failures: 0,
+    crashes: 0,
+    used: ['kv', 'state', 'http', 'nodes', 'skills'],
+    denied: [],
+  });
   const [table] = await panels[0].load({ api: mesh.agents[0].client, item: undefined });
   expect(table.rows.map(({ cells }) => cells[0].text)).toContain('api');
   const [details] = await panels[0].load({ api: mesh.agents[0].client, item: 'api' });
@@ -90,31 +120,56 @@ test('the API works within the permissions', async () => {
 test('tier 3 has no mesh API, and an error names its line', async () => {
   const calls = `[() => context.kv.get('a'), context.nodes, () => context.run('shout'), context.state.get]`;
   await install('closed', `await Promise.allSettled(${calls}.map((call) => call()));\nthrow new Error('oops');`);
-  expect(await robonet('run', '--no-input', '--skill', 'closed')).toMatchObject({ code: 1, err: expect.stringContaining('closed failed: oops (main.ts:3)') });
-  expect((await show('closed')).nodes[0].behaviour.denied).toEqual(['store keys in the mesh', 'list the nodes', 'run the skill shout', 'keep state']);
+  expect(await robonet('run', '--no-input', '--skill', 'closed')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('closed failed: oops (main.ts:3)'),
+  });
+  expect((await show('closed')).nodes[0].behaviour.denied).toEqual([
+    'store keys in the mesh',
+    'list the nodes',
+    'run the skill shout',
+    'keep state',
+  ]);
 });
 
 test('a version that does not load, or is older, leaves the installed one running', async () => {
   await install('stable', 'return 1');
   const broken = await robonet('plugin', 'upgrade', write('stable', 'return (', { version: '1.1.0' }));
-  expect(broken).toMatchObject({ code: 1, err: expect.stringMatching(/did not start.*main.ts[^]*stays at version 1.0.0/) });
-  expect((await robonet('plugin', 'upgrade', write('stable', 'return 0', { version: '0.9.0' }))).err).toContain('version check failed');
-  expect((await robonet('plugin', 'install', write('other', '', { skills: { stable: '' } }), '--on', 'pi')).err).toContain('name check failed');
+  expect(broken).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/did not start.*main.ts[^]*stays at version 1.0.0/),
+  });
+  expect((await robonet('plugin', 'upgrade', write('stable', 'return 0', { version: '0.9.0' }))).err).toContain(
+    'version check failed',
+  );
+  expect(
+    (await robonet('plugin', 'install', write('other', '', { skills: { stable: '' } }), '--on', 'pi')).err,
+  ).toContain('name check failed');
   expect(await run('stable')).toBe('1');
 });
 
 test('a node refuses permissions that were written to the store without approval', async () => {
   const { store } = mesh.agents[0]!.platform('plugins');
-  const staged = await robonet('plugin', 'upgrade', write('stable', 'return 2', { tier: 2, permissions: { mesh: ['kv'] } }), '--sign');
+  const staged = await robonet(
+    'plugin',
+    'upgrade',
+    write('stable', 'return 2', { tier: 2, permissions: { mesh: ['kv'] } }),
+    '--sign',
+  );
   expect(staged.err).toContain('+ store keys in the mesh (new)');
   const packages = join(mesh.agents[0]!.platform('plugins').directory, 'packages');
   const digest = readdirSync(packages).find(
-    (name) => existsSync(join(packages, name, 'main.ts')) && readFileSync(join(packages, name, 'main.ts'), 'utf8').includes('return 2'),
+    (name) =>
+      existsSync(join(packages, name, 'main.ts')) &&
+      readFileSync(join(packages, name, 'main.ts'), 'utf8').includes('return 2'),
   );
   const installation = (await store.get('trusted/stable'))!.value;
   await store.put('trusted/stable', { ...installation, releases: [{ ...installation.releases[0], digest }] });
   await eventually(async () =>
-    expect((await show('stable')).nodes[0]).toMatchObject({ state: 'refused', detail: expect.stringContaining('grant check failed') }),
+    expect((await show('stable')).nodes[0]).toMatchObject({
+      state: 'refused',
+      detail: expect.stringContaining('grant check failed'),
+    }),
   );
   expect(await run('stable')).toBe('1');
 });

@@ -45,18 +45,33 @@ export class Registry {
     const { release, needsApproval } = await this.#plan(staged, before, targets);
     const refusal = refusals.find((each) => each !== undefined);
     if (refusal !== undefined) throw refusal;
-    const [nodes, offline] = [targets.map((node) => node.name), targets.filter((node) => !online.includes(node)).map((node) => node.name)];
-    return { release, installed: before?.value.releases[0] ?? null, nodes, offline, needsApproval, revision: before?.revision ?? 0 };
+    const [nodes, offline] = [
+      targets.map((node) => node.name),
+      targets.filter((node) => !online.includes(node)).map((node) => node.name),
+    ];
+    return {
+      release,
+      installed: before?.value.releases[0] ?? null,
+      nodes,
+      offline,
+      needsApproval,
+      revision: before?.revision ?? 0,
+    };
   }
 
-  async install({ digest, on, ifRevision, reason }: Input<'plugins.install'>, principal: Principal): Promise<{ request: string | null }> {
+  async install(
+    { digest, on, ifRevision, reason }: Input<'plugins.install'>,
+    principal: Principal,
+  ): Promise<{ request: string | null }> {
     const { store, authority } = this.#platform;
     const staged = await this.#cache.obtain(digest, []);
     const { name, version, tier } = staged.manifest;
     const before = await this.#records.installations.get(name);
     const targets = this.#targets(before, on);
     const { release, needsApproval } = await this.#plan(staged, before, targets);
-    const older = (before?.value.releases ?? []).filter((each) => each.digest !== digest).slice(0, LIMITS.releasesKept - 1);
+    const older = (before?.value.releases ?? [])
+      .filter((each) => each.digest !== digest)
+      .slice(0, LIMITS.releasesKept - 1);
     const id = before?.value.id ?? randomBytes(8).toString('hex');
     const value: Installation = {
       id,
@@ -67,18 +82,37 @@ export class Registry {
     const write: Write<unknown> = { kind: 'put', key: KEYS.installations + name, value };
     if (!needsApproval) return this.#commit(name, ifRevision, [write]).then(() => ({ request: null }));
     if ((before?.revision ?? 0) !== ifRevision) throw changedMeanwhile(name);
-    const grant: Grant = { key: release.signer?.key ?? '', version, tier, permissions: [...listPermissions(staged.manifest)], nodes: value.nodes };
-    const writes: Write<unknown>[] = [write, ...this.#unusedGrants(), { kind: 'put', key: `${KEYS.grants}${value.id}/${digest}`, value: grant }];
+    const grant: Grant = {
+      key: release.signer?.key ?? '',
+      version,
+      tier,
+      permissions: [...listPermissions(staged.manifest)],
+      nodes: value.nodes,
+    };
+    const writes: Write<unknown>[] = [
+      write,
+      ...this.#unusedGrants(),
+      { kind: 'put', key: `${KEYS.grants}${value.id}/${digest}`, value: grant },
+    ];
     const summary = `plugin ${name} ${version}, tier ${String(tier)}, on ${targets.map((node) => node.name).join(', ')}: ${grant.permissions.join(', ')}`;
-    return { request: (await store.requestApproval({ checks: [unchanged(name, ifRevision)], writes }, reason ?? summary)).request };
+    return {
+      request: (await store.requestApproval({ checks: [unchanged(name, ifRevision)], writes }, reason ?? summary))
+        .request,
+    };
   }
 
   async rollback({ name, dryRun }: Input<'plugins.rollback'>): Promise<Release> {
     const { value, revision } = await this.#current(name);
     const [, previous, ...older] = value.releases;
-    if (previous === undefined) throw conflict(`${name} has no previous version`, `To stop it, run \`robonet plugin remove ${name}\`.`);
+    if (previous === undefined)
+      throw conflict(`${name} has no previous version`, `To stop it, run \`robonet plugin remove ${name}\`.`);
     checkAuthor(previous, await this.#records.authors());
-    await this.#commit(name, revision, [{ kind: 'put', key: KEYS.installations + name, value: { ...value, releases: [previous, ...older] } }], dryRun);
+    await this.#commit(
+      name,
+      revision,
+      [{ kind: 'put', key: KEYS.installations + name, value: { ...value, releases: [previous, ...older] } }],
+      dryRun,
+    );
     return previous;
   }
 
@@ -86,7 +120,12 @@ export class Registry {
   async resume({ name, dryRun }: Input<'plugins.resume'>, principal: Principal): Promise<Release> {
     const { value, revision } = await this.#current(name);
     const installer = this.#platform.authority.sign(principal, subjectOf(value));
-    await this.#commit(name, revision, [{ kind: 'put', key: KEYS.installations + name, value: { ...value, installer } }], dryRun);
+    await this.#commit(
+      name,
+      revision,
+      [{ kind: 'put', key: KEYS.installations + name, value: { ...value, installer } }],
+      dryRun,
+    );
     return value.releases[0];
   }
 
@@ -104,7 +143,12 @@ export class Registry {
       { kind: 'delete', key: KEYS.disabled + name },
       { kind: 'delete-prefix', prefix: `${KEYS.data}${name}/` },
     ];
-    await this.#commit(name, before.revision, nodes.length === 0 ? everything : [{ kind: 'put', key, value: { ...before.value, nodes } }], dryRun);
+    await this.#commit(
+      name,
+      before.revision,
+      nodes.length === 0 ? everything : [{ kind: 'put', key, value: { ...before.value, nodes } }],
+      dryRun,
+    );
     if (!dryRun)
       this.#platform.authority.record(principal, {
         code: 'PLUGIN_REMOVED',
@@ -113,10 +157,19 @@ export class Registry {
     return { nodes: removed.map((node) => node.name) };
   }
 
-  async setAuthor({ name, key: typed, status, reason }: Input<'plugins.set-author'>): Promise<{ request: string | null }> {
+  async setAuthor({
+    name,
+    key: typed,
+    status,
+    reason,
+  }: Input<'plugins.set-author'>): Promise<{ request: string | null }> {
     const key = formatPublicKey(parsePublicKey(typed));
     const writes: Write<unknown>[] = [{ kind: 'put', key: KEYS.authors + key, value: { name, key, status } }];
-    return { request: (await this.#platform.store.requestApproval({ writes }, reason ?? `plugin author ${name} (${key}): ${status}`)).request };
+    return {
+      request: (
+        await this.#platform.store.requestApproval({ writes }, reason ?? `plugin author ${name} (${key}): ${status}`)
+      ).request,
+    };
   }
 
   async #current(name: string): Promise<Entry<Installation>> {
@@ -135,7 +188,10 @@ export class Registry {
     const targets = members.list().filter(({ aid }) => wanted.has(aid));
     for (const node of targets.filter(({ aid }) => before?.value.nodes.includes(aid) !== true)) {
       const why = prohibitionOf(node);
-      if (why !== undefined) throw new Fault(errors['RN-PLUGIN-004'], `${node.name} ${why}`, { next: 'Give it that right, or choose another node.' });
+      if (why !== undefined)
+        throw new Fault(errors['RN-PLUGIN-004'], `${node.name} ${why}`, {
+          next: 'Give it that right, or choose another node.',
+        });
     }
     return targets;
   }
@@ -146,18 +202,29 @@ export class Registry {
       return undefined;
     } catch (error) {
       if (!isFault(error)) throw error;
-      return Object.assign(error, { message: error.message.startsWith(`${name}: `) ? error.message : `${name}: ${error.message}` });
+      return Object.assign(error, {
+        message: error.message.startsWith(`${name}: `) ? error.message : `${name}: ${error.message}`,
+      });
     }
   }
 
-  async #plan(staged: Package, before: Entry<Installation> | undefined, targets: readonly NodeView[]): Promise<Pick<Plan, 'needsApproval' | 'release'>> {
+  async #plan(
+    staged: Package,
+    before: Entry<Installation> | undefined,
+    targets: readonly NodeView[],
+  ): Promise<Pick<Plan, 'needsApproval' | 'release'>> {
     const release = admit(staged, await this.#records.authors(), Date.now());
     const { name, version, tier } = release.manifest;
     const installed = before?.value.releases[0].manifest;
     if (targets.length === 0)
-      throw new Fault('RN-CLI-001', `${name} is not installed on any node yet`, { next: 'Run `robonet plugin install` with --on NODE or --all.' });
+      throw new Fault('RN-CLI-001', `${name} is not installed on any node yet`, {
+        next: 'Run `robonet plugin install` with --on NODE or --all.',
+      });
     if (installed !== undefined && compareVersions(version, installed.version) < 0)
-      throw conflict(`version check failed: ${name} ${version} is older than the installed ${installed.version}`, `Run \`robonet plugin rollback ${name}\`.`);
+      throw conflict(
+        `version check failed: ${name} ${version} is older than the installed ${installed.version}`,
+        `Run \`robonet plugin rollback ${name}\`.`,
+      );
     this.#checkNames(release.manifest);
     const grants = before === undefined ? [] : this.#records.grantsOf(before.value);
     const isPrivileged = needsGrant(release) || tier < (installed?.tier ?? tier);
@@ -166,17 +233,28 @@ export class Registry {
 
   #checkNames({ name, skills, queries }: Manifest): void {
     const others = this.#records.all().filter(({ key }) => key !== name);
-    if (others.length >= LIMITS.pluginsMax) throw conflict(`a mesh has at most ${String(LIMITS.pluginsMax)} plugins`, 'Remove one first.');
+    if (others.length >= LIMITS.pluginsMax)
+      throw conflict(`a mesh has at most ${String(LIMITS.pluginsMax)} plugins`, 'Remove one first.');
     const owners = [
       { owner: 'roboNet', skills: [SCRIPT_SKILL], queries: QUESTIONS.map((question): string => question.name) },
       ...others.map(({ key, value: { releases } }) => {
         const [{ manifest }] = releases;
-        return { owner: `the plugin ${key}`, skills: Object.keys(manifest.skills), queries: Object.keys(manifest.queries) };
+        return {
+          owner: `the plugin ${key}`,
+          skills: Object.keys(manifest.skills),
+          queries: Object.keys(manifest.queries),
+        };
       }),
     ];
     for (const each of owners) {
-      const taken = each.skills.find((skill) => Object.hasOwn(skills, skill)) ?? each.queries.find((query) => Object.hasOwn(queries, query));
-      if (taken !== undefined) throw conflict(`name check failed: ${each.owner} already has a skill or query '${taken}'`, 'Rename it in plugin.yaml.');
+      const taken =
+        each.skills.find((skill) => Object.hasOwn(skills, skill)) ??
+        each.queries.find((query) => Object.hasOwn(queries, query));
+      if (taken !== undefined)
+        throw conflict(
+          `name check failed: ${each.owner} already has a skill or query '${taken}'`,
+          'Rename it in plugin.yaml.',
+        );
     }
   }
 
@@ -184,11 +262,14 @@ export class Registry {
   #unusedGrants(): readonly Write<unknown>[] {
     const used = new Set(this.#records.all().map(({ value }) => value.id));
     const { entries } = this.#platform.store.local.list(KEYS.grants);
-    return entries.filter(({ key }) => !used.has(key.slice(KEYS.grants.length).split('/')[0] ?? '')).map(({ key }) => ({ kind: 'delete', key }));
+    return entries
+      .filter(({ key }) => !used.has(key.slice(KEYS.grants.length).split('/')[0] ?? ''))
+      .map(({ key }) => ({ kind: 'delete', key }));
   }
 
   async #commit(name: string, revision: number, writes: readonly Write<unknown>[], dryRun = false): Promise<void> {
-    if (!(await this.#platform.store.transact({ checks: [unchanged(name, revision)], writes, dryRun })).succeeded) throw changedMeanwhile(name);
+    if (!(await this.#platform.store.transact({ checks: [unchanged(name, revision)], writes, dryRun })).succeeded)
+      throw changedMeanwhile(name);
   }
 }
 

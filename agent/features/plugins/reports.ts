@@ -32,14 +32,25 @@ export class Reports {
     const supervisor = this.#local.supervisors.get(name);
     if (supervisor === undefined) return null;
     const { state, detail, active, entry, activity } = supervisor;
-    return { state, detail, version: active?.release.manifest.version ?? null, isCurrent: entry.revision >= revision, behaviour: activity.behaviour };
+    return {
+      state,
+      detail,
+      version: active?.release.manifest.version ?? null,
+      isCurrent: entry.revision >= revision,
+      behaviour: activity.behaviour,
+    };
   }
 
   list(name: string | undefined): Promise<PluginView[]> {
-    return Promise.all((name === undefined ? this.#records.all() : [this.#records.find(name)]).map((entry) => this.#view(entry)));
+    return Promise.all(
+      (name === undefined ? this.#records.all() : [this.#records.find(name)]).map((entry) => this.#view(entry)),
+    );
   }
 
-  async *logs({ name, on, lines, follow }: ParsedInputOf<Api['plugins.logs']>, signal: AbortSignal): AsyncGenerator<OutputOf<Api['plugins.logs']>> {
+  async *logs(
+    { name, on, lines, follow }: ParsedInputOf<Api['plugins.logs']>,
+    signal: AbortSignal,
+  ): AsyncGenerator<OutputOf<Api['plugins.logs']>> {
     const named = on.map((each) => this.#platform.members.find(each));
     const seen = new Map<string, LogLine>();
     for (let count = lines; !signal.aborted; count = Infinity) {
@@ -50,7 +61,9 @@ export class Reports {
           const newest = all.at(-1);
           if (newest !== undefined) seen.set(aid, newest);
           // Sequence numbers start again when the agent restarts.
-          const unseen = all.filter(({ at, sequence }) => last === undefined || sequence > last.sequence || at > last.at);
+          const unseen = all.filter(
+            ({ at, sequence }) => last === undefined || sequence > last.sequence || at > last.at,
+          );
           return unseen.slice(Math.max(0, unseen.length - count)).map((line) => ({ ...line, node }));
         }),
       );
@@ -64,10 +77,19 @@ export class Reports {
     const warning = (code: string, text: string, next: string): Problem => ({ code, severity: 'warning', text, next });
     const disabled = this.#records.all().flatMap((entry) => {
       const reason = this.#records.whyDisabled(entry);
-      return reason === undefined ? [] : [warning('PLUGIN_DISABLED', `plugin ${entry.key} is disabled: ${reason}`, `robonet plugin resume ${entry.key}`)];
+      return reason === undefined
+        ? []
+        : [
+            warning(
+              'PLUGIN_DISABLED',
+              `plugin ${entry.key} is disabled: ${reason}`,
+              `robonet plugin resume ${entry.key}`,
+            ),
+          ];
     });
     const local = [...this.#local.supervisors].flatMap(([name, { state, detail, activity }]) => {
-      if (state === 'refused') return [warning('PLUGIN_REFUSED', `plugin ${name} is refused: ${detail ?? ''}`, `robonet plugin show ${name}`)];
+      if (state === 'refused')
+        return [warning('PLUGIN_REFUSED', `plugin ${name} is refused: ${detail ?? ''}`, `robonet plugin show ${name}`)];
       const [attempt] = activity.behaviour.denied;
       return state === 'running' && attempt !== undefined
         ? [warning('PLUGIN_DENIED', `plugin ${name} tried to ${attempt}`, `robonet plugin show ${name}`)]
@@ -85,12 +107,17 @@ export class Reports {
         `Check that node's disk. Then \`robonet plugin resume ${/ of (\S+) \S+, installed at/.exec(text)?.[1] ?? 'NAME'}\` fetches a new copy.`,
       ),
     );
-    return [...[...disabled, ...suspended].map((problem): Problem => ({ ...problem, scope: 'mesh' })), ...local, ...unmeasured];
+    return [
+      ...[...disabled, ...suspended].map((problem): Problem => ({ ...problem, scope: 'mesh' })),
+      ...local,
+      ...unmeasured,
+    ];
   }
 
   recordSuspensions(): void {
     for (const { text, revision } of this.#suspensions()) {
-      if (!this.#recordedSuspensions.has(revision)) this.#platform.node.record({ code: 'PLUGIN_SUSPENDED', severity: 'warning', text });
+      if (!this.#recordedSuspensions.has(revision))
+        this.#platform.node.record({ code: 'PLUGIN_SUSPENDED', severity: 'warning', text });
       this.#recordedSuspensions.add(revision);
     }
   }
@@ -135,16 +162,31 @@ export class Reports {
 
   async #view(entry: Entry<Installation>): Promise<PluginView> {
     const [release, ...older] = entry.value.releases;
-    const nodes = await Promise.all(this.#nodesOf(entry.value).map(async (node) => ({ ...(await this.#reportOf(node, entry)), node: node.name })));
+    const nodes = await Promise.all(
+      this.#nodesOf(entry.value).map(async (node) => ({ ...(await this.#reportOf(node, entry)), node: node.name })),
+    );
     const observed = nodes.map(({ behaviour }) => behaviour);
-    return { ...release, previous: older.map(({ manifest }) => manifest.version), nodes, rating: ratingOf(release, observed) };
+    return {
+      ...release,
+      previous: older.map(({ manifest }) => manifest.version),
+      nodes,
+      rating: ratingOf(release, observed),
+    };
   }
 
-  async #reportOf({ aid, self, liveness }: NodeView, { key: name, revision }: Entry<Installation>): Promise<NodeReport> {
+  async #reportOf(
+    { aid, self, liveness }: NodeView,
+    { key: name, revision }: Entry<Installation>,
+  ): Promise<NodeReport> {
     const unknown = { detail: null, version: null, isCurrent: false, behaviour: noBehaviour() };
     if (!self && liveness !== 'up') return { ...unknown, state: 'unreachable' };
     try {
-      return (await this.#platform.rpc.call(aid, 'plugins.report', { name, revision }, { timeoutMs: REPORT_MS_MAX })) ?? { ...unknown, state: 'starting' };
+      return (
+        (await this.#platform.rpc.call(aid, 'plugins.report', { name, revision }, { timeoutMs: REPORT_MS_MAX })) ?? {
+          ...unknown,
+          state: 'starting',
+        }
+      );
     } catch (error) {
       if (!isFault(error)) throw error;
       return { ...unknown, state: 'unreachable', detail: error.message };

@@ -29,7 +29,13 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
   (await platform.use('queries')).extend({
     questions: () => manifests().flatMap(questionsOf),
     ask: async (name, aid, deadlineMs) => {
-      for await (const rows of streams.open(aid, 'plugins.query', { name }, { signal: AbortSignal.timeout(deadlineMs + LIMITS.checkMs) })) return rows;
+      for await (const rows of streams.open(
+        aid,
+        'plugins.query',
+        { name },
+        { signal: AbortSignal.timeout(deadlineMs + LIMITS.checkMs) },
+      ))
+        return rows;
       return [];
     },
   });
@@ -95,7 +101,11 @@ export async function start(platform: Platform): Promise<Service<'plugins'>> {
   };
 }
 
-async function check({ platform, records, cache, launcher }: Parts, digest: string | undefined, from: string): Promise<null> {
+async function check(
+  { platform, records, cache, launcher }: Parts,
+  digest: string | undefined,
+  from: string,
+): Promise<null> {
   try {
     if (digest !== undefined) admit(await cache.obtain(digest, [from]), await records.authors(), Date.now());
     launcher.check();
@@ -117,7 +127,12 @@ function questionsOf({ name: plugin, queries }: Manifest): readonly Question[] {
       name,
       summary,
       needs: `the plugin ${plugin}`,
-      columns: Object.entries(columns).map(([column, unit]) => ({ name: column, unit, text: column, ...(column === subject ? { isSubject: true } : {}) })),
+      columns: Object.entries(columns).map(([column, unit]) => ({
+        name: column,
+        unit,
+        text: column,
+        ...(column === subject ? { isSubject: true } : {}),
+      })),
       speech: { nouns: [name, ...nouns], ...(measure === undefined ? {} : { measure }) },
       isPrivate: false,
       tookMsMax: LIMITS.queryMsMax,

@@ -21,12 +21,17 @@ const PLUGIN: NameType = {
 };
 const name = { type: PLUGIN, isRequired: true } as const;
 
-function overview(all: OutputOf<Api['plugins.list']>, asked: { readonly node: string | undefined; readonly name: string | undefined }): Answer {
+function overview(
+  all: OutputOf<Api['plugins.list']>,
+  asked: { readonly node: string | undefined; readonly name: string | undefined },
+): Answer {
   const plugins = all
     .map(({ manifest, nodes }) => ({ manifest, nodes: nodes.filter(({ node }) => node === (asked.node ?? node)) }))
     .filter(({ nodes }) => asked.node === undefined || nodes.length > 0);
   const states = plugins.map(({ manifest, nodes }) => {
-    const groups = [...Map.groupBy(nodes, ({ state }) => state)].map(([state, group]) => `${state} on ${listOf(group.map(({ node }) => node))}`);
+    const groups = [...Map.groupBy(nodes, ({ state }) => state)].map(
+      ([state, group]) => `${state} on ${listOf(group.map(({ node }) => node))}`,
+    );
     return `${manifest.name} ${manifest.version} (${groups.join('; ') || 'on no node'})`;
   });
   return {
@@ -34,7 +39,9 @@ function overview(all: OutputOf<Api['plugins.list']>, asked: { readonly node: st
       plugins.length === 0
         ? `No ${asked.name === undefined ? '' : 'such '}plugin is installed${asked.node === undefined ? '' : ` on ${asked.node}`}.`
         : `Installed: ${states.join(', ')}.`,
-    rows: plugins.flatMap(({ manifest, nodes }) => nodes.map(({ node, state, version }) => ({ plugin: manifest.name, node, state, version }))),
+    rows: plugins.flatMap(({ manifest, nodes }) =>
+      nodes.map(({ node, state, version }) => ({ plugin: manifest.name, node, state, version })),
+    ),
   };
 }
 
@@ -44,7 +51,11 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'plugins.list',
       commands: ['plugin list', 'plugin show'],
-      examples: ['(list|show [me]) [the] plugins', '(what|which) plugins (are installed|do we have)', 'is the {name} plugin (running|working|okay)'],
+      examples: [
+        '(list|show [me]) [the] plugins',
+        '(what|which) plugins (are installed|do we have)',
+        'is the {name} plugin (running|working|okay)',
+      ],
       nouns: [PLUGIN.nouns],
       coversNegation: true,
       also: `${ABOUT_STATE}, installed, enabled, disabled, loaded, version, suspended, paused, deployed, added, misbehaving, use, using, was, run,
@@ -80,7 +91,9 @@ export const vocabulary: Vocabulary = {
         const signed = signer === null ? 'is unsigned' : `is signed by ${signer.name}`;
         const { listPermissions } = await import('./model/manifest.ts');
         const permissions = listPermissions(manifest).join('; ') || 'none';
-        return { text: `${name} runs at tier ${String(manifest.tier)} and ${signed}. Permissions: ${permissions}. Rating: ${rating.text}.` };
+        return {
+          text: `${name} runs at tier ${String(manifest.tier)} and ${signed}. Permissions: ${permissions}. Rating: ${rating.text}.`,
+        };
       },
     }),
     frame({
@@ -103,7 +116,10 @@ export const vocabulary: Vocabulary = {
       answer: (all, { name, range, trouble }) => {
         const lines = all.filter(({ at }) => isWithin(at, range));
         const last = lines.at(-1);
-        const none = range === undefined ? `${name} has logged nothing.` : `The latest log of ${name} has no line${rangeWords(range)}.`;
+        const none =
+          range === undefined
+            ? `${name} has logged nothing.`
+            : `The latest log of ${name} has no line${rangeWords(range)}.`;
         const answer = {
           text: last === undefined ? none : `${name} last logged${rangeWords(range)}: ${last.text}`,
           rows: lines.map(({ node, text }) => ({ node, text })),
@@ -125,7 +141,8 @@ export const vocabulary: Vocabulary = {
       method: 'plugins.resume',
       commands: ['plugin resume'],
       examples: ['resume the plugin {name}'],
-      verbs: 'resume, enable, re-enable, reenable, reactivate, unpause, start, turn on, switch on, bring back, revive, activate, unsuspend, wake up',
+      verbs:
+        'resume, enable, re-enable, reenable, reactivate, unpause, start, turn on, switch on, bring back, revive, activate, unsuspend, wake up',
       also: 'again, back, up, crashed, suspended, on, running',
       slots: { name },
       input: ({ name }) => ({ name }),
@@ -160,7 +177,10 @@ export const vocabulary: Vocabulary = {
       examples: ['install the plugin {name} on {node}'],
       verbs: 'install, add, deploy, put',
       also: 'onto, too, also, as well',
-      slots: { name: { ...name, type: { ...PLUGIN, unlisted: /^\.{0,2}\// } }, node: { type: 'node', isRequired: true } },
+      slots: {
+        name: { ...name, type: { ...PLUGIN, unlisted: /^\.{0,2}\// } },
+        node: { type: 'node', isRequired: true },
+      },
       command: ({ name, node }) => ['plugin', 'install', name, '--on', node],
     }),
   ],

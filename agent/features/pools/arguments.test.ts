@@ -13,15 +13,24 @@ test('placeholders work as in GNU parallel', () => {
 });
 
 test('replacement strings give what the real GNU parallel gives', () => {
-  const path = fc.array(fc.constantFrom('a', 'b c', '.', '..', '/', '.jpg', 'é'), { minLength: 1, maxLength: 6 }).map((parts) => parts.join(''));
+  const path = fc
+    .array(fc.constantFrom('a', 'b c', '.', '..', '/', '.jpg', 'é'), { minLength: 1, maxLength: 6 })
+    .map((parts) => parts.join(''));
   const items = fc.sample(path, { seed: 1, numRuns: 150 });
   const word = '<{}|{.}|{/}|{//}|{/.}|{a}>';
-  const theirs = execFileSync('parallel', ['--will-cite', '--plain', '-kXqj1', 'printf', '%s\\n', word], { input: items.join('\n'), encoding: 'utf8' });
+  const theirs = execFileSync('parallel', ['--will-cite', '--plain', '-kXqj1', 'printf', '%s\\n', word], {
+    input: items.join('\n'),
+    encoding: 'utf8',
+  });
   expect(items.flatMap((item) => commandFor([word], item))).toEqual(theirs.trimEnd().split('\n'));
   const lines = ['d/a.b', '', '{#}'];
   for (const each of ['n{#}', '{#} {1} {1.}|{1/}|{-1//}|{1/.}']) {
-    const printed = execFileSync('parallel', ['--will-cite', '--plain', '-kq', 'echo', each], { input: lines.join('\n'), encoding: 'utf8' }).split('\n');
-    for (const index of [0, 2]) expect(commandFor([withoutPositions(each)], lines[index], String(index + 1))).toEqual([printed[index]]);
+    const printed = execFileSync('parallel', ['--will-cite', '--plain', '-kq', 'echo', each], {
+      input: lines.join('\n'),
+      encoding: 'utf8',
+    }).split('\n');
+    for (const index of [0, 2])
+      expect(commandFor([withoutPositions(each)], lines[index], String(index + 1))).toEqual([printed[index]]);
   }
 });
 
@@ -39,7 +48,9 @@ test('braces of regular expressions and format strings are passed on, and worker
 });
 
 test('any item arrives unchanged, as one argument', () => {
-  const item = fc.array(fc.oneof(fc.string(), fc.constantFrom('{}', '{.}', '$&', '$1', "$'"))).map((parts) => parts.join(''));
+  const item = fc
+    .array(fc.oneof(fc.string(), fc.constantFrom('{}', '{.}', '$&', '$1', "$'")))
+    .map((parts) => parts.join(''));
   const arrives = (text: string) => {
     expect([commandFor(['x', '{}', 'y'], text), commandFor(['x'], text)]).toEqual([
       ['x', text, 'y'],
@@ -49,12 +60,15 @@ test('any item arrives unchanged, as one argument', () => {
   fc.assert(fc.property(item, arrives), { seed: 1 });
 });
 
-test.each([['{}'], ['echo {}'], ['sh', '-c'], ['/bin/bash', '-eo', 'pipefail', '-c', 'cat {}'], ['nice', 'sh', '-ec', '--', 'echo {/}']])(
-  '%s %s is refused',
-  (...command) => {
-    expect(() => checkTemplate(command)).toThrow(/shell/);
-  },
-);
+test.each([
+  ['{}'],
+  ['echo {}'],
+  ['sh', '-c'],
+  ['/bin/bash', '-eo', 'pipefail', '-c', 'cat {}'],
+  ['nice', 'sh', '-ec', '--', 'echo {/}'],
+])('%s %s is refused', (...command) => {
+  expect(() => checkTemplate(command)).toThrow(/shell/);
+});
 
 test.each([
   ['sh', '-c', 'echo "$1"', 'sh', '{}'],
@@ -68,7 +82,9 @@ test('lines are the same wherever the chunks end', async () => {
   const line = fc.string({ unit: fc.constantFrom('a', ' ', 'é', '😀', '\t'), minLength: 1 });
   const survives = async (lines: string[], newline: string, mark: string, isTerminated: boolean, size: number) => {
     const bytes = Buffer.from(mark + lines.join(newline) + (isTerminated ? newline : ''));
-    const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) => bytes.subarray(index * size, (index + 1) * size));
+    const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) =>
+      bytes.subarray(index * size, (index + 1) * size),
+    );
     expect((await Array.fromAsync(readLines(Readable.from(chunks)))).flat()).toEqual(lines);
   };
   const inputs = [

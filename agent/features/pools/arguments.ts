@@ -14,7 +14,8 @@ const SHELL = /(?:^|\/)(?:sh|ash|bash|dash|ksh|zsh|fish)$/;
 
 const hasPlaceholder = (word: string): boolean => word.search(PLACEHOLDER) !== -1;
 const withoutExtension = (path: string): string => path.replace(/\.[^/.]*$/, '');
-const withPlaceholder = (command: readonly string[]): readonly string[] => (command.some(hasPlaceholder) ? command : [...command, '{}']);
+const withPlaceholder = (command: readonly string[]): readonly string[] =>
+  command.some(hasPlaceholder) ? command : [...command, '{}'];
 
 export const hasNumber = (word: string): boolean => word.search(NUMBER) !== -1;
 
@@ -27,19 +28,26 @@ export function expand(word: string, item: string, number?: string): string {
     '//': posix.dirname(item).replace(/(?<=.)\/+$/, ''),
     '/.': withoutExtension(name),
   };
-  return (number === undefined ? word : word.replaceAll(NUMBER, number)).replaceAll(PLACEHOLDER, (_, part?: string) => parts[part ?? ''] ?? item);
+  return (number === undefined ? word : word.replaceAll(NUMBER, number)).replaceAll(
+    PLACEHOLDER,
+    (_, part?: string) => parts[part ?? ''] ?? item,
+  );
 }
 
 /** Without a replacement string, the item is the last argument. */
 export function commandFor(template: readonly string[], item: string, number?: string): readonly string[] {
-  return (number !== undefined && template.some(hasNumber) ? template : withPlaceholder(template)).map((word) => expand(word, item, number));
+  return (number !== undefined && template.some(hasNumber) ? template : withPlaceholder(template)).map((word) =>
+    expand(word, item, number),
+  );
 }
 
 /** For `map`. Writes `{1}` as `{}`, `{1.}` as `{.}` and so on, except in what looks like a regular expression or a format string. */
 export function withoutPositions(word: string): string {
   const isFormat = /\{0[}:!]/.test(word);
   return word.replaceAll(/\S+/g, (token) =>
-    token.replaceAll(POSITIONAL, (found, part?: string) => (part !== undefined || (IN_PATH.test(token) && !isFormat) ? `{${part ?? ''}}` : found)),
+    token.replaceAll(POSITIONAL, (found, part?: string) =>
+      part !== undefined || (IN_PATH.test(token) && !isFormat) ? `{${part ?? ''}}` : found,
+    ),
   );
 }
 
@@ -61,10 +69,14 @@ export function checkTemplate(template: readonly string[]): void {
   const command = withPlaceholder(template);
   const next = `Pass it as an argument: -- sh -c 'wc -l "$1" | sort' sh {}`;
   if (hasPlaceholder(command[0] ?? ''))
-    throw new Fault(errors['RN-POOL-002'], 'the first word must be a program, without {}; no shell reads the command', { next });
+    throw new Fault(errors['RN-POOL-002'], 'the first word must be a program, without {}; no shell reads the command', {
+      next,
+    });
   for (const [index, word] of command.entries())
     if (SHELL.test(word) && hasPlaceholder(scriptOf(command.slice(index + 1)) ?? ''))
-      throw new Fault(errors['RN-POOL-002'], `{} inside the script of \`${word} -c\` would run items as shell text`, { next });
+      throw new Fault(errors['RN-POOL-002'], `{} inside the script of \`${word} -c\` would run items as shell text`, {
+        next,
+      });
 }
 
 /** The first operand of a shell that has the option -c. */

@@ -16,7 +16,11 @@ export async function wait(invocation: Invocation, context: VerbContext): Promis
     throw new Fault('RN-CLI-001', `'${count}' is not a number of parties from 1 to ${String(LIMITS.partiesMax)}`);
   if (invocation.flag('dryRun')) return sayWould(context, `wait at barrier ${name} for ${count} parties`);
   output.note(printable(`waiting at barrier ${name} for ${count} parties`));
-  await clientFor(invocation).call('pools.barrier', { name, parties, timeoutMs }, { signal, timeoutMs: timeoutMs + CALL_MS_MAX });
+  await clientFor(invocation).call(
+    'pools.barrier',
+    { name, parties, timeoutMs },
+    { signal, timeoutMs: timeoutMs + CALL_MS_MAX },
+  );
   output.document('barrier-passed', { name, parties });
 }
 
@@ -24,5 +28,9 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
   const barriers = await clientFor(invocation).call('pools.barriers', {}, { signal });
   output.document('barriers', { barriers });
   if (barriers.length === 0) output.note('nobody waits at a barrier');
-  output.line(...barriers.map(({ name, parties, waiting }) => printable(`${name}: ${String(waiting)} of ${String(parties)} parties have arrived`)));
+  output.line(
+    ...barriers.map(({ name, parties, waiting }) =>
+      printable(`${name}: ${String(waiting)} of ${String(parties)} parties have arrived`),
+    ),
+  );
 }

@@ -17,7 +17,11 @@ interface Request {
   readonly timeoutMs: number;
 }
 
-export async function passBarrier(platform: Platform, { name, parties, timeoutMs }: Request, signal: AbortSignal): Promise<null> {
+export async function passBarrier(
+  platform: Platform,
+  { name, parties, timeoutMs }: Request,
+  signal: AbortSignal,
+): Promise<null> {
   const deadline = performance.now() + timeoutMs;
   const store = platform.store.at(PREFIX, arrival);
   const list = await WaitList.join(store, name, { parties });
@@ -28,19 +32,30 @@ export async function passBarrier(platform: Platform, { name, parties, timeoutMs
       const { arrived } = own.value;
       if (arrived === parties) return null;
       if (arrived !== undefined)
-        throw new Fault(errors['RN-POOL-006'], `barrier ${name} failed: ${String(arrived)} of ${String(parties)} parties arrived in time`, {
-          effect: 'Every waiting party was told.',
-          next: 'Start the missing parties, or raise --timeout.',
-        });
+        throw new Fault(
+          errors['RN-POOL-006'],
+          `barrier ${name} failed: ${String(arrived)} of ${String(parties)} parties arrived in time`,
+          {
+            effect: 'Every waiting party was told.',
+            next: 'Start the missing parties, or raise --timeout.',
+          },
+        );
       const undecided = all.filter(({ value }) => value.arrived === undefined);
       const expected = undecided[0]?.value.parties;
       if (expected !== parties)
-        throw new Fault(errors['RN-POOL-002'], `barrier ${name} waits for ${String(expected)} parties`, { next: 'Give the same --parties everywhere.' });
+        throw new Fault(errors['RN-POOL-002'], `barrier ${name} waits for ${String(expected)} parties`, {
+          next: 'Give the same --parties everywhere.',
+        });
       const round = undecided.filter(({ value }) => value.parties === parties).slice(0, parties);
       if (own === round[parties - 1] || performance.now() > deadline)
         await store.transact({
           checks: round.map(({ key, revision }) => ({ kind: 'revision', key, equals: revision })),
-          writes: round.map(({ key, lease }) => ({ kind: 'put', key, lease, value: { parties, arrived: round.length } })),
+          writes: round.map(({ key, lease }) => ({
+            kind: 'put',
+            key,
+            lease,
+            value: { parties, arrived: round.length },
+          })),
         });
       else await list.changed(signal);
     }

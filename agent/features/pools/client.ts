@@ -34,7 +34,11 @@ export class PoolClient {
     this.#watcher = new ResultWatcher(platform, link);
   }
 
-  async submit(pool: string, requests: readonly JobRequest[], { owner = '', priority, retries, timeoutMs, signal }: SubmitOptions = {}): Promise<void> {
+  async submit(
+    pool: string,
+    requests: readonly JobRequest[],
+    { owner = '', priority, retries, timeoutMs, signal }: SubmitOptions = {},
+  ): Promise<void> {
     signal?.throwIfAborted();
     const jobs = requests.map(encodeJob);
     const key = JSON.stringify([pool, owner, priority, retries, timeoutMs]);
@@ -56,7 +60,8 @@ export class PoolClient {
       if (!isFault(error, 'RN-POOL-002') || batch.jobs.length === jobs.length) throw error;
       // The refused job may be another caller's.
       const header = validate(submission, { pool, owner, options: { priority, retries, timeoutMs }, jobs: [] });
-      for (const part of batchesOf(jobs, ([id, input]) => id.length + input.length)) await this.#link.call('pools.add-jobs', { ...header, jobs: part });
+      for (const part of batchesOf(jobs, ([id, input]) => id.length + input.length))
+        await this.#link.call('pools.add-jobs', { ...header, jobs: part });
     }
   }
 
@@ -134,12 +139,23 @@ export class PoolClient {
     return count;
   }
 
-  async #submitWhenPossible(pool: string, jobs: readonly JobRequest[], options: SubmitOptions, tolerated: readonly string[]): Promise<void> {
+  async #submitWhenPossible(
+    pool: string,
+    jobs: readonly JobRequest[],
+    options: SubmitOptions,
+    tolerated: readonly string[],
+  ): Promise<void> {
     for (;;) {
       try {
         return await this.submit(pool, jobs, options);
       } catch (error) {
-        if (!isFault(error) || !tolerated.includes(error.code) || error.retry === 'never' || this.#platform.signal.aborted) throw error;
+        if (
+          !isFault(error) ||
+          !tolerated.includes(error.code) ||
+          error.retry === 'never' ||
+          this.#platform.signal.aborted
+        )
+          throw error;
       }
       await sleep(ROOM_RETRY_MS);
     }
@@ -148,12 +164,17 @@ export class PoolClient {
 
 export function viewOf(status: JobStatus): JobView {
   const { input, output } = status;
-  return { ...status, input: input === undefined ? undefined : JSON.parse(input), output: output === undefined ? undefined : JSON.parse(output) };
+  return {
+    ...status,
+    input: input === undefined ? undefined : JSON.parse(input),
+    output: output === undefined ? undefined : JSON.parse(output),
+  };
 }
 
 function encodeJob({ id, input = null }: JobRequest): [string, string] {
   const checked = jobId.safeParse(id);
-  if (!checked.success) throw new Fault(errors['RN-POOL-002'], `invalid job id: ${checked.error.issues[0]?.message ?? ''}`);
+  if (!checked.success)
+    throw new Fault(errors['RN-POOL-002'], `invalid job id: ${checked.error.issues[0]?.message ?? ''}`);
   const text = JSON.stringify(input);
   if (Buffer.byteLength(text) <= LIMITS.inputBytesMax) return [id, text];
   throw new Fault(errors['RN-POOL-002'], `the input of job ${id} is larger than ${formatBytes(LIMITS.inputBytesMax)}`, {

@@ -19,13 +19,21 @@ export interface Line {
   readonly text: string;
 }
 
-export async function deploymentOf(invocation: Invocation, command: readonly string[], concurrency: number | undefined): Promise<Deployment> {
+export async function deploymentOf(
+  invocation: Invocation,
+  command: readonly string[],
+  concurrency: number | undefined,
+): Promise<Deployment> {
   const files = await filesAt(invocation.texts('file'));
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes > LIMITS.filesBytesMax)
-    throw new Fault(errors['RN-POOL-002'], `the files have ${formatBytes(bytes)}, and at most ${formatBytes(LIMITS.filesBytesMax)} go with a worker`, {
-      next: 'Copy larger files to the nodes with `robonet file put`.',
-    });
+    throw new Fault(
+      errors['RN-POOL-002'],
+      `the files have ${formatBytes(bytes)}, and at most ${formatBytes(LIMITS.filesBytesMax)} go with a worker`,
+      {
+        next: 'Copy larger files to the nodes with `robonet file put`.',
+      },
+    );
   return {
     command,
     concurrency,
@@ -33,7 +41,11 @@ export async function deploymentOf(invocation: Invocation, command: readonly str
     needs: invocation.texts('needs').join(','),
     on: invocation.texts('on'),
     env: variablesOf(invocation, 'env'),
-    files: files.map(({ name, path, isExecutable }) => ({ name, isExecutable, base64: readFileSync(path).toString('base64') })),
+    files: files.map(({ name, path, isExecutable }) => ({
+      name,
+      isExecutable,
+      base64: readFileSync(path).toString('base64'),
+    })),
   };
 }
 
@@ -52,11 +64,16 @@ export async function* inputLines(separator?: '\0'): AsyncGenerator<readonly Lin
 }
 
 export function requirePipedInput(example: string): void {
-  if (process.stdin.isTTY) throw new Fault(errors['RN-POOL-002'], 'there is no input', { next: `Pipe in one item on each line, as in \`${example}\`.` });
+  if (process.stdin.isTTY)
+    throw new Fault(errors['RN-POOL-002'], 'there is no input', {
+      next: `Pipe in one item on each line, as in \`${example}\`.`,
+    });
 }
 
 function problemOf(text: string): string | undefined {
   if (text.includes('\ufffd')) return 'is not UTF-8; convert it with iconv';
   if (text.includes('\0')) return 'contains a zero byte; `robonet map --null` reads items that end with one';
-  return Buffer.byteLength(JSON.stringify(text)) > LIMITS.inputBytesMax ? `is longer than ${formatBytes(LIMITS.inputBytesMax)}` : undefined;
+  return Buffer.byteLength(JSON.stringify(text)) > LIMITS.inputBytesMax
+    ? `is longer than ${formatBytes(LIMITS.inputBytesMax)}`
+    : undefined;
 }

@@ -8,7 +8,8 @@ import { panels } from './panels.ts';
 let mesh: TestAgents;
 let attic: TestAgent;
 let shed: TestAgent;
-const pipeIn = (text: string | Buffer) => vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(text)]) as never);
+const pipeIn = (text: string | Buffer) =>
+  vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(text)]) as never);
 const documentsOf = ({ out }) =>
   out
     .trim()
@@ -29,19 +30,36 @@ afterEach(() => vi.restoreAllMocks());
 afterAll(() => mesh.stop());
 
 test('a command gets each input as one argument, and results come in input order', async () => {
-  const worker = startWorker(shed, 'echo', '-j', '3', '--', 'sh', '-c', 'test "$1" != bad || { echo sorry >&2; exit 3; }; echo "<$1>"', 'sh');
+  const worker = startWorker(
+    shed,
+    'echo',
+    '-j',
+    '3',
+    '--',
+    'sh',
+    '-c',
+    'test "$1" != bad || { echo sorry >&2; exit 3; }; echo "<$1>"',
+    'sh',
+  );
   pipeIn('\ufeffa b\r\n\r\n$(id); `id`\r\nbad\r\nlast');
   const { code, out, err } = await attic.robonet(['pool', 'submit', 'echo', '--wait', '--id', 'x']);
   expect([code, out]).toEqual([2, '<a b>\n<$(id); `id`>\n<last>\n']);
   expect(err).toMatch(/'bad' failed on shed\/\d+: exited with code 3: sorry/);
   expect((await attic.robonet(['pool', 'jobs', 'echo', '--state', 'failed'])).out).toMatch(/x-4 +failed/);
   expect((await attic.robonet(['pool', 'retry', 'echo', '--dry-run'])).out).toBe('would retry 1 job\n');
-  expect(documentsOf(await attic.robonet(['pool', 'status', 'echo', '--json']))[0].pools).toMatchObject([{ jobs: { succeeded: 3, failed: 1 } }]);
+  expect(documentsOf(await attic.robonet(['pool', 'status', 'echo', '--json']))[0].pools).toMatchObject([
+    { jobs: { succeeded: 3, failed: 1 } },
+  ]);
   expect((await attic.robonet(['pool', 'status', 'ecko'])).err).toContain('did you mean echo?');
   pipeIn('a b\n\nother\n');
-  expect(await attic.robonet(['pool', 'submit', 'echo', '--id', 'x'])).toMatchObject({ code: 65, err: expect.stringContaining('job x-3 with other input') });
+  expect(await attic.robonet(['pool', 'submit', 'echo', '--id', 'x'])).toMatchObject({
+    code: 65,
+    err: expect.stringContaining('job x-3 with other input'),
+  });
   pipeIn('a b\nnew\n');
-  expect((await attic.robonet(['pool', 'submit', 'echo', '--id', 'x'])).out).toContain('submitted 1 job to pool echo, and skipped 1 duplicate');
+  expect((await attic.robonet(['pool', 'submit', 'echo', '--id', 'x'])).out).toContain(
+    'submitted 1 job to pool echo, and skipped 1 duplicate',
+  );
   expect((await worker.stop()).code).toBe(0);
 });
 
@@ -70,12 +88,20 @@ test('map sends each file, returns the results of successes, and resumes', async
       '{.}.out',
     ]);
   };
-  expect(await map()).toMatchObject({ code: 2, out: '1\n2\n', err: expect.stringContaining('gone.txt cannot be sent') });
+  expect(await map()).toMatchObject({
+    code: 2,
+    out: '1\n2\n',
+    err: expect.stringContaining('gone.txt cannot be sent'),
+  });
   expect([readFileSync(join(folder, 'b.out'), 'utf8'), existsSync(join(folder, 'bad.out'))]).toEqual(['TWO', false]);
   for (const item of items.slice(1)) writeFileSync(item, 'new');
   rmSync(join(folder, 'b.out'));
   expect(await map()).toMatchObject({ code: 0, out: '1\n2\n3\n4\n' });
-  expect(['a', 'b', 'bad'].map((name) => readFileSync(join(folder, `${name}.out`), 'utf8'))).toEqual(['ONE', 'NEW', 'NEW']);
+  expect(['a', 'b', 'bad'].map((name) => readFileSync(join(folder, `${name}.out`), 'utf8'))).toEqual([
+    'ONE',
+    'NEW',
+    'NEW',
+  ]);
   writeFileSync(items[0], 'edited');
   expect(await map()).toMatchObject({ code: 0, err: expect.stringContaining('3 of 4 items came from') });
   expect(readFileSync(join(folder, 'a.out'), 'utf8')).toBe('EDITED');
@@ -96,7 +122,10 @@ test('map numbers its items, and resumes one whose file changed while it ran', a
   vi.spyOn(process, 'stdin', 'get').mockReturnValue(thenChange() as never);
   await attic.robonet(['map', ...options]);
   pipeIn(source);
-  expect(await attic.robonet(['map', ...options])).toMatchObject({ code: 0, err: expect.not.stringContaining('came from') });
+  expect(await attic.robonet(['map', ...options])).toMatchObject({
+    code: 0,
+    err: expect.not.stringContaining('came from'),
+  });
   expect(readFileSync(join(mesh.folder, 'changing.1'), 'utf8')).toBe('newer');
 });
 
@@ -119,7 +148,19 @@ test('map says which resumed results are older than its script or variables', as
 test('a large result of map is not stored with its task', async () => {
   const path = join(mesh.folder, 'large');
   pipeIn(path);
-  const { code, err } = await attic.robonet(['map', '--on', 'shed', '--return', '{}', '--', 'sh', '-c', 'head -c 1000000 /dev/zero > "$1"', 'sh', '{}']);
+  const { code, err } = await attic.robonet([
+    'map',
+    '--on',
+    'shed',
+    '--return',
+    '{}',
+    '--',
+    'sh',
+    '-c',
+    'head -c 1000000 /dev/zero > "$1"',
+    'sh',
+    '{}',
+  ]);
   expect([code, readFileSync(path).length], err).toEqual([0, 1_000_000]);
   for (const agent of mesh.agents) expect((await agent.client.call('tasks', {}))[0].outputBytes).toBeLessThan(70_000);
 });
@@ -127,7 +168,21 @@ test('a large result of map is not stored with its task', async () => {
 test('deployed workers get approved secrets, which their results do not show', async () => {
   writeFileSync(join(mesh.folder, 'token'), 'quince');
   await attic.robonet(['secret', 'set', 'token', '--on', 'shed', '--file', join(mesh.folder, 'token')]);
-  const started = await attic.robonet(['worker', 'start', 'keyed', '--on', 'shed', '--secret', 'T=token', '--yes', '--', 'sh', '-c', 'echo ${#T} $T', 'sh']);
+  const started = await attic.robonet([
+    'worker',
+    'start',
+    'keyed',
+    '--on',
+    'shed',
+    '--secret',
+    'T=token',
+    '--yes',
+    '--',
+    'sh',
+    '-c',
+    'echo ${#T} $T',
+    'sh',
+  ]);
   expect(started.code, started.err).toBe(0);
   expect((await attic.robonet(['pool', 'submit', 'keyed', 'x', '--wait'])).out).toBe('6 ******\n');
   const record = () => readFileSync(join(shed.platform('pools').directory, 'worker-grants.json'), 'utf8');
@@ -145,12 +200,32 @@ test('a long-lived worker survives a poison job, which is parked while the jobs 
   })`;
   const worker = startWorker(shed, 'twice', '--json-lines', '-j', '4', '--', process.execPath, '-e', program);
   const results = documentsOf(
-    await attic.robonet(['pool', 'submit', 'twice', '--id', 'j', '--json-input', '{"n":1}', '{"poison":true}', '{"n":2}', '--wait', '--json']),
+    await attic.robonet([
+      'pool',
+      'submit',
+      'twice',
+      '--id',
+      'j',
+      '--json-input',
+      '{"n":1}',
+      '{"poison":true}',
+      '{"n":2}',
+      '--wait',
+      '--json',
+    ]),
   );
-  expect(results).toMatchObject([{ output: { twice: 2 } }, { state: 'parked', failures: { length: 3 } }, { output: { twice: 4 } }]);
+  expect(results).toMatchObject([
+    { output: { twice: 2 } },
+    { state: 'parked', failures: { length: 3 } },
+    { output: { twice: 4 } },
+  ]);
   expect((await attic.robonet(['pool', 'jobs', 'twice', 'j-2'])).out).toContain('exited with code 9: out of cheese');
-  await eventually(() => expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })));
-  expect((await attic.robonet(['do', 'pool status'])).out).toContain('Pool twice has 1 worker, 0 unfinished jobs and 1 failed.');
+  await eventually(() =>
+    expect(shed.platform('pools').problems()).toContainEqual(expect.objectContaining({ code: 'POOL_PARKED' })),
+  );
+  expect((await attic.robonet(['do', 'pool status'])).out).toContain(
+    'Pool twice has 1 worker, 0 unfinished jobs and 1 failed.',
+  );
   const [, workers, stuck] = await panels[0]!.load({ api: attic.client, item: 'twice' });
   expect([workers, stuck]).toMatchObject([
     { rows: { length: 1 } },
@@ -166,12 +241,20 @@ test('mistakes are refused before anything runs', async () => {
     const { code, err } = await attic.robonet(words);
     return `${code} ${err}`;
   };
-  expect(await refusal('worker', 'start', 'p', '--', 'no-such-program')).toMatch(/^65 .*not a program on this computer/);
-  expect(await refusal('worker', 'start', 'p', '--json-lines', '--', 'false')).toMatch(/^65 [^]*the program exited with code 1/);
+  expect(await refusal('worker', 'start', 'p', '--', 'no-such-program')).toMatch(
+    /^65 .*not a program on this computer/,
+  );
+  expect(await refusal('worker', 'start', 'p', '--json-lines', '--', 'false')).toMatch(
+    /^65 [^]*the program exited with code 1/,
+  );
   expect(await refusal('worker', 'start', 'a/b', '--', 'true')).toMatch(/invalid pool/);
   expect(await refusal('map', '--', 'bash', '-ec', 'echo {}')).toMatch(/^65 .*shell text[^]*"\$1"/);
-  expect(await refusal('worker', 'start', 'p', '--all', '--', 'fator')).toMatch(/^69 .*shed: it has no program 'fator'/);
-  expect(await refusal('map', '--timeout', '8d', '--', 'true')).toMatch(/^64 robonet: --timeout must be at most 7d\n[^]*Correct --timeout/);
+  expect(await refusal('worker', 'start', 'p', '--all', '--', 'fator')).toMatch(
+    /^69 .*shed: it has no program 'fator'/,
+  );
+  expect(await refusal('map', '--timeout', '8d', '--', 'true')).toMatch(
+    /^64 robonet: --timeout must be at most 7d\n[^]*Correct --timeout/,
+  );
   expect(await refusal('pool', 'cancel', 'p')).toMatch(/^64 .*--all/);
   pipeIn('{"a":1}\n{a:2}\n');
   expect(await refusal('pool', 'submit', 'p', '--json-input')).toMatch(/^65 .*input 2 is not JSON/);
@@ -196,9 +279,17 @@ test('a semaphore admits its limit in order, and passes on the exit code', async
 });
 
 test('a barrier passes all parties or fails all, and can be used again', async () => {
-  const arrive = (agent: TestAgent, timeout: string) => agent.robonet(['barrier', 'wait', 'start', '3', '--timeout', timeout, '--json']);
+  const arrive = (agent: TestAgent, timeout: string) =>
+    agent.robonet(['barrier', 'wait', 'start', '3', '--timeout', timeout, '--json']);
   const patient = arrive(attic, '1m');
-  await eventually(async () => expect((await shed.robonet(['barrier', 'list'])).out).toBe('start: 1 of 3 parties have arrived\n'));
-  for (const { code, out } of await Promise.all([patient, arrive(shed, '1ms')])) expect([code, out]).toEqual([75, expect.stringContaining('2 of 3 parties')]);
-  expect((await Promise.all([attic, shed, shed, attic, shed, shed].map((agent) => arrive(agent, '1m')))).map(({ code }) => code)).toEqual([0, 0, 0, 0, 0, 0]);
+  await eventually(async () =>
+    expect((await shed.robonet(['barrier', 'list'])).out).toBe('start: 1 of 3 parties have arrived\n'),
+  );
+  for (const { code, out } of await Promise.all([patient, arrive(shed, '1ms')]))
+    expect([code, out]).toEqual([75, expect.stringContaining('2 of 3 parties')]);
+  expect(
+    (await Promise.all([attic, shed, shed, attic, shed, shed].map((agent) => arrive(agent, '1m')))).map(
+      ({ code }) => code,
+    ),
+  ).toEqual([0, 0, 0, 0, 0, 0]);
 });

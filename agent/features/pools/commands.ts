@@ -18,12 +18,28 @@ const parseRetries = (text: string): Parsed<number> =>
 
 const poolArgument: ArgumentSpec = { form: '<pool>', text: 'the name of the pool' };
 const jobsArgument: ArgumentSpec = { form: '[job...]', text: 'ids of jobs' };
-const commandArgument = (text: string): ArgumentSpec => ({ form: '<command...>', text: `after --, ${text}`, isForeign: true });
-const timeoutOption: OptionSpec = { flags: '--timeout <duration>', text: 'fail an attempt after this time (default: 1h)', parse: parseDuration };
+const commandArgument = (text: string): ArgumentSpec => ({
+  form: '<command...>',
+  text: `after --, ${text}`,
+  isForeign: true,
+});
+const timeoutOption: OptionSpec = {
+  flags: '--timeout <duration>',
+  text: 'fail an attempt after this time (default: 1h)',
+  parse: parseDuration,
+};
 const placementOptions: readonly OptionSpec[] = [
   { flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames },
-  { flags: '--needs <list>', text: 'only on nodes that have this, as with `robonet run` (repeatable)', repeatable: true },
-  { flags: '--file <path>', text: "send a small file to the command's folder on each node (repeatable, 32 KiB in all)", repeatable: true },
+  {
+    flags: '--needs <list>',
+    text: 'only on nodes that have this, as with `robonet run` (repeatable)',
+    repeatable: true,
+  },
+  {
+    flags: '--file <path>',
+    text: "send a small file to the command's folder on each node (repeatable, 32 KiB in all)",
+    repeatable: true,
+  },
   { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
 ];
 const noQuorum = [EXIT.tryAgain, 'too few voters are reachable'] as const;
@@ -43,20 +59,39 @@ const map: VerbSpec = {
   options: [
     { flags: '-j, --jobs <number>', text: 'commands at once on each node (default: its cores)', parse: parseCount },
     { flags: '--resume <file>', text: 'record finished items here, and do not run them again' },
-    { flags: '--transferfile <path>', text: 'send this file with each item, such as {} (repeatable)', repeatable: true },
-    { flags: '--return <path>', text: 'bring this file or folder back, such as {.}.png (repeatable)', repeatable: true },
+    {
+      flags: '--transferfile <path>',
+      text: 'send this file with each item, such as {} (repeatable)',
+      repeatable: true,
+    },
+    {
+      flags: '--return <path>',
+      text: 'bring this file or folder back, such as {.}.png (repeatable)',
+      repeatable: true,
+    },
     { flags: '--trc <path>', text: 'short for --transferfile {} --return PATH', repeatable: true },
     { flags: '--cleanup', text: "accepted as in GNU parallel; a command's folder is always removed" },
     { flags: '-0, --null', text: 'items end with a zero byte, as from `find -print0`' },
-    { flags: '--retries <number>', text: 'further attempts after a non-zero exit code', parse: parseRetries, default: 0 },
+    {
+      flags: '--retries <number>',
+      text: 'further attempts after a non-zero exit code',
+      parse: parseRetries,
+      default: 0,
+    },
     timeoutOption,
     ...placementOptions,
     dryRunOption,
   ],
   examples: [
     ['seq 1000 1100 | robonet map -- factor {}', 'use every core of the mesh'],
-    ["find photos -name '*.jpg' | robonet map --transferfile {} --return {.}.png -- convert {} {.}.png", 'send each file, and bring its result back'],
-    ['robonet map --resume done.jsonl --file check.sh -- sh check.sh {} < hosts.txt', 'send a script; repeat it after an interruption'],
+    [
+      "find photos -name '*.jpg' | robonet map --transferfile {} --return {.}.png -- convert {} {.}.png",
+      'send each file, and bring its result back',
+    ],
+    [
+      'robonet map --resume done.jsonl --file check.sh -- sh check.sh {} < hosts.txt',
+      'send a script; repeat it after an interruption',
+    ],
   ],
   exits: [...jobExits, noSuitableNode, noQuorum],
   run: async (invocation, context) => (await import('./map-command.ts')).map(invocation, context),
@@ -77,8 +112,16 @@ const worker: VerbSpec = {
       arguments: [poolArgument, commandArgument('the program and its arguments; no shell reads them')],
       options: [
         { flags: '--json-lines', text: 'keep the program running, and exchange jobs as JSON lines' },
-        { flags: '-j, --concurrency <number>', text: 'jobs at once (default: 1; on nodes without --json-lines, their cores)', parse: parseCount },
-        { flags: '--name <label>', text: 'shown after the name of the node (default: the process id)', conflicts: ['all', 'on', 'needs'] },
+        {
+          flags: '-j, --concurrency <number>',
+          text: 'jobs at once (default: 1; on nodes without --json-lines, their cores)',
+          parse: parseCount,
+        },
+        {
+          flags: '--name <label>',
+          text: 'shown after the name of the node (default: the process id)',
+          conflicts: ['all', 'on', 'needs'],
+        },
         { flags: '--all', text: 'on every node, also those that join later', conflicts: ['on'] },
         ...placementOptions,
         dryRunOption,
@@ -108,13 +151,17 @@ const worker: VerbSpec = {
 const pool: VerbSpec = {
   name: 'pool',
   summary: 'submit and manage jobs that outlive any node',
-  description: 'A job runs at least once, and exactly one result is recorded. Every member can read inputs and results, so keep secrets out of them.',
+  description:
+    'A job runs at least once, and exactly one result is recorded. Every member can read inputs and results, so keep secrets out of them.',
   examples: [['robonet pool submit primes 91 --wait', 'run one job and print its result']],
   verbs: [
     {
       name: 'submit',
       summary: 'add jobs to a pool',
-      arguments: [poolArgument, { form: '[input...]', text: 'one job each, at most 16 KiB; if omitted, one for each line of standard input' }],
+      arguments: [
+        poolArgument,
+        { form: '[input...]', text: 'one job each, at most 16 KiB; if omitted, one for each line of standard input' },
+      ],
       options: [
         { flags: '--wait', text: 'print the results in input order; it submits a few thousand jobs ahead' },
         {
@@ -123,7 +170,12 @@ const pool: VerbSpec = {
         },
         { flags: '--json-input', text: 'read each input as JSON instead of text' },
         { flags: '--priority <level>', text: 'which jobs go first (default: normal)', choices: PRIORITIES },
-        { flags: '--retries <number>', text: 'further attempts after an error', parse: parseRetries, default: LIMITS.retriesDefault },
+        {
+          flags: '--retries <number>',
+          text: 'further attempts after an error',
+          parse: parseRetries,
+          default: LIMITS.retriesDefault,
+        },
         timeoutOption,
         dryRunOption,
       ],
@@ -192,8 +244,12 @@ const semaphore: VerbSpec = {
     {
       name: 'run',
       summary: 'wait for a slot, and run a command on this computer',
-      description: 'Slots are given in order of arrival. If the slot is lost, the command is killed before another can start. It gets ROBONET_FENCING_TOKEN.',
-      arguments: [{ form: '<name>', text: 'the name of the semaphore' }, commandArgument('the program and its arguments')],
+      description:
+        'Slots are given in order of arrival. If the slot is lost, the command is killed before another can start. It gets ROBONET_FENCING_TOKEN.',
+      arguments: [
+        { form: '<name>', text: 'the name of the semaphore' },
+        commandArgument('the program and its arguments'),
+      ],
       options: [
         { flags: '--limit <number>', text: 'number of slots', parse: parseCount, default: 1 },
         { flags: '--timeout <duration>', text: 'give up if no slot is free after this time', parse: parseDuration },
@@ -221,13 +277,20 @@ const barrier: VerbSpec = {
     {
       name: 'wait',
       summary: 'arrive, and wait for the others',
-      description: 'All parties pass together, or all fail when the first timeout ends. Another party can replace one that dies while waiting.',
+      description:
+        'All parties pass together, or all fail when the first timeout ends. Another party can replace one that dies while waiting.',
       arguments: [
         { form: '<name>', text: 'the name of the barrier; it can be used again' },
         { form: '<parties>', text: 'how many must arrive' },
       ],
       options: [
-        { flags: '--timeout <duration>', text: 'fail all parties after this time', parse: parseDuration, default: 300_000, defaultText: '5m' },
+        {
+          flags: '--timeout <duration>',
+          text: 'fail all parties after this time',
+          parse: parseDuration,
+          default: 300_000,
+          defaultText: '5m',
+        },
         dryRunOption,
       ],
       examples: [['robonet barrier wait recording 4 --timeout 30s', 'exits with 0 once four have arrived']],
@@ -244,4 +307,6 @@ const barrier: VerbSpec = {
   ],
 };
 
-export const commands: readonly CommandGroup[] = [{ topic: 'Run work', commands: [map, worker, pool, semaphore, barrier] }];
+export const commands: readonly CommandGroup[] = [
+  { topic: 'Run work', commands: [map, worker, pool, semaphore, barrier] },
+];

@@ -7,7 +7,18 @@ import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
-import { concurrency, coordinatorMessage, hello, jobId, type JobOptions, jobOptions, jobStatus, name, submission, workerMessage } from './messages.ts';
+import {
+  concurrency,
+  coordinatorMessage,
+  hello,
+  jobId,
+  type JobOptions,
+  jobOptions,
+  jobStatus,
+  name,
+  submission,
+  workerMessage,
+} from './messages.ts';
 
 export const jobRequest = z.strictObject({
   id: jobId.describe('a pool ignores an id that it already has, and refuses it with other input'),
@@ -68,17 +79,27 @@ export const deployment = z.object({
   concurrency: concurrency.optional().describe('on each node; by default its number of cores, or 1 with `jsonLines`'),
   needs: z.string().max(1_000).default(''),
   on: z.array(nodeReference).readonly().default([]),
-  env: z.record(z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' }), word).default({}),
+  env: z
+    .record(z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' }), word)
+    .default({}),
   files: z
     .array(z.object({ name: word.regex(/^(?!\.\.?$)[^/]{1,200}$/), base64: z.base64(), isExecutable: z.boolean() }))
     .readonly()
     .default([]),
   isNumbered: z.boolean().optional().describe('the id of the job replaces {#} in the command'),
-  grantToken: z.string().max(64).optional().describe('set if the operation `pools.grant` has approved this deployment on its nodes'),
+  grantToken: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('set if the operation `pools.grant` has approved this deployment on its nodes'),
 });
 export type Deployment = Readonly<z.infer<typeof deployment>>;
 
-export const workerGrant = privileges.extend({ pool: name, command: z.string().max(300), digest: z.string().length(64) });
+export const workerGrant = privileges.extend({
+  pool: name,
+  command: z.string().max(300),
+  digest: z.string().length(64),
+});
 export type WorkerGrant = z.infer<typeof workerGrant>;
 
 const workerView = z.object({
@@ -95,25 +116,48 @@ const workerView = z.object({
 });
 export type WorkerView = z.infer<typeof workerView>;
 
-const poolView = z.object({ name: z.string(), jobs: z.record(z.enum(JOB_STATES), z.int()), workers: z.array(workerView) });
+const poolView = z.object({
+  name: z.string(),
+  jobs: z.record(z.enum(JOB_STATES), z.int()),
+  workers: z.array(workerView),
+});
 export type PoolView = z.infer<typeof poolView>;
 export const poolList = z.object({ coordinator: z.string().nullable(), pools: z.array(poolView) });
 
-export const semaphoreView = z.object({ name: z.string(), limit: z.int(), holders: z.array(z.string()), waiting: z.array(z.string()) });
+export const semaphoreView = z.object({
+  name: z.string(),
+  limit: z.int(),
+  holders: z.array(z.string()),
+  waiting: z.array(z.string()),
+});
 export type SemaphoreView = z.infer<typeof semaphoreView>;
 
 export const barrierView = z.object({ name: z.string(), parties: z.int(), waiting: z.int() });
 export type BarrierView = z.infer<typeof barrierView>;
 
-const ownName = name.refine((text) => !text.startsWith('_'), { error: 'a leading underscore is reserved for the pools of `map`' });
+const ownName = name.refine((text) => !text.startsWith('_'), {
+  error: 'a leading underscore is reserved for the pools of `map`',
+});
 const flag = z.boolean().default(false);
 const parties = z.int().min(1).max(LIMITS.partiesMax);
 const waitMs = z.int().min(1).max(LIMITS.timeoutMsMax);
-const selection = z.object({ pool: name, ids: z.array(jobId).max(1_000).optional().describe('all that apply if omitted'), dryRun: flag });
+const selection = z.object({
+  pool: name,
+  ids: z.array(jobId).max(1_000).optional().describe('all that apply if omitted'),
+  dryRun: flag,
+});
 const changed = z.object({ count: z.int() });
-const drain = z.object({ pool: name, worker: z.string().max(200).optional().describe('a worker or a node; all if omitted'), dryRun: flag });
+const drain = z.object({
+  pool: name,
+  worker: z.string().max(200).optional().describe('a worker or a node; all if omitted'),
+  dryRun: flag,
+});
 const drained = z.object({ workers: z.array(z.string()) });
-const jobQuery = z.object({ pool: name, ids: z.array(jobId).max(1_000).optional(), state: z.enum(JOB_STATES).optional() });
+const jobQuery = z.object({
+  pool: name,
+  ids: z.array(jobId).max(1_000).optional(),
+  state: z.enum(JOB_STATES).optional(),
+});
 const poolQuery = z.object({ pool: name.optional() });
 const placed = z.object({ nodes: z.array(z.string()) });
 const comparison = z.object({
@@ -127,7 +171,11 @@ const compared = z.object({ same: z.int(), changed: z.array(z.string()) });
 
 export const contract = {
   operations: {
-    'pools.grant': { summary: 'Let the workers of one deployment run with more than the sandbox allows.', risk: 'policy', input: workerGrant },
+    'pools.grant': {
+      summary: 'Let the workers of one deployment run with more than the sandbox allows.',
+      risk: 'policy',
+      input: workerGrant,
+    },
   },
   api: {
     'pools.dependants': dependantsMethod,
@@ -163,11 +211,42 @@ export const contract = {
       output: z.array(jobView),
       streams: 'items',
     },
-    'pools.status': { summary: 'Pools with their workers and job counts.', role: 'viewer', risk: 'read', input: poolQuery, output: poolList },
-    'pools.jobs': { summary: 'The jobs of a pool, in batches.', role: 'user', risk: 'read', input: jobQuery, output: z.array(jobView), streams: 'items' },
-    'pools.cancel': { summary: 'Cancel waiting, running and parked jobs.', role: 'user', risk: 'write', input: selection, output: changed },
-    'pools.retry': { summary: 'Queue failed and parked jobs again.', role: 'user', risk: 'write', input: selection, output: changed },
-    'pools.drain': { summary: 'Tell workers to finish their jobs and leave.', role: 'user', risk: 'write', input: drain, output: drained },
+    'pools.status': {
+      summary: 'Pools with their workers and job counts.',
+      role: 'viewer',
+      risk: 'read',
+      input: poolQuery,
+      output: poolList,
+    },
+    'pools.jobs': {
+      summary: 'The jobs of a pool, in batches.',
+      role: 'user',
+      risk: 'read',
+      input: jobQuery,
+      output: z.array(jobView),
+      streams: 'items',
+    },
+    'pools.cancel': {
+      summary: 'Cancel waiting, running and parked jobs.',
+      role: 'user',
+      risk: 'write',
+      input: selection,
+      output: changed,
+    },
+    'pools.retry': {
+      summary: 'Queue failed and parked jobs again.',
+      role: 'user',
+      risk: 'write',
+      input: selection,
+      output: changed,
+    },
+    'pools.drain': {
+      summary: 'Tell workers to finish their jobs and leave.',
+      role: 'user',
+      risk: 'write',
+      input: drain,
+      output: drained,
+    },
     'pools.work': {
       summary: "A worker's connection. The body carries its messages, one a line.",
       role: 'user',
@@ -177,7 +256,13 @@ export const contract = {
       output: coordinatorMessage,
       streams: 'items',
     },
-    'pools.place': { summary: 'The nodes that would run these workers.', role: 'user', risk: 'read', input: deployment, output: placed },
+    'pools.place': {
+      summary: 'The nodes that would run these workers.',
+      role: 'user',
+      risk: 'read',
+      input: deployment,
+      output: placed,
+    },
     'pools.deploy': {
       summary: 'Keep a sandboxed worker running on every matching node.',
       role: 'admin',
@@ -200,7 +285,13 @@ export const contract = {
       output: z.object({ token: z.number().nullable().describe('fencing token; null while waiting') }),
       streams: 'items',
     },
-    'pools.semaphores': { summary: 'Semaphores in use. Needs no quorum.', role: 'viewer', risk: 'read', input: nothing, output: z.array(semaphoreView) },
+    'pools.semaphores': {
+      summary: 'Semaphores in use. Needs no quorum.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(semaphoreView),
+    },
     'pools.barriers': {
       summary: 'Barriers at which parties wait. Needs no quorum.',
       role: 'viewer',
@@ -217,11 +308,37 @@ export const contract = {
     },
   },
   rpc: {
-    'pools.add-jobs': { summary: 'Add jobs at the coordinator.', access: 'work', activity: 'tasks', input: submission, output: z.null() },
-    'pools.compare-jobs': { summary: 'Compare jobs at the coordinator.', access: 'read', input: comparison, output: compared },
-    'pools.cancel-jobs': { summary: 'Cancel jobs at the coordinator.', access: 'work', input: selection, output: changed },
-    'pools.retry-jobs': { summary: 'Queue jobs again at the coordinator.', access: 'work', input: selection, output: changed },
-    'pools.drain-workers': { summary: 'Drain workers at the coordinator.', access: 'work', input: drain, output: drained },
+    'pools.add-jobs': {
+      summary: 'Add jobs at the coordinator.',
+      access: 'work',
+      activity: 'tasks',
+      input: submission,
+      output: z.null(),
+    },
+    'pools.compare-jobs': {
+      summary: 'Compare jobs at the coordinator.',
+      access: 'read',
+      input: comparison,
+      output: compared,
+    },
+    'pools.cancel-jobs': {
+      summary: 'Cancel jobs at the coordinator.',
+      access: 'work',
+      input: selection,
+      output: changed,
+    },
+    'pools.retry-jobs': {
+      summary: 'Queue jobs again at the coordinator.',
+      access: 'work',
+      input: selection,
+      output: changed,
+    },
+    'pools.drain-workers': {
+      summary: 'Drain workers at the coordinator.',
+      access: 'work',
+      input: drain,
+      output: drained,
+    },
     'pools.list': { summary: "The coordinator's pools.", access: 'read', input: poolQuery, output: z.array(poolView) },
     'pools.refusal': {
       summary: 'Why this node would not run a program as a worker, or null.',
@@ -231,7 +348,13 @@ export const contract = {
     },
   },
   streams: {
-    'pools.worker': { summary: 'Leases for a worker, and its reports.', access: 'read', input: hello, upload: workerMessage, output: coordinatorMessage },
+    'pools.worker': {
+      summary: 'Leases for a worker, and its reports.',
+      access: 'read',
+      input: hello,
+      upload: workerMessage,
+      output: coordinatorMessage,
+    },
     'pools.results': {
       summary: 'The result of each uploaded POOL/ID, once it is committed.',
       access: 'read',
@@ -239,7 +362,12 @@ export const contract = {
       upload: z.array(z.string()),
       output: z.array(z.tuple([z.string(), jobStatus])),
     },
-    'pools.list-jobs': { summary: "A pool's jobs at the coordinator.", access: 'read', input: jobQuery, output: z.array(jobStatus) },
+    'pools.list-jobs': {
+      summary: "A pool's jobs at the coordinator.",
+      access: 'read',
+      input: jobQuery,
+      output: z.array(jobStatus),
+    },
   },
   errors,
   events: {

@@ -44,7 +44,8 @@ export class CoordinatorLink {
       setMaxListeners(0, this.#term.signal);
       return { node, signal: this.#term.signal };
     }
-    if (this.#platform.node.ownStatus().mesh !== null) throw new Fault(errors['RN-POOL-003'], 'no coordinator is elected');
+    if (this.#platform.node.ownStatus().mesh !== null)
+      throw new Fault(errors['RN-POOL-003'], 'no coordinator is elected');
     throw new Fault(errors['RN-POOL-003'], 'this node is not in a mesh', {
       retry: 'never',
       effect: 'Nothing was changed.',
@@ -69,7 +70,11 @@ export class CoordinatorLink {
         if (this.#platform.signal.aborted) throw new Fault(errors['RN-POOL-003'], 'the agent is stopping');
         if (term?.signal.aborted !== true && !isTransient(error)) throw error;
         if (performance.now() > deadline)
-          throw new Fault(errors['RN-POOL-003'], `no coordinator has answered for ${formatDuration(LIMITS.unavailableMsMax)}`, { cause: error });
+          throw new Fault(
+            errors['RN-POOL-003'],
+            `no coordinator has answered for ${formatDuration(LIMITS.unavailableMsMax)}`,
+            { cause: error },
+          );
       }
       if (term === undefined) await this.#wakeCandidates();
       await sleep(RETRY_MS);
@@ -79,7 +84,8 @@ export class CoordinatorLink {
   /** A node that may not start work cannot be elected, and the others stand by only once pools have been used. Any call starts the feature there. */
   async #wakeCandidates(): Promise<void> {
     const { members, rpc, store } = this.#platform;
-    if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || members.self().access?.rights.work !== false) return;
+    if (store.local.list('trusted/', { limit: 1 }).entries.length > 0 || members.self().access?.rights.work !== false)
+      return;
     const candidates = members.online().filter(({ access }) => access?.rights.work === true);
     // They refuse until one is elected, and `retry` reports it if none is.
     await Promise.allSettled(candidates.slice(0, CANDIDATES_MAX).map(({ aid }) => rpc.call(aid, 'pools.list', {})));

@@ -56,9 +56,17 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
       async *'pools.worker'(hello, { from, upload }) {
         const node = members.find(from);
         if (node.access?.rights.host === false)
-          throw new Fault(errors['RN-POOL-002'], `${node.name} may not run work`, { next: `See \`robonet node ${node.name}\`.` });
-        const events = new Channel<WorkerEvent>((event) => (typeof event === 'object' && 'input' in event ? event.input.length + 2 * event.id.length : 0));
-        const session = current().connect({ ...hello, id: `${from}/${hello.id}` }, hello.label === '' ? node.name : `${node.name}/${hello.label}`, events);
+          throw new Fault(errors['RN-POOL-002'], `${node.name} may not run work`, {
+            next: `See \`robonet node ${node.name}\`.`,
+          });
+        const events = new Channel<WorkerEvent>((event) =>
+          typeof event === 'object' && 'input' in event ? event.input.length + 2 * event.id.length : 0,
+        );
+        const session = current().connect(
+          { ...hello, id: `${from}/${hello.id}` },
+          hello.label === '' ? node.name : `${node.name}/${hello.label}`,
+          events,
+        );
         forEach(upload, session.receive).then(
           () => session.end(true),
           () => session.end(false),
@@ -93,7 +101,13 @@ export function serveCoordinator(platform: Platform): CoordinatorServer {
 /** A new leader of the log restarts every lease, which would delay the failover when both roles were on one node. */
 function deposeIfDown({ members, store }: Platform): void {
   const holder = store.local.get(COORDINATOR_KEY);
-  if (holder === undefined || !members.self().leader || typeof holder.value !== 'string' || !members.hasFailed(holder.value)) return;
+  if (
+    holder === undefined ||
+    !members.self().leader ||
+    typeof holder.value !== 'string' ||
+    !members.hasFailed(holder.value)
+  )
+    return;
   store.delete(COORDINATOR_KEY, { ifRevision: holder.revision }).catch(() => undefined); // its lease expires anyway
 }
 

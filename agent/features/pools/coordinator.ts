@@ -76,7 +76,9 @@ export class Coordinator {
 
   async start(): Promise<void> {
     const jobs = await this.#journal.load();
-    for (const [index, job] of jobs.toSorted((a, b) => (a.record.finishedAt ?? 0) - (b.record.finishedAt ?? 0)).entries()) {
+    for (const [index, job] of jobs
+      .toSorted((a, b) => (a.record.finishedAt ?? 0) - (b.record.finishedAt ?? 0))
+      .entries()) {
       this.#retention.add(job, now());
       this.#open(job.record.pool).restore(job);
       if (index % RESTORED_PER_TURN === 0) await nextTurn();
@@ -94,7 +96,9 @@ export class Coordinator {
   }
 
   views(name?: string): PoolView[] {
-    return (name === undefined ? [...this.#pools.values()] : [this.#find(name)]).map((pool) => pool.view()).sort((a, b) => a.name.localeCompare(b.name));
+    return (name === undefined ? [...this.#pools.values()] : [this.#find(name)])
+      .map((pool) => pool.view())
+      .sort((a, b) => a.name.localeCompare(b.name));
   }
 
   jobs(name: string, ids?: readonly string[]): readonly Job[] {
@@ -132,7 +136,10 @@ export class Coordinator {
   }
 
   async cancel(selection: Selection): Promise<{ readonly count: number }> {
-    const jobs = selection.ids !== undefined && !this.#pools.has(selection.pool) ? [] : this.#select(selection, ['waiting', 'running', 'parked']);
+    const jobs =
+      selection.ids !== undefined && !this.#pools.has(selection.pool)
+        ? []
+        : this.#select(selection, ['waiting', 'running', 'parked']);
     if (!selection.dryRun) for (const job of jobs) this.#find(selection.pool).cancel(job);
     await this.#journal.committed();
     return { count: jobs.length };
@@ -147,8 +154,11 @@ export class Coordinator {
   }
 
   drain(pool: string, wanted: string | undefined, dryRun: boolean): readonly string[] {
-    const workers = [...this.#find(pool).workers.values()].filter(({ name }) => wanted === undefined || name === wanted || name.startsWith(`${wanted}/`));
-    if (wanted !== undefined && workers.length === 0) throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no worker called '${wanted}'`);
+    const workers = [...this.#find(pool).workers.values()].filter(
+      ({ name }) => wanted === undefined || name === wanted || name.startsWith(`${wanted}/`),
+    );
+    if (wanted !== undefined && workers.length === 0)
+      throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no worker called '${wanted}'`);
     for (const worker of dryRun ? [] : workers) {
       worker.isDraining = true;
       worker.connection?.push('heartbeat');
@@ -165,7 +175,11 @@ export class Coordinator {
     else subscriber.keys.add(key);
   }
 
-  connect(hello: Readonly<Omit<Hello, 'held'>> & { readonly held: readonly string[] }, name: string, connection: WorkerConnection): WorkerSession {
+  connect(
+    hello: Readonly<Omit<Hello, 'held'>> & { readonly held: readonly string[] },
+    name: string,
+    connection: WorkerConnection,
+  ): WorkerSession {
     const pool = this.#open(hello.pool);
     const worker = pool.workers.get(hello.id) ?? new PoolWorker(hello.id, name, hello.concurrency);
     worker.connection?.close();
@@ -217,7 +231,10 @@ export class Coordinator {
     const pool = this.#pools.get(name);
     if (pool !== undefined) return pool;
     const near = nearest(name, this.#pools.keys());
-    throw new Fault(errors['RN-POOL-001'], `no pool is called '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+    throw new Fault(
+      errors['RN-POOL-001'],
+      `no pool is called '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
+    );
   }
 
   #open(name: string): Pool {
@@ -250,7 +267,11 @@ export class Coordinator {
 
   #expire(): void {
     const budget = this.#budget;
-    for (const job of this.#retention.expired(now(), this.#journal.storedBytes > budget ? budget : LIMITS.retainedBytesMax)) this.#delete(job);
+    for (const job of this.#retention.expired(
+      now(),
+      this.#journal.storedBytes > budget ? budget : LIMITS.retainedBytesMax,
+    ))
+      this.#delete(job);
   }
 
   #delete(job: Job): void {
@@ -264,7 +285,8 @@ export class Coordinator {
     const isHeartbeat = this.#ticks % (LIMITS.heartbeatMs / TICK_MS) === 0;
     for (const pool of this.#pools.values()) {
       for (const worker of pool.workers.values()) {
-        if (now() - worker.heardAt > LIMITS.workerLeaseMs) pool.disconnect(worker, `the worker was silent for ${formatDuration(LIMITS.workerLeaseMs)}`);
+        if (now() - worker.heardAt > LIMITS.workerLeaseMs)
+          pool.disconnect(worker, `the worker was silent for ${formatDuration(LIMITS.workerLeaseMs)}`);
         else if (isHeartbeat) worker.connection?.push('heartbeat');
       }
       if (this.#isAbandoned(pool)) this.#drop(pool);
@@ -300,7 +322,12 @@ export class Coordinator {
       if ((this.#reportedHealth.get(worker) ?? 'healthy') === state) continue;
       this.#reportedHealth.set(worker, state);
       const text = `worker ${worker.name} of pool ${pool} is ${state === 'probation' ? 'on probation' : state} (${reason ?? ''})`;
-      this.#platform.node.record({ code: 'POOL_WORKER_HEALTH', severity: 'notice', text, data: { pool, worker: worker.name, state } });
+      this.#platform.node.record({
+        code: 'POOL_WORKER_HEALTH',
+        severity: 'notice',
+        text,
+        data: { pool, worker: worker.name, state },
+      });
     }
   }
 

@@ -57,7 +57,9 @@ export class Deployments {
   /** Why this node would not run a program as a worker, or null. */
   refusal({ name, path }: Program): string | null {
     // A node without the program takes no jobs, instead of failing them.
-    const isInstalled = name.includes('/') ? !isAbsolute(name) || existsSync(name) : path.split(':').some((folder) => existsSync(join(folder, name)));
+    const isInstalled = name.includes('/')
+      ? !isAbsolute(name) || existsSync(name)
+      : path.split(':').some((folder) => existsSync(join(folder, name)));
     return this.#platform.workloads.refusal() ?? (isInstalled ? null : `it has no program '${name}'`);
   }
 
@@ -70,9 +72,17 @@ export class Deployments {
         next: 'Use `robonet run --needs trust=…`.',
       });
     const deployment = { ...wanted, on: wanted.on.map((node) => members.find(node).aid) };
-    const selected = members.list().filter(({ aid, liveness }) => liveness !== 'left' && (deployment.on.length === 0 || deployment.on.includes(aid)));
+    const selected = members
+      .list()
+      .filter(
+        ({ aid, liveness }) => liveness !== 'left' && (deployment.on.length === 0 || deployment.on.includes(aid)),
+      );
     const reasons = await Promise.all(
-      selected.map(async (node) => obstaclesOf(node, deployment).join(', ') || rpc.call(node.aid, 'pools.refusal', programOf(deployment)).catch(messageOf)),
+      selected.map(
+        async (node) =>
+          obstaclesOf(node, deployment).join(', ') ||
+          rpc.call(node.aid, 'pools.refusal', programOf(deployment)).catch(messageOf),
+      ),
     );
     const nodes = selected.filter((_, index) => reasons[index] === null).map(({ name }) => name);
     if (nodes.length > 0) return { deployment, nodes: nodes.sort() };
@@ -116,7 +126,9 @@ export class Deployments {
     );
     const wanted = entries
       .filter(({ key, value }) => authority.rightsOf(value.author, subjectOf(key, value)).role !== null)
-      .filter(({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null);
+      .filter(
+        ({ value }) => obstaclesOf(members.self(), value).length === 0 && this.refusal(programOf(value)) === null,
+      );
     for (const [pool, { revision, draining, stopping }] of this.#deployed) {
       if (wanted.some((entry) => entry.key === pool && entry.revision === revision)) continue;
       this.#deployed.delete(pool);
@@ -131,18 +143,32 @@ export class Deployments {
           `the worker of pool ${pool} stopped: ${messageOf(error)}`,
           `Remove the cause, then deploy it again with \`robonet worker start ${pool}\`.`,
         ];
-        if (this.#deployed.get(pool) === deployed) health.raise(`worker ${pool}`, { code: 'BACKGROUND_FAILING', severity: 'warning', text, next });
+        if (this.#deployed.get(pool) === deployed)
+          health.raise(`worker ${pool}`, { code: 'BACKGROUND_FAILING', severity: 'warning', text, next });
       });
     }
   }
 
   async #run(pool: string, deployment: Deployment, { draining, stopping }: Deployed): Promise<void> {
     const { log, signal, workloads } = this.#platform;
-    const { command, jsonLines, concurrency = jsonLines ? 1 : Math.min(LIMITS.concurrencyMax, availableParallelism()) } = deployment;
-    const launch = launchInSandbox(await workloads.launcher(), pool, deployment, await this.grants.accessFor(pool, deployment));
+    const {
+      command,
+      jsonLines,
+      concurrency = jsonLines ? 1 : Math.min(LIMITS.concurrencyMax, availableParallelism()),
+    } = deployment;
+    const launch = launchInSandbox(
+      await workloads.launcher(),
+      pool,
+      deployment,
+      await this.grants.accessFor(pool, deployment),
+    );
     const executor = jsonLines
       ? new LineExecutor(launch, command, {
-          stray: (line) => log('debug', `the worker of pool ${pool} wrote a line that is not a valid reply: ${printable(line.slice(0, 200))}`),
+          stray: (line) =>
+            log(
+              'debug',
+              `the worker of pool ${pool} wrote a line that is not a valid reply: ${printable(line.slice(0, 200))}`,
+            ),
           failedAtStart: (reason) => log('warning', `the worker of pool ${pool} ${printable(reason)}`),
         })
       : commandExecutor(launch, command, deployment.isNumbered);

@@ -7,7 +7,9 @@ const pool = z.string();
 const names = z.array(z.string());
 
 export const documents = {
-  'pool-job': documentOf('pool-job', jobView.shape).describe('`map`, `pool jobs` and `pool submit --wait`, one line for each job'),
+  'pool-job': documentOf('pool-job', jobView.shape).describe(
+    '`map`, `pool jobs` and `pool submit --wait`, one line for each job',
+  ),
   'pool-submitted': documentOf('pool-submitted', {
     pool,
     ids: names,
@@ -20,7 +22,9 @@ export const documents = {
     kind: z.enum(['connected', 'disconnected', 'draining', 'revoked', 'failed']),
     text: z.string(),
   }).describe('`worker start` on this computer, one line for each event'),
-  'workers-started': documentOf('workers-started', { pool, nodes: names }).describe('`worker start` with --all, --on or --needs'),
+  'workers-started': documentOf('workers-started', { pool, nodes: names }).describe(
+    '`worker start` with --all, --on or --needs',
+  ),
   'workers-stopped': documentOf('workers-stopped', { pool }).describe('`worker stop`'),
   semaphores: documentOf('semaphores', { semaphores: z.array(semaphoreView) }).describe('`semaphore list`'),
   'semaphore-run': documentOf('semaphore-run', { name: z.string(), token: z.number(), exitCode: z.int() }).describe(

@@ -8,7 +8,8 @@ import type { Launch, Process } from './processes.ts';
 import { type Executor, OUTPUT_TOO_LARGE, type Result } from './worker.ts';
 
 /** A shell reports "cannot execute" as 126, "not found" as 127, and a signal as 128 plus its number. */
-const isCrash = (code: number | null): boolean => code === null || code === 126 || code === 127 || (code > 128 && code < 160);
+const isCrash = (code: number | null): boolean =>
+  code === null || code === 126 || code === 127 || (code > 128 && code < 160);
 
 /** Starts the command once for each job, with the input as an argument. */
 export function commandExecutor(launch: Launch, template: readonly string[], isNumbered = false): Executor {
@@ -17,10 +18,17 @@ export function commandExecutor(launch: Launch, template: readonly string[], isN
       const item: unknown = JSON.parse(input);
       const variables = { ROBONET_JOB_ID: id, ROBONET_ATTEMPT: String(attempt), ROBONET_FENCING_TOKEN: String(token) };
       try {
-        const child = launch(commandFor(template, typeof item === 'string' ? item : input, isNumbered ? id : undefined), variables, timeoutMs);
+        const child = launch(
+          commandFor(template, typeof item === 'string' ? item : input, isNumbered ? id : undefined),
+          variables,
+          timeoutMs,
+        );
         return { result: resultOf(child), stop: () => child.stop() };
       } catch (error) {
-        return { result: Promise.resolve({ kind: 'failed', reason: `did not start: ${messageOf(error)}` }), stop: () => undefined };
+        return {
+          result: Promise.resolve({ kind: 'failed', reason: `did not start: ${messageOf(error)}` }),
+          stop: () => undefined,
+        };
       }
     },
   };
@@ -40,7 +48,9 @@ async function resultOf(child: Process): Promise<Result> {
     output: JSON.stringify(isUtf8(stdout) ? stdout.toString() : { base64: stdout.toString('base64') }),
     stderr: stderr === '' ? undefined : stderr,
   };
-  return code === 0 ? { kind: 'succeeded', ...streams } : { kind: isCrash(code) ? 'crashed' : 'failed', reason, ...streams };
+  return code === 0
+    ? { kind: 'succeeded', ...streams }
+    : { kind: isCrash(code) ? 'crashed' : 'failed', reason, ...streams };
 }
 
 export function functionExecutor(handler: (job: RunningJob) => unknown): Executor {
@@ -49,7 +59,9 @@ export function functionExecutor(handler: (job: RunningJob) => unknown): Executo
       const stopped = new AbortController();
       const { promise, resolve } = Promise.withResolvers<Result>();
       const run = async (): Promise<string> =>
-        JSON.stringify((await handler({ id, input: JSON.parse(input), attempt, token, signal: stopped.signal })) ?? null);
+        JSON.stringify(
+          (await handler({ id, input: JSON.parse(input), attempt, token, signal: stopped.signal })) ?? null,
+        );
       run().then(
         (output) => resolve({ kind: 'succeeded', output }),
         (error: unknown) => resolve({ kind: 'failed', reason: messageOf(error) }),

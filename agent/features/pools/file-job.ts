@@ -52,8 +52,14 @@ export function remotePath(path: string): string {
 export function remoteCommand({ command, transfers, returns }: FileJob, item: FileItem): readonly string[] {
   const { id, input } = item;
   const paths = new Set(pathsOf([...transfers, ...returns], item));
-  const inside = commandFor(command, transfers.some((template) => template.startsWith('{}')) ? remotePath(input) : input, id);
-  return commandFor(command, input, id).map((word, index) => (index > 0 && paths.has(word) ? remotePath(word) : (inside[index] ?? word)));
+  const inside = commandFor(
+    command,
+    transfers.some((template) => template.startsWith('{}')) ? remotePath(input) : input,
+    id,
+  );
+  return commandFor(command, input, id).map((word, index) =>
+    index > 0 && paths.has(word) ? remotePath(word) : (inside[index] ?? word),
+  );
 }
 
 /** The size and modification time of each file that goes with an item. */
@@ -78,13 +84,19 @@ export async function runFileJob(
   const targets = pathsOf(job.returns, item);
   let sent: LocalFile[];
   try {
-    sent = (await Promise.all(sources.map((path) => filesAt([path])))).flat().map((file, index) => ({ ...file, name: `.robonet-${String(index)}` }));
+    sent = (await Promise.all(sources.map((path) => filesAt([path]))))
+      .flat()
+      .map((file, index) => ({ ...file, name: `.robonet-${String(index)}` }));
   } catch (error) {
     return { kind: 'failed', reason: (error as Error).message };
   }
   const files = [...job.files, ...sent];
-  const modeOf = (path: string): string => (((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o777) | 0o400).toString(8);
-  const moves = [...sent.flatMap(({ name, path }) => [name, remotePath(path), modeOf(path)]), ...targets.flatMap((path) => ['', remotePath(path), ''])];
+  const modeOf = (path: string): string =>
+    (((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o777) | 0o400).toString(8);
+  const moves = [
+    ...sent.flatMap(({ name, path }) => [name, remotePath(path), modeOf(path)]),
+    ...targets.flatMap((path) => ['', remotePath(path), '']),
+  ];
   const outputs = targets.map(remotePath);
   const order = {
     command: ['/bin/sh', '-ec', ARRANGE, 'sh', ...moves, '--', ...remoteCommand(job, item)],
@@ -103,11 +115,13 @@ export async function runFileJob(
     dryRun: false,
   } as const;
   // Otherwise both nodes would write every result to their disks, in place of the results of other tasks.
-  const { task } = await client.call('run', { ...order, storedBytesMax: TASK_LIMITS.storedBytesMin }).catch((error: unknown) => {
-    // An earlier release refuses the field.
-    if (isFault(error) && error.message.includes('storedBytesMax')) return client.call('run', order);
-    throw error;
-  });
+  const { task } = await client
+    .call('run', { ...order, storedBytesMax: TASK_LIMITS.storedBytesMin })
+    .catch((error: unknown) => {
+      // An earlier release refuses the field.
+      if (isFault(error) && error.message.includes('storedBytesMax')) return client.call('run', order);
+      throw error;
+    });
   const id = task?.id ?? '';
   const returned = new Returned(targets);
   const results = new ResultFiles(id, outputs, returned);
@@ -125,7 +139,8 @@ export async function runFileJob(
     for await (const piece of client.stream('tasks.output', { task: id }, { signal })) {
       last = piece.task;
       // A queued task would wait for its node however long that is away.
-      if (last.state === 'waiting' && !(await isOnline(client, node, signal))) throw new Fault('RN-TASK-002', `${node} is offline`);
+      if (last.state === 'waiting' && !(await isOnline(client, node, signal)))
+        throw new Fault('RN-TASK-002', `${node} is offline`);
       reader.push(Buffer.from(piece.output, 'base64'));
     }
     const { rest, isComplete } = results.end();
@@ -133,7 +148,10 @@ export async function runFileJob(
     if (last?.state === 'unknown') return { kind: 'crashed', reason: last.reason ?? 'its node was lost' };
     if (last?.state === 'overflow') return { kind: 'crashed', reason: 'its result files could not be fetched' };
     if (stdout.length > LIMITS.outputBytesMax)
-      return { kind: 'failed', reason: `${OUTPUT_TOO_LARGE.reason?.split(';')[0] ?? ''}; write it to a file, and name that with --return` };
+      return {
+        kind: 'failed',
+        reason: `${OUTPUT_TOO_LARGE.reason?.split(';')[0] ?? ''}; write it to a file, and name that with --return`,
+      };
     const streams = {
       output: JSON.stringify(isUtf8(stdout) ? stdout.toString() : { base64: stdout.toString('base64') }),
       stderr: stderr.length === 0 ? undefined : stderr.toString(),
@@ -145,7 +163,8 @@ export async function runFileJob(
     return { kind: 'succeeded', ...streams };
   } catch (error) {
     await client.call('task-cancel', { task: id }).catch(() => undefined); // it has ended, or its timeout ends it
-    if (error instanceof Error && 'syscall' in error) return { kind: 'failed', reason: `its result cannot be saved on this computer: ${fileTrouble(error)}` };
+    if (error instanceof Error && 'syscall' in error)
+      return { kind: 'failed', reason: `its result cannot be saved on this computer: ${fileTrouble(error)}` };
     throw error;
   } finally {
     results.end();
@@ -154,7 +173,9 @@ export async function runFileJob(
 }
 
 async function isOnline(client: AgentClient, node: string, signal: AbortSignal): Promise<boolean> {
-  return (await client.call('status', {}, { signal })).nodes.some(({ name, self, liveness }) => name === node && (self || liveness === 'up'));
+  return (await client.call('status', {}, { signal })).nodes.some(
+    ({ name, self, liveness }) => name === node && (self || liveness === 'up'),
+  );
 }
 
 /** Result files wait under temporary names, so that a failed command replaces nothing. */

@@ -38,7 +38,9 @@ export async function* mapFiles(
     for (;;) {
       signal.throwIfAborted();
       const healthy = nodes.filter(({ lostAt }) => performance.now() - lostAt > AVOID_MS);
-      const [best] = (healthy.length > 0 ? healthy : nodes).filter(({ free }) => free > 0).sort((a, b) => b.free - a.free);
+      const [best] = (healthy.length > 0 ? healthy : nodes)
+        .filter(({ free }) => free > 0)
+        .sort((a, b) => b.free - a.free);
       if (best !== undefined) return Object.assign(best, { free: best.free - 1 });
       await once(events, 'free', { signal });
     }
@@ -60,15 +62,32 @@ export async function* mapFiles(
     for (let slots = first; ; slots = await take()) {
       const { kind, output, stderr, reason = '' } = await attempt({ ...item, attempt: failures.length + 1 }, slots);
       if (kind === 'failed' || kind === 'crashed') failures.push({ worker: slots.node, kind, reason, at: Date.now() });
-      const state = kind === 'succeeded' ? kind : count('crashed') >= LIMITS.crashesMax ? 'parked' : count('failed') > job.retries ? 'failed' : undefined;
+      const state =
+        kind === 'succeeded'
+          ? kind
+          : count('crashed') >= LIMITS.crashesMax
+            ? 'parked'
+            : count('failed') > job.retries
+              ? 'failed'
+              : undefined;
       const evidence = failures.length === 0 ? {} : { failures };
-      if (state !== undefined) return results.push({ id: item.id, state, worker: slots.node, output: output && JSON.parse(output), stderr, ...evidence });
+      if (state !== undefined)
+        return results.push({
+          id: item.id,
+          state,
+          worker: slots.node,
+          output: output && JSON.parse(output),
+          stderr,
+          ...evidence,
+        });
     }
   };
   const runAll = async (): Promise<void> => {
     for await (const lines of readLines(body))
       for (const line of lines) {
-        const started = run(JSON.parse(line) as { id: string; input: string }, await take()).catch((error: unknown) => results.close(error));
+        const started = run(JSON.parse(line) as { id: string; input: string }, await take()).catch((error: unknown) =>
+          results.close(error),
+        );
         running.add(started);
         void started.then(() => running.delete(started));
       }

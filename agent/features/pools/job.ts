@@ -67,13 +67,31 @@ export class Job {
 
   get status(): JobStatus {
     const { id, input, worker, failures, output, stderr } = this.record;
-    return this.isCommitted ? { id, state: this.state, input, worker, failures, output, stderr } : { id, state: this.state, input, worker };
+    return this.isCommitted
+      ? { id, state: this.state, input, worker, failures, output, stderr }
+      : { id, state: this.state, input, worker };
   }
 }
 
-export function bytesOf({ id, input = '', output = '', stderr = '', failures = [] }: Partial<JobRecord> & { readonly id: string }): number {
-  const evidence = failures.reduce((sum, { worker, reason }) => sum + LIMITS.jobOverheadBytes + worker.length + Buffer.byteLength(reason), 0);
-  return LIMITS.jobOverheadBytes + Buffer.byteLength(id) + Buffer.byteLength(input) + Buffer.byteLength(output) + Buffer.byteLength(stderr) + evidence;
+export function bytesOf({
+  id,
+  input = '',
+  output = '',
+  stderr = '',
+  failures = [],
+}: Partial<JobRecord> & { readonly id: string }): number {
+  const evidence = failures.reduce(
+    (sum, { worker, reason }) => sum + LIMITS.jobOverheadBytes + worker.length + Buffer.byteLength(reason),
+    0,
+  );
+  return (
+    LIMITS.jobOverheadBytes +
+    Buffer.byteLength(id) +
+    Buffer.byteLength(input) +
+    Buffer.byteLength(output) +
+    Buffer.byteLength(stderr) +
+    evidence
+  );
 }
 
 export function inputDigestOf(input: string): string {

@@ -125,7 +125,8 @@ export class Journal {
   committed(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#committedChanges === this.#changes) return Promise.resolve();
-    if (this.#waiters.at(-1)?.changes !== this.#changes) this.#waiters.push({ changes: this.#changes, settled: Promise.withResolvers() });
+    if (this.#waiters.at(-1)?.changes !== this.#changes)
+      this.#waiters.push({ changes: this.#changes, settled: Promise.withResolvers() });
     return this.#waiters.at(-1)?.settled.promise ?? Promise.resolve();
   }
 
@@ -163,11 +164,20 @@ export class Journal {
       bytes += job.bytes;
     }
     const deletions = this.#takeUnused().map(({ key }): Write<Uint8Array> => ({ kind: 'delete', key: PREFIX + key }));
-    const versions = [...changed.map((job) => ({ job, record: job.record })), ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN, new Set(changed))];
+    const versions = [
+      ...changed.map((job) => ({ job, record: job.record })),
+      ...this.#toCompact(2 * bytes + GARBAGE_BYTES_MIN, new Set(changed)),
+    ];
     const written = [...batchesOf(versions, ({ record }) => bytesOf(record))].flatMap((batch) => this.#encode(batch));
-    const puts = written.map(({ segment, value }): Write<Uint8Array> => ({ kind: 'put', key: PREFIX + segment.key, value }));
+    const puts = written.map(({ segment, value }): Write<Uint8Array> => ({
+      kind: 'put',
+      key: PREFIX + segment.key,
+      value,
+    }));
     const transactions = [[...deletions, ...puts.slice(0, 1)], ...puts.slice(1).map((put) => [put])];
-    for (const { succeeded, revision } of await Promise.all(transactions.map((writes) => this.#store.transact({ checks: this.#fence, writes })))) {
+    for (const { succeeded, revision } of await Promise.all(
+      transactions.map((writes) => this.#store.transact({ checks: this.#fence, writes })),
+    )) {
       if (!succeeded) throw new Fault(errors['RN-POOL-003'], 'the coordinator has lost its lease');
       this.revision = revision;
     }
@@ -191,14 +201,21 @@ export class Journal {
    */
   #toCompact(bytesMax: number, changed: ReadonlySet<Job>): readonly Version[] {
     const { storedBytes, jobBytes } = this.#total;
-    if (storedBytes <= this.#listener.budget() && jobBytes <= 2 * this.#listener.liveBytes() + GARBAGE_BYTES_MIN) return [];
+    if (storedBytes <= this.#listener.budget() && jobBytes <= 2 * this.#listener.liveBytes() + GARBAGE_BYTES_MIN)
+      return [];
     const versions: Version[] = [];
     let bytes = 0;
     for (const segment of this.#segments.slice(0, DELETIONS_MAX)) {
       if (bytes >= bytesMax) break;
       bytes += segment.jobBytes;
-      const live = new Map(segment.jobs.filter((job) => job.segment === segment && !changed.has(job)).map((job) => [jobKey(job.record.pool, job.id), job]));
-      for (const record of live.size === 0 ? [] : decode(this.#store.local.get(PREFIX + segment.key)?.value as Uint8Array)) {
+      const live = new Map(
+        segment.jobs
+          .filter((job) => job.segment === segment && !changed.has(job))
+          .map((job) => [jobKey(job.record.pool, job.id), job]),
+      );
+      for (const record of live.size === 0
+        ? []
+        : decode(this.#store.local.get(PREFIX + segment.key)?.value as Uint8Array)) {
         const job = live.get(jobKey(record.pool, record.id));
         if (job !== undefined) versions.push({ job, record });
       }
@@ -257,5 +274,6 @@ function share(record: JobRecord, { pool, owner, worker, options }: JobRecord): 
   if (record.owner === owner) record.owner = owner;
   if (worker !== undefined && record.worker === worker) record.worker = worker;
   const { priority, retries, timeoutMs } = record.options;
-  if (priority === options.priority && retries === options.retries && timeoutMs === options.timeoutMs) record.options = options;
+  if (priority === options.priority && retries === options.retries && timeoutMs === options.timeoutMs)
+    record.options = options;
 }

@@ -45,7 +45,9 @@ export class LineExecutor implements Executor {
         child.stdin.cork();
         process.nextTick(() => child.stdin.uncork());
       }
-      child.stdin.write(`{"id":${JSON.stringify(id)},"input":${input},"attempt":${String(attempt)},"token":${String(token)}}\n`);
+      child.stdin.write(
+        `{"id":${JSON.stringify(id)},"input":${input},"attempt":${String(attempt)},"token":${String(token)}}\n`,
+      );
       // A revoked job runs to its end, because stopping it would stop the others.
       return { result: promise, stop: (why) => (why === 'timeout' ? child.stop() : undefined) };
     } catch (error) {
@@ -92,7 +94,11 @@ export class LineExecutor implements Executor {
 function settle(pending: Session['pending'], reply: unknown): boolean {
   if (typeof reply !== 'object' || reply === null) return false;
   const isAnonymous = !('id' in reply) && pending.size === 1 && ('output' in reply || 'error' in reply);
-  const { id = isAnonymous ? pending.keys().next().value : undefined, output = null, error = null } = reply as Readonly<Record<string, unknown>>;
+  const {
+    id = isAnonymous ? pending.keys().next().value : undefined,
+    output = null,
+    error = null,
+  } = reply as Readonly<Record<string, unknown>>;
   const key = typeof id === 'string' || typeof id === 'number' ? String(id) : '';
   const waiting = pending.get(key);
   if (waiting === undefined) return false;

@@ -26,14 +26,23 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   const { output, signal } = context;
   const client = clientFor(invocation);
   const command = invocation.arguments.map(withoutPositions);
-  const words = [...command, ...(['transferfile', 'return', 'trc'] as const).flatMap((option) => invocation.texts(option).map(withoutPositions))];
+  const words = [
+    ...command,
+    ...(['transferfile', 'return', 'trc'] as const).flatMap((option) => invocation.texts(option).map(withoutPositions)),
+  ];
   output.note(...checkReplacements(words));
   checkTemplate(command);
   requirePipedInput('seq 10 | robonet map -- factor {}');
-  const workers = { ...(await deploymentOf(invocation, command, invocation.number('jobs'))), ...(command.some(hasNumber) && { isNumbered: true }) };
+  const workers = {
+    ...(await deploymentOf(invocation, command, invocation.number('jobs'))),
+    ...(command.some(hasNumber) && { isNumbered: true }),
+  };
   const path = invocation.text('resume');
   const job = await fileJobOf(invocation, workers);
-  const fileWords = [...(job?.transfers ?? []).flatMap((file) => ['--transferfile', file]), ...(job?.returns ?? []).flatMap((file) => ['--return', file])];
+  const fileWords = [
+    ...(job?.transfers ?? []).flatMap((file) => ['--transferfile', file]),
+    ...(job?.returns ?? []).flatMap((file) => ['--return', file]),
+  ];
   const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command], workers);
   /** What a saved result depends on, besides the item. */
   const circumstances = (item: FileItem): string | undefined =>
@@ -43,14 +52,18 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   const savedResult = (item: FileItem): JobView | undefined => {
     if (resume === undefined) return undefined;
     const now = circumstances(item);
-    const saved = pathsOf(job?.returns ?? [], item).every((file) => existsSync(file)) ? resume.take(item.input, now) : undefined;
+    const saved = pathsOf(job?.returns ?? [], item).every((file) => existsSync(file))
+      ? resume.take(item.input, now)
+      : undefined;
     if (saved === undefined && job !== undefined && !replacesInput(job, item)) sentAs.set(item.id, now);
     return saved;
   };
   const recordsOf = ({ id, input, result }: Item): Parameters<ResumeFile['append']>[0] => {
     const files = sentAs.get(id) ?? circumstances({ id, input: input as string });
     sentAs.delete(id);
-    return result?.state === 'succeeded' ? [{ input: input as string, output: result.output, worker: result.worker, files }] : [];
+    return result?.state === 'succeeded'
+      ? [{ input: input as string, output: result.output, worker: result.worker, files }]
+      : [];
   };
   const claim = resultClaims(job?.returns ?? []);
   async function* items(): AsyncGenerator<readonly Item[]> {
@@ -64,17 +77,25 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
 
   const warnOfOutdated = (): void => {
     if (resume !== undefined && resume.outdated > 0)
-      output.note(`${countOf(resume.outdated, 'item')} ran before --file or --env changed, and did not run again; to redo them, name a new file for --resume`);
+      output.note(
+        `${countOf(resume.outdated, 'item')} ran before --file or --env changed, and did not run again; to redo them, name a new file for --resume`,
+      );
   };
 
   if (invocation.flag('dryRun')) {
     const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX });
     const left: FileItem[] = [];
-    for await (const batch of items()) for (const { id, input, result } of batch) if (result === undefined) left.push({ id, input: input as string });
+    for await (const batch of items())
+      for (const { id, input, result } of batch) if (result === undefined) left.push({ id, input: input as string });
     const previews = left.slice(0, PREVIEWS_MAX).map((item) => {
-      const files = (verb: string, paths: readonly string[] = []): string[] => pathsOf(paths, item).map((file) => `${verb} ${quote(file)}`);
+      const files = (verb: string, paths: readonly string[] = []): string[] =>
+        pathsOf(paths, item).map((file) => `${verb} ${quote(file)}`);
       const run = job === undefined ? commandFor(command, item.input, item.id) : remoteCommand(job, item);
-      return [...files('send', job?.transfers), `run ${run.map(quote).join(' ')}`, ...files('return', job?.returns)].join(', ');
+      return [
+        ...files('send', job?.transfers),
+        `run ${run.map(quote).join(' ')}`,
+        ...files('return', job?.returns),
+      ].join(', ');
     });
     warnOfOutdated();
     return sayWould(context, `spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews);
@@ -98,7 +119,10 @@ export async function map(invocation: Invocation, context: VerbContext): Promise
   );
   if (skipped > 0) output.note(`${String(skipped)} of ${countOf(total, 'item')} came from ${path ?? ''}`);
   warnOfOutdated();
-  if (failed > 0) output.note(`${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`);
+  if (failed > 0)
+    output.note(
+      `${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`,
+    );
   return exitCodeOf(failed, total);
 }
 
@@ -110,7 +134,9 @@ async function fileJobOf(invocation: Invocation, { command, env }: Deployment): 
   if (transfers.length + returns.length === 0) return undefined;
   const fixed = returns.find((file) => expand(file, 'a/a.a', '1') === expand(file, 'b/b.b', '2'));
   if (fixed !== undefined)
-    throw new Fault(errors['RN-POOL-002'], `every item would overwrite ${fixed}`, { next: 'Name the result after its item, as in --return {.}.out.' });
+    throw new Fault(errors['RN-POOL-002'], `every item would overwrite ${fixed}`, {
+      next: 'Name the result after its item, as in --return {.}.out.',
+    });
   const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
   if (timeoutMs > TASK_LIMITS.timeoutMsMax) throw new Fault('RN-CLI-001', 'with files, --timeout is at most 24h');
   return { command, env, transfers, returns, timeoutMs, files: await filesAt(invocation.texts('file')) };
@@ -118,7 +144,9 @@ async function fileJobOf(invocation: Invocation, { command, env }: Deployment): 
 
 /** Whether the item's results include one of the files that it was sent. */
 function replacesInput({ transfers, returns }: FileJob, item: FileItem): boolean {
-  return pathsOf(transfers, item).some((sent) => pathsOf(returns, item).some((path) => `${resolve(sent)}/`.startsWith(`${resolve(path)}/`)));
+  return pathsOf(transfers, item).some((sent) =>
+    pathsOf(returns, item).some((path) => `${resolve(sent)}/`.startsWith(`${resolve(path)}/`)),
+  );
 }
 
 /** The returned function throws for an item whose result would replace another's. */

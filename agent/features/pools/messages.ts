@@ -4,18 +4,32 @@ import { PRIORITIES } from '#mesh/queue/job.ts';
 import { JOB_STATES } from './job-states.ts';
 import { POOL_LIMITS as LIMITS } from './limits.ts';
 
-export const name = z.string().regex(/^\w[\w.-]{0,63}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' });
-export const jobId = z.string().regex(/^\P{Cc}{1,200}$/u, { error: 'expected 1 to 200 characters without control characters' });
+export const name = z
+  .string()
+  .regex(/^\w[\w.-]{0,63}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' });
+export const jobId = z
+  .string()
+  .regex(/^\P{Cc}{1,200}$/u, { error: 'expected 1 to 200 characters without control characters' });
 export const concurrency = z.int().min(1).max(LIMITS.concurrencyMax);
 
 export const jobOptions = z.object({
   priority: z.enum(PRIORITIES).default('normal'),
-  retries: z.int().min(0).max(LIMITS.retriesMax).default(LIMITS.retriesDefault).describe('further attempts after an error'),
+  retries: z
+    .int()
+    .min(0)
+    .max(LIMITS.retriesMax)
+    .default(LIMITS.retriesDefault)
+    .describe('further attempts after an error'),
   timeoutMs: z.int().min(1).max(LIMITS.timeoutMsMax).default(LIMITS.timeoutMsDefault).describe('for one attempt'),
 });
 export type JobOptions = z.infer<typeof jobOptions>;
 
-export const failure = z.object({ worker: z.string(), kind: z.enum(['failed', 'crashed']), reason: z.string(), at: z.number() });
+export const failure = z.object({
+  worker: z.string(),
+  kind: z.enum(['failed', 'crashed']),
+  reason: z.string(),
+  at: z.number(),
+});
 export type Failure = z.infer<typeof failure>;
 
 export const jobStatus = z.object({
@@ -40,7 +54,9 @@ export type Submission = z.infer<typeof submission>;
 export const workerIdentity = z.object({
   pool: name,
   /** Follows the node's name in the worker's name. */
-  label: z.string().regex(/^[\w.-]{0,64}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' }),
+  label: z
+    .string()
+    .regex(/^[\w.-]{0,64}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' }),
   concurrency,
 });
 

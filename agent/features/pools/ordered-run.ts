@@ -25,7 +25,10 @@ interface Run {
 }
 
 /** If the input is bad, the jobs before the bad line finish, and then its error is thrown. */
-export async function runInOrder(run: Run, { output, signal }: VerbContext): Promise<Pick<Progress, 'total' | 'failed' | 'skipped'>> {
+export async function runInOrder(
+  run: Run,
+  { output, signal }: VerbContext,
+): Promise<Pick<Progress, 'total' | 'failed' | 'skipped'>> {
   const progress = new Progress(output);
   const events = new EventEmitter();
   const changed = (): Promise<unknown> => once(events, 'change');

@@ -6,7 +6,12 @@ import { JOB_STATES } from './job-states.ts';
 import { describeFailure, preview } from './job-text.ts';
 
 const JOBS_MAX = 100;
-const TONES: Readonly<Record<WorkerView['state'], Tone>> = { healthy: 'good', reduced: 'warning', probation: 'critical', draining: 'muted' };
+const TONES: Readonly<Record<WorkerView['state'], Tone>> = {
+  healthy: 'good',
+  reduced: 'warning',
+  probation: 'critical',
+  draining: 'muted',
+};
 
 const capitalized = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
 
@@ -27,7 +32,11 @@ function poolTable(pools: readonly PoolView[]): Table {
     title: 'Pools',
     columns: ['Pool', 'Workers', ...JOB_STATES.map(capitalized)],
     rows: pools.map(({ name, workers, jobs }) => ({
-      cells: [{ text: name, link: { panel: 'pools', item: name } }, workers.length, ...JOB_STATES.map((state) => jobs[state])],
+      cells: [
+        { text: name, link: { panel: 'pools', item: name } },
+        workers.length,
+        ...JOB_STATES.map((state) => jobs[state]),
+      ],
     })),
     empty: 'No pools. Start one with `robonet worker start POOL --all -- COMMAND`.',
   };
@@ -46,7 +55,17 @@ async function detailsOf(api: ApiCaller, { name: pool, jobs, workers }: PoolView
     {
       kind: 'table',
       title: 'Workers',
-      columns: ['Worker', 'State', 'Capacity', 'In flight', 'Succeeded', 'Failed', 'Share of speed', 'Since heartbeat', 'Reason'],
+      columns: [
+        'Worker',
+        'State',
+        'Capacity',
+        'In flight',
+        'Succeeded',
+        'Failed',
+        'Share of speed',
+        'Since heartbeat',
+        'Reason',
+      ],
       rows: workers.map(({ name, state, concurrency, inFlight, succeeded, failed, share, heartbeatAgoMs, reason }) => ({
         cells: [
           name,
@@ -59,7 +78,14 @@ async function detailsOf(api: ApiCaller, { name: pool, jobs, workers }: PoolView
           { value: heartbeatAgoMs, unit: 'ms' },
           reason,
         ],
-        actions: [{ label: 'Drain', method: 'pools.drain', input: { pool, worker: name }, confirm: `Let ${name} finish its jobs and leave?` }],
+        actions: [
+          {
+            label: 'Drain',
+            method: 'pools.drain',
+            input: { pool, worker: name },
+            confirm: `Let ${name} finish its jobs and leave?`,
+          },
+        ],
       })),
       empty: `No workers. Start one with \`robonet worker start ${pool} -- COMMAND\`.`,
     },

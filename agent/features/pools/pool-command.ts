@@ -17,7 +17,8 @@ import { countOf, describeFailure, preview, textOf } from './job-text.ts';
 const DRAIN_POLL_MS = 250;
 
 const left = (...headings: readonly string[]): readonly Column[] => headings.map((heading) => ({ heading }));
-const right = (...headings: readonly string[]): readonly Column[] => headings.map((heading) => ({ heading, align: 'right' }));
+const right = (...headings: readonly string[]): readonly Column[] =>
+  headings.map((heading) => ({ heading, align: 'right' }));
 
 export async function status(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const pool = invocation.argument(0);
@@ -29,23 +30,38 @@ export async function status(invocation: Invocation, { output, signal }: VerbCon
   }
   const rows = listing.pools.map(({ name, workers, jobs: counts }) => [
     name,
-    ...[workers.length, workers.reduce((sum, { concurrency }) => sum + concurrency, 0), ...JOB_STATES.map((state) => counts[state])].map(String),
+    ...[
+      workers.length,
+      workers.reduce((sum, { concurrency }) => sum + concurrency, 0),
+      ...JOB_STATES.map((state) => counts[state]),
+    ].map(String),
   ]);
-  output.line(...renderTable([...left('POOL'), ...right('WORKERS', 'CAPACITY', ...JOB_STATES.map((state) => state.toUpperCase()))], rows, output.palette.dim));
+  output.line(
+    ...renderTable(
+      [...left('POOL'), ...right('WORKERS', 'CAPACITY', ...JOB_STATES.map((state) => state.toUpperCase()))],
+      rows,
+      output.palette.dim,
+    ),
+  );
   if (pool !== undefined) printWorkers(output, listing.pools[0]?.workers ?? []);
 }
 
 function printWorkers(output: Output, workers: readonly WorkerView[]): void {
   if (workers.length === 0) return;
-  const rows = workers.map(({ name, state, concurrency, inFlight, succeeded, failed, jobsPerSecond, share, heartbeatAgoMs }) => [
-    printable(name),
-    state,
-    ...[concurrency, inFlight, succeeded, failed].map(String),
-    jobsPerSecond === null ? '-' : String(Number(jobsPerSecond.toPrecision(2))),
-    share === null ? '-' : `${String(Math.round(100 * share))}%`,
-    `${formatDuration(heartbeatAgoMs)} ago`,
-  ]);
-  const columns = [...left('WORKER', 'STATE'), ...right('CAPACITY', 'IN FLIGHT', 'SUCCEEDED', 'FAILED', 'JOBS/S', 'SHARE', 'HEARTBEAT')];
+  const rows = workers.map(
+    ({ name, state, concurrency, inFlight, succeeded, failed, jobsPerSecond, share, heartbeatAgoMs }) => [
+      printable(name),
+      state,
+      ...[concurrency, inFlight, succeeded, failed].map(String),
+      jobsPerSecond === null ? '-' : String(Number(jobsPerSecond.toPrecision(2))),
+      share === null ? '-' : `${String(Math.round(100 * share))}%`,
+      `${formatDuration(heartbeatAgoMs)} ago`,
+    ],
+  );
+  const columns = [
+    ...left('WORKER', 'STATE'),
+    ...right('CAPACITY', 'IN FLIGHT', 'SUCCEEDED', 'FAILED', 'JOBS/S', 'SHARE', 'HEARTBEAT'),
+  ];
   output.line('', ...renderTable(columns, rows, output.palette.dim), '');
   output.line(...workers.flatMap(({ name, reason }) => (reason === null ? [] : printable(`${name}: ${reason}`))));
   output.line(output.palette.dim("A worker's share is its measured speed (JOBS/S) divided by the pool's."));
@@ -53,7 +69,11 @@ function printWorkers(output: Output, workers: readonly WorkerView[]): void {
 
 export async function jobs(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const [pool = '', ...ids] = invocation.arguments;
-  const query = { pool, ids: ids.length === 0 ? undefined : ids, state: invocation.text('state') as JobState | undefined };
+  const query = {
+    pool,
+    ids: ids.length === 0 ? undefined : ids,
+    state: invocation.text('state') as JobState | undefined,
+  };
   const missing = new Set(query.state === undefined ? ids : []);
   const rows: string[][] = [];
   for await (const batch of clientFor(invocation).stream('pools.jobs', query, { signal }))
@@ -73,20 +93,28 @@ export async function jobs(invocation: Invocation, { output, signal }: VerbConte
         );
     }
   if (missing.size > 0)
-    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no job ${[...missing].join(', ')}`, { next: `Run \`robonet pool jobs ${pool}\`.` });
-  if (rows.length > 0) output.line(renderTable(left('JOB', 'STATE', 'WORKER', 'INPUT', 'RESULT'), rows, output.palette.dim).join('\n'));
+    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no job ${[...missing].join(', ')}`, {
+      next: `Run \`robonet pool jobs ${pool}\`.`,
+    });
+  if (rows.length > 0)
+    output.line(renderTable(left('JOB', 'STATE', 'WORKER', 'INPUT', 'RESULT'), rows, output.palette.dim).join('\n'));
   else if (ids.length === 0) output.note('no such jobs');
 }
 
 function detailsOf({ id, state, worker, input, output, stderr, failures = [] }: JobView): readonly string[] {
   const fields: (readonly [string, unknown])[] = [
     ...Object.entries({ job: id, state, worker, input, output, stderr }),
-    ...failures.map(({ kind, worker: name, reason, at }) => [kind, `${formatRelative(at, Date.now())} on ${name}: ${reason}`] as const),
+    ...failures.map(
+      ({ kind, worker: name, reason, at }) =>
+        [kind, `${formatRelative(at, Date.now())} on ${name}: ${reason}`] as const,
+    ),
   ];
   return renderPairs(
     fields.flatMap(([name, value]) => {
       const text = textOf(value).trimEnd();
-      return text === '' ? [] : text.split('\n').map((line, index) => [index === 0 ? name : '', printable(line)] as const);
+      return text === ''
+        ? []
+        : text.split('\n').map((line, index) => [index === 0 ? name : '', printable(line)] as const);
     }),
   );
 }
@@ -103,7 +131,8 @@ export async function drain(invocation: Invocation, context: VerbContext): Promi
     output.note(printable(`waiting for the running jobs of ${names}`));
     const isBusy = async (): Promise<boolean> =>
       (await client.call('pools.status', {}, { signal, timeoutMs })).pools.some(
-        (view) => view.name === pool && view.workers.some(({ name, state }) => state === 'draining' && workers.includes(name)),
+        (view) =>
+          view.name === pool && view.workers.some(({ name, state }) => state === 'draining' && workers.includes(name)),
       );
     while (await isBusy()) await sleep(DRAIN_POLL_MS, undefined, { signal });
   }
@@ -116,8 +145,13 @@ export function retry(invocation: Invocation, context: VerbContext): Promise<und
 }
 
 export function cancel(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  if (invocation.flag('all') === invocation.arguments.length > 1) throw new Fault('RN-CLI-001', 'name the jobs to cancel, or give --all');
-  return change(invocation, context, 'pools.cancel', { verb: 'cancel', done: 'cancelled', applies: 'waiting, running or parked' });
+  if (invocation.flag('all') === invocation.arguments.length > 1)
+    throw new Fault('RN-CLI-001', 'name the jobs to cancel, or give --all');
+  return change(invocation, context, 'pools.cancel', {
+    verb: 'cancel',
+    done: 'cancelled',
+    applies: 'waiting, running or parked',
+  });
 }
 
 async function change(
@@ -130,7 +164,9 @@ async function change(
   const selection = { pool, ids: ids.length === 0 ? undefined : ids, dryRun: invocation.flag('dryRun') };
   const { count } = await clientFor(invocation).call(method, selection, { signal: context.signal, timeoutMs });
   if (count === 0 && ids.length > 0)
-    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no ${words.applies} job ${ids.join(', ')}`, { next: `Run \`robonet pool jobs ${pool}\`.` });
+    throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no ${words.applies} job ${ids.join(', ')}`, {
+      next: `Run \`robonet pool jobs ${pool}\`.`,
+    });
   if (selection.dryRun) return sayWould(context, `${words.verb} ${countOf(count, 'job')}`);
   context.output.document('pool-changed', { pool, count });
   context.output.line(`${words.done} ${countOf(count, 'job')}`);

@@ -42,12 +42,16 @@ export class PoolWorker {
 
   /** The worker with the lower load gets the next job. */
   isBefore(other: PoolWorker): boolean {
-    return (this.leases.size / this.concurrency - other.leases.size / other.concurrency || this.lastLease - other.lastLease) < 0;
+    return (
+      (this.leases.size / this.concurrency - other.leases.size / other.concurrency ||
+        this.lastLease - other.lastLease) < 0
+    );
   }
 }
 
 export function workerViews(workers: readonly PoolWorker[], now: number): WorkerView[] {
-  const speedOf = ({ isDraining, health, jobsPerSecond }: PoolWorker): number => (isDraining || health.state === 'probation' ? 0 : (jobsPerSecond ?? 0));
+  const speedOf = ({ isDraining, health, jobsPerSecond }: PoolWorker): number =>
+    isDraining || health.state === 'probation' ? 0 : (jobsPerSecond ?? 0);
   const total = workers.reduce((sum, worker) => sum + speedOf(worker), 0);
   return workers
     .map((worker): WorkerView => {

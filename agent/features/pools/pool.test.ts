@@ -13,13 +13,19 @@ class World {
   pool = this.#newPool();
   readonly stored = new Map<string, JobRecord>();
   readonly results: [id: string, output: string | undefined][] = [];
-  readonly workers: { view: PoolWorker; behave: Behaviour; held: Map<string, { report: Report; dueAt: number }>; states: string[] }[] = [];
+  readonly workers: {
+    view: PoolWorker;
+    behave: Behaviour;
+    held: Map<string, { report: Report; dueAt: number }>;
+    states: string[];
+  }[] = [];
   #changed = new Set<Job>();
   #executions = 0;
 
   submit(count: number, retries = 2) {
     const options = { priority: 'normal', retries, timeoutMs: 1_000 } as const;
-    for (let index = 0; index < count; index += 1) this.pool.add({ id: String(index), input: 'null', owner: '', options });
+    for (let index = 0; index < count; index += 1)
+      this.pool.add({ id: String(index), input: 'null', owner: '', options });
   }
 
   addWorker(behave: Behaviour, concurrency = 1) {
@@ -37,7 +43,8 @@ class World {
         if (typeof event !== 'object') return;
         if (!('key' in event)) return void held.delete('revoked' in event ? event.revoked : event.recorded);
         const report = { key: event.key, ...behave(event, this.now), output: String((this.#executions += 1)) };
-        const startAt = held.size < view.concurrency ? this.now : Math.max(...[...held.values()].map(({ dueAt }) => dueAt));
+        const startAt =
+          held.size < view.concurrency ? this.now : Math.max(...[...held.values()].map(({ dueAt }) => dueAt));
         held.set(event.key, { report, dueAt: startAt + report.ms });
       },
     };
@@ -48,7 +55,8 @@ class World {
   failOver() {
     this.#changed.clear();
     this.pool = this.#newPool();
-    for (const record of this.stored.values()) this.pool.restore(Object.assign(new Job(structuredClone(record)), { isCommitted: true }));
+    for (const record of this.stored.values())
+      this.pool.restore(Object.assign(new Job(structuredClone(record)), { isCommitted: true }));
     for (const worker of this.workers) {
       worker.view = new PoolWorker(worker.view.id, worker.view.name, worker.view.concurrency);
       this.connect(worker);
@@ -78,7 +86,11 @@ class World {
   }
 
   #newPool() {
-    return new Pool('p', { now: () => this.now, wall: () => this.now + 1e12, save: (job) => this.#changed.add(Object.assign(job, { isCommitted: false })) });
+    return new Pool('p', {
+      now: () => this.now,
+      wall: () => this.now + 1e12,
+      save: (job) => this.#changed.add(Object.assign(job, { isCommitted: false })),
+    });
   }
 }
 
@@ -86,25 +98,31 @@ const takes =
   (ms: number): Behaviour =>
   () => ({ kind: 'succeeded', ms });
 
-test.each(['a', 'b', 'c', 'd'])('every job has exactly one result through failovers, expired leases and late reports (seed %s)', (seed) => {
-  const rng = createRng(seed);
-  const below = (limit: number) => Math.floor(limit * rng.next());
-  const world = new World();
-  world.submit(400);
-  world.step();
-  for (let index = 0; index < 4; index += 1) world.addWorker(() => ({ kind: below(10) === 0 ? 'failed' : 'succeeded', ms: below(200) }), 3);
-  world.runUntil(() => {
-    const worker = world.workers[below(4)]!;
-    const event = below(100);
-    if (event === 0) world.failOver();
-    else if (event < 3) world.pool.disconnect(worker.view, 'silent');
-    else if (event < 30 && worker.view.connection === undefined) world.connect(worker);
-    return world.results.length >= 400;
-  });
-  for (let step = 0; step < 100; step += 1) world.step();
-  expect(world.results.map(([id]) => Number(id)).sort((a, b) => a - b)).toEqual(Array.from({ length: 400 }, (_, index) => index));
-  expect(new Map(world.results)).toEqual(new Map([...world.stored].map(([id, { output }]) => [id, output])));
-});
+test.each(['a', 'b', 'c', 'd'])(
+  'every job has exactly one result through failovers, expired leases and late reports (seed %s)',
+  (seed) => {
+    const rng = createRng(seed);
+    const below = (limit: number) => Math.floor(limit * rng.next());
+    const world = new World();
+    world.submit(400);
+    world.step();
+    for (let index = 0; index < 4; index += 1)
+      world.addWorker(() => ({ kind: below(10) === 0 ? 'failed' : 'succeeded', ms: below(200) }), 3);
+    world.runUntil(() => {
+      const worker = world.workers[below(4)]!;
+      const event = below(100);
+      if (event === 0) world.failOver();
+      else if (event < 3) world.pool.disconnect(worker.view, 'silent');
+      else if (event < 30 && worker.view.connection === undefined) world.connect(worker);
+      return world.results.length >= 400;
+    });
+    for (let step = 0; step < 100; step += 1) world.step();
+    expect(world.results.map(([id]) => Number(id)).sort((a, b) => a - b)).toEqual(
+      Array.from({ length: 400 }, (_, index) => index),
+    );
+    expect(new Map(world.results)).toEqual(new Map([...world.stored].map(([id, { output }]) => [id, output])));
+  },
+);
 
 test('workers that differ four-fold, or twenty-fold, stay healthy and finish close to the ideal time', () => {
   const world = new World();
@@ -127,13 +145,19 @@ test.each([
   world.runUntil(() => world.now > 120_000);
   expect(bad.view.health).toMatchObject({ state: 'probation', reason: expect.stringMatching(`^${word}`) });
   world.runUntil(() => world.now > 150_000);
-  expect([bad, ...good].map(({ states }) => states.join())).toEqual(['healthy,reduced,probation,healthy', 'healthy', 'healthy']);
+  expect([bad, ...good].map(({ states }) => states.join())).toEqual([
+    'healthy,reduced,probation,healthy',
+    'healthy',
+    'healthy',
+  ]);
   expect(world.pool.counts.failed).toBe(0);
 });
 
 test('jobs that always fail put no worker on probation', () => {
   const world = new World();
-  const workers = [1, 2, 3].map(() => world.addWorker(({ id }) => ({ kind: Number(id) % 4 === 0 ? 'succeeded' : 'failed', ms: 20 })));
+  const workers = [1, 2, 3].map(() =>
+    world.addWorker(({ id }) => ({ kind: Number(id) % 4 === 0 ? 'succeeded' : 'failed', ms: 20 })),
+  );
   world.submit(200);
   world.runUntil(() => world.results.length === 200);
   expect(world.pool.counts).toMatchObject({ succeeded: 50, failed: 150 });

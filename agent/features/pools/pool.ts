@@ -89,7 +89,8 @@ export class Pool {
       const job = this.jobs.get(splitKey(key)[1]);
       // Leases are not stored: a job that still waits for this attempt was leased by an earlier coordinator.
       if (job?.ticket?.phase === 'waiting' && leaseKey(job) === key) this.#lease(job, worker);
-      else if (!worker.leases.has(key)) worker.connection?.push(this.#isRecorded(worker, key) ? { recorded: key } : { revoked: key });
+      else if (!worker.leases.has(key))
+        worker.connection?.push(this.#isRecorded(worker, key) ? { recorded: key } : { revoked: key });
     }
   }
 
@@ -108,7 +109,9 @@ export class Pool {
   /** Returns the keys of the reports that it accepted. The others are fenced off. */
   report(worker: PoolWorker, reports: readonly Report[]): readonly string[] {
     const now = this.#host.now();
-    const peers = [...this.workers.values()].flatMap((other) => (other === worker || other.health.state !== 'healthy' ? [] : (other.health.meanMs ?? [])));
+    const peers = [...this.workers.values()].flatMap((other) =>
+      other === worker || other.health.state !== 'healthy' ? [] : (other.health.meanMs ?? []),
+    );
     const peersMs = peers.sort((a, b) => a - b)[peers.length >> 1] ?? null;
     return reports.flatMap(({ key, kind, ms, output, stderr, reason = '' }) => {
       const job = worker.leases.get(key);
@@ -139,7 +142,8 @@ export class Pool {
     const available = [...this.workers.values()].filter(({ isAvailable }) => isAvailable);
     const healthy = available.filter(({ health }) => health.state === 'healthy');
     // With no healthy worker to prefer, holding work back would help nobody.
-    const hasRoom = (worker: PoolWorker): boolean => worker.leases.size < (healthy.length === 0 ? worker.concurrency : worker.health.capacity(now));
+    const hasRoom = (worker: PoolWorker): boolean =>
+      worker.leases.size < (healthy.length === 0 ? worker.concurrency : worker.health.capacity(now));
     let open = available.filter(hasRoom);
     const leased: [Job, PoolWorker][] = [];
     let skipped = 0;
@@ -158,7 +162,15 @@ export class Pool {
       const { id, input = 'null', errors = 0, crashes = 0, options } = job.record;
       const isExclusive = crashes === LIMITS.crashesMax - 1 ? true : undefined;
       this.#lease(job, worker);
-      worker.connection?.push({ key: leaseKey(job), id, input, attempt: errors + crashes + 1, token, timeoutMs: options.timeoutMs, isExclusive });
+      worker.connection?.push({
+        key: leaseKey(job),
+        id,
+        input,
+        attempt: errors + crashes + 1,
+        token,
+        timeoutMs: options.timeoutMs,
+        isExclusive,
+      });
     }
   }
 
@@ -185,11 +197,21 @@ export class Pool {
     this.#host.save(job, false);
   }
 
-  #fail(job: Job, worker: PoolWorker, failure: Pick<Failure, 'kind' | 'reason'>, output?: string, stderr?: string): void {
+  #fail(
+    job: Job,
+    worker: PoolWorker,
+    failure: Pick<Failure, 'kind' | 'reason'>,
+    output?: string,
+    stderr?: string,
+  ): void {
     const { record } = job;
-    record.failures = [...(record.failures ?? []), { ...failure, worker: worker.name, at: this.#host.wall() }].slice(-LIMITS.failuresMax);
+    record.failures = [...(record.failures ?? []), { ...failure, worker: worker.name, at: this.#host.wall() }].slice(
+      -LIMITS.failuresMax,
+    );
     // A trial on a suspect worker must not use up the job's attempts.
-    const isTrial = worker.health.state !== 'healthy' && [...this.workers.values()].some((other) => other.isAvailable && other.health.state === 'healthy');
+    const isTrial =
+      worker.health.state !== 'healthy' &&
+      [...this.workers.values()].some((other) => other.isAvailable && other.health.state === 'healthy');
     const counter = failure.kind === 'crashed' ? 'crashes' : 'errors';
     if (!isTrial) record[counter] = (record[counter] ?? 0) + 1;
     if ((record.crashes ?? 0) >= LIMITS.crashesMax) this.#finish(job, 'parked', output, stderr);
@@ -199,7 +221,8 @@ export class Pool {
 
   #blame({ worker: name, reason, at }: Failure, completer: PoolWorker, now: number): void {
     for (const worker of this.workers.values())
-      if (worker.name === name && worker !== completer) worker.health.onContradiction(completer.health, reason, now - (this.#host.wall() - at), now);
+      if (worker.name === name && worker !== completer)
+        worker.health.onContradiction(completer.health, reason, now - (this.#host.wall() - at), now);
   }
 
   #finish(job: Job, outcome: Outcome, output?: string, stderr?: string): void {
@@ -220,11 +243,18 @@ function leaseKey({ id, record }: Job): string {
 }
 
 /** A job that has failed waits for a healthy worker that has not failed it, if there is one. */
-function choose({ record: { failures } }: Job, open: readonly PoolWorker[], healthy: readonly PoolWorker[]): PoolWorker | undefined {
+function choose(
+  { record: { failures } }: Job,
+  open: readonly PoolWorker[],
+  healthy: readonly PoolWorker[],
+): PoolWorker | undefined {
   let candidates = open;
   if (failures !== undefined && healthy.length > 0) {
     const untried = healthy.filter(({ name }) => !failures.some(({ worker }) => worker === name));
     candidates = open.filter((worker) => (untried.length > 0 ? untried : healthy).includes(worker));
   }
-  return candidates.reduce<PoolWorker | undefined>((best, worker) => (best === undefined || worker.isBefore(best) ? worker : best), undefined);
+  return candidates.reduce<PoolWorker | undefined>(
+    (best, worker) => (best === undefined || worker.isBefore(best) ? worker : best),
+    undefined,
+  );
 }

@@ -31,11 +31,21 @@ export interface Process {
 }
 
 /** May throw if the system refuses the arguments. */
-export type Launch = (command: readonly string[], variables: Readonly<Record<string, string>>, timeoutMs: number) => Process;
+export type Launch = (
+  command: readonly string[],
+  variables: Readonly<Record<string, string>>,
+  timeoutMs: number,
+) => Process;
 
-export function launchLocally(env: Readonly<Record<string, string | undefined>>, onStderr: (chunk: Buffer) => void): Launch {
+export function launchLocally(
+  env: Readonly<Record<string, string | undefined>>,
+  onStderr: (chunk: Buffer) => void,
+): Launch {
   return (command, variables) => {
-    const child = spawnConfined(inProcessGroup({ argv: command, cwd: '.', environment: { ...env, ...variables } }, SANDBOX_LIMITS.graceMs), true);
+    const child = spawnConfined(
+      inProcessGroup({ argv: command, cwd: '.', environment: { ...env, ...variables } }, SANDBOX_LIMITS.graceMs),
+      true,
+    );
     child.stderr.on('data', onStderr);
     return observe(child);
   };
@@ -48,10 +58,26 @@ export function launchInSandbox(
   access: Pick<SandboxCommand, 'grant' | 'secrets'> = {},
 ): Launch {
   const contents = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
-  const announced = files.map(({ name, isExecutable }, index) => ({ name, isExecutable, bytes: contents[index]?.length ?? 0 }));
+  const announced = files.map(({ name, isExecutable }, index) => ({
+    name,
+    isExecutable,
+    bytes: contents[index]?.length ?? 0,
+  }));
   return (command, variables, timeoutMs) => {
-    const spec = { id: randomBytes(8).toString('hex'), command, environment: { ...env, ...variables }, timeoutMs, memoryBytes: null, files: announced };
-    const started = observe(masked(launch({ ...spec, ...access, kind: 'worker', name: pool, hasInput: true }), Object.values(access.secrets ?? {})));
+    const spec = {
+      id: randomBytes(8).toString('hex'),
+      command,
+      environment: { ...env, ...variables },
+      timeoutMs,
+      memoryBytes: null,
+      files: announced,
+    };
+    const started = observe(
+      masked(
+        launch({ ...spec, ...access, kind: 'worker', name: pool, hasInput: true }),
+        Object.values(access.secrets ?? {}),
+      ),
+    );
     for (const content of contents) started.stdin.write(content);
     return started;
   };
@@ -67,7 +93,10 @@ function masked(child: Spawned, secrets: readonly string[]): Spawned {
 
 function observe(child: Spawned): Process {
   let tail = Buffer.alloc(0);
-  child.stderr.on('data', (chunk: Buffer) => (tail = Buffer.concat([tail, chunk]).subarray(-LIMITS.stderrCharactersMax)));
+  child.stderr.on(
+    'data',
+    (chunk: Buffer) => (tail = Buffer.concat([tail, chunk]).subarray(-LIMITS.stderrCharactersMax)),
+  );
   const exit = child.exited.then(
     (code): Exit => {
       const stderr = tail.toString();

@@ -43,7 +43,9 @@ export class Progress {
       ...(isTotalKnown && done > skipped ? [`about ${formatDuration(Math.ceil(leftMs / 1_000) * 1_000)} left`] : []),
     ].join(', ');
     if (!this.#output.noteInteractive) return this.#output.note(text);
-    this.#output.noteRaw(`\r\u001b[K[${'#'.repeat(Math.floor((BAR_WIDTH * done) / Math.max(1, total))).padEnd(BAR_WIDTH, '-')}] ${text}`);
+    this.#output.noteRaw(
+      `\r\u001b[K[${'#'.repeat(Math.floor((BAR_WIDTH * done) / Math.max(1, total))).padEnd(BAR_WIDTH, '-')}] ${text}`,
+    );
     this.#isDrawn = true;
   }
 }

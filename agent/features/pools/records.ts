@@ -14,14 +14,18 @@ export const COORDINATOR_KEY = leaderKey(COORDINATOR);
 export const TEMPORARY_PREFIX = '_map-';
 const PROBLEMS_MAX = 20;
 
-const problems = z.array(z.object({ code: z.string(), severity: z.enum(['notice', 'warning']), text: z.string(), next: z.string() }));
+const problems = z.array(
+  z.object({ code: z.string(), severity: z.enum(['notice', 'warning']), text: z.string(), next: z.string() }),
+);
 
 export function isTemporary(pool: string): boolean {
   return pool.startsWith(TEMPORARY_PREFIX);
 }
 
 /** By pool. */
-export function deploymentsIn(store: FeatureStore): FeatureStore<Deployment & { readonly author?: Author | undefined }> {
+export function deploymentsIn(
+  store: FeatureStore,
+): FeatureStore<Deployment & { readonly author?: Author | undefined }> {
   return store.at('trusted/deployments/', deployment.extend({ author: authorSchema.optional() }));
 }
 
@@ -55,7 +59,12 @@ export function problemsOf(pools: readonly PoolView[]): readonly Problem[] {
   const found: Problem[] = [];
   for (const { name, jobs, workers } of pools.filter((pool) => !isTemporary(pool.name))) {
     if (jobs.parked > 0)
-      found.push({ code: 'POOL_PARKED', severity: 'warning', text: `pool ${name} has parked jobs`, next: `robonet pool jobs ${name} --state parked` });
+      found.push({
+        code: 'POOL_PARKED',
+        severity: 'warning',
+        text: `pool ${name} has parked jobs`,
+        next: `robonet pool jobs ${name} --state parked`,
+      });
     if (jobs.waiting > 0 && workers.length === 0)
       found.push({
         code: 'POOL_NO_WORKERS',

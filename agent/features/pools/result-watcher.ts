@@ -36,7 +36,9 @@ export class ResultWatcher {
   async #run(): Promise<void> {
     this.#isRunning = true;
     while (this.#listeners.size > 0 && !this.#platform.signal.aborted) {
-      await this.#follow().catch((error: unknown) => this.#platform.log('debug', `pools: waiting for results: ${messageOf(error)}`));
+      await this.#follow().catch((error: unknown) =>
+        this.#platform.log('debug', `pools: waiting for results: ${messageOf(error)}`),
+      );
       this.#requests?.close();
       this.#requests = undefined;
       await sleep(2 * RETRY_MS);

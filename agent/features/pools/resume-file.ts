@@ -31,25 +31,35 @@ export class ResumeFile {
   /** `command` includes the options that name files. */
   constructor(path: string, command: readonly string[], { env, files: scripts }: Deployment) {
     this.#path = path;
-    const parts = [...Object.entries(env), ...scripts.map(({ name, base64 }) => [name, base64])].map((part) => JSON.stringify(part));
+    const parts = [...Object.entries(env), ...scripts.map(({ name, base64 }) => [name, base64])].map((part) =>
+      JSON.stringify(part),
+    );
     this.#setup = createHash('sha256').update(parts.toSorted().join()).digest('hex').slice(0, 8);
     const text = this.#guard(() => (existsSync(path) ? readFileSync(path, 'utf8') : ''));
-    this.#preamble = text === '' ? `${JSON.stringify({ type: 'robonet-map', command })}\n` : text.endsWith('\n') ? '' : '\n';
+    this.#preamble =
+      text === '' ? `${JSON.stringify({ type: 'robonet-map', command })}\n` : text.endsWith('\n') ? '' : '\n';
     if (text === '') return;
     const [first = '', ...lines] = text.split('\n');
     const earlier = header.safeParse(parseJson(first.trim())).data?.command;
     if (JSON.stringify(earlier) !== JSON.stringify(command))
       throw new Fault(
         errors['RN-POOL-002'],
-        earlier === undefined ? `${path} was not written by \`robonet map --resume\`` : `${path} belongs to another command: ${earlier.join(' ')}`,
+        earlier === undefined
+          ? `${path} was not written by \`robonet map --resume\``
+          : `${path} belongs to another command: ${earlier.join(' ')}`,
         {
           next: 'Name a new file.',
         },
       );
     // A line that a crash cut short is skipped, and its item runs again.
-    for (const { input, files = '', setup = this.#setup, ...result } of lines.flatMap((line) => finished.safeParse(parseJson(line)).data ?? [])) {
+    for (const { input, files = '', setup = this.#setup, ...result } of lines.flatMap(
+      (line) => finished.safeParse(parseJson(line)).data ?? [],
+    )) {
       const key = `${files}\0${input}`;
-      this.#saved.set(key, [...(this.#saved.get(key) ?? []), { result: { id: '', state: 'succeeded', ...result }, isOutdated: setup !== this.#setup }]);
+      this.#saved.set(key, [
+        ...(this.#saved.get(key) ?? []),
+        { result: { id: '', state: 'succeeded', ...result }, isOutdated: setup !== this.#setup },
+      ]);
     }
   }
 
@@ -62,7 +72,10 @@ export class ResumeFile {
 
   append(results: readonly z.infer<typeof finished>[]): void {
     const lines = jsonLines(results.map((result) => ({ ...result, setup: this.#setup })));
-    const effect = results.length === 0 ? undefined : 'The command stopped. Items that are not recorded in the file run again when you repeat it.';
+    const effect =
+      results.length === 0
+        ? undefined
+        : 'The command stopped. Items that are not recorded in the file run again when you repeat it.';
     this.#guard(() => appendFileSync(this.#path, Buffer.concat([Buffer.from(this.#preamble), lines])), effect);
     this.#preamble = '';
   }

@@ -59,7 +59,9 @@ export class Retention {
     while (this.#finished.count > 0 && (this.bytes > bytesMax || this.#finished.count > LIMITS.resultsMax)) {
       const sizeOf = ({ bytes, jobs }: Group): number => (this.bytes > bytesMax ? bytes : jobs.size);
       const totalOf = ([results, failed]: Share): number => sizeOf(results) + sizeOf(failed);
-      const [results, failed] = [...this.#shares.values()].reduce((most, share) => (totalOf(share) > totalOf(most) ? share : most));
+      const [results, failed] = [...this.#shares.values()].reduce((most, share) =>
+        totalOf(share) > totalOf(most) ? share : most,
+      );
       const [job] = (failed.bytes > results.bytes ? failed : results).jobs.keys();
       if (job?.isCommitted !== true) return;
       yield job;

@@ -26,7 +26,11 @@ export async function runWithSlot(invocation: Invocation, context: VerbContext):
   const { output, signal } = context;
   const [name = '', ...command] = invocation.arguments;
   const request = { name, limit: invocation.number('limit') ?? 1, timeoutMs: invocation.number('timeout') };
-  if (invocation.flag('dryRun')) return sayWould(context, `wait for one of the ${String(request.limit)} slots of ${name}, and run ${command.join(' ')}`);
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      `wait for one of the ${String(request.limit)} slots of ${name}, and run ${command.join(' ')}`,
+    );
   // Ending the body releases the slot.
   const body = new PassThrough();
   const cutOff = new AbortController();
@@ -35,7 +39,10 @@ export async function runWithSlot(invocation: Invocation, context: VerbContext):
   let isWaiting = false;
   signal.addEventListener('abort', () => (running === undefined ? cutOff.abort() : running.kill('SIGTERM')));
   try {
-    for await (const { token } of clientFor(invocation).stream('pools.acquire', request, { body, signal: cutOff.signal })) {
+    for await (const { token } of clientFor(invocation).stream('pools.acquire', request, {
+      body,
+      signal: cutOff.signal,
+    })) {
       silence?.refresh();
       if (token === null && !isWaiting) output.note(`waiting for a slot of ${name}`);
       isWaiting = true;
@@ -49,7 +56,10 @@ export async function runWithSlot(invocation: Invocation, context: VerbContext):
     if (running.isRunning) {
       running.kill('SIGKILL');
       if (isFault(error, 'RN-POOL-006')) throw error;
-      throw new Fault(errors['RN-POOL-006'], `the slot of ${name} was lost: ${cutOff.signal.aborted ? 'the agent stopped answering' : messageOf(error)}`);
+      throw new Fault(
+        errors['RN-POOL-006'],
+        `the slot of ${name} was lost: ${cutOff.signal.aborted ? 'the agent stopped answering' : messageOf(error)}`,
+      );
     }
   } finally {
     clearTimeout(silence);
@@ -89,8 +99,14 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
     output.note('no semaphore is in use');
     return;
   }
-  const rows = semaphores.map(({ name, limit, holders, waiting }) => [name, String(limit), holders.join(', '), waiting.join(', ')].map(printable));
+  const rows = semaphores.map(({ name, limit, holders, waiting }) =>
+    [name, String(limit), holders.join(', '), waiting.join(', ')].map(printable),
+  );
   output.line(
-    ...renderTable([{ heading: 'SEMAPHORE' }, { heading: 'LIMIT', align: 'right' }, { heading: 'HOLDERS' }, { heading: 'WAITING' }], rows, output.palette.dim),
+    ...renderTable(
+      [{ heading: 'SEMAPHORE' }, { heading: 'LIMIT', align: 'right' }, { heading: 'HOLDERS' }, { heading: 'WAITING' }],
+      rows,
+      output.palette.dim,
+    ),
   );
 }

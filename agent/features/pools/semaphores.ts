@@ -33,7 +33,10 @@ export async function* acquire(
     .on('error', () => undefined) // `signal` reports a lost connection
     .resume();
   const ended = AbortSignal.any([signal, released.signal]);
-  const list = await WaitList.join(store.at(PREFIX, claim), name, { limit, holder: fixedName(principal) ?? members.self().name });
+  const list = await WaitList.join(store.at(PREFIX, claim), name, {
+    limit,
+    holder: fixedName(principal) ?? members.self().name,
+  });
   let isHeld = false;
   try {
     while (!ended.aborted) {
@@ -41,27 +44,36 @@ export async function* acquire(
       const ahead = all.slice(0, all.indexOf(own));
       const other = ahead.find(({ value }) => value.limit !== limit);
       if (other !== undefined)
-        throw new Fault(errors['RN-POOL-002'], `semaphore ${name} is in use with a limit of ${String(other.value.limit)}`, {
-          next: 'Give the same --limit everywhere.',
-        });
+        throw new Fault(
+          errors['RN-POOL-002'],
+          `semaphore ${name} is in use with a limit of ${String(other.value.limit)}`,
+          {
+            next: 'Give the same --limit everywhere.',
+          },
+        );
       isHeld = ahead.length < limit;
       if (!isHeld && performance.now() > deadline)
-        throw new Fault(errors['RN-POOL-006'], `no slot of ${name} became free within ${formatDuration(timeoutMs)}`, { effect: 'The command did not run.' });
+        throw new Fault(errors['RN-POOL-006'], `no slot of ${name} became free within ${formatDuration(timeoutMs)}`, {
+          effect: 'The command did not run.',
+        });
       const changed = list.changed(ended);
       yield { token: isHeld ? own.created : null };
       await changed;
     }
   } finally {
     // A holder that was cut off may run until it notices.
-    if (isHeld && !released.signal.aborted) setTimeout(() => void list.lease.release(), LIMITS.slotSilenceMsMax + LIMITS.heartbeatMs).unref();
+    if (isHeld && !released.signal.aborted)
+      setTimeout(() => void list.lease.release(), LIMITS.slotSilenceMsMax + LIMITS.heartbeatMs).unref();
     else await list.lease.release();
   }
 }
 
 export function listSemaphores({ store }: Platform): SemaphoreView[] {
-  return [...Map.groupBy(store.at(PREFIX, claim).local.list('').entries, ({ key }) => splitKey(key)[0])].map(([name, entries]) => {
-    const claims = byArrival(entries).map(({ value }) => value);
-    const [limit, holders] = [claims[0]?.limit ?? 0, claims.map(({ holder }) => holder)];
-    return { name, limit, holders: holders.slice(0, limit), waiting: holders.slice(limit) };
-  });
+  return [...Map.groupBy(store.at(PREFIX, claim).local.list('').entries, ({ key }) => splitKey(key)[0])].map(
+    ([name, entries]) => {
+      const claims = byArrival(entries).map(({ value }) => value);
+      const [limit, holders] = [claims[0]?.limit ?? 0, claims.map(({ holder }) => holder)];
+      return { name, limit, holders: holders.slice(0, limit), waiting: holders.slice(limit) };
+    },
+  );
 }

@@ -33,7 +33,10 @@ export function start(platform: Platform): Service<'pools'> {
   const client = new PoolClient(platform, link);
   const connect: Connect = (greeting, upload, signal) => {
     const term = link.term();
-    return streams.open(term.node, 'pools.worker', greeting, { upload, signal: AbortSignal.any([signal, term.signal]) });
+    return streams.open(term.node, 'pools.worker', greeting, {
+      upload,
+      signal: AbortSignal.any([signal, term.signal]),
+    });
   };
   const deployments = new Deployments(platform, connect);
   const deployed = deploymentsIn(store);
@@ -47,13 +50,21 @@ export function start(platform: Platform): Service<'pools'> {
       'pools.run': ({ pool, ...options }, { body, principal, signal }) =>
         client.runAll(pool, readJson(body, jobRequest), { ...options, owner: fixedName(principal) ?? '', signal }),
       async *'pools.map'({ workers, ...options }, { body, principal, signal }) {
-        if (workers.grantToken !== undefined) throw new Fault(errors['RN-POOL-002'], 'only the workers of `pools.deploy` take a grant');
+        if (workers.grantToken !== undefined)
+          throw new Fault(errors['RN-POOL-002'], 'only the workers of `pools.deploy` take a grant');
         const { deployment } = await deployments.place(workers);
         const pool = TEMPORARY_PREFIX + randomBytes(4).toString('hex');
         const lease = await store.lease(MAP_LEASE_MS);
         try {
-          await deployed.put(pool, { ...deployment, author: authority.sign(principal, subjectOf(pool, deployment)) }, { lease: lease.id });
-          yield* client.runAll(pool, readJson(body, jobRequest), { ...options, signal: AbortSignal.any([signal, lease.signal]) });
+          await deployed.put(
+            pool,
+            { ...deployment, author: authority.sign(principal, subjectOf(pool, deployment)) },
+            { lease: lease.id },
+          );
+          yield* client.runAll(pool, readJson(body, jobRequest), {
+            ...options,
+            signal: AbortSignal.any([signal, lease.signal]),
+          });
         } finally {
           await lease.release();
         }
@@ -67,7 +78,9 @@ export function start(platform: Platform): Service<'pools'> {
         await link.call('pools.list', query);
         const { batches, first } = await link.retry(async (term) => {
           signal.throwIfAborted();
-          const opened = streams.open(term.node, 'pools.list-jobs', query, { signal: AbortSignal.any([signal, term.signal]) });
+          const opened = streams.open(term.node, 'pools.list-jobs', query, {
+            signal: AbortSignal.any([signal, term.signal]),
+          });
           return { batches: opened, first: await opened.next() };
         });
         try {
@@ -100,9 +113,13 @@ export function start(platform: Platform): Service<'pools'> {
       'pools.undeploy': async ({ pool, dryRun }, { principal }) => {
         const before = await deployed.get(pool);
         if (before === undefined)
-          throw new Fault(errors['RN-POOL-001'], `pool ${pool} has no workers that were started with --all, --on or --needs`, {
-            next: `Use \`robonet pool drain ${pool}\` for other workers.`,
-          });
+          throw new Fault(
+            errors['RN-POOL-001'],
+            `pool ${pool} has no workers that were started with --all, --on or --needs`,
+            {
+              next: `Use \`robonet pool drain ${pool}\` for other workers.`,
+            },
+          );
         if (dryRun) return null;
         await deployed.delete(pool);
         authority.record(principal, {
@@ -115,7 +132,11 @@ export function start(platform: Platform): Service<'pools'> {
         deployed.local
           .list('')
           .entries.filter(({ value }) => dependsOn(value.author, holder))
-          .map(({ key }) => ({ what: `the workers of pool ${key}`, ends: true, next: `robonet worker start ${key} --all -- COMMAND` })),
+          .map(({ key }) => ({
+            what: `the workers of pool ${key}`,
+            ends: true,
+            next: `robonet worker start ${key} --all -- COMMAND`,
+          })),
       'pools.acquire': (request, context) => acquire(platform, request, context),
       'pools.semaphores': () => listSemaphores(platform),
       'pools.barriers': () => listBarriers(platform),
@@ -126,7 +147,10 @@ export function start(platform: Platform): Service<'pools'> {
     operations: { 'pools.grant': (granted) => deployments.grants.offer(granted) },
     provides: inProcess(platform, client, connect),
     problems: () =>
-      [...(problemsIn(store).local.list('').entries[0]?.value ?? []), ...deployments.problems()].map((problem) => ({ ...problem, scope: 'mesh' })),
+      [...(problemsIn(store).local.list('').entries[0]?.value ?? []), ...deployments.problems()].map((problem) => ({
+        ...problem,
+        scope: 'mesh',
+      })),
     metrics: () => (server.local()?.views() ?? []).filter(({ name }) => !isTemporary(name)).flatMap(samplesOf),
   };
 }
@@ -156,12 +180,17 @@ function inProcess({ signal, log, workloads }: Platform, client: PoolClient, con
 }
 
 async function* readJson<Value>(body: AsyncIterable<Uint8Array>, schema: z.ZodType<Value>): AsyncGenerator<Value[]> {
-  for await (const lines of readLines(body)) yield lines.filter((line) => line !== '').map((line) => validate(schema, parseJson(line)));
+  for await (const lines of readLines(body))
+    yield lines.filter((line) => line !== '').map((line) => validate(schema, parseJson(line)));
 }
 
 /** A worker drains with the node that it is connected through. */
-async function* workerMessages(body: AsyncIterable<Uint8Array>, isNodeDraining: () => boolean): AsyncGenerator<WorkerMessage> {
-  for await (const batch of readJson(body, workerMessage)) for (const message of batch) yield isNodeDraining() ? { ...message, isDraining: true } : message;
+async function* workerMessages(
+  body: AsyncIterable<Uint8Array>,
+  isNodeDraining: () => boolean,
+): AsyncGenerator<WorkerMessage> {
+  for await (const batch of readJson(body, workerMessage))
+    for (const message of batch) yield isNodeDraining() ? { ...message, isDraining: true } : message;
 }
 
 function samplesOf({ name: pool, jobs, workers }: PoolView): readonly Sample[] {
@@ -173,6 +202,12 @@ function samplesOf({ name: pool, jobs, workers }: PoolView): readonly Sample[] {
       value,
       labels: { pool, state },
     })),
-    { name: 'robonet_pool_workers', help: 'Workers of a pool.', type: 'gauge', value: workers.length, labels: { pool } },
+    {
+      name: 'robonet_pool_workers',
+      help: 'Workers of a pool.',
+      type: 'gauge',
+      value: workers.length,
+      labels: { pool },
+    },
   ];
 }

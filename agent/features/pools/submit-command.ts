@@ -43,10 +43,15 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
   const { pools } = await client.call('pools.status', {}, { signal, timeoutMs: CALL_MS_MAX });
   const duplicates = invocation.text('id') === undefined ? 0 : await countDuplicates(client, pool, jobs, signal);
   const counted = `${countOf(jobs.length - (duplicates ?? 0), 'job')} to pool ${pool}`;
-  const repeated = duplicates === 0 ? '' : `${duplicates === null ? 'duplicates' : countOf(duplicates, 'duplicate')} that the pool already has`;
+  const repeated =
+    duplicates === 0
+      ? ''
+      : `${duplicates === null ? 'duplicates' : countOf(duplicates, 'duplicate')} that the pool already has`;
   if (invocation.flag('dryRun')) return sayWould(context, `submit ${counted}${repeated && `, and skip ${repeated}`}`);
   if (!pools.some(({ name, workers }) => name === pool && workers.length > 0))
-    output.note(printable(`pool ${pool} has no workers yet; jobs wait for \`robonet worker start ${pool} -- COMMAND\``));
+    output.note(
+      printable(`pool ${pool} has no workers yet; jobs wait for \`robonet worker start ${pool} -- COMMAND\``),
+    );
 
   if (invocation.flag('wait')) {
     if (repeated !== '') output.note(`not running again: ${repeated}`);
@@ -67,20 +72,33 @@ export async function submit(invocation: Invocation, context: VerbContext): Prom
   }
   const ids = jobs.map(({ id }) => id);
   output.document('pool-submitted', { pool, ids, duplicates });
-  output.line(printable(`submitted ${counted}${repeated && `, and skipped ${repeated}`}: ${[...new Set([ids[0], ids.at(-1)])].join(' to ')}`));
+  output.line(
+    printable(
+      `submitted ${counted}${repeated && `, and skipped ${repeated}`}: ${[...new Set([ids[0], ids.at(-1)])].join(' to ')}`,
+    ),
+  );
   return undefined;
 }
 
 /** Throws if an id has other input. Null if an agent of an earlier release cannot say. */
-async function countDuplicates(client: AgentClient, pool: string, jobs: readonly JobRequest[], signal: AbortSignal): Promise<number | null> {
+async function countDuplicates(
+  client: AgentClient,
+  pool: string,
+  jobs: readonly JobRequest[],
+  signal: AbortSignal,
+): Promise<number | null> {
   let count = 0;
   for (let at = 0; at < jobs.length; at += COMPARED_PER_CALL) {
-    const digests = jobs.slice(at, at + COMPARED_PER_CALL).map(({ id, input }): [string, string] => [id, inputDigestOf(JSON.stringify(input))]);
+    const digests = jobs
+      .slice(at, at + COMPARED_PER_CALL)
+      .map(({ id, input }): [string, string] => [id, inputDigestOf(JSON.stringify(input))]);
     // Any other cause also fails the submission, where the coordinator compares again.
-    const found = await client.call('pools.compare', { pool, jobs: digests }, { signal, timeoutMs: CALL_MS_MAX }).catch((error: unknown) => {
-      if (!isFault(error) || signal.aborted) throw error;
-      return null;
-    });
+    const found = await client
+      .call('pools.compare', { pool, jobs: digests }, { signal, timeoutMs: CALL_MS_MAX })
+      .catch((error: unknown) => {
+        if (!isFault(error) || signal.aborted) throw error;
+        return null;
+      });
     if (found === null) return null;
     if (found.changed[0] !== undefined) throw reusedIdFault(pool, found.changed[0], UNCHANGED.effect);
     count += found.same;
@@ -98,19 +116,25 @@ async function readInput(pool: string): Promise<readonly Line[]> {
         all.push(line);
         bytes += LIMITS.jobOverheadBytes * 4 + line.text.length;
         if (bytes > INPUT_BYTES_MAX)
-          throw new Fault(errors['RN-POOL-002'], 'the input is too long for one submission', { next: 'Split it, or use `robonet map`.' });
+          throw new Fault(errors['RN-POOL-002'], 'the input is too long for one submission', {
+            next: 'Split it, or use `robonet map`.',
+          });
       }
   } catch (error) {
     throw isFault(error) ? new Fault(error, error.message, UNCHANGED) : error;
   }
   if (all.length === 0)
-    throw new Fault(errors['RN-POOL-002'], 'the input is empty', { ...UNCHANGED, next: 'Give inputs as arguments, or one on each line of standard input.' });
+    throw new Fault(errors['RN-POOL-002'], 'the input is empty', {
+      ...UNCHANGED,
+      next: 'Give inputs as arguments, or one on each line of standard input.',
+    });
   return all;
 }
 
 function inputOf({ number, text }: Line, isJson: boolean): unknown {
   const input = isJson ? parseJson(text) : text;
-  if (input === undefined) throw new Fault(errors['RN-POOL-002'], `input ${String(number)} is not JSON: ${preview(text)}`, UNCHANGED);
+  if (input === undefined)
+    throw new Fault(errors['RN-POOL-002'], `input ${String(number)} is not JSON: ${preview(text)}`, UNCHANGED);
   const rounded = isJson
     ? text
         .replaceAll(/"(?:\\.|[^"\\])*"/g, '')
@@ -118,7 +142,15 @@ function inputOf({ number, text }: Line, isJson: boolean): unknown {
         ?.find((digits) => String(Number(digits)) !== digits)
     : undefined;
   if (rounded !== undefined)
-    throw new Fault(errors['RN-POOL-002'], `input ${String(number)}: the number ${rounded} would be rounded; put it in quotes`, UNCHANGED);
+    throw new Fault(
+      errors['RN-POOL-002'],
+      `input ${String(number)}: the number ${rounded} would be rounded; put it in quotes`,
+      UNCHANGED,
+    );
   if (Buffer.byteLength(JSON.stringify(input)) <= LIMITS.inputBytesMax) return input;
-  throw new Fault(errors['RN-POOL-002'], `input ${String(number)} is longer than ${formatBytes(LIMITS.inputBytesMax)}`, UNCHANGED);
+  throw new Fault(
+    errors['RN-POOL-002'],
+    `input ${String(number)} is longer than ${formatBytes(LIMITS.inputBytesMax)}`,
+    UNCHANGED,
+  );
 }

@@ -1,6 +1,15 @@
 /** Sentences about pools. */
 import { counted, listing, listOf } from '#agent/platform/answers.ts';
-import { ABOUT_STATE, type Answer, commandFrame, frame, type NameType, restatedFrame, STATE_WORDS, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  ABOUT_STATE,
+  type Answer,
+  commandFrame,
+  frame,
+  type NameType,
+  restatedFrame,
+  STATE_WORDS,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { PoolView } from './contract.ts';
@@ -24,7 +33,8 @@ const STATES = {
   parked: 'parked',
   cancelled: 'cancelled',
 };
-const CANCEL = 'cancel, abort, clear, empty, flush, clear out, purge, drop, scrap, discard, throw away, call off, kill all jobs, stop all jobs';
+const CANCEL =
+  'cancel, abort, clear, empty, flush, clear out, purge, drop, scrap, discard, throw away, call off, kill all jobs, stop all jobs';
 const CANCELLABLE = ['waiting', 'running', 'parked'] as const;
 const JOBS_SHOWN = 50;
 const FAILED_JOBS = `failed, failure, parked, stuck, crashed, job, item, task, ones, all, everything, that, again, from, everything that failed, whatever failed, what failed, errored, broken,
@@ -61,7 +71,11 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'pools.status',
       commands: ['pool status'],
-      examples: ['(list|show [me]) [the] [worker] pools', 'how are the pools doing', 'how many jobs are (waiting|queued|left)'],
+      examples: [
+        '(list|show [me]) [the] [worker] pools',
+        'how are the pools doing',
+        'how many jobs are (waiting|queued|left)',
+      ],
       nouns: ['pool, queue, queued, worker, job, backlog'],
       coversNegation: true,
       also: `${JOBS}, ${ABOUT_STATE}, set up, defined, backed up, piling up, building up`,
@@ -71,7 +85,11 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'pools.status',
       commands: ['pool status'],
-      examples: ['status of the pool {pool}', 'how is the {pool} (pool|queue) [doing]', 'how many jobs are (left|waiting) in [the] {pool} [pool]'],
+      examples: [
+        'status of the pool {pool}',
+        'how is the {pool} (pool|queue) [doing]',
+        'how many jobs are (left|waiting) in [the] {pool} [pool]',
+      ],
       nouns: [`${JOBS}, pool, queue, how, about`],
       coversNegation: true,
       also: `${ABOUT_STATE}, getting, coming, when, take, much longer, much, much more, many more, through, per second, handling, attached, connected`,
@@ -87,17 +105,26 @@ export const vocabulary: Vocabulary = {
       nouns: ['list, which, show, why, see, what', 'job, item, failure, result'],
       also: 'was, were, that, still, reason, cause, ones',
       slots: { pool, state: { type: { choices: STATES } } },
-      input: ({ pool, state = [] }) => ({ pool, state: state.length === 1 ? JOB_STATES.find((one) => one === state[0]) : undefined }),
+      input: ({ pool, state = [] }) => ({
+        pool,
+        state: state.length === 1 ? JOB_STATES.find((one) => one === state[0]) : undefined,
+      }),
       answer: async (batches, { pool, state }, { api }) => {
         // The status of a pool counts parked jobs as failed.
-        const parked = state?.join() === 'failed' ? ((await api.call('pools.status', { pool })).pools[0]?.jobs.parked ?? 0) : 0;
+        const parked =
+          state?.join() === 'failed' ? ((await api.call('pools.status', { pool })).pools[0]?.jobs.parked ?? 0) : 0;
         const jobs = batches.flat().filter((job) => state?.includes(job.state) ?? true);
         const ids = jobs.length === 0 ? '' : `: ${listOf(jobs.map(({ id }) => id))}`;
         return {
           text: `${pool} has ${counted(jobs.length, `${state === undefined ? '' : `${state.join(' or ')} `}job`)}${ids}${parked === 0 ? '' : `, and ${counted(parked, 'parked job')}`}.`,
           rows: jobs
             .slice(0, JOBS_SHOWN)
-            .map((job) => ({ job: job.id, state: job.state, worker: job.worker ?? null, error: job.stderr?.trim().split('\n').at(-1) ?? null })),
+            .map((job) => ({
+              job: job.id,
+              state: job.state,
+              worker: job.worker ?? null,
+              error: job.stderr?.trim().split('\n').at(-1) ?? null,
+            })),
         };
       },
     }),
@@ -117,7 +144,9 @@ export const vocabulary: Vocabulary = {
       commands: ['pool retry'],
       examples: ['retry the failed jobs in the pool {pool}', 'give the failed jobs in {pool} another try'],
       verbs: 'give, restart',
-      nouns: ['another try, another go, another chance, another shot, second chance, failed jobs, parked jobs, failed items, failed ones'],
+      nouns: [
+        'another try, another go, another chance, another shot, second chance, failed jobs, parked jobs, failed items, failed ones',
+      ],
       also: FAILED_JOBS,
       slots: { pool },
       input: ({ pool }) => ({ pool }),
@@ -144,7 +173,9 @@ export const vocabulary: Vocabulary = {
         // A pool cancels all its unfinished jobs or those with given ids, but none by state.
         sentences: async (api) =>
           (await api.call('pools.status', {})).pools
-            .filter(({ name, jobs }) => name === pool && CANCELLABLE.every((one) => jobs[one] === 0 || state.includes(one)))
+            .filter(
+              ({ name, jobs }) => name === pool && CANCELLABLE.every((one) => jobs[one] === 0 || state.includes(one)),
+            )
             .filter(() => state.every((said) => CANCELLABLE.some((one) => one === said)))
             .map(() => `cancel all jobs in the pool ${pool}`),
         ifNone: `a sentence cannot cancel only these jobs. "Cancel all jobs in ${pool}" cancels the waiting, running and parked ones; \`robonet pool cancel\` also takes ids`,
@@ -206,14 +237,20 @@ export const vocabulary: Vocabulary = {
       also: 'job, as, new, into, file, item, onto',
       slots: {
         pool: { type: POOL, isRequired: true },
-        input: { type: 'word', isRequired: true, after: 'submit, add, queue, enqueue, send, queue up, job, job for, put, push, feed, file' },
+        input: {
+          type: 'word',
+          isRequired: true,
+          after: 'submit, add, queue, enqueue, send, queue up, job, job for, put, push, feed, file',
+        },
       },
       command: ({ pool, input }) => ['pool', 'submit', pool, input],
     }),
   ],
   failures: async (_, api) => {
     const { pools } = await api.call('pools.status', {});
-    const counts = pools.filter(({ jobs }) => jobs.failed + jobs.parked > 0).map(({ name, jobs }) => `${String(jobs.failed + jobs.parked)} in ${name}`);
+    const counts = pools
+      .filter(({ jobs }) => jobs.failed + jobs.parked > 0)
+      .map(({ name, jobs }) => `${String(jobs.failed + jobs.parked)} in ${name}`);
     return counts.length === 0 ? [] : [`Failed pool jobs, from unknown times: ${listOf(counts, 3)}.`];
   },
 };

@@ -34,7 +34,10 @@ export class WaitList<Value> {
     const all = byArrival(this.#store.local.list(`${this.#name}/`).entries);
     const own = all.find(({ lease }) => lease === this.lease.id);
     if (own === undefined || this.lease.signal.aborted)
-      throw new Fault(errors['RN-POOL-006'], `the lease on ${this.#name} was lost, because this node could not reach a majority of the voters`);
+      throw new Fault(
+        errors['RN-POOL-006'],
+        `the lease on ${this.#name} was lost, because this node could not reach a majority of the voters`,
+      );
     return { own, all };
   }
 

@@ -45,7 +45,10 @@ async function deploy(invocation: Invocation, context: VerbContext): Promise<und
   const plain = await deploymentOf(invocation, command, invocation.number('concurrency'));
   const workers = asksForGrant(invocation) ? await withGrant(invocation, context, pool, plain) : plain;
   if (invocation.flag('dryRun'))
-    return sayWould(context, `run a worker of pool ${pool} on ${(await client.call('pools.place', workers, { signal, timeoutMs })).nodes.join(', ')}`);
+    return sayWould(
+      context,
+      `run a worker of pool ${pool} on ${(await client.call('pools.place', workers, { signal, timeoutMs })).nodes.join(', ')}`,
+    );
   const { nodes } = await client.call('pools.deploy', { pool, workers }, { signal, timeoutMs });
   output.document('workers-started', { pool, nodes });
   output.line(printable(`starting a worker of pool ${pool} on ${nodes.join(', ')}`));
@@ -57,11 +60,22 @@ function asksForGrant(invocation: Invocation): boolean {
 }
 
 /** The approval names the nodes, so the deployment is limited to those that match now. */
-async function withGrant(invocation: Invocation, context: VerbContext, pool: string, plain: Deployment): Promise<Deployment> {
+async function withGrant(
+  invocation: Invocation,
+  context: VerbContext,
+  pool: string,
+  plain: Deployment,
+): Promise<Deployment> {
   const { nodes } = await clientFor(invocation).call('pools.place', plain, { signal: context.signal, timeoutMs });
   const workers = { ...plain, on: nodes, grantToken: randomBytes(16).toString('hex') };
   const command = plain.command.join(' ').slice(0, 300);
-  const input = { pool, command, digest: digestOf(pool, workers), grant: grantOf(invocation) ?? {}, secrets: variablesOf(invocation, 'secret') };
+  const input = {
+    pool,
+    command,
+    digest: digestOf(pool, workers),
+    grant: grantOf(invocation) ?? {},
+    secrets: variablesOf(invocation, 'secret'),
+  };
   const what = `run \`${command}\` for every job of pool ${pool} on ${nodes.join(', ')} with ${describeGrant(input.grant, input.secrets)}`;
   await runOperation(invocation, context, { name: 'pools.grant', input, nodes, what });
   return workers;
@@ -74,8 +88,15 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
   const env = { ...context.env, ...variablesOf(invocation, 'env') };
   const isLongLived = invocation.flag('jsonLines');
   if (invocation.texts('file').length > 0)
-    throw new Fault('RN-CLI-001', '--file needs --all, --on or --needs; a worker on this computer reads its files directly');
-  if (asksForGrant(invocation)) throw new Fault('RN-CLI-001', 'grants and --secret need --all, --on or --needs; a worker on this computer has your own rights');
+    throw new Fault(
+      'RN-CLI-001',
+      '--file needs --all, --on or --needs; a worker on this computer reads its files directly',
+    );
+  if (asksForGrant(invocation))
+    throw new Fault(
+      'RN-CLI-001',
+      'grants and --secret need --all, --on or --needs; a worker on this computer has your own rights',
+    );
   if (!isLongLived) checkTemplate(command);
   requireProgram(command[0] ?? '', env);
   const host =
@@ -91,7 +112,8 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
   });
   // Fails early without an agent or a mesh. Later failures only make the worker reconnect.
   await client.call('pools.status', {}, { signal, timeoutMs });
-  if (invocation.flag('dryRun')) return sayWould(context, `run ${command.join(' ')} on this computer for the jobs of pool ${pool}`);
+  if (invocation.flag('dryRun'))
+    return sayWould(context, `run ${command.join(' ')} on this computer for the jobs of pool ${pool}`);
 
   const failed = new AbortController();
   const launch = launchLocally(env, (chunk) => output.passOn('stderr', chunk));
@@ -99,7 +121,11 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
     ? new LineExecutor(launch, command, {
         stray: (line) => output.note(printable(`ignored a line that is not the reply to a job: ${line.slice(0, 200)}`)),
         failedAtStart: (reason) =>
-          failed.abort(new Fault(errors['RN-POOL-002'], `the program ${reason}`, { next: 'With --json-lines it must keep reading standard input.' })),
+          failed.abort(
+            new Fault(errors['RN-POOL-002'], `the program ${reason}`, {
+              next: 'With --json-lines it must keep reading standard input.',
+            }),
+          ),
       })
     : commandExecutor(launch, command);
   const worker = new Worker({
@@ -119,7 +145,12 @@ async function workHere(invocation: Invocation, context: VerbContext): Promise<u
 }
 
 function requireProgram(program: string, env: NodeJS.ProcessEnv): void {
-  if (spawnSync('/bin/sh', ['-c', 'case $0 in */*) [ -f "$0" ] && [ -x "$0" ];; *) command -v "$0";; esac', program], { env, stdio: 'ignore' }).status !== 0)
+  if (
+    spawnSync('/bin/sh', ['-c', 'case $0 in */*) [ -f "$0" ] && [ -x "$0" ];; *) command -v "$0";; esac', program], {
+      env,
+      stdio: 'ignore',
+    }).status !== 0
+  )
     throw new Fault(errors['RN-POOL-002'], `'${program}' is not a program on this computer`, {
       next: 'Check its path and that it is executable. Give each argument as a separate word.',
     });

@@ -33,7 +33,11 @@ export class WorkerGrants {
 
   /** Keeps the grants of these deployments, and ends those whose deployment was removed or replaced. */
   reconcile(deployments: ReadonlyMap<string, Deployment>): void {
-    const digests = new Map([...deployments].flatMap(([pool, value]) => (value.grantToken === undefined ? [] : [[pool, digestOf(pool, value)] as const])));
+    const digests = new Map(
+      [...deployments].flatMap(([pool, value]) =>
+        value.grantToken === undefined ? [] : [[pool, digestOf(pool, value)] as const],
+      ),
+    );
     for (const [pool, digest] of this.#inUse) if (digests.get(pool) !== digest) this.#replace(pool, []);
     for (const [pool, digest] of digests) {
       const offered = this.#offered.get(digest);
@@ -47,7 +51,8 @@ export class WorkerGrants {
   async accessFor(pool: string, deployment: Deployment): Promise<Pick<SandboxCommand, 'grant' | 'secrets'>> {
     if (deployment.grantToken === undefined) return {};
     const granted = this.#list().find((one) => one.pool === pool && one.digest === digestOf(pool, deployment));
-    if (granted === undefined || granted.command !== deployment.command.join(' ').slice(0, 300)) throw new Error('this node has no approved grant for it');
+    if (granted === undefined || granted.command !== deployment.command.join(' ').slice(0, 300))
+      throw new Error('this node has no approved grant for it');
     const secrets: Record<string, string> = {};
     for (const [variable, name] of Object.entries(granted.secrets))
       secrets[variable] = await (await this.#platform.use('secrets')).read(name, `pool ${pool}`, { allowStale: true });

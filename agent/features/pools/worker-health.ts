@@ -13,7 +13,8 @@ const DOUBLINGS_MAX = 5;
 const TOGETHER_MS = 5;
 const REDUCED_PAUSE_MS = 1_000;
 
-const average = (mean: number | null, value: number, weight: number): number => (mean === null ? value : mean + weight * (value - mean));
+const average = (mean: number | null, value: number, weight: number): number =>
+  mean === null ? value : mean + weight * (value - mean);
 
 export class WorkerHealth {
   state: 'healthy' | 'reduced' | 'probation' = 'healthy';
@@ -48,10 +49,20 @@ export class WorkerHealth {
     this.succeeded += 1;
     this.errorRate = average(this.errorRate, 0, 0.1);
     this.meanMs = average(this.meanMs, ms, 0.3);
-    this.#prefetch = Math.min(this.#prefetch + 1, LIMITS.prefetchMax, Math.floor((this.#concurrency * LIMITS.prefetchMs) / Math.max(this.meanMs, 0.001)));
-    if (peersMs !== null && ms > Math.max(SLOW.msMin, SLOW.thanPeers * peersMs, SLOW.thanUsual * (this.#usualMs ?? Infinity))) {
+    this.#prefetch = Math.min(
+      this.#prefetch + 1,
+      LIMITS.prefetchMax,
+      Math.floor((this.#concurrency * LIMITS.prefetchMs) / Math.max(this.meanMs, 0.001)),
+    );
+    if (
+      peersMs !== null &&
+      ms > Math.max(SLOW.msMin, SLOW.thanPeers * peersMs, SLOW.thanUsual * (this.#usualMs ?? Infinity))
+    ) {
       if (now - ms >= this.#countedUntil - SLOW.msMin)
-        this.#penalize(`slow: a job took ${formatDuration(Math.round(ms))}, against ${formatDuration(Math.ceil(peersMs))} on other workers`, now);
+        this.#penalize(
+          `slow: a job took ${formatDuration(Math.round(ms))}, against ${formatDuration(Math.ceil(peersMs))} on other workers`,
+          now,
+        );
       this.#countedUntil = now;
       return this.#pause(now);
     }
@@ -99,6 +110,7 @@ export class WorkerHealth {
 
   #pause(now: number): void {
     this.#streak = 0;
-    if (this.state !== 'healthy') this.#pausedUntil = now + (this.state === 'probation' ? LIMITS.probationPauseMs : REDUCED_PAUSE_MS);
+    if (this.state !== 'healthy')
+      this.#pausedUntil = now + (this.state === 'probation' ? LIMITS.probationPauseMs : REDUCED_PAUSE_MS);
   }
 }

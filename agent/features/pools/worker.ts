@@ -25,7 +25,11 @@ export interface Executor {
   close?(): Promise<void>;
 }
 
-export type Connect = (hello: Hello, upload: AsyncIterable<WorkerMessage>, signal: AbortSignal) => AsyncIterable<CoordinatorMessage>;
+export type Connect = (
+  hello: Hello,
+  upload: AsyncIterable<WorkerMessage>,
+  signal: AbortSignal,
+) => AsyncIterable<CoordinatorMessage>;
 
 export type WorkerNotice =
   | { readonly kind: 'connected'; readonly name: string }
@@ -94,9 +98,18 @@ export class Worker {
 
   async #connect(stopped: AbortSignal): Promise<void> {
     const { pool, label, concurrency, connect, notify } = this.#options;
-    const outbox = (this.#outbox = new Channel<Report | 'heartbeat'>((item) => (item === 'heartbeat' ? 0 : weightOf(item))));
+    const outbox = (this.#outbox = new Channel<Report | 'heartbeat'>((item) =>
+      item === 'heartbeat' ? 0 : weightOf(item),
+    ));
     for (const { report } of this.#held.values()) if (report !== undefined) outbox.push(report);
-    const hello = { pool, id: this.#id, label, concurrency, held: [...this.#held.keys()], isDraining: this.#isDraining };
+    const hello = {
+      pool,
+      id: this.#id,
+      label,
+      concurrency,
+      held: [...this.#held.keys()],
+      isDraining: this.#isDraining,
+    };
     const ended = new AbortController();
     const silence = setTimeout(() => ended.abort(), LIMITS.workerLeaseMs);
     try {
@@ -107,7 +120,8 @@ export class Worker {
         this.#receive(message);
       }
     } catch (error) {
-      if (isFault(error) && (error.code === 'RN-POOL-002' || (error.exit === EXIT.notPermitted && !this.#wasConnected))) throw error;
+      if (isFault(error) && (error.code === 'RN-POOL-002' || (error.exit === EXIT.notPermitted && !this.#wasConnected)))
+        throw error;
       if (this.#isConnected && !stopped.aborted && !this.#isDone()) notify?.({ kind: 'disconnected' });
       this.#isConnected = false;
     } finally {
@@ -118,7 +132,8 @@ export class Worker {
   }
 
   async *#upload(outbox: Channel<Report | 'heartbeat'>): AsyncGenerator<WorkerMessage> {
-    for await (const items of outbox) yield { reports: items.filter((item) => item !== 'heartbeat'), isDraining: this.#isDraining };
+    for await (const items of outbox)
+      yield { reports: items.filter((item) => item !== 'heartbeat'), isDraining: this.#isDraining };
   }
 
   #receive({ leases, recorded, revoked, drain }: CoordinatorMessage): void {
@@ -169,8 +184,13 @@ export class Worker {
     void execution.result.then((result) => {
       clearTimeout(timer);
       this.#running.delete(held);
-      const checked = withinLimits(isLate ? { ...result, kind: 'failed', reason: `it did not finish within ${formatDuration(timeoutMs)}` } : result);
-      if (checked.reason !== undefined && this.#held.has(key)) this.#options.notify?.({ kind: 'failed', job: id, reason: checked.reason });
+      const checked = withinLimits(
+        isLate
+          ? { ...result, kind: 'failed', reason: `it did not finish within ${formatDuration(timeoutMs)}` }
+          : result,
+      );
+      if (checked.reason !== undefined && this.#held.has(key))
+        this.#options.notify?.({ kind: 'failed', job: id, reason: checked.reason });
       this.#report(held, { ...checked, key, ms: Math.round((performance.now() - startedAt) * 100) / 100 });
       this.#advance();
     });
@@ -188,7 +208,9 @@ export class Worker {
 
   #beat(): void {
     this.#outbox?.push('heartbeat');
-    for (const held of this.#queued) if (held.lease.isExclusive !== true && performance.now() - held.receivedAt > LIMITS.prefetchWaitMsMax) this.#release(held);
+    for (const held of this.#queued)
+      if (held.lease.isExclusive !== true && performance.now() - held.receivedAt > LIMITS.prefetchWaitMsMax)
+        this.#release(held);
   }
 }
 
@@ -204,5 +226,10 @@ export const OUTPUT_TOO_LARGE: Result = {
 function withinLimits(result: Result): Result {
   const { kind, output, stderr, reason } = result;
   if (output !== undefined && Buffer.byteLength(output) > LIMITS.outputBytesMax) return OUTPUT_TOO_LARGE;
-  return { kind, output, stderr: stderr?.slice(-LIMITS.stderrCharactersMax), reason: reason?.slice(0, LIMITS.reasonCharactersMax) };
+  return {
+    kind,
+    output,
+    stderr: stderr?.slice(-LIMITS.stderrCharactersMax),
+    reason: reason?.slice(0, LIMITS.reasonCharactersMax),
+  };
 }

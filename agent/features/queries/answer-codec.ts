@@ -10,7 +10,10 @@ import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
 import type { Question, Row, Value } from './declarations/question.ts';
 
 const values = z.union([z.string().max(LIMITS.valueCharactersMax), z.number(), z.null()]);
-const schema = z.strictObject({ rows: z.array(z.record(z.string().max(32), values)).max(LIMITS.rowsMax), left: z.int().min(0) });
+const schema = z.strictObject({
+  rows: z.array(z.record(z.string().max(32), values)).max(LIMITS.rowsMax),
+  left: z.int().min(0),
+});
 
 /** Rows, and how many were left out. */
 export interface AnswerRows {
@@ -22,7 +25,9 @@ export interface AnswerRows {
 export function packAnswer(rows: readonly Row[], bytesMax: number): Uint8Array {
   let kept = Math.min(rows.length, LIMITS.rowsMax);
   for (;;) {
-    const packed = deflateRawSync(utf8(JSON.stringify({ rows: rows.slice(0, kept).map(shorten), left: rows.length - kept })));
+    const packed = deflateRawSync(
+      utf8(JSON.stringify({ rows: rows.slice(0, kept).map(shorten), left: rows.length - kept })),
+    );
     if (packed.length <= bytesMax || kept === 0) return packed;
     kept = Math.min(kept - 1, Math.floor((kept * bytesMax) / packed.length));
   }
@@ -31,8 +36,14 @@ export function packAnswer(rows: readonly Row[], bytesMax: number): Uint8Array {
 /** Decodes the output of {@link packAnswer}. Throws if it is not a valid answer to this question. */
 export function unpackAnswer(question: Question, packed: Uint8Array): AnswerRows {
   const read = schema.safeParse(unpacked(packed));
-  if (!read.success) throw new Fault('RN-TASK-003', `its response to "${question.name}" cannot be decoded; check that both nodes run the same version`);
-  const rows = read.data.rows.map((row) => Object.fromEntries(question.columns.map(({ name, unit }) => [name, valueOf(row[name], unit === 'text')])));
+  if (!read.success)
+    throw new Fault(
+      'RN-TASK-003',
+      `its response to "${question.name}" cannot be decoded; check that both nodes run the same version`,
+    );
+  const rows = read.data.rows.map((row) =>
+    Object.fromEntries(question.columns.map(({ name, unit }) => [name, valueOf(row[name], unit === 'text')])),
+  );
   return { rows, left: read.data.left };
 }
 
@@ -41,7 +52,12 @@ function valueOf(value: Value | undefined, isText: boolean): Value {
 }
 
 function shorten(row: Row): Row {
-  return Object.fromEntries(Object.entries(row).map(([name, value]) => [name, typeof value === 'string' ? value.slice(0, LIMITS.valueCharactersMax) : value]));
+  return Object.fromEntries(
+    Object.entries(row).map(([name, value]) => [
+      name,
+      typeof value === 'string' ? value.slice(0, LIMITS.valueCharactersMax) : value,
+    ]),
+  );
 }
 
 function unpacked(packed: Uint8Array): unknown {

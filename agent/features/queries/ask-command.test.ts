@@ -16,7 +16,12 @@ const answered = (name: string, used: number): Outcome => ({
   left: 0,
   rows: [{ mount: '/', size: 2 ** 30, free: 5, used }],
 });
-const missing = (kind: 'failed' | 'silent', name: string, why: string): Outcome => ({ kind, aid: `rn1${name}`, name, why });
+const missing = (kind: 'failed' | 'silent', name: string, why: string): Outcome => ({
+  kind,
+  aid: `rn1${name}`,
+  name,
+  why,
+});
 
 async function asked(
   outcomes: readonly Outcome[],
@@ -32,7 +37,9 @@ describe('robonet ask', () => {
   it('shows equal answers together, and ends with 0 where all have answered (K-12)', async () => {
     const { code, out, err } = await asked(three);
     expect([code, err]).toEqual([0, '']);
-    expect(out).toMatch(/NODES +MOUNT +SIZE +FREE +USED\nattic, shed +\/ +1 GiB +5 B +20 %\ncellar +\/ +1 GiB +5 B +97 %\n/);
+    expect(out).toMatch(
+      /NODES +MOUNT +SIZE +FREE +USED\nattic, shed +\/ +1 GiB +5 B +20 %\ncellar +\/ +1 GiB +5 B +97 %\n/,
+    );
   });
 
   it.each([
@@ -55,25 +62,47 @@ describe('robonet ask', () => {
 });
 
 describe('robonet ask --follow (K-12)', () => {
-  const outcomes = [answered('attic', 20), answered('cellar', 97), answered('shed', 20), missing('silent', 'stairs', 'offline')];
+  const outcomes = [
+    answered('attic', 20),
+    answered('cellar', 97),
+    answered('shed', 20),
+    missing('silent', 'stairs', 'offline'),
+  ];
   const status = (): StatusAnswer =>
-    ({ nodes: outcomes.map(({ aid, name }) => ({ aid, name, fingerprint: name, conditions: [] })) }) as unknown as StatusAnswer; // as much as choosing looks at
+    ({
+      nodes: outcomes.map(({ aid, name }) => ({ aid, name, fingerprint: name, conditions: [] })),
+    }) as unknown as StatusAnswer; // as much as choosing looks at
   const answersOf = (on: readonly string[]): readonly Outcome[] => outcomes.filter(({ aid }) => on.includes(aid));
 
   it('shows an answer while another node has not answered', async () => {
-    agent = await startFakeAgent({ status, ask: ({ on }) => (on.includes('rn1attic') ? new Promise<never>(() => undefined) : answersOf(on)) });
-    const { out } = await agent.robonet(['ask', 'disk', '--follow', '--on', 'attic', '--on', 'cellar'], AbortSignal.timeout(2_000));
+    agent = await startFakeAgent({
+      status,
+      ask: ({ on }) => (on.includes('rn1attic') ? new Promise<never>(() => undefined) : answersOf(on)),
+    });
+    const { out } = await agent.robonet(
+      ['ask', 'disk', '--follow', '--on', 'attic', '--on', 'cellar'],
+      AbortSignal.timeout(2_000),
+    );
     expect(out).toMatch(/^NODES.*\ncellar .* 97 %\n$/);
   });
 
   it('shows each answer once, and ends as it does without', async () => {
     agent = await startFakeAgent({ status, ask: ({ on }) => answersOf(on) });
     const { code, out, err } = await agent.robonet(['ask', 'disk', '--follow']);
-    expect([code, out.match(/attic|cellar|shed/g)?.sort(), err]).toEqual([75, ['attic', 'cellar', 'shed'], expect.stringContaining('silent stairs: offline')]);
+    expect([code, out.match(/attic|cellar|shed/g)?.sort(), err]).toEqual([
+      75,
+      ['attic', 'cellar', 'shed'],
+      expect.stringContaining('silent stairs: offline'),
+    ]);
     expect((await agent.robonet(['ask', 'disk', '--follow', '--anomalies'])).out).toMatch(/usual is 20 %\n$/);
     const lines = (await agent.robonet(['ask', 'disk', '--follow', '--json'])).out.trim().split('\n');
     const one = { type: 'node-answer', question: 'disk' };
-    expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject([one, one, one, { type: 'answers', silent: [{ name: 'stairs' }] }]);
+    expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject([
+      one,
+      one,
+      one,
+      { type: 'answers', silent: [{ name: 'stairs' }] },
+    ]);
   });
 });
 
@@ -110,7 +139,13 @@ describe('round trips between all nodes (K-12)', () => {
 });
 
 describe('robonet run --all', () => {
-  const order = { command: ['x'], startedAt: 1, tookMs: 5, reason: null, by: { aid: 'rn1attic', name: 'attic' } } as const;
+  const order = {
+    command: ['x'],
+    startedAt: 1,
+    tookMs: 5,
+    reason: null,
+    by: { aid: 'rn1attic', name: 'attic' },
+  } as const;
   const text = Buffer.concat([Buffer.from([1, 0, 0, 0, 4]), Buffer.from('6.1\n')]);
   const task = (name: string, exitCode: number): TaskView => ({
     ...order,
@@ -130,12 +165,18 @@ describe('robonet run --all', () => {
       'tasks.outputs': () => {
         throw new Fault('RN-AGENT-008', 'the running agent does not support this request');
       },
-      'tasks.output': outputFrom(({ task: id, offset }) => ({ task: tasks.find((one) => one.id === id)!, output: text.subarray(offset).toString('base64') })),
+      'tasks.output': outputFrom(({ task: id, offset }) => ({
+        task: tasks.find((one) => one.id === id)!,
+        output: text.subarray(offset).toString('base64'),
+      })),
     });
     const { code, out, err } = await agent.robonet(['run', '--all', '--', 'uname', '-r']);
     expect([code, out]).toEqual([2, '--- a, c: exit code 0\n6.1\n--- b: exit code 3, 5 ms\n6.1\n']);
     expect(err).toBe('failed b: exit code 3\nsilent d: offline\n');
-    expect(JSON.parse((await agent.robonet(['run', '--all', '--json', '--', 'x'])).out)).toMatchObject({ type: 'task-results', silent: [{ name: 'd' }] });
+    expect(JSON.parse((await agent.robonet(['run', '--all', '--json', '--', 'x'])).out)).toMatchObject({
+      type: 'task-results',
+      silent: [{ name: 'd' }],
+    });
   });
 
   it('with --follow shows each result once, in the order in which they come (K-21)', async () => {
@@ -147,10 +188,15 @@ describe('robonet run --all', () => {
         await new Promise((resolve) => setTimeout(resolve, 5));
         if (!id.startsWith('a')) readsLeft = 20;
         const isSlow = id.startsWith('a') && readsLeft-- > 0;
-        return { task: { ...tasks.find((one) => one.id === id)!, state: isSlow ? 'running' : 'done' }, output: text.subarray(offset).toString('base64') };
+        return {
+          task: { ...tasks.find((one) => one.id === id)!, state: isSlow ? 'running' : 'done' },
+          output: text.subarray(offset).toString('base64'),
+        };
       }),
     });
-    expect((await agent.robonet(['run', '--all', '--follow', '--', 'x'])).out).toBe('--- b: exit code 0, 5 ms\n6.1\n--- a: exit code 0, 5 ms\n6.1\n');
+    expect((await agent.robonet(['run', '--all', '--follow', '--', 'x'])).out).toBe(
+      '--- b: exit code 0, 5 ms\n6.1\n--- a: exit code 0, 5 ms\n6.1\n',
+    );
     const { out } = await agent.robonet(['run', '--all', '--follow', '--json', '--', 'x']);
     expect(out.match(/(?<="type":")[\w-]+/g)).toEqual(['task', 'task', 'task-results']);
   });
@@ -177,15 +223,22 @@ describe('robonet run --all', () => {
         if (isSilent) return { tasks: [], refused: [{ aid: 'rn1a', name: 'a', why: 'no answer', isSilent }] };
         return { tasks: [...tasks.values()].filter((each) => among?.includes(each.node.aid) === true), refused: [] };
       },
-      'tasks.outputs': outputsFrom(({ task: id, offset }) => ({ task: tasks.get(id)!, output: text.subarray(offset).toString('base64') })),
+      'tasks.outputs': outputsFrom(({ task: id, offset }) => ({
+        task: tasks.get(id)!,
+        output: text.subarray(offset).toString('base64'),
+      })),
     });
     const { code, out, err } = await agent.robonet(['run', '--all', '--canary', '1', '--batch', '40%', '--', 'x']);
     expect([code, waves]).toEqual([2, [['rn1a'], ['rn1b', 'rn1c']]]);
     expect(out).toContain('--- a, b: exit code 0');
-    expect(err).toContain('2 of 3: b, c; 1 failed so far\nstopped after too many failures; skipped e, d\nfailed c: exit code 1');
+    expect(err).toContain(
+      '2 of 3: b, c; 1 failed so far\nstopped after too many failures; skipped e, d\nfailed c: exit code 1',
+    );
     expect((await agent.robonet(['run', '--all', '--batch', '2', '--max-failed', '1', '--', 'x'])).code).toBe(2);
     expect(waves.slice(2)).toEqual([['rn1a', 'rn1b'], ['rn1c', 'rn1e'], ['rn1d']]);
-    expect((await agent.robonet(['run', '--all', '--canary', '1', '--dry-run', '--', 'x'])).out).toBe('would run x on a; then on b, c, e, d\n');
+    expect((await agent.robonet(['run', '--all', '--canary', '1', '--dry-run', '--', 'x'])).out).toBe(
+      'would run x on a; then on b, c, e, d\n',
+    );
     for (const words of [
       ['--batch', '2'],
       ['--all', '--max-failed', '2'],
@@ -195,7 +248,9 @@ describe('robonet run --all', () => {
     expect(waves).toHaveLength(5);
     // The canary fell silent just now: nobody knows what it would have become.
     isSilent = true;
-    expect((await agent.robonet(['run', '--all', '--canary', '1', '--', 'x'])).err).toContain('stopped after too many failures; skipped b, c, e, d');
+    expect((await agent.robonet(['run', '--all', '--canary', '1', '--', 'x'])).err).toContain(
+      'stopped after too many failures; skipped b, c, e, d',
+    );
     expect(waves.slice(5)).toEqual([['rn1a']]);
   });
 

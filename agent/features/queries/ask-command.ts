@@ -55,19 +55,42 @@ function deadlineOf({ tookMsMax }: Question, invocation: Invocation): number {
 async function followAnswers(question: Question, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const needs = [...invocation.texts('needs'), ...(questionOf(question.name) === undefined ? [`query=${question.name}`] : [])];
-  const nodes = select(await client.call('status', {}, { signal }), { needs: needs.join(','), on: invocation.texts('on') });
+  const needs = [
+    ...invocation.texts('needs'),
+    ...(questionOf(question.name) === undefined ? [`query=${question.name}`] : []),
+  ];
+  const nodes = select(await client.call('status', {}, { signal }), {
+    needs: needs.join(','),
+    on: invocation.texts('on'),
+  });
   const asked = nodes
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map(async ({ aid }) => {
-      const outcomes = await askAll(client, question.name, { needs: [], on: [aid] }, signal, deadlineOf(question, invocation));
+      const outcomes = await askAll(
+        client,
+        question.name,
+        { needs: [], on: [aid] },
+        signal,
+        deadlineOf(question, invocation),
+      );
       for (const answer of outcomes.filter((outcome) => outcome.kind === 'answered')) {
-        output.document('node-answer', { question: question.name, aid, name: answer.name, rows: answer.rows, left: answer.left });
+        output.document('node-answer', {
+          question: question.name,
+          aid,
+          name: answer.name,
+          rows: answer.rows,
+          left: answer.left,
+        });
         output.line(...answerLines(question, [answer], output.palette.dim));
       }
       return outcomes;
     });
-  return tellOutcomes(question, (await Promise.all(asked)).flat(), context, invocation.flag('anomalies') ? 'anomalies' : 'missing');
+  return tellOutcomes(
+    question,
+    (await Promise.all(asked)).flat(),
+    context,
+    invocation.flag('anomalies') ? 'anomalies' : 'missing',
+  );
 }
 
 /** Queries the selected nodes. The deadline defaults to the question's own. */
@@ -78,13 +101,24 @@ export async function askAll(
   signal: AbortSignal,
   deadlineMs = (questionOf(question)?.tookMsMax ?? 0) + SLACK_MS,
 ): Promise<readonly Outcome[]> {
-  return await client.call('ask', { question, needs: needs.join(','), on, deadlineMs }, { signal, timeoutMs: deadlineMs + 2 * SLACK_MS });
+  return await client.call(
+    'ask',
+    { question, needs: needs.join(','), on, deadlineMs },
+    { signal, timeoutMs: deadlineMs + 2 * SLACK_MS },
+  );
 }
 
 /** Prints a table or a comparison. Failed and silent nodes are named and set the exit code. */
-export function tellOutcomes(question: Question, outcomes: readonly Outcome[], { output }: VerbContext, shown: 'answers' | 'anomalies' | 'missing'): ExitCode {
+export function tellOutcomes(
+  question: Question,
+  outcomes: readonly Outcome[],
+  { output }: VerbContext,
+  shown: 'answers' | 'anomalies' | 'missing',
+): ExitCode {
   const answers = outcomes.filter((outcome) => outcome.kind === 'answered');
-  const [failed, silent] = (['failed', 'silent'] as const).map((kind) => outcomes.filter((outcome) => outcome.kind === kind));
+  const [failed, silent] = (['failed', 'silent'] as const).map((kind) =>
+    outcomes.filter((outcome) => outcome.kind === kind),
+  );
   const anomalies = anomaliesOf(question, answers);
   output.document('answers', {
     question: question.name,
@@ -96,7 +130,10 @@ export function tellOutcomes(question: Question, outcomes: readonly Outcome[], {
   if (shown === 'anomalies') output.line(...anomalyLines(anomalies, answers.length, output.palette.warn));
   if (shown === 'answers' && answers.length > 0) output.line(...answerLines(question, answers, output.palette.dim));
   const cut = answers.filter(({ left }) => left > 0).map(({ name, left }) => `${name} (${String(left)})`);
-  if (cut.length > 0) output.note(`some rows were omitted, because a response has a size limit (lower for untrusted nodes): ${printable(cut.join(', '))}`);
+  if (cut.length > 0)
+    output.note(
+      `some rows were omitted, because a response has a size limit (lower for untrusted nodes): ${printable(cut.join(', '))}`,
+    );
   return reportMissing(output, answers.length, (failed ?? []).map(missing), (silent ?? []).map(missing));
 }
 
@@ -106,14 +143,27 @@ export function missing(outcome: Outcome): { readonly aid: string; readonly name
 }
 
 /** The anomalies, or why there is no comparison. */
-export function anomalyLines(anomalies: readonly Anomaly[], count: number, paint: (text: string) => string): readonly string[] {
+export function anomalyLines(
+  anomalies: readonly Anomaly[],
+  count: number,
+  paint: (text: string) => string,
+): readonly string[] {
   const lines = anomalies.map(({ name, text }) => `${paint(printable(name))}: ${printable(text)}`);
-  if (count < COMPARED_MIN) return [...lines, `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes`];
+  if (count < COMPARED_MIN)
+    return [
+      ...lines,
+      `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes`,
+    ];
   return lines.length === 0 ? [`no anomalies among ${String(count)} nodes`] : lines;
 }
 
 /** Merges equal answers into one row, or prints a matrix if each node reports a value per peer. */
-export function answerLines(question: Question, answers: readonly Answered[], dim: (text: string) => string, keepsOrder = false): readonly string[] {
+export function answerLines(
+  question: Question,
+  answers: readonly Answered[],
+  dim: (text: string) => string,
+  keepsOrder = false,
+): readonly string[] {
   const { matrix } = question;
   if (matrix !== undefined && answers.length > 1) return matrixLines(question, matrix, answers, dim);
   const groups = keepsOrder ? answers.map(({ name, rows }) => ({ names: [name], rows })) : groupsOf(question, answers);
@@ -139,13 +189,21 @@ function matrixLines(
   dim: (text: string) => string,
 ): readonly string[] {
   const column = columns.find(({ name }) => name === value) ?? { unit: 'text' };
-  const tables = answers.map(({ name, rows }) => ({ name, cells: new Map(rows.map((row) => [String(row[by]), cell(column, row[value] ?? null)])) }));
+  const tables = answers.map(({ name, rows }) => ({
+    name,
+    cells: new Map(rows.map((row) => [String(row[by]), cell(column, row[value] ?? null)])),
+  }));
   const across = [...new Set(tables.flatMap(({ cells }) => [...cells.keys()]))].sort();
-  const pieces = Array.from({ length: Math.ceil(across.length / MATRIX_COLUMNS) }, (_, at) => across.slice(at * MATRIX_COLUMNS, (at + 1) * MATRIX_COLUMNS));
+  const pieces = Array.from({ length: Math.ceil(across.length / MATRIX_COLUMNS) }, (_, at) =>
+    across.slice(at * MATRIX_COLUMNS, (at + 1) * MATRIX_COLUMNS),
+  );
   return pieces.flatMap((names, at) => [
     ...(at === 0 ? [] : ['']),
     ...renderTable(
-      [{ heading: `FROM \\ ${by.toUpperCase()}` }, ...names.map((name) => ({ heading: printable(name), align: 'right' as const }))],
+      [
+        { heading: `FROM \\ ${by.toUpperCase()}` },
+        ...names.map((name) => ({ heading: printable(name), align: 'right' as const })),
+      ],
       tables.map(({ name, cells }) => [printable(name), ...names.map((other) => cells.get(other) ?? '')]),
       dim,
     ),

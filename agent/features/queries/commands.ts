@@ -22,11 +22,22 @@ export const commands: readonly CommandGroup[] = [
           },
         ],
         options: [
-          { flags: '--needs <list>', text: 'only nodes that meet these requirements, as in `run` (repeatable)', repeatable: true },
+          {
+            flags: '--needs <list>',
+            text: 'only nodes that meet these requirements, as in `run` (repeatable)',
+            repeatable: true,
+          },
           { flags: '--on <node>', text: 'only this node (repeatable)', repeatable: true, complete: nodeNames },
-          { flags: '--timeout <duration>', text: 'report nodes that have not responded by then (default: depends on the query)', parse: parseDuration },
+          {
+            flags: '--timeout <duration>',
+            text: 'report nodes that have not responded by then (default: depends on the query)',
+            parse: parseDuration,
+          },
           { flags: '--anomalies', text: 'show only how a node differs from the others' },
-          { flags: '--follow', text: 'print each response as it arrives, ungrouped; anomalies and missing nodes come last' },
+          {
+            flags: '--follow',
+            text: 'print each response as it arrives, ungrouped; anomalies and missing nodes come last',
+          },
         ],
         examples: [
           ['robonet ask disk', 'identical responses are grouped'],

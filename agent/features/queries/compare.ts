@@ -28,7 +28,8 @@ export interface Anomaly {
 export function groupsOf(question: Question, answers: readonly Answered[]): readonly Group[] {
   if (question.columns.some(({ isSentence }) => isSentence === true)) return sayingsOf(question, answers);
   const sources = question.columns.filter(({ isSource }) => isSource === true).map(({ name }) => name);
-  const without = (row: Row): Row => Object.fromEntries(Object.entries(row).filter(([name]) => !sources.includes(name)));
+  const without = (row: Row): Row =>
+    Object.fromEntries(Object.entries(row).filter(([name]) => !sources.includes(name)));
   const groups = new Map<string, { readonly names: string[]; readonly alike: (readonly Row[])[] }>();
   for (const { name, rows } of [...answers].sort((a, b) => (a.name < b.name ? -1 : 1))) {
     const key = JSON.stringify(rows.map(without));
@@ -45,7 +46,10 @@ export function groupsOf(question: Question, answers: readonly Answered[]): read
     .sort((a, b) => b.names.length - a.names.length)
     .map(({ names, alike }) => ({
       names,
-      rows: (alike[0] ?? []).map((row, at) => ({ ...row, ...Object.fromEntries(sources.map((source) => [source, sourcesOf(alike, at, source)])) })),
+      rows: (alike[0] ?? []).map((row, at) => ({
+        ...row,
+        ...Object.fromEntries(sources.map((source) => [source, sourcesOf(alike, at, source)])),
+      })),
     }));
 }
 
@@ -66,16 +70,23 @@ function sayingsOf({ columns }: Question, answers: readonly Answered[]): readonl
     const rank = column?.order?.indexOf(String(row[column.name])) ?? 0;
     return rank < 0 ? Number.POSITIVE_INFINITY : rank;
   };
-  const said = [...sayings.values()].sort((a, b) => (rankOf(a) === rankOf(b) ? b.names.length - a.names.length : rankOf(a) - rankOf(b)));
+  const said = [...sayings.values()].sort((a, b) =>
+    rankOf(a) === rankOf(b) ? b.names.length - a.names.length : rankOf(a) - rankOf(b),
+  );
   const silent = answers.filter(({ rows }) => rows.length === 0).map(({ name }) => name);
-  return [...said.map(({ names, row }) => ({ names, rows: [row] })), ...(silent.length === 0 ? [] : [{ names: silent.sort(), rows: [] }])];
+  return [
+    ...said.map(({ names, row }) => ({ names, rows: [row] })),
+    ...(silent.length === 0 ? [] : [{ names: silent.sort(), rows: [] }]),
+  ];
 }
 
 /** Adds the counts and takes the other values from the newer row. */
 function together(columns: readonly Column[], one: Row, other: Row): Row {
   const age = columns.find(({ unit }) => unit === 'seconds')?.name ?? '';
   const younger = Number(one[age] ?? Number.POSITIVE_INFINITY) <= Number(other[age]) ? one : other;
-  const counts = columns.filter(({ unit }) => unit === 'count').map(({ name }) => [name, Number(one[name] ?? 0) + Number(other[name] ?? 0)] as const);
+  const counts = columns
+    .filter(({ unit }) => unit === 'count')
+    .map(({ name }) => [name, Number(one[name] ?? 0) + Number(other[name] ?? 0)] as const);
   return { ...younger, ...Object.fromEntries(counts) };
 }
 
@@ -115,7 +126,12 @@ export function anomaliesOf(question: Question, answers: readonly Answered[]): r
   return found.sort((a, b) => (a.name === b.name ? (a.text < b.text ? -1 : 1) : a.name < b.name ? -1 : 1));
 }
 
-function oddByItself(thing: string, { name: column, odd }: Column, holders: ReadonlyMap<string, Row>, all: number): readonly Anomaly[] {
+function oddByItself(
+  thing: string,
+  { name: column, odd }: Column,
+  holders: ReadonlyMap<string, Row>,
+  all: number,
+): readonly Anomaly[] {
   return Object.entries(odd ?? {}).flatMap(([value, means]) => {
     const names = [...holders].flatMap(([name, row]) => (row[column] === value ? [name] : []));
     const isUsual = all >= COMPARED_MIN && all - names.length <= Math.floor(all / 5);
@@ -130,7 +146,10 @@ function areFew(count: number, all: number): boolean {
 
 function presence(holders: ReadonlyMap<string, Row>, all: number, spoken: (row: Row) => string): readonly Anomaly[] {
   if (!areFew(holders.size, all)) return [];
-  return [...holders].map(([name, row]) => ({ name, text: `${spoken(row)}: ${String(all - holders.size)} others have none` }));
+  return [...holders].map(([name, row]) => ({
+    name,
+    text: `${spoken(row)}: ${String(all - holders.size)} others have none`,
+  }));
 }
 
 function absence(thing: string, holders: ReadonlyMap<string, Row>, answers: readonly Answered[]): readonly Anomaly[] {
@@ -140,7 +159,9 @@ function absence(thing: string, holders: ReadonlyMap<string, Row>, answers: read
 }
 
 function oddValues(thing: string, column: Column, holders: ReadonlyMap<string, Row>): readonly Anomaly[] {
-  const values = [...holders].flatMap(([name, row]) => (row[column.name] == null ? [] : [{ name, value: row[column.name] ?? '' }]));
+  const values = [...holders].flatMap(([name, row]) =>
+    row[column.name] == null ? [] : [{ name, value: row[column.name] ?? '' }],
+  );
   if (values.length < COMPARED_MIN) return [];
   const what = thing === '' ? column.name : `${thing}, ${column.name}`;
   if (column.unit === 'text') return oddTexts(what, values);
@@ -152,17 +173,26 @@ function oddValues(thing: string, column: Column, holders: ReadonlyMap<string, R
   const far = Math.max(news.least, news.share * Math.abs(usual), 4 * spread);
   return values
     .filter(({ value }) => Math.abs(Number(value) - usual) >= far)
-    .map(({ name, value }) => ({ name, text: `${what} ${shown(value, column.unit)}: usual is ${shown(usual, column.unit)}` }));
+    .map(({ name, value }) => ({
+      name,
+      text: `${what} ${shown(value, column.unit)}: usual is ${shown(usual, column.unit)}`,
+    }));
 }
 
-function oddTexts(what: string, values: readonly { readonly name: string; readonly value: Value }[]): readonly Anomaly[] {
+function oddTexts(
+  what: string,
+  values: readonly { readonly name: string; readonly value: Value }[],
+): readonly Anomaly[] {
   const counts = new Map<Value, number>();
   for (const { value } of values) counts.set(value, (counts.get(value) ?? 0) + 1);
   const [[usual, count] = ['', 0]] = [...counts].sort((a, b) => b[1] - a[1]);
   if (!areFew(values.length - count, values.length)) return [];
   return values
     .filter(({ value }) => value !== usual)
-    .map(({ name, value }) => ({ name, text: `${what} ${shown(value, 'text')}: ${String(count)} others have ${shown(usual, 'text')}` }));
+    .map(({ name, value }) => ({
+      name,
+      text: `${what} ${shown(value, 'text')}: ${String(count)} others have ${shown(usual, 'text')}`,
+    }));
 }
 
 function median(numbers: readonly number[]): number {

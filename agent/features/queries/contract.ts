@@ -23,7 +23,12 @@ export const contract = {
         question: z.string().min(1).max(32),
         needs: z.string().max(1_000).default(''),
         on: z.array(nodeReference).max(1_000).default([]),
-        deadlineMs: z.int().min(1).max(QUESTION_LIMITS.deadlineMsMax).optional().describe('the default depends on the question'),
+        deadlineMs: z
+          .int()
+          .min(1)
+          .max(QUESTION_LIMITS.deadlineMsMax)
+          .optional()
+          .describe('the default depends on the question'),
         subject: z.string().max(64).optional().describe('return only rows about this subject'),
       }),
       output: z.custom<readonly Outcome[]>(),

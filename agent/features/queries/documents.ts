@@ -5,19 +5,31 @@ import { answerRows, party, queryOutcome } from '#agent/platform/documents/resul
 import { count, documentOf, name, text } from '#agent/platform/documents/shared.ts';
 
 export const documents = {
-  'node-answer': documentOf('node-answer', { question: text, ...party.shape, rows: answerRows, left: count.describe('rows omitted') }).describe(
-    '`ask --follow`: one for each node that answers, then `answers`',
-  ),
+  'node-answer': documentOf('node-answer', {
+    question: text,
+    ...party.shape,
+    rows: answerRows,
+    left: count.describe('rows omitted'),
+  }).describe('`ask --follow`: one for each node that answers, then `answers`'),
   answers: documentOf('answers', {
     question: text,
     answers: z.array(z.strictObject({ ...party.shape, rows: answerRows, left: count.describe('rows omitted') })),
     failed: z.array(z.strictObject({ ...party.shape, why: text })).describe('nodes that refused'),
     silent: z.array(z.strictObject({ ...party.shape, why: text })).describe('nodes that did not respond in time'),
-    anomalies: z.array(z.strictObject({ name, text })).describe('how a node differs from the others; empty if fewer than three responded'),
+    anomalies: z
+      .array(z.strictObject({ name, text }))
+      .describe('how a node differs from the others; empty if fewer than three responded'),
   }).describe('`ask`'),
 } as const;
 
 export const outputs = defineOutputs({
   ask: z.array(queryOutcome),
-  'queries.installed': z.array(z.object({ name: text, summary: text, columns: z.array(z.object({ name: text, unit: text, text })), tookMsMax: count })),
+  'queries.installed': z.array(
+    z.object({
+      name: text,
+      summary: text,
+      columns: z.array(z.object({ name: text, unit: text, text })),
+      tookMsMax: count,
+    }),
+  ),
 });

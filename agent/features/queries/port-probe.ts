@@ -10,6 +10,12 @@ const GREETING = 'SSH-2.0-robonet_knocks\r\n';
 
 /** Resolves once the socket is closed. */
 export async function answersAt(host: string, port: number): Promise<boolean> {
-  const farewell = { reply: (greeting: string) => (greeting.startsWith(SSH) ? GREETING : ''), waitMs: LIMITS.farewellMsMax };
-  return (await probePort({ host, port }, { connectMs: LIMITS.probeMsMax, greetingMs: LIMITS.greetingMsMax, farewell })).kind === 'open';
+  const farewell = {
+    reply: (greeting: string) => (greeting.startsWith(SSH) ? GREETING : ''),
+    waitMs: LIMITS.farewellMsMax,
+  };
+  return (
+    (await probePort({ host, port }, { connectMs: LIMITS.probeMsMax, greetingMs: LIMITS.greetingMsMax, farewell }))
+      .kind === 'open'
+  );
 }

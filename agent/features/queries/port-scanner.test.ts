@@ -33,7 +33,10 @@ async function listenWellKnown(host: string): Promise<Server & { readonly port: 
 }
 
 /** Members that see each other on loopback; `refuses` may not be asked to probe. */
-function mesh(names: readonly string[], refuses: readonly string[] = []): ReadonlyMap<string, Questions> & { readonly probed: string[] } {
+function mesh(
+  names: readonly string[],
+  refuses: readonly string[] = [],
+): ReadonlyMap<string, Questions> & { readonly probed: string[] } {
   const probed: string[] = [];
   const members = new Map<string, Questions>();
   const view = (name: string, observer: string): NodeView =>
@@ -49,13 +52,17 @@ function mesh(names: readonly string[], refuses: readonly string[] = []): Readon
       conditions: [],
     }) as unknown as NodeView;
   for (const observer of names) {
-    const status = { self: view(observer, observer), nodes: names.map((name) => view(name, observer)) } as unknown as StatusView;
+    const status = {
+      self: view(observer, observer),
+      nodes: names.map((name) => view(name, observer)),
+    } as unknown as StatusView;
     const around: AskedMesh = {
       status: () => status,
       ping: () => Promise.resolve({ rttMs: 1 }),
       request: async (aid, verb, body) => {
         const name = aid.slice(3);
-        if (verb === PROBE_METHOD && refuses.includes(name)) throw new Fault('RN-MESH-030', 'it needs trust level T1 here');
+        if (verb === PROBE_METHOD && refuses.includes(name))
+          throw new Fault('RN-MESH-030', 'it needs trust level T1 here');
         return members.get(name)!.answer(body, verb as 'question', `rn1${observer}`);
       },
       linkedHost: (aid) => {
@@ -72,7 +79,8 @@ const rowsOf = (outcome: Outcome | undefined): readonly Row[] => {
   if (outcome?.kind !== 'answered') throw new Error(JSON.stringify(outcome));
   return outcome.rows;
 };
-const rowOf = (rows: readonly Row[], port: number): Row | undefined => rows.find((row) => row['port'] === `tcp ${String(port)}`);
+const rowOf = (rows: readonly Row[], port: number): Row | undefined =>
+  rows.find((row) => row['port'] === `tcp ${String(port)}`);
 const request = { question: 'ports', needs: '', deadlineMs: 30_000 } as const;
 
 describe('ports of a node (K-24)', () => {
@@ -82,13 +90,19 @@ describe('ports of a node (K-24)', () => {
     for (const server of [listed, hidden]) server.on('connection', () => (met += 1));
     const members = mesh(['attic', 'shed']);
     const rows = rowsOf((await members.get('attic')!.ask({ ...request, on: ['shed'] }))[0]);
-    expect(rowOf(rows, listed.port)).toEqual({ port: `tcp ${String(listed.port)}`, service: null, state: 'open', from: 'attic' });
+    expect(rowOf(rows, listed.port)).toEqual({
+      port: `tcp ${String(listed.port)}`,
+      service: null,
+      state: 'open',
+      from: 'attic',
+    });
     // The kernel's table has it for this machine alone, and it answers at the address of the link: what a redirection or a rootkit looks like.
     expect(rowOf(rows, hidden.port)).toMatchObject({ state: 'open, not listed', from: 'attic' });
     expect(members.probed).toEqual(['attic at shed']);
     // Other tests may probe it too.
     expect(met).toBeGreaterThanOrEqual(2);
-    for (const server of [listed, hidden]) await expect.poll(() => new Promise((resolve) => server.getConnections((_, count) => resolve(count)))).toBe(0);
+    for (const server of [listed, hidden])
+      await expect.poll(() => new Promise((resolve) => server.getConnections((_, count) => resolve(count)))).toBe(0);
   });
 
   it('are seen by the next member where a node asks for itself, and by another one where that refuses', async () => {
@@ -106,8 +120,14 @@ describe('ports of a node (K-24)', () => {
           .get('attic')!
           .ask({ ...request, on: ['attic'] })
       )[0];
-    expect(await why(['attic'], [])).toMatchObject({ kind: 'failed', why: 'no node can scan its ports: no other member is online' });
-    expect(await why(['attic', 'shed'], ['shed'])).toMatchObject({ kind: 'failed', why: expect.stringContaining('shed: it needs trust level T1 here') });
+    expect(await why(['attic'], [])).toMatchObject({
+      kind: 'failed',
+      why: 'no node can scan its ports: no other member is online',
+    });
+    expect(await why(['attic', 'shed'], ['shed'])).toMatchObject({
+      kind: 'failed',
+      why: expect.stringContaining('shed: it needs trust level T1 here'),
+    });
   });
 });
 
@@ -115,20 +135,26 @@ describe('a member that is asked to probe', () => {
   it('probes only the requester, one request at a time, and a limited number of ports', async () => {
     const server = await listen('127.0.0.1');
     const members = mesh(['attic', 'shed']);
-    const probe = (ports: readonly number[]): Promise<Uint8Array> => members.get('attic')!.answer(encodeMessage({ ports }), PROBE_METHOD, 'rn1shed');
+    const probe = (ports: readonly number[]): Promise<Uint8Array> =>
+      members.get('attic')!.answer(encodeMessage({ ports }), PROBE_METHOD, 'rn1shed');
     const [first, second] = await Promise.allSettled([probe([server.port]), probe([server.port])]);
     expect([first.status, second.status]).toEqual(['fulfilled', 'rejected']);
     expect(members.probed).toEqual(['attic at shed']);
-    await expect(members.get('attic')!.answer(encodeMessage({ ports: [1], host: '10.0.0.1' }), PROBE_METHOD, 'rn1x')).rejects.toThrow('cannot read');
     await expect(
-      members.get('attic')!.answer(encodeMessage({ ports: Array.from({ length: LIMITS.portsMax + 1 }, () => 1) }), PROBE_METHOD, 'rn1y'),
+      members.get('attic')!.answer(encodeMessage({ ports: [1], host: '10.0.0.1' }), PROBE_METHOD, 'rn1x'),
+    ).rejects.toThrow('cannot read');
+    await expect(
+      members
+        .get('attic')!
+        .answer(encodeMessage({ ports: Array.from({ length: LIMITS.portsMax + 1 }, () => 1) }), PROBE_METHOD, 'rn1y'),
     ).rejects.toThrow('cannot read');
   });
 });
 
 describe('what a machine lists', () => {
   const row = (state: string): Row => ({ port: 'tcp 53', service: 'dns', state, from: null });
-  const stateAt = (host: string, state: string): unknown => compareWith({ by: 'attic', host, open: [] }, [row(state)], true)[0]?.['state'];
+  const stateAt = (host: string, state: string): unknown =>
+    compareWith({ by: 'attic', host, open: [] }, [row(state)], true)[0]?.['state'];
 
   it('is missed from outside only where others should reach it', () => {
     for (const [host, on] of [
@@ -144,7 +170,10 @@ describe('what a machine lists', () => {
 
   it('is not called a lie where only a part of the list has come', () => {
     const open = { by: 'attic', host: '10.0.0.5', open: [53, 80] };
-    expect(compareWith(open, [row('listens on ::')], true).map(({ state }) => state)).toEqual(['open', 'open, not listed']);
+    expect(compareWith(open, [row('listens on ::')], true).map(({ state }) => state)).toEqual([
+      'open',
+      'open, not listed',
+    ]);
     expect(compareWith(open, [row('listens on ::')], false).map(({ state }) => state)).toEqual(['open', 'open']);
   });
 });

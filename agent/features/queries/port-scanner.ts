@@ -54,7 +54,9 @@ export class PortScanner {
     const told = rows.flatMap(({ port }) => portOf(port) ?? []);
     const tried = [...new Set([...told, ...WELL_KNOWN_PORTS.keys()])].slice(0, LIMITS.portsMax);
     const found = await this.#fresh.get(node.aid, async () =>
-      node.self ? this.#byAnother(tried) : { by: this.#mesh.status().self.name, ...(await this.#probe(node.aid, tried)) },
+      node.self
+        ? this.#byAnother(tried)
+        : { by: this.#mesh.status().self.name, ...(await this.#probe(node.aid, tried)) },
     );
     return compareWith(found, rows, left === 0);
   }
@@ -75,20 +77,32 @@ export class PortScanner {
   async #probe(aid: string, tried: readonly number[]): Promise<Omit<Seen, 'by'>> {
     const host = this.#mesh.linkedHost(aid);
     if (host === null) throw new Fault('RN-MESH-023', 'it has no link to that node, so the address is unknown');
-    const open = await Promise.all(tried.map((port) => this.#semaphore.use(async () => ((await answersAt(host, port)) ? [port] : []))));
+    const open = await Promise.all(
+      tried.map((port) => this.#semaphore.use(async () => ((await answersAt(host, port)) ? [port] : []))),
+    );
     return { host, open: open.flat() };
   }
 
   /** Tries the members that follow this one by name, which spreads the load. */
   async #byAnother(tried: readonly number[]): Promise<Seen> {
     const { self, nodes } = this.#mesh.status();
-    const others = nodes.filter((node) => !node.self && node.liveness === 'up' && node.link === 'open').sort((a, b) => (a.name < b.name ? -1 : 1));
+    const others = nodes
+      .filter((node) => !node.self && node.liveness === 'up' && node.link === 'open')
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
     const first = others.findIndex(({ name }) => name > self.name);
-    const inTurn = [...others.slice(Math.max(0, first)), ...others.slice(0, Math.max(0, first))].slice(0, LIMITS.probersMax);
+    const inTurn = [...others.slice(Math.max(0, first)), ...others.slice(0, Math.max(0, first))].slice(
+      0,
+      LIMITS.probersMax,
+    );
     const refusals: string[] = [];
     for (const { aid, name } of inTurn)
       try {
-        const answer = await this.#mesh.request(aid, PROBE_METHOD, encodeMessage({ ports: tried }), LIMITS.remoteProbeMsMax);
+        const answer = await this.#mesh.request(
+          aid,
+          PROBE_METHOD,
+          encodeMessage({ ports: tried }),
+          LIMITS.remoteProbeMsMax,
+        );
         return { by: name, ...decodeMessage(seen, answer) };
       } catch (error) {
         if (!isFault(error)) throw error;
@@ -107,19 +121,33 @@ export function compareWith({ by, host, open }: Seen, listed: readonly Row[], is
     if (port === undefined) continue;
     const isSeen = open.includes(port);
     // A port that listens only on another address is not expected to be open.
-    const state = isSeen ? 'open' : isMeant(String(row['state']), host) ? 'closed from outside' : (row['state'] ?? null);
+    const state = isSeen
+      ? 'open'
+      : isMeant(String(row['state']), host)
+        ? 'closed from outside'
+        : (row['state'] ?? null);
     rows.set(port, { ...row, state, from: by });
   }
   const unlisted = isWhole ? 'open, not listed' : 'open';
   for (const port of open)
-    if (!rows.has(port)) rows.set(port, { port: `tcp ${String(port)}`, service: WELL_KNOWN_PORTS.get(port) ?? null, state: unlisted, from: by });
+    if (!rows.has(port))
+      rows.set(port, {
+        port: `tcp ${String(port)}`,
+        service: WELL_KNOWN_PORTS.get(port) ?? null,
+        state: unlisted,
+        from: by,
+      });
   return [...rows].sort(([a], [b]) => a - b).map(([, row]) => row);
 }
 
 /** Whether the port, as the node reports it, listens on this address. */
 function isMeant(word: string, host: string): boolean {
   const addresses = word.slice(LISTENS_ON.length).split(', ');
-  return addresses.includes('::') || addresses.includes(isIPv4(host) ? '0.0.0.0' : '::') || addresses.includes(isIPv4(host) ? host : shortIpv6(host));
+  return (
+    addresses.includes('::') ||
+    addresses.includes(isIPv4(host) ? '0.0.0.0' : '::') ||
+    addresses.includes(isIPv4(host) ? host : shortIpv6(host))
+  );
 }
 
 function portOf(value: Row[string] | undefined): number | undefined {

@@ -49,17 +49,28 @@ function viewOf(name: string, observer: string): NodeView {
 
 function meshOf(observer: string): AskedMesh {
   return {
-    ...statusReaders(() => ({ self: viewOf(observer, observer), nodes: NAMES.map((name) => viewOf(name, observer)) }) as unknown as StatusView),
-    ping: (aid) => (aid === 'rn1stairs' ? Promise.reject(new Fault('RN-MESH-023', 'no link')) : Promise.resolve({ rttMs: 0.5 })),
+    ...statusReaders(
+      () =>
+        ({
+          self: viewOf(observer, observer),
+          nodes: NAMES.map((name) => viewOf(name, observer)),
+        }) as unknown as StatusView,
+    ),
+    ping: (aid) =>
+      aid === 'rn1stairs' ? Promise.reject(new Fault('RN-MESH-023', 'no link')) : Promise.resolve({ rttMs: 0.5 }),
     request: async (aid, verb, body) => {
-      if (aid === 'rn1shed' && verb === 'question') throw new Fault('RN-MESH-030', 'shed: question needs trust level T2 here');
+      if (aid === 'rn1shed' && verb === 'question')
+        throw new Fault('RN-MESH-030', 'shed: question needs trust level T2 here');
       return nodes.get(aid.slice(3))!.answer(body, verb as 'question', `rn1${observer}`);
     },
     linkedHost: () => '127.0.0.1',
   };
 }
 
-const healthy = { refresh: async () => undefined, current: () => ({ checks: new Map([['rn1attic', { report: {} }]]), problems: [] }) };
+const healthy = {
+  refresh: async () => undefined,
+  current: () => ({ checks: new Map([['rn1attic', { report: {} }]]), problems: [] }),
+};
 
 function stage(name: string, files: FactChanges): string {
   stageFacts(join(folder, name), files);
@@ -69,8 +80,15 @@ function stage(name: string, files: FactChanges): string {
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'questions-'));
   for (const [at, name] of NAMES.entries()) {
-    const facts = { 'proc/loadavg': '0.00 0 0 1/1 1', 'proc/uptime': '61.9 1', 'proc/meminfo': 'MemTotal: 1000 kB\nMemAvailable: 250 kB\n' };
-    const heat = { 'sys/class/thermal/thermal_zone0/type': 'cpu-thermal', 'sys/class/thermal/thermal_zone0/temp': String(40_000 + at * 10_000) };
+    const facts = {
+      'proc/loadavg': '0.00 0 0 1/1 1',
+      'proc/uptime': '61.9 1',
+      'proc/meminfo': 'MemTotal: 1000 kB\nMemAvailable: 250 kB\n',
+    };
+    const heat = {
+      'sys/class/thermal/thermal_zone0/type': 'cpu-thermal',
+      'sys/class/thermal/thermal_zone0/temp': String(40_000 + at * 10_000),
+    };
     nodes.set(name, new Questions(meshOf(name), openFacts(stage(name, { ...facts, ...heat })), healthy));
   }
 });
@@ -128,7 +146,11 @@ describe('asking everybody', () => {
 });
 
 describe('an answer on the wire', () => {
-  const rows = Array.from({ length: 150 }, (_, at) => ({ finding: 'setuid file', what: `/usr/${String(at * 7_919)}/${'x'.repeat(at)}`, count: null }));
+  const rows = Array.from({ length: 150 }, (_, at) => ({
+    finding: 'setuid file',
+    what: `/usr/${String(at * 7_919)}/${'x'.repeat(at)}`,
+    count: null,
+  }));
 
   it('is cut where a newcomer may not say more, and says how much is missing', () => {
     const packed = packAnswer(rows, 1_000);
@@ -142,7 +164,9 @@ describe('an answer on the wire', () => {
     expect(() => unpackAnswer(disk, new Uint8Array([1, 2, 3]))).toThrow('cannot be decoded');
     const long = deflateRawSync(JSON.stringify({ rows: [{ mount: 'x'.repeat(500_000) }], left: 0 }));
     expect(() => unpackAnswer(disk, long)).toThrow('cannot be decoded');
-    expect(unpackAnswer(disk, packAnswer([{ mount: 7, used: 'much', evil: 'x' }], 9_999)).rows).toEqual([{ mount: null, size: null, free: null, used: null }]);
+    expect(unpackAnswer(disk, packAnswer([{ mount: 7, used: 'much', evil: 'x' }], 9_999)).rows).toEqual([
+      { mount: null, size: null, free: null, used: null },
+    ]);
   });
 });
 
@@ -171,13 +195,18 @@ describe('a security scan', () => {
       'proc/net/tcp6': `${head}0: 00000000000000000000000000000000:115C 0:0 0A\n1: 00000000000000000000000001000000:0019 0:0 0A\n`,
       'proc/net/udp': `${head}0: 00000000:14E9 0:0 07\n1: 00000000:C350 0:0 07\n`,
     };
-    expect(openPorts(openFacts(stage('ports', files))).map(({ what }) => what)).toEqual(['tcp 22 (ssh)', 'tcp 4444', 'udp 5353']);
+    expect(openPorts(openFacts(stage('ports', files))).map(({ what }) => what)).toEqual([
+      'tcp 22 (ssh)',
+      'tcp 4444',
+      'udp 5353',
+    ]);
   });
 
   it('takes the first word on an SSH setting, and nothing from conditional parts', () => {
     const files = {
       'etc/ssh/sshd_config.d/10.conf': 'PasswordAuthentication no\n',
-      'etc/ssh/sshd_config': '#PermitEmptyPasswords yes\npermitrootlogin yes\nPasswordAuthentication yes\nMatch User x\n PermitEmptyPasswords yes\n',
+      'etc/ssh/sshd_config':
+        '#PermitEmptyPasswords yes\npermitrootlogin yes\nPasswordAuthentication yes\nMatch User x\n PermitEmptyPasswords yes\n',
     };
     expect(sshSettings(openFacts(stage('ssh', files))).map(({ what }) => what)).toEqual(['PermitRootLogin yes']);
   });
@@ -191,13 +220,19 @@ describe('a security scan', () => {
       ['file that all may change', join(at, 'etc/open')],
     ]);
     const records = Buffer.alloc(3 * 384);
-    for (const [place, seconds] of [1_000, 200_000, 200_500].entries()) records.writeUInt32LE(seconds, place * 384 + 340);
+    for (const [place, seconds] of [1_000, 200_000, 200_500].entries())
+      records.writeUInt32LE(seconds, place * 384 + 340);
     writeFileSync(join(at, 'btmp'), records);
-    expect(failedLogins(200_600_000, join(at, 'btmp'), 'x64')).toEqual([{ finding: 'failed logins', what: 'last day', count: 2 }]);
+    expect(failedLogins(200_600_000, join(at, 'btmp'), 'x64')).toEqual([
+      { finding: 'failed logins', what: 'last day', count: 2 },
+    ]);
     const wider = Buffer.alloc(3 * 400);
-    for (const [place, seconds] of [1_000n, 200_000n, 200_500n].entries()) wider.writeBigInt64LE(seconds, place * 400 + 344);
+    for (const [place, seconds] of [1_000n, 200_000n, 200_500n].entries())
+      wider.writeBigInt64LE(seconds, place * 400 + 344);
     writeFileSync(join(at, 'btmp'), wider);
-    expect(failedLogins(200_600_000, join(at, 'btmp'), 'arm64')).toEqual([{ finding: 'failed logins', what: 'last day', count: 2 }]);
+    expect(failedLogins(200_600_000, join(at, 'btmp'), 'arm64')).toEqual([
+      { finding: 'failed logins', what: 'last day', count: 2 },
+    ]);
     expect(failedLogins(0, join(at, 'none'))).toEqual([]);
   });
 });

@@ -47,7 +47,11 @@ export const PRIVATE_VERB = 'question';
 /** Every verb that members send for queries. */
 export type QuestionVerb = typeof PUBLIC_VERB | typeof PRIVATE_VERB | typeof PROBE_METHOD;
 
-const asked = z.strictObject({ name: z.string().max(32), bytesMax: z.int().min(0), subject: z.string().max(64).optional() });
+const asked = z.strictObject({
+  name: z.string().max(32),
+  bytesMax: z.int().min(0),
+  subject: z.string().max(64).optional(),
+});
 /** The size of one answer from a newcomer and from other members, leaving room for the frame. */
 const BYTES_NEWCOMER = 3_600;
 const BYTES = 60_000;
@@ -98,7 +102,8 @@ export class Questions {
     const { name, bytesMax, subject } = decodeMessage(asked, body);
     const question = questionOf(name);
     if (question === undefined) throw new Fault('RN-TASK-003', `this node does not support the query "${name}"`);
-    if (question.isPrivate && verb === PUBLIC_VERB) throw new Fault('RN-TASK-003', `"${name}" is available only to members that may start work`);
+    if (question.isPrivate && verb === PUBLIC_VERB)
+      throw new Fault('RN-TASK-003', `"${name}" is available only to members that may start work`);
     return packAnswer(await this.#own(question, subject), bytesMax);
   }
 
@@ -118,15 +123,24 @@ export class Questions {
     }
     if (question !== undefined) return askAll(needs, (node) => this.#answerOf(node, question, deadlineMs, subject));
     if (source === undefined || installed === undefined) return unknownQuestion(typed);
-    return askAll(`${needs} query=${typed}`, async ({ aid }) => ({ rows: await source.ask(typed, aid, deadlineMs), left: 0 }));
+    return askAll(`${needs} query=${typed}`, async ({ aid }) => ({
+      rows: await source.ask(typed, aid, deadlineMs),
+      left: 0,
+    }));
   }
 
   #own({ name }: Question & { readonly name: QuestionName }, wanted: string | undefined): Promise<readonly Row[]> {
     const subject = questionOf(name)?.subjects?.find((known) => known === wanted);
-    return this.#fresh.get(`${name} ${subject ?? ''}`, async () => ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, subject }));
+    return this.#fresh.get(`${name} ${subject ?? ''}`, async () =>
+      ANSWERERS[name]({ facts: this.#facts, mesh: this.#mesh, health: this.#health, subject }),
+    );
   }
 
-  async #askOne(node: NodeView, answerOf: (node: NodeView) => Promise<AnswerRows>, deadlineMs: Millis): Promise<Outcome> {
+  async #askOne(
+    node: NodeView,
+    answerOf: (node: NodeView) => Promise<AnswerRows>,
+    deadlineMs: Millis,
+  ): Promise<Outcome> {
     const { aid, name } = node;
     if (!node.self && node.liveness !== 'up') return { kind: 'silent', aid, name, why: 'offline' };
     let timer: NodeJS.Timeout | undefined;
@@ -139,7 +153,8 @@ export class Questions {
       return { kind: 'answered', aid, name, ...(await Promise.race([late, answerOf(node)])) };
     } catch (error) {
       if (!isFault(error)) throw error;
-      if (error.code === 'RN-MESH-021') return { kind: 'silent', aid, name, why: `no answer within ${formatDuration(deadlineMs)}` };
+      if (error.code === 'RN-MESH-021')
+        return { kind: 'silent', aid, name, why: `no answer within ${formatDuration(deadlineMs)}` };
       // A remote refusal starts with the node's name.
       const why = error.message.startsWith(`${name}: `) ? error.message.slice(name.length + 2) : error.message;
       return { kind: error.code === 'RN-MESH-023' ? 'silent' : 'failed', aid, name, why };
@@ -148,16 +163,33 @@ export class Questions {
     }
   }
 
-  async #answerOf(node: NodeView, question: Question & { readonly name: QuestionName }, deadlineMs: Millis, subject: string | undefined): Promise<AnswerRows> {
-    const packed = node.self ? packAnswer(await this.#own(question, subject), BYTES) : await this.#request(node, question, deadlineMs, subject);
+  async #answerOf(
+    node: NodeView,
+    question: Question & { readonly name: QuestionName },
+    deadlineMs: Millis,
+    subject: string | undefined,
+  ): Promise<AnswerRows> {
+    const packed = node.self
+      ? packAnswer(await this.#own(question, subject), BYTES)
+      : await this.#request(node, question, deadlineMs, subject);
     const answer = unpackAnswer(question, packed);
     return question.name === 'ports' ? { ...answer, rows: await this.#scanner.complete(node, answer) } : answer;
   }
 
-  async #request(node: NodeView, { name, isPrivate }: Question, deadlineMs: Millis, subject: string | undefined): Promise<Uint8Array> {
+  async #request(
+    node: NodeView,
+    { name, isPrivate }: Question,
+    deadlineMs: Millis,
+    subject: string | undefined,
+  ): Promise<Uint8Array> {
     const bytesMax = node.trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
     const send = (fields: object): Promise<Uint8Array> =>
-      this.#mesh.request(node.aid, isPrivate ? PRIVATE_VERB : PUBLIC_VERB, encodeMessage({ name, bytesMax, ...fields }), deadlineMs);
+      this.#mesh.request(
+        node.aid,
+        isPrivate ? PRIVATE_VERB : PUBLIC_VERB,
+        encodeMessage({ name, bytesMax, ...fields }),
+        deadlineMs,
+      );
     if (subject === undefined) return send({});
     try {
       return await send({ subject });
@@ -171,5 +203,8 @@ export class Questions {
 function unknownQuestion(typed: string): never {
   const names = QUESTIONS.map(({ name }) => name);
   const near = nearest(typed, names);
-  throw new Fault('RN-TASK-003', `unknown query '${typed}'${near === undefined ? `; the queries are ${names.join(', ')}` : ` (did you mean ${near}?)`}`);
+  throw new Fault(
+    'RN-TASK-003',
+    `unknown query '${typed}'${near === undefined ? `; the queries are ${names.join(', ')}` : ` (did you mean ${near}?)`}`,
+  );
 }

@@ -7,6 +7,8 @@ export async function start({ node, use }: Platform): Promise<Service<'queries'>
   return {
     api: { ask: (request) => queries.ask(request), 'queries.installed': () => queries.source?.questions() ?? [] },
     provides: { extend: (source) => void (queries.source = source) },
-    wire: wireHandlers(['question?', 'question', 'ports.knock?'], (name, body, from) => queries.answer(body, name, from)),
+    wire: wireHandlers(['question?', 'question', 'ports.knock?'], (name, body, from) =>
+      queries.answer(body, name, from),
+    ),
   };
 }

@@ -10,12 +10,18 @@ import { childrenOf, type Fields, readXml, textOf } from './xml.ts';
 const EVERYONE = 'http://acs.amazonaws.com/groups/global/AllUsers';
 
 export function getAcl({ store, bucket, key, name, query }: S3Request): Reply {
-  const isPublic = key === '' ? settingOf(store, bucket, 'isPublic') : amended(store, find(store, name, query.get('versionId')), 'isPublic');
+  const isPublic =
+    key === ''
+      ? settingOf(store, bucket, 'isPublic')
+      : amended(store, find(store, name, query.get('versionId')), 'isPublic');
   const grant = (type: string, grantee: Fields, Permission: string): Fields => ({
     [`Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="${type}"`]: grantee,
     Permission,
   });
-  const grants = [grant('CanonicalUser', OWNER, 'FULL_CONTROL'), ...(isPublic === true ? [grant('Group', { URI: EVERYONE }, 'READ')] : [])];
+  const grants = [
+    grant('CanonicalUser', OWNER, 'FULL_CONTROL'),
+    ...(isPublic === true ? [grant('Group', { URI: EVERYONE }, 'READ')] : []),
+  ];
   return xmlReply('AccessControlPolicy', { Owner: OWNER, AccessControlList: { Grant: grants } });
 }
 
@@ -29,10 +35,17 @@ export async function putAcl(request: S3Request): Promise<Reply> {
 }
 
 function isPublicPolicy(text: string): boolean {
-  const grants = childrenOf(readXml(text, 'AccessControlPolicy'), 'AccessControlList').flatMap((list) => childrenOf(list, 'Grant'));
-  const others = grants.filter((grant) => childrenOf(grant, 'Grantee').some((grantee) => textOf(grantee, 'ID') !== OWNER.ID));
+  const grants = childrenOf(readXml(text, 'AccessControlPolicy'), 'AccessControlList').flatMap((list) =>
+    childrenOf(list, 'Grant'),
+  );
+  const others = grants.filter((grant) =>
+    childrenOf(grant, 'Grantee').some((grantee) => textOf(grantee, 'ID') !== OWNER.ID),
+  );
   for (const grant of others)
-    if (textOf(grant, 'Permission') !== 'READ' || childrenOf(grant, 'Grantee').some((grantee) => textOf(grantee, 'URI') !== EVERYONE))
+    if (
+      textOf(grant, 'Permission') !== 'READ' ||
+      childrenOf(grant, 'Grantee').some((grantee) => textOf(grantee, 'URI') !== EVERYONE)
+    )
       throw notImplemented('grants other than reading for everyone');
   return others.length > 0;
 }

@@ -29,12 +29,21 @@ export function attributesOf(store: ObjectStore, { version }: Pick<ObjectInfo, '
   return schema.safeParse(store.detailsOf(version)?.attributes ?? {}).data ?? {};
 }
 
-export function amended<Field extends 'tags' | 'isPublic'>(store: ObjectStore, object: ObjectInfo, field: Field): Attributes[Field] {
+export function amended<Field extends 'tags' | 'isPublic'>(
+  store: ObjectStore,
+  object: ObjectInfo,
+  field: Field,
+): Attributes[Field] {
   const version = store.currentVersion(`${AMENDMENTS}${object.version}/${field}`) ?? object.version;
   return attributesOf(store, { version })[field];
 }
 
-export async function amend<Field extends 'tags' | 'isPublic'>(store: ObjectStore, object: ObjectInfo, field: Field, value: Attributes[Field]): Promise<void> {
+export async function amend<Field extends 'tags' | 'isPublic'>(
+  store: ObjectStore,
+  object: ObjectInfo,
+  field: Field,
+  value: Attributes[Field],
+): Promise<void> {
   await store.put(`${AMENDMENTS}${object.version}/${field}`, [], { attributes: () => ({ [field]: value }) });
 }
 

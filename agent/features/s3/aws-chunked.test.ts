@@ -27,9 +27,15 @@ const body = Buffer.from(
 async function decode(bytes, below) {
   const headersDistinct = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value]]));
   const request = { method: 'PUT', headers: { ...headers, authorization }, headersDistinct };
-  const { verifyNext } = await authenticate(request, parseTarget('/examplebucket/chunkObject.txt'), async () => credentials, Date.UTC(2013, 4, 24));
+  const { verifyNext } = await authenticate(
+    request,
+    parseTarget('/examplebucket/chunkObject.txt'),
+    async () => credentials,
+    Date.UTC(2013, 4, 24),
+  );
   const pieces = [];
-  for (let at = 0; at < bytes.length; at += pieces.at(-1).length) pieces.push(bytes.subarray(at, at + 1 + below(below(2) === 0 ? 50 : 20_000)));
+  for (let at = 0; at < bytes.length; at += pieces.at(-1).length)
+    pieces.push(bytes.subarray(at, at + 1 + below(below(2) === 0 ? 50 : 20_000)));
   const decoder = new ChunkedDecoder(verifyNext);
   const data = pieces.flatMap((piece) => [...decoder.push(piece)]);
   decoder.end();

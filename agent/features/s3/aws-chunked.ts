@@ -49,7 +49,12 @@ export class ChunkedDecoder {
     const trailers = this.#trailers;
     const signature = trailers.get('x-amz-trailer-signature') ?? '';
     trailers.delete('x-amz-trailer-signature');
-    if (trailers.size > 0) this.#verifyNext?.('TRAILER', hash('sha256', [...trailers].map(([name, value]) => `${name}:${value}\n`).join('')), signature);
+    if (trailers.size > 0)
+      this.#verifyNext?.(
+        'TRAILER',
+        hash('sha256', [...trailers].map(([name, value]) => `${name}:${value}\n`).join('')),
+        signature,
+      );
     return trailers;
   }
 

@@ -9,13 +9,21 @@ const SETTINGS = systemName('s3/settings/');
 
 export function settingOf<Name extends keyof Settings>(store: ObjectStore, bucket: string, name: Name): Settings[Name] {
   const version = store.currentVersion(`${SETTINGS}${bucket}/${name}`);
-  return version === undefined ? undefined : settingsSchema.safeParse(store.detailsOf(version)?.attributes).data?.[name];
+  return version === undefined
+    ? undefined
+    : settingsSchema.safeParse(store.detailsOf(version)?.attributes).data?.[name];
 }
 
 /** Undefined removes it. A folder with settings stays a bucket when it is empty, so that they cannot outlive it unseen. */
-export async function changeSetting<Name extends keyof Settings>(store: ObjectStore, bucket: string, name: Name, value: Settings[Name]): Promise<void> {
+export async function changeSetting<Name extends keyof Settings>(
+  store: ObjectStore,
+  bucket: string,
+  name: Name,
+  value: Settings[Name],
+): Promise<void> {
   if (value === undefined) return void (await store.remove(`${SETTINGS}${bucket}/${name}`));
-  if (JSON.stringify(value).length > LIMITS.settingBytesMax) throw new S3Error('InvalidRequest', `A setting has at most ${LIMITS.settingBytesMax} bytes.`);
+  if (JSON.stringify(value).length > LIMITS.settingBytesMax)
+    throw new S3Error('InvalidRequest', `A setting has at most ${LIMITS.settingBytesMax} bytes.`);
   if (!store.has(MARKERS + bucket)) await store.put(MARKERS + bucket, []);
   await store.put(`${SETTINGS}${bucket}/${name}`, [], { attributes: () => ({ [name]: value }) });
 }

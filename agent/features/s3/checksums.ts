@@ -24,16 +24,21 @@ export const CHECKSUMS: ReadonlyMap<string, () => Checksum> = new Map<string, ()
   ['x-amz-checksum-md5', () => createHash('md5')],
 ]);
 
-export const isCrc = (algorithm: string): algorithm is keyof typeof POLYNOMIALS => Object.hasOwn(POLYNOMIALS, algorithm);
+export const isCrc = (algorithm: string): algorithm is keyof typeof POLYNOMIALS =>
+  Object.hasOwn(POLYNOMIALS, algorithm);
 export const checksumType = ({ isComposite }: StoredChecksum): string => (isComposite ? 'COMPOSITE' : 'FULL_OBJECT');
 export const checksumElement = (algorithm: string): string => `Checksum${algorithm.toUpperCase()}`;
 
 export function checksumHeaders(checksum: StoredChecksum | undefined): Record<string, string> {
-  return checksum === undefined ? {} : { [PREFIX + checksum.algorithm]: checksum.value, [`${PREFIX}type`]: checksumType(checksum) };
+  return checksum === undefined
+    ? {}
+    : { [PREFIX + checksum.algorithm]: checksum.value, [`${PREFIX}type`]: checksumType(checksum) };
 }
 
 export function checksumFields(checksum: StoredChecksum | undefined): Fields {
-  return checksum === undefined ? {} : { [checksumElement(checksum.algorithm)]: checksum.value, ChecksumType: checksumType(checksum) };
+  return checksum === undefined
+    ? {}
+    : { [checksumElement(checksum.algorithm)]: checksum.value, ChecksumType: checksumType(checksum) };
 }
 
 /** The algorithm that `x-amz-checksum-algorithm` asks for, in lower case. */
@@ -45,7 +50,9 @@ export function askedAlgorithm(headers: ReadonlyMap<string, string>): string | u
 
 /** The checksum that a header states. */
 export function statedChecksum(headers: ReadonlyMap<string, string>): Omit<StoredChecksum, 'isComposite'> | undefined {
-  return [...CHECKSUMS.keys()].flatMap((name) => (headers.has(name) ? { algorithm: name.slice(PREFIX.length), value: headers.get(name) ?? '' } : []))[0];
+  return [...CHECKSUMS.keys()].flatMap((name) =>
+    headers.has(name) ? { algorithm: name.slice(PREFIX.length), value: headers.get(name) ?? '' } : [],
+  )[0];
 }
 
 /** Computes the checksums that a request states in a header or trailer, and the one that is to be stored. */
@@ -74,7 +81,8 @@ export class BodyChecksum {
   verify(trailers?: ReadonlyMap<string, string>): void {
     for (const { name, isStated, sum } of this.#sums) {
       const [algorithm, value] = [name.slice(PREFIX.length), sum.digest().toString('base64')];
-      if (isStated && value !== (trailers?.get(name) ?? this.#headers.get(name))) throw new S3Error('BadDigest', `The body does not match ${name}.`);
+      if (isStated && value !== (trailers?.get(name) ?? this.#headers.get(name)))
+        throw new S3Error('BadDigest', `The body does not match ${name}.`);
       if (algorithm === (this.#wanted ?? algorithm)) this.result = { algorithm, isComposite: false, value };
     }
   }
@@ -105,7 +113,8 @@ export function joinChecksums(
   const one = 1n << BigInt(8 * bytes - 1);
   const multiply = (a: bigint, b: bigint): bigint => {
     let product = 0n;
-    for (let [bit, term] = [one, b]; bit > 0n; bit >>= 1n, term = (term >> 1n) ^ ((term & 1n) * POLYNOMIALS[algorithm])) if ((a & bit) !== 0n) product ^= term;
+    for (let [bit, term] = [one, b]; bit > 0n; bit >>= 1n, term = (term >> 1n) ^ ((term & 1n) * POLYNOMIALS[algorithm]))
+      if ((a & bit) !== 0n) product ^= term;
     return product;
   };
   const shifts = new Map([[0, one]]);
@@ -117,7 +126,10 @@ export function joinChecksums(
     shifts.set(size, shift);
     return shift;
   };
-  const crc = digests.reduce((sum, digest, index) => multiply(sum, shiftOf(parts[index]?.size ?? 0)) ^ BigInt(`0x${digest.toString('hex')}`), 0n);
+  const crc = digests.reduce(
+    (sum, digest, index) => multiply(sum, shiftOf(parts[index]?.size ?? 0)) ^ BigInt(`0x${digest.toString('hex')}`),
+    0n,
+  );
   return Buffer.from(crc.toString(16).padStart(2 * bytes, '0'), 'hex').toString('base64');
 }
 

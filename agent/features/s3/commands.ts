@@ -16,7 +16,11 @@ export const commands: readonly CommandGroup[] = [
         options: [
           ...listenOptions(S3_PORT),
           { flags: '--env', text: 'print shell variables for AWS tools, restic and rclone' },
-          { flags: '--print-cert', text: 'print the TLS certificate, for the CA file of a client', conflicts: ['env', 'off'] },
+          {
+            flags: '--print-cert',
+            text: 'print the TLS certificate, for the CA file of a client',
+            conflicts: ['env', 'off'],
+          },
           { flags: '--rotate', text: 'replace the credentials on all nodes' },
           { flags: '--off', text: 'stop the endpoint on this node', conflicts: ['listen', 'env', 'rotate'] },
           dryRunOption,
@@ -40,7 +44,11 @@ export const commands: readonly CommandGroup[] = [
             description: 'The key works on all nodes until you remove it or lose your own rights.',
             arguments: [{ form: '<name>', text: 'such as the program that uses it' }],
             options: [
-              { flags: '--bucket <name>', text: 'only this bucket, which the key may create; can be repeated (default: all)', repeatable: true },
+              {
+                flags: '--bucket <name>',
+                text: 'only this bucket, which the key may create; can be repeated (default: all)',
+                repeatable: true,
+              },
               { flags: '--read-only', text: 'no writing or deleting' },
               { flags: '--env', text: 'print shell variables for AWS tools, restic and rclone' },
               dryRunOption,

@@ -18,8 +18,14 @@ export const errors = defineErrors({
   },
 });
 
-const keyName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, { error: 'expected at most 32 lowercase letters, digits and dashes' });
-const bucketName = z.string().regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, { error: 'expected 3 to 63 lowercase letters, digits, dots and dashes' });
+const keyName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, { error: 'expected at most 32 lowercase letters, digits and dashes' });
+const bucketName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, {
+    error: 'expected 3 to 63 lowercase letters, digits, dots and dashes',
+  });
 const dryRun = z.boolean().default(false);
 
 export const keyView = z.object({
@@ -33,14 +39,19 @@ export const keyView = z.object({
 });
 export type KeyView = z.infer<typeof keyView>;
 
-export const access = endpointStatusSchema.extend({ region: z.string(), accessKeyId: z.string(), secretAccessKey: z.string() });
+export const access = endpointStatusSchema.extend({
+  region: z.string(),
+  accessKeyId: z.string(),
+  secretAccessKey: z.string(),
+});
 
 export const contract = {
   errors,
   events: {
     S3_KEY_CHANGED: 'an S3 key was added or removed, or the S3 credentials were replaced',
     S3_CREDENTIALS_ENDED: 'somebody who was shown the S3 credentials has lost their rights; rotate them',
-    S3_CREDENTIALS: 'The S3 credentials derive from a key that a removed node had. They keep working until you rotate them.',
+    S3_CREDENTIALS:
+      'The S3 credentials derive from a key that a removed node had. They keep working until you rotate them.',
   },
   api: {
     's3.status': {
@@ -48,16 +59,25 @@ export const contract = {
       role: 'viewer',
       risk: 'read',
       input: z.strictObject({}),
-      output: endpointStatusSchema.extend({ ended: z.string().optional().describe('why the credentials are refused; `s3.enable` then replaces them') }),
+      output: endpointStatusSchema.extend({
+        ended: z.string().optional().describe('why the credentials are refused; `s3.enable` then replaces them'),
+      }),
     },
     's3.enable': {
-      summary: 'Start or move the S3 endpoint, and return the credentials. Without `listen`, a running endpoint stays as it is.',
+      summary:
+        'Start or move the S3 endpoint, and return the credentials. Without `listen`, a running endpoint stays as it is.',
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ listen: listenSchema.optional(), rotate: z.boolean().default(false) }),
       output: access,
     },
-    's3.keys': { summary: 'The named S3 keys, without their secrets.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: z.array(keyView) },
+    's3.keys': {
+      summary: 'The named S3 keys, without their secrets.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(keyView),
+    },
     's3.add-key': {
       summary: 'Add a key for some buckets or for reading. Only this returns its secret; a dry run returns null.',
       role: 'admin',
@@ -78,7 +98,13 @@ export const contract = {
       output: keyView,
     },
     's3.dependants': dependantsMethod,
-    's3.disable': { summary: 'Stop the S3 endpoint.', role: 'admin', risk: 'write', input: z.strictObject({}), output: endpointStatusSchema },
+    's3.disable': {
+      summary: 'Stop the S3 endpoint.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({}),
+      output: endpointStatusSchema,
+    },
   },
 } as const satisfies Contract;
 

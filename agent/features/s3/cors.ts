@@ -34,7 +34,12 @@ export async function changeCors(request: S3Request): Promise<Reply> {
 function rulesOf(text: string): CorsRule[] {
   const rules = childrenOf(readXml(text, 'CORSConfiguration'), 'CORSRule').map((rule) => {
     const all = (name: string): string[] => childrenOf(rule, name).map((child) => child.text.trim());
-    const lists = { origins: all('AllowedOrigin'), methods: all('AllowedMethod'), headers: all('AllowedHeader'), exposed: all('ExposeHeader') };
+    const lists = {
+      origins: all('AllowedOrigin'),
+      methods: all('AllowedMethod'),
+      headers: all('AllowedHeader'),
+      exposed: all('ExposeHeader'),
+    };
     return { id: textOf(rule, 'ID'), ...lists, maxAge: numberOf(rule, 'MaxAgeSeconds') };
   });
   if (rules.length === 0 || rules.some(({ origins, methods }) => origins.length === 0 || methods.length === 0))
@@ -46,18 +51,27 @@ function rulesOf(text: string): CorsRule[] {
       ...exposed.filter((name) => !/^[\w*-]+$/.test(name)),
     ];
     if (wrong.length > 0)
-      throw new S3Error('InvalidRequest', `${wrong.join(', ')} cannot be used. Methods are ${METHODS.join(', ')}, and a pattern has at most one *.`);
+      throw new S3Error(
+        'InvalidRequest',
+        `${wrong.join(', ')} cannot be used. Methods are ${METHODS.join(', ')}, and a pattern has at most one *.`,
+      );
   }
   return rules;
 }
 
 function matches(pattern: string, text: string): boolean {
   const [start = '', end] = pattern.split('*');
-  return end === undefined ? text === start : text.length >= start.length + end.length && text.startsWith(start) && text.endsWith(end);
+  return end === undefined
+    ? text === start
+    : text.length >= start.length + end.length && text.startsWith(start) && text.endsWith(end);
 }
 
 /** Undefined if no rule allows the request. */
-export function corsHeaders(store: ObjectStore, bucket: string, { method: own = '', headers: given }: IncomingMessage): Record<string, string> | undefined {
+export function corsHeaders(
+  store: ObjectStore,
+  bucket: string,
+  { method: own = '', headers: given }: IncomingMessage,
+): Record<string, string> | undefined {
   const { origin, 'access-control-request-method': method = own, 'access-control-request-headers': names = '' } = given;
   if (origin === undefined) return undefined;
   const asked = names.toLowerCase().match(/[^\s,]+/g) ?? [];

@@ -25,7 +25,9 @@ export const reaches = ({ buckets }: Key, bucket: string): boolean => buckets?.i
 /** `configure` is for settings that delete or publish data, which only a key for all buckets may change. */
 export function checkAccess(key: Key | undefined, bucket: string, need: 'read' | 'write' | 'configure'): void {
   if (key === undefined) throw new S3Error('AccessDenied', 'The request is not signed.');
-  if (bucket !== '' && !reaches(key, bucket)) throw new S3Error('AccessDenied', `This key is not for the bucket ${bucket}.`);
+  if (bucket !== '' && !reaches(key, bucket))
+    throw new S3Error('AccessDenied', `This key is not for the bucket ${bucket}.`);
   if (need !== 'read' && key.readOnly === true) throw new S3Error('AccessDenied', 'This key may only read.');
-  if (need === 'configure' && key.buckets !== undefined) throw new S3Error('AccessDenied', 'This needs the credentials of `robonet store s3`.');
+  if (need === 'configure' && key.buckets !== undefined)
+    throw new S3Error('AccessDenied', 'This needs the credentials of `robonet store s3`.');
 }

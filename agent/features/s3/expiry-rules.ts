@@ -11,7 +11,15 @@ import { childrenOf, type Fields, numberOf, readXml, textOf } from './xml.ts';
 const CONDITIONS = ['Prefix', 'Tag', 'ObjectSizeGreaterThan', 'ObjectSizeLessThan'];
 /** The elements that each element may contain. A date is not among them, because one wrong clock would delete. */
 const SUPPORTED: Readonly<Record<string, readonly string[]>> = {
-  Rule: ['ID', 'Status', 'Prefix', 'Filter', 'Expiration', 'NoncurrentVersionExpiration', 'AbortIncompleteMultipartUpload'],
+  Rule: [
+    'ID',
+    'Status',
+    'Prefix',
+    'Filter',
+    'Expiration',
+    'NoncurrentVersionExpiration',
+    'AbortIncompleteMultipartUpload',
+  ],
   Filter: [...CONDITIONS, 'And'],
   And: CONDITIONS,
   Tag: ['Key', 'Value'],
@@ -22,13 +30,17 @@ const SUPPORTED: Readonly<Record<string, readonly string[]>> = {
 
 export function getExpiryRules({ store, bucket }: S3Request): Reply {
   const rules = settingOf(store, bucket, 'expiry');
-  if (rules === undefined) throw new S3Error('NoSuchLifecycleConfiguration', 'The bucket has no lifecycle configuration.');
+  if (rules === undefined)
+    throw new S3Error('NoSuchLifecycleConfiguration', 'The bucket has no lifecycle configuration.');
   return xmlReply('LifecycleConfiguration', { Rule: rules.map(fieldsOf) });
 }
 
 /** PUT and DELETE. */
 export async function changeExpiryRules(request: S3Request): Promise<Reply> {
-  const rules = request.method === 'PUT' ? childrenOf(readXml(await request.text(), 'LifecycleConfiguration'), 'Rule').map(ruleOf) : undefined;
+  const rules =
+    request.method === 'PUT'
+      ? childrenOf(readXml(await request.text(), 'LifecycleConfiguration'), 'Rule').map(ruleOf)
+      : undefined;
   if (rules !== undefined && new Set(rules.map(({ id }) => id)).size < Math.max(1, rules.length))
     throw new S3Error('InvalidArgument', 'Give at least one rule, and each its own ID.');
   await changeSetting(request.store, request.bucket, 'expiry', rules);
@@ -38,8 +50,10 @@ export async function changeExpiryRules(request: S3Request): Promise<Reply> {
 function checkElements(parent: XmlElement): void {
   const children = childrenOf(parent);
   for (const child of children) {
-    if (SUPPORTED[parent.name]?.includes(child.name) !== true) throw notImplemented(`${child.name} in a lifecycle rule's ${parent.name}`);
-    if (child.name !== 'Tag' && childrenOf(parent, child.name).length > 1) throw new S3Error('MalformedXML', `${child.name} is given twice.`);
+    if (SUPPORTED[parent.name]?.includes(child.name) !== true)
+      throw notImplemented(`${child.name} in a lifecycle rule's ${parent.name}`);
+    if (child.name !== 'Tag' && childrenOf(parent, child.name).length > 1)
+      throw new S3Error('MalformedXML', `${child.name} is given twice.`);
     checkElements(child);
   }
   const has = (name: string): boolean => children.some((child) => child.name === name);
@@ -50,9 +64,14 @@ function checkElements(parent: XmlElement): void {
 function ruleOf(rule: XmlElement): ExpiryRule {
   checkElements(rule);
   const part = (name: string, parent = rule): XmlElement => childrenOf(parent, name)[0] ?? parent;
-  const [filter, expiration, noncurrent] = [part('And', part('Filter')), part('Expiration'), part('NoncurrentVersionExpiration')];
+  const [filter, expiration, noncurrent] = [
+    part('And', part('Filter')),
+    part('Expiration'),
+    part('NoncurrentVersionExpiration'),
+  ];
   const status = textOf(rule, 'Status');
-  if (status !== 'Enabled' && status !== 'Disabled') throw new S3Error('MalformedXML', 'Status must be Enabled or Disabled.');
+  if (status !== 'Enabled' && status !== 'Disabled')
+    throw new S3Error('MalformedXML', 'Status must be Enabled or Disabled.');
   const actions = {
     days: numberOf(expiration, 'Days'),
     removesMarkers: textOf(expiration, 'ExpiredObjectDeleteMarker') === 'true' || undefined,
@@ -61,8 +80,15 @@ function ruleOf(rule: XmlElement): ExpiryRule {
   };
   if (Object.values(actions).includes(0) || Object.values(actions).every((value) => value === undefined))
     throw new S3Error('InvalidArgument', 'A rule needs an action, after at least 1 day.');
-  const conditions = { tags: tagsIn(filter), largerThan: numberOf(filter, 'ObjectSizeGreaterThan'), smallerThan: numberOf(filter, 'ObjectSizeLessThan') };
-  if ((actions.uploadDays ?? actions.removesMarkers) !== undefined && (conditions.tags[0] ?? conditions.largerThan ?? conditions.smallerThan) !== undefined)
+  const conditions = {
+    tags: tagsIn(filter),
+    largerThan: numberOf(filter, 'ObjectSizeGreaterThan'),
+    smallerThan: numberOf(filter, 'ObjectSizeLessThan'),
+  };
+  if (
+    (actions.uploadDays ?? actions.removesMarkers) !== undefined &&
+    (conditions.tags[0] ?? conditions.largerThan ?? conditions.smallerThan) !== undefined
+  )
     throw new S3Error('InvalidRequest', 'Uploads and delete markers can be chosen only by prefix.');
   return {
     id: textOf(rule, 'ID') || randomUUID(),
@@ -75,8 +101,11 @@ function ruleOf(rule: XmlElement): ExpiryRule {
 }
 
 function fieldsOf(rule: ExpiryRule): Fields {
-  const ifAny = (fields: Fields): Fields | undefined => (Object.values(fields).some((value) => value !== undefined) ? fields : undefined);
-  const count = [rule.prefix || undefined, rule.largerThan, rule.smallerThan, ...rule.tags].filter((each) => each !== undefined).length;
+  const ifAny = (fields: Fields): Fields | undefined =>
+    Object.values(fields).some((value) => value !== undefined) ? fields : undefined;
+  const count = [rule.prefix || undefined, rule.largerThan, rule.smallerThan, ...rule.tags].filter(
+    (each) => each !== undefined,
+  ).length;
   const filter = {
     Prefix: rule.prefix || (count === 0 ? '' : undefined),
     Tag: tagFields(rule.tags),
@@ -88,7 +117,10 @@ function fieldsOf(rule: ExpiryRule): Fields {
     Status: rule.isEnabled ? 'Enabled' : 'Disabled',
     Filter: count > 1 ? { And: filter } : filter,
     Expiration: ifAny({ Days: rule.days, ExpiredObjectDeleteMarker: rule.removesMarkers }),
-    NoncurrentVersionExpiration: ifAny({ NoncurrentDays: rule.noncurrentDays, NewerNoncurrentVersions: rule.noncurrentKept }),
+    NoncurrentVersionExpiration: ifAny({
+      NoncurrentDays: rule.noncurrentDays,
+      NewerNoncurrentVersions: rule.noncurrentKept,
+    }),
     AbortIncompleteMultipartUpload: ifAny({ DaysAfterInitiation: rule.uploadDays }),
   };
 }

@@ -17,25 +17,39 @@ export async function expire(store: ObjectStore, cutoff: (keptMs: number) => num
       if (!rule.isEnabled) continue;
       const before = (days: number | undefined): number => (days === undefined ? 0 : cutoff(days * DAY));
       const prefix = `${bucket}/${rule.prefix}`;
-      for (const upload of store.uploads(prefix)) if (upload.startedAt < before(rule.uploadDays)) await store.abortUpload(upload);
+      for (const upload of store.uploads(prefix))
+        if (upload.startedAt < before(rule.uploadDays)) await store.abortUpload(upload);
       for await (const name of namesUnder(store, prefix)) await expireName(store, name, rule, before);
     }
   }
 }
 
-async function expireName(store: ObjectStore, name: string, rule: ExpiryRule, before: (days: number | undefined) => number): Promise<void> {
-  const datedAt = ({ version, storedAt }: ObjectInfo): number => Math.max(storedAt, store.detailsOf(version)?.receivedAt ?? 0);
+async function expireName(
+  store: ObjectStore,
+  name: string,
+  rule: ExpiryRule,
+  before: (days: number | undefined) => number,
+): Promise<void> {
+  const datedAt = ({ version, storedAt }: ObjectInfo): number =>
+    Math.max(storedAt, store.detailsOf(version)?.receivedAt ?? 0);
   const isChosen = (object: ObjectInfo): boolean => {
     const tags = new Map(rule.tags.length === 0 ? [] : amended(store, object, 'tags'));
-    return object.size > (rule.largerThan ?? -1) && object.size < (rule.smallerThan ?? Infinity) && rule.tags.every(([key, value]) => tags.get(key) === value);
+    return (
+      object.size > (rule.largerThan ?? -1) &&
+      object.size < (rule.smallerThan ?? Infinity) &&
+      rule.tags.every(([key, value]) => tags.get(key) === value)
+    );
   };
   const versions = store.versions(name);
   const [current] = versions;
-  if (current?.deleted === false && datedAt(current) < before(rule.days) && isChosen(current)) await remove(store, name, undefined);
-  if (current?.deleted === true && versions.length === 1 && rule.removesMarkers === true) await store.purge(name, current.version);
+  if (current?.deleted === false && datedAt(current) < before(rule.days) && isChosen(current))
+    await remove(store, name, undefined);
+  if (current?.deleted === true && versions.length === 1 && rule.removesMarkers === true)
+    await store.purge(name, current.version);
   for (const [index, object] of versions.entries()) {
     const successor = index > (rule.noncurrentKept ?? 0) ? versions[index - 1] : undefined;
-    if (successor !== undefined && datedAt(successor) < before(rule.noncurrentDays) && isChosen(object)) await store.purge(name, object.version);
+    if (successor !== undefined && datedAt(successor) < before(rule.noncurrentDays) && isChosen(object))
+      await store.purge(name, object.version);
   }
 }
 

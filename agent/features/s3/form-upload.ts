@@ -51,7 +51,10 @@ export async function postObject(
     const store = await open(signer);
     requireBucket(store, bucket);
     const [name, tagging, checksum] = [`${bucket}/${key}`, form.get('tagging'), new BodyChecksum(form)];
-    const given = { tags: tagging ? tagsOfXml(tagging) : undefined, isPublic: isPublicAcl(form.get('acl')) || undefined };
+    const given = {
+      tags: tagging ? tagsOfXml(tagging) : undefined,
+      isPublic: isPublicAcl(form.get('acl')) || undefined,
+    };
     const stored = { metadata: metadataOf(form), verify: (md5: string) => verifyMd5(form, md5) };
     const object = await writeVersion(
       store,
@@ -66,7 +69,9 @@ export async function postObject(
 }
 
 /** Reads up to the file. Later fields do not count, as in S3. */
-function readForm(source: IncomingMessage): Promise<{ readonly fields: Form; readonly file: BusboyFileStream; readonly filename: string }> {
+function readForm(
+  source: IncomingMessage,
+): Promise<{ readonly fields: Form; readonly file: BusboyFileStream; readonly filename: string }> {
   const malformed = new S3Error(
     'MalformedPOSTRequest',
     `The body must be multipart/form-data, with up to ${LIMITS.formBytesMax} bytes of fields and then "file".`,
@@ -74,7 +79,11 @@ function readForm(source: IncomingMessage): Promise<{ readonly fields: Form; rea
   const type = source.headers['content-type'] ?? '';
   if (!/^multipart\/form-data;.*boundary=./i.test(type)) throw malformed;
   const limits = { fieldSize: LIMITS.formBytesMax + 1 };
-  const parser = new Busboy({ headers: { 'content-type': type }, limits, isPartAFile: (name) => name?.toLowerCase() === 'file' });
+  const parser = new Busboy({
+    headers: { 'content-type': type },
+    limits,
+    isPartAFile: (name) => name?.toLowerCase() === 'file',
+  });
   return new Promise((resolve, reject) => {
     const fields = new Map<string, string>();
     let [length, file]: [number, BusboyFileStream | undefined] = [0, undefined];
@@ -110,7 +119,9 @@ function checkPolicy(form: Form, now: number): readonly [number, number] {
   const covered = new Set<string>();
   let [min, max] = [0, Infinity];
   for (const condition of conditions) {
-    const tests = Array.isArray(condition) ? [condition] : Object.entries(condition).map(([name, value]) => ['eq', `$${name}`, value] as const);
+    const tests = Array.isArray(condition)
+      ? [condition]
+      : Object.entries(condition).map(([name, value]) => ['eq', `$${name}`, value] as const);
     for (const [operator, subject, wanted] of tests) {
       if (typeof subject === 'number') {
         [min, max] = [Math.max(min, subject), Math.min(max, Number(wanted))];
@@ -125,7 +136,8 @@ function checkPolicy(form: Form, now: number): readonly [number, number] {
     }
   }
   const extra = [...form.keys()].find((name) => !covered.has(name) && !NEEDS_NO_CONDITION.test(name));
-  if (extra !== undefined) throw new S3Error('AccessDenied', `Invalid according to Policy: it has no condition on ${extra}.`);
+  if (extra !== undefined)
+    throw new S3Error('AccessDenied', `Invalid according to Policy: it has no condition on ${extra}.`);
   return [min, max];
 }
 
@@ -134,11 +146,18 @@ function policyOf(encoded: string): z.infer<typeof policySchema> {
     return policySchema.parse(JSON.parse(Buffer.from(encoded, 'base64').toString()));
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof z.ZodError)) throw error;
-    throw new S3Error('InvalidPolicyDocument', 'The policy must be JSON with an expiration in UTC and a list of valid conditions.');
+    throw new S3Error(
+      'InvalidPolicyDocument',
+      'The policy must be JSON with an expiration in UTC and a list of valid conditions.',
+    );
   }
 }
 
-async function* checked(file: BusboyFileStream, [min, max]: readonly [number, number], checksum: BodyChecksum): AsyncGenerator<Uint8Array> {
+async function* checked(
+  file: BusboyFileStream,
+  [min, max]: readonly [number, number],
+  checksum: BodyChecksum,
+): AsyncGenerator<Uint8Array> {
   let length = 0;
   for await (const piece of file as AsyncIterable<Uint8Array>) {
     length += piece.length;
@@ -156,6 +175,10 @@ function replyTo(form: Form, etag: string, stored: Reply['headers']): Reply {
   for (const [name, value] of Object.entries({ bucket, key, etag })) redirect?.searchParams.append(name, value);
   const headers = { ...stored, location: redirect?.href ?? `/${bucket}/${key.split('/').map(encode).join('/')}` };
   if (redirect !== null) return { status: 303, headers };
-  if (status === '201') return { ...xmlReply('PostResponse', { Location: headers.location, Bucket: bucket, Key: key, ETag: etag }, headers), status: 201 };
+  if (status === '201')
+    return {
+      ...xmlReply('PostResponse', { Location: headers.location, Bucket: bucket, Key: key, ETag: etag }, headers),
+      status: 201,
+    };
   return { status: status === '200' ? 200 : 204, headers };
 }

@@ -26,6 +26,7 @@ export function refuseUnsupported(headers: ReadonlyMap<string, string>): void {
     if (!name.startsWith('x-amz-') || value === '') continue;
     const harmless = Object.entries(UNSUPPORTED).find(([start]) => name.startsWith(start))?.[1];
     const isUnknownChecksum = /^x-amz-checksum-(?!(?:mode|type|algorithm)$)/.test(name) && !CHECKSUMS.has(name);
-    if (isUnknownChecksum || harmless?.includes(value.toLowerCase()) === false) throw notImplemented(`the header ${name}`);
+    if (isUnknownChecksum || harmless?.includes(value.toLowerCase()) === false)
+      throw notImplemented(`the header ${name}`);
   }
 }

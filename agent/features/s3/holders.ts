@@ -30,19 +30,32 @@ export class CredentialHolders {
       const entry = this.#record.local.get('');
       const before = areNew ? [] : (entry?.value ?? []);
       const holders = withHolder(authority, before, authority.forAdminWork(principal), SUBJECT);
-      if (holders === before || (await this.#record.put('', holders, { ifRevision: entry?.revision ?? 0 })).succeeded) return;
+      if (holders === before || (await this.#record.put('', holders, { ifRevision: entry?.revision ?? 0 })).succeeded)
+        return;
       await this.#record.get('');
     }
   }
 
   dependants(holder: Holder): Dependant[] {
-    return this.#list.some((author) => dependsOn(author, holder)) ? [{ what: `the ${SUBJECT}`, ends: true, next: NEXT }] : [];
+    return this.#list.some((author) => dependsOn(author, holder))
+      ? [{ what: `the ${SUBJECT}`, ends: true, next: NEXT }]
+      : [];
   }
 
   problems(): readonly Problem[] {
     const { ended } = this;
     const next = `Run \`${NEXT}\`, and give your S3 clients the new credentials.`;
-    return ended === null ? [] : [{ code: 'S3_CREDENTIALS_ENDED', severity: 'warning', scope: 'mesh', text: `the ${SUBJECT} are refused: ${ended}`, next }];
+    return ended === null
+      ? []
+      : [
+          {
+            code: 'S3_CREDENTIALS_ENDED',
+            severity: 'warning',
+            scope: 'mesh',
+            text: `the ${SUBJECT} are refused: ${ended}`,
+            next,
+          },
+        ];
   }
 
   get #list(): readonly Author[] {

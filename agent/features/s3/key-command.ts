@@ -12,8 +12,16 @@ const accessOf = ({ buckets, readOnly }: Pick<KeyView, 'buckets' | 'readOnly'>):
 
 export async function add(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
-  const wanted = { name: invocation.argument(0) ?? '', buckets: [...invocation.texts('bucket')], readOnly: invocation.flag('readOnly') };
-  const key = await client.call('s3.add-key', { ...wanted, dryRun: invocation.flag('dryRun') }, { signal, timeoutMs: 0 });
+  const wanted = {
+    name: invocation.argument(0) ?? '',
+    buckets: [...invocation.texts('bucket')],
+    readOnly: invocation.flag('readOnly'),
+  };
+  const key = await client.call(
+    's3.add-key',
+    { ...wanted, dryRun: invocation.flag('dryRun') },
+    { signal, timeoutMs: 0 },
+  );
   if (key === null) return sayWould({ output }, `add the S3 key ${wanted.name}, which may ${accessOf(wanted)}`);
   const [url] = (await client.call('s3.status', {}, { signal })).urls;
   output.document('store-s3-key', key);
@@ -26,7 +34,10 @@ export async function add(invocation: Invocation, { output, signal }: VerbContex
         ['secret key', key.secretAccessKey],
       ]),
     );
-  output.note('the secret key is not shown again', ...(url === undefined ? ['the endpoint is off on this node; start it with `robonet store s3`'] : []));
+  output.note(
+    'the secret key is not shown again',
+    ...(url === undefined ? ['the endpoint is off on this node; start it with `robonet store s3`'] : []),
+  );
   return undefined;
 }
 
@@ -35,7 +46,9 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
   output.document('store-s3-keys', { keys });
   const headings = ['NAME', 'ACCESS KEY', 'MAY', 'AUTHOR'].map((heading) => ({ heading }));
   const rows = keys.map((key) =>
-    [key.name, key.accessKeyId, key.ended === null ? accessOf(key) : `nothing: ${key.ended}`, key.author].map((cell) => printable(cell)),
+    [key.name, key.accessKeyId, key.ended === null ? accessOf(key) : `nothing: ${key.ended}`, key.author].map((cell) =>
+      printable(cell),
+    ),
   );
   if (keys.length > 0) output.line(...renderTable(headings, rows, output.palette.dim));
   else output.note('no S3 keys; add one with `robonet store s3-key add NAME --bucket BUCKET`');
@@ -44,7 +57,11 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
 
 export async function remove(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
-  const key = await clientFor(invocation).call('s3.remove-key', { name: invocation.argument(0) ?? '', dryRun }, { signal });
+  const key = await clientFor(invocation).call(
+    's3.remove-key',
+    { name: invocation.argument(0) ?? '', dryRun },
+    { signal },
+  );
   if (dryRun) return sayWould({ output }, `remove the S3 key ${key.name}`);
   output.document('store-s3-key', key);
   output.line(`removed the S3 key ${key.name}`);

@@ -29,7 +29,12 @@ class Listing {
     this.encode = keyEncoder(request);
     // The marker that `store put` may write for the bucket's own folder has no key.
     const after = marker === '' && prefix !== '' ? '' : this.#root + marker;
-    this.page = read({ prefix: this.#root + prefix, after, delimiter, limit: Math.min(maxKeys, OBJECT_LIMITS.pageEntriesMax) });
+    this.page = read({
+      prefix: this.#root + prefix,
+      after,
+      delimiter,
+      limit: Math.min(maxKeys, OBJECT_LIMITS.pageEntriesMax),
+    });
     this.fields = {
       Name: bucket,
       Prefix: this.encode(prefix),
@@ -70,7 +75,11 @@ export function listObjectsV2(request: S3Request): Reply {
   const { query, store } = request;
   if (query.get('list-type') !== '2') throw new S3Error('InvalidArgument', 'list-type must be 2.');
   const [token, startAfter] = [query.get('continuation-token'), query.get('start-after')];
-  const listing = new Listing(request, token ? Buffer.from(token, 'base64url').toString() : (startAfter ?? ''), (page) => store.list(page));
+  const listing = new Listing(
+    request,
+    token ? Buffer.from(token, 'base64url').toString() : (startAfter ?? ''),
+    (page) => store.list(page),
+  );
   const { objects, folders } = listing.page;
   return xmlReply('ListBucketResult', {
     ...listing.fields,
@@ -78,7 +87,10 @@ export function listObjectsV2(request: S3Request): Reply {
     StartAfter: startAfter && listing.encode(startAfter),
     ContinuationToken: token,
     NextContinuationToken: listing.nextMarker && Buffer.from(listing.nextMarker).toString('base64url'),
-    Contents: objects.map((object) => ({ ...listing.describe(object), Owner: query.get('fetch-owner') === 'true' ? OWNER : undefined })),
+    Contents: objects.map((object) => ({
+      ...listing.describe(object),
+      Owner: query.get('fetch-owner') === 'true' ? OWNER : undefined,
+    })),
   });
 }
 

@@ -5,7 +5,14 @@ import type { S3Request } from './request.ts';
 import { S3Error } from './s3-error.ts';
 import { versionHeaders } from './versions.ts';
 
-export const STORED_HEADERS = ['content-type', 'content-encoding', 'content-disposition', 'content-language', 'cache-control', 'expires'];
+export const STORED_HEADERS = [
+  'content-type',
+  'content-encoding',
+  'content-disposition',
+  'content-language',
+  'cache-control',
+  'expires',
+];
 const USER_PREFIX = 'x-amz-meta-';
 
 export function metadataOf(headers: ReadonlyMap<string, string>): Record<string, string> {
@@ -25,7 +32,8 @@ export function objectHeaders(object: ObjectInfo, { store, query }: S3Request): 
   headers['last-modified'] = new Date(object.storedAt).toUTCString();
   headers['accept-ranges'] = 'bytes';
   headers['content-type'] = 'application/octet-stream';
-  for (const [name, value] of Object.entries(object.metadata)) if (/^[\w!#$%&'*+.^`|~-]+$/.test(name)) headers[USER_PREFIX + name] = headerValue(value);
+  for (const [name, value] of Object.entries(object.metadata))
+    if (/^[\w!#$%&'*+.^`|~-]+$/.test(name)) headers[USER_PREFIX + name] = headerValue(value);
   for (const name of STORED_HEADERS) {
     const value = query.get(`response-${name}`) ?? object.metadata[`http:${name}`];
     if (value !== undefined) headers[name] = headerValue(value);

@@ -14,7 +14,13 @@ import type { Key } from './credentials.ts';
 import { S3_LIMITS as LIMITS } from './limits.ts';
 import { S3Error } from './s3-error.ts';
 
-const record = z.object({ id: z.string(), buckets: z.array(z.string()), readOnly: z.boolean(), source: z.string(), author: authorSchema });
+const record = z.object({
+  id: z.string(),
+  buckets: z.array(z.string()),
+  readOnly: z.boolean(),
+  source: z.string(),
+  author: authorSchema,
+});
 type KeyRecord = z.infer<typeof record>;
 type Wanted = Pick<KeyView, 'name' | 'readOnly'> & { readonly buckets: readonly string[] };
 
@@ -37,13 +43,25 @@ export class NamedKeys {
     return this.#all().map(({ key, value }) => this.#view(key, value));
   }
 
-  async add({ name, buckets, readOnly }: Wanted, principal: Principal, isDryRun: boolean): Promise<(KeyView & { readonly secretAccessKey: string }) | null> {
+  async add(
+    { name, buckets, readOnly }: Wanted,
+    principal: Principal,
+    isDryRun: boolean,
+  ): Promise<(KeyView & { readonly secretAccessKey: string }) | null> {
     const { authority } = this.#platform;
-    const taken = new Fault(errors['RN-S3-001'], `there is already an S3 key '${name}'`, { next: `Choose another name, or run \`${nextFor(name)}\`.` });
+    const taken = new Fault(errors['RN-S3-001'], `there is already an S3 key '${name}'`, {
+      next: `Choose another name, or run \`${nextFor(name)}\`.`,
+    });
     if ((await this.#records.get(name)) !== undefined) throw taken;
-    if (this.#all().length >= LIMITS.keysMax) throw new Fault(errors['RN-S3-001'], `a mesh has at most ${LIMITS.keysMax} S3 keys`);
+    if (this.#all().length >= LIMITS.keysMax)
+      throw new Fault(errors['RN-S3-001'], `a mesh has at most ${LIMITS.keysMax} S3 keys`);
     if (isDryRun) return null;
-    const limits = { id: `RK${randomBytes(9).toString('hex').toUpperCase()}`, buckets: [...buckets], readOnly, source: await this.#objects.activeKey() };
+    const limits = {
+      id: `RK${randomBytes(9).toString('hex').toUpperCase()}`,
+      buckets: [...buckets],
+      readOnly,
+      source: await this.#objects.activeKey(),
+    };
     const value = { ...limits, author: authority.sign(authority.forAdminWork(principal), subjectOf(name, limits)) };
     if (!(await this.#records.put(name, value, { ifRevision: 0 })).succeeded) throw taken;
     authority.record(principal, { code: 'S3_KEY_CHANGED', text: `the S3 key ${name} was added` });
@@ -66,19 +84,35 @@ export class NamedKeys {
     if (entry === undefined) return undefined;
     const { name, buckets, readOnly, ended } = this.#view(entry.key, entry.value);
     if (ended !== null) throw new S3Error('AccessDenied', 'The key has ended. See `robonet status`.');
-    return { name, accessKeyId, secretAccessKey: await this.#secretOf(name, entry.value), buckets: buckets.length === 0 ? undefined : buckets, readOnly };
+    return {
+      name,
+      accessKeyId,
+      secretAccessKey: await this.#secretOf(name, entry.value),
+      buckets: buckets.length === 0 ? undefined : buckets,
+      readOnly,
+    };
   }
 
   dependants(holder: Holder): Dependant[] {
-    return this.#all().flatMap(({ key, value }) => (dependsOn(value.author, holder) ? { what: `the S3 key ${key}`, ends: true, next: nextFor(key) } : []));
+    return this.#all().flatMap(({ key, value }) =>
+      dependsOn(value.author, holder) ? { what: `the S3 key ${key}`, ends: true, next: nextFor(key) } : [],
+    );
   }
 
   problems(): Problem[] {
     return this.#all().flatMap(({ key: name, value }): Problem[] => {
       const { ended } = this.#view(name, value);
-      const common = { severity: 'warning', scope: 'mesh', subject: name, next: `Run \`${nextFor(name)}\`, and add it again.` } as const;
-      if (ended !== null) return [{ ...common, code: 'S3_CREDENTIALS_ENDED', text: `the S3 key ${name} is refused: ${ended}` }];
-      return this.#objects.isExposed(value.source) ? [{ ...common, code: 'S3_CREDENTIALS', text: `a node that was removed knows the S3 key ${name}` }] : [];
+      const common = {
+        severity: 'warning',
+        scope: 'mesh',
+        subject: name,
+        next: `Run \`${nextFor(name)}\`, and add it again.`,
+      } as const;
+      if (ended !== null)
+        return [{ ...common, code: 'S3_CREDENTIALS_ENDED', text: `the S3 key ${name} is refused: ${ended}` }];
+      return this.#objects.isExposed(value.source)
+        ? [{ ...common, code: 'S3_CREDENTIALS', text: `a node that was removed knows the S3 key ${name}` }]
+        : [];
     });
   }
 
@@ -94,6 +128,8 @@ export class NamedKeys {
 
   /** It covers the author too, so that nobody can revive an ended key by signing its record. */
   async #secretOf(name: string, value: KeyRecord): Promise<string> {
-    return Buffer.from(await this.#objects.deriveSecret(`${subjectOf(name, value)} ${value.author.signature}`, value.source)).toString('hex', 0, 20);
+    return Buffer.from(
+      await this.#objects.deriveSecret(`${subjectOf(name, value)} ${value.author.signature}`, value.source),
+    ).toString('hex', 0, 20);
   }
 }

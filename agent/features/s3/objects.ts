@@ -19,7 +19,10 @@ const DELETIONS_AT_ONCE = 64;
 
 /** The tags and the ACL that a write asks for. */
 export function givenAttributes({ headers }: S3Request): Attributes {
-  return { tags: tagsOfHeader(headers.get('x-amz-tagging')), isPublic: isPublicAcl(headers.get('x-amz-acl')) || undefined };
+  return {
+    tags: tagsOfHeader(headers.get('x-amz-tagging')),
+    isPublic: isPublicAcl(headers.get('x-amz-acl')) || undefined,
+  };
 }
 
 export async function putObject(request: S3Request): Promise<Reply> {
@@ -52,7 +55,8 @@ export function getObject(request: S3Request): Reply {
   if (isPartial) headers['content-range'] = `bytes ${offset}-${offset + length - 1}/${object.size}`;
   if (part?.count !== undefined) headers['x-amz-mp-parts-count'] = part.count;
   if (tagCount > 0) headers['x-amz-tagging-count'] = tagCount;
-  if (given.get('x-amz-checksum-mode') === 'ENABLED') Object.assign(headers, checksumHeaders(range === undefined ? attributes.checksum : part?.checksum));
+  if (given.get('x-amz-checksum-mode') === 'ENABLED')
+    Object.assign(headers, checksumHeaders(range === undefined ? attributes.checksum : part?.checksum));
   return { status: isPartial ? 206 : 200, headers, body: store.read(object, offset, length) };
 }
 
@@ -60,27 +64,44 @@ function partOf(
   request: S3Request,
   { size }: ObjectInfo,
   attributes: Attributes,
-): { readonly offset: number; readonly length: number; readonly count?: number; readonly checksum: StoredChecksum | undefined } {
+): {
+  readonly offset: number;
+  readonly length: number;
+  readonly count?: number;
+  readonly checksum: StoredChecksum | undefined;
+} {
   if (request.headers.has('range')) throw new S3Error('InvalidRequest', 'Give either Range or partNumber.');
   const [parts, { checksum }] = [partsOf(attributes, size), attributes];
   const part = parts[request.count('partNumber', 0) - 1];
   if (part === undefined) throw new S3Error('InvalidPart', `The object has ${parts.length} parts.`);
   if (attributes.partSizes === undefined) return { ...part, checksum };
-  return { ...part, count: parts.length, checksum: checksum && part.checksum !== undefined ? { ...checksum, value: part.checksum } : undefined };
+  return {
+    ...part,
+    count: parts.length,
+    checksum: checksum && part.checksum !== undefined ? { ...checksum, value: part.checksum } : undefined,
+  };
 }
 
 export function getObjectAttributes(request: S3Request): Reply {
   const { store, name, query, headers } = request;
   const object = find(store, name, query.get('versionId'));
   const attributes = attributesOf(store, object);
-  const [marker, limit] = [Number(headers.get('x-amz-part-number-marker')) || 0, Number(headers.get('x-amz-max-parts')) || 1_000];
+  const [marker, limit] = [
+    Number(headers.get('x-amz-part-number-marker')) || 0,
+    Number(headers.get('x-amz-max-parts')) || 1_000,
+  ];
   const parts = partsOf(attributes, object.size).map(({ length, checksum }, index) => ({
     PartNumber: index + 1,
     Size: length,
     [checksumElement(attributes.checksum?.algorithm ?? '')]: checksum,
   }));
   const page = parts.slice(marker, marker + limit);
-  const paging = { PartNumberMarker: marker, NextPartNumberMarker: marker + page.length, MaxParts: limit, IsTruncated: marker + limit < parts.length };
+  const paging = {
+    PartNumberMarker: marker,
+    NextPartNumberMarker: marker + page.length,
+    MaxParts: limit,
+    IsTruncated: marker + limit < parts.length,
+  };
   const all: Fields = {
     ETag: object.etag,
     Checksum: attributes.checksum && checksumFields(attributes.checksum),
@@ -90,7 +111,11 @@ export function getObjectAttributes(request: S3Request): Reply {
   };
   const asked = (headers.get('x-amz-object-attributes') ?? '').split(/\s*,\s*/);
   const described = { ...versionHeaders(store, object), 'last-modified': new Date(object.storedAt).toUTCString() };
-  return xmlReply('GetObjectAttributesResponse', Object.fromEntries(Object.entries(all).filter(([field]) => asked.includes(field))), described);
+  return xmlReply(
+    'GetObjectAttributesResponse',
+    Object.fromEntries(Object.entries(all).filter(([field]) => asked.includes(field))),
+    described,
+  );
 }
 
 export async function copyObject(request: S3Request): Promise<Reply> {
@@ -98,15 +123,27 @@ export async function copyObject(request: S3Request): Promise<Reply> {
   const source = copySource(request);
   const replaces = (what: string): boolean => {
     const directive = headers.get(`x-amz-${what}-directive`) ?? 'COPY';
-    if (directive !== 'COPY' && directive !== 'REPLACE') throw new S3Error('InvalidArgument', `x-amz-${what}-directive must be COPY or REPLACE.`);
+    if (directive !== 'COPY' && directive !== 'REPLACE')
+      throw new S3Error('InvalidArgument', `x-amz-${what}-directive must be COPY or REPLACE.`);
     return directive === 'REPLACE';
   };
   const [given, algorithm] = [givenAttributes(request), askedAlgorithm(headers)];
-  const isChanged = replaces('metadata') || replaces('tagging') || algorithm !== undefined || headers.has('x-amz-acl') || headers.has('x-amz-storage-class');
+  const isChanged =
+    replaces('metadata') ||
+    replaces('tagging') ||
+    algorithm !== undefined ||
+    headers.has('x-amz-acl') ||
+    headers.has('x-amz-storage-class');
   if (source.name === name && !isChanged && headers.get('x-amz-copy-source')?.includes('?versionId=') !== true)
     throw new S3Error('InvalidRequest', 'This copy of an object to itself would change nothing.');
   const { checksum, partSizes, partChecksums } = attributesOf(store, source);
-  const attributes = { ...given, tags: replaces('tagging') ? given.tags : amended(store, source, 'tags'), checksum, partSizes, partChecksums };
+  const attributes = {
+    ...given,
+    tags: replaces('tagging') ? given.tags : amended(store, source, 'tags'),
+    checksum,
+    partSizes,
+    partChecksums,
+  };
   if (algorithm !== undefined && algorithm !== checksum?.algorithm) {
     const computed = new BodyChecksum(new Map(), algorithm);
     for await (const piece of store.read(source)) computed.update(piece);
@@ -120,25 +157,41 @@ export async function copyObject(request: S3Request): Promise<Reply> {
     () => attributes,
     (options) => store.copy(source, name, { ...options, ...stored }),
   );
-  const result = { ETag: `"${copy.etag}"`, LastModified: new Date(copy.storedAt).toISOString(), ...checksumFields(attributes.checksum) };
-  return xmlReply('CopyObjectResult', result, { ...versionHeaders(store, copy), 'x-amz-copy-source-version-id': versionIdOf(store, source) });
+  const result = {
+    ETag: `"${copy.etag}"`,
+    LastModified: new Date(copy.storedAt).toISOString(),
+    ...checksumFields(attributes.checksum),
+  };
+  return xmlReply('CopyObjectResult', result, {
+    ...versionHeaders(store, copy),
+    'x-amz-copy-source-version-id': versionIdOf(store, source),
+  });
 }
 
 export async function deleteObject({ store, name, query }: S3Request): Promise<Reply> {
   const { version, isMarker } = await remove(store, name, query.get('versionId'));
-  return { status: 204, headers: version === undefined ? {} : { 'x-amz-version-id': version, 'x-amz-delete-marker': String(isMarker) } };
+  return {
+    status: 204,
+    headers: version === undefined ? {} : { 'x-amz-version-id': version, 'x-amz-delete-marker': String(isMarker) },
+  };
 }
 
 export async function deleteObjects(request: S3Request): Promise<Reply> {
   const document = readXml(await request.text(), 'Delete');
   const items = childrenOf(document, 'Object');
-  if (items.length === 0 || items.length > LIMITS.deleteKeysMax) throw new S3Error('MalformedXML', `A batch has 1 to ${LIMITS.deleteKeysMax} objects.`);
-  if (items.some((item) => childrenOf(item).some(({ name }) => name !== 'Key' && name !== 'VersionId'))) throw notImplemented('conditional deletes');
+  if (items.length === 0 || items.length > LIMITS.deleteKeysMax)
+    throw new S3Error('MalformedXML', `A batch has 1 to ${LIMITS.deleteKeysMax} objects.`);
+  if (items.some((item) => childrenOf(item).some(({ name }) => name !== 'Key' && name !== 'VersionId')))
+    throw notImplemented('conditional deletes');
   const [deleted, failed]: [Fields[], Fields[]] = [[], []];
   await forEachLimited(items, DELETIONS_AT_ONCE, async (item) => {
     const asked = { Key: textOf(item, 'Key') ?? '', VersionId: textOf(item, 'VersionId') };
     try {
-      const { version, isMarker } = await remove(request.store, `${request.bucket}/${checkKey(asked.Key)}`, asked.VersionId);
+      const { version, isMarker } = await remove(
+        request.store,
+        `${request.bucket}/${checkKey(asked.Key)}`,
+        asked.VersionId,
+      );
       deleted.push(isMarker ? { ...asked, DeleteMarker: true, DeleteMarkerVersionId: version } : asked);
     } catch (error) {
       const { code, message } = toS3Error(error);
@@ -151,7 +204,8 @@ export async function deleteObjects(request: S3Request): Promise<Reply> {
 export function copySource(request: S3Request): ObjectInfo {
   const { segments, query } = parseTarget(request.headers.get('x-amz-copy-source') ?? '');
   const [bucket = '', ...key] = segments.join('/').replace(/^\//, '').split('/');
-  if (!isBucketName(bucket) || key.length === 0) throw new S3Error('InvalidArgument', 'x-amz-copy-source must be BUCKET/KEY.');
+  if (!isBucketName(bucket) || key.length === 0)
+    throw new S3Error('InvalidArgument', 'x-amz-copy-source must be BUCKET/KEY.');
   checkAccess(request.signer, bucket, 'read');
   const source = find(request.store, `${bucket}/${key.join('/')}`, query.get('versionId'));
   if (!isModified(request, 'x-amz-copy-source-', source)) throw preconditionFailed();
@@ -159,7 +213,10 @@ export function copySource(request: S3Request): ObjectInfo {
 }
 
 /** Undefined if there is no range, or one that HTTP says to ignore because it is malformed. */
-export function rangeOf(header: string | undefined, size: number): { readonly offset: number; readonly length: number } | undefined {
+export function rangeOf(
+  header: string | undefined,
+  size: number,
+): { readonly offset: number; readonly length: number } | undefined {
   if (header?.includes(',') === true) throw notImplemented('several ranges in one request');
   const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/.exec(header ?? '') ?? [];
   if (first + last === '' || (first !== '' && last !== '' && Number(last) < Number(first))) return undefined;

@@ -30,7 +30,8 @@ export function isBucketName(name: string): boolean {
 }
 
 export function checkLength(key: string): string {
-  if (Buffer.byteLength(key) > LIMITS.keyBytesMax) throw new S3Error('KeyTooLongError', `A key has at most ${LIMITS.keyBytesMax} bytes.`);
+  if (Buffer.byteLength(key) > LIMITS.keyBytesMax)
+    throw new S3Error('KeyTooLongError', `A key has at most ${LIMITS.keyBytesMax} bytes.`);
   return key;
 }
 
@@ -38,7 +39,8 @@ export function verifyMd5(headers: ReadonlyMap<string, string>, md5: string): vo
   const given = headers.get('content-md5');
   if (given === undefined) return;
   if (!/^[\w+/]{22}==$/.test(given)) throw new S3Error('InvalidDigest', 'Content-MD5 is not an MD5 in base64.');
-  if (Buffer.from(given, 'base64').toString('hex') !== md5) throw new S3Error('BadDigest', 'The body does not match Content-MD5.');
+  if (Buffer.from(given, 'base64').toString('hex') !== md5)
+    throw new S3Error('BadDigest', 'The body does not match Content-MD5.');
 }
 
 /** Names in the store have no control characters. */
@@ -61,7 +63,12 @@ export class S3Request {
   readonly #source: IncomingMessage;
   readonly #signed: Signed;
 
-  constructor(source: IncomingMessage, { segments: [bucket = '', ...rest], query }: Target, signed: Signed, store: ObjectStore) {
+  constructor(
+    source: IncomingMessage,
+    { segments: [bucket = '', ...rest], query }: Target,
+    signed: Signed,
+    store: ObjectStore,
+  ) {
     this.#source = source;
     this.#signed = signed;
     this.method = source.method ?? '';
@@ -75,7 +82,8 @@ export class S3Request {
     for (const [name, value] of query) {
       if (!/^x-amz-/i.test(name)) this.query.set(name, value);
       // SDKs presign an upload with the checksum of the empty body that they were given.
-      else if (value !== CHECKSUMS.get(name)?.().digest().toString('base64')) this.headers.set(name.toLowerCase(), value);
+      else if (value !== CHECKSUMS.get(name)?.().digest().toString('base64'))
+        this.headers.set(name.toLowerCase(), value);
     }
   }
 
@@ -95,9 +103,11 @@ export class S3Request {
     const { payload, verifyNext } = this.#signed;
     const isChunked = SIGNED_CHUNKS.includes(payload) || payload === UNSIGNED_CHUNKS;
     const sha256 = /^[0-9a-f]{64}$/.test(payload) ? createHash('sha256') : undefined;
-    if (!isChunked && sha256 === undefined && payload !== UNSIGNED_PAYLOAD) throw notImplemented(`the payload format ${payload}`);
+    if (!isChunked && sha256 === undefined && payload !== UNSIGNED_PAYLOAD)
+      throw notImplemented(`the payload format ${payload}`);
     const declared = Number(this.headers.get(isChunked ? 'x-amz-decoded-content-length' : 'content-length'));
-    if (declared > OBJECT_LIMITS.objectBytesMax) throw new S3Error('EntityTooLarge', `An object has at most ${OBJECT_LIMITS.objectBytesMax} bytes.`);
+    if (declared > OBJECT_LIMITS.objectBytesMax)
+      throw new S3Error('EntityTooLarge', `An object has at most ${OBJECT_LIMITS.objectBytesMax} bytes.`);
     const decoder = isChunked ? new ChunkedDecoder(payload === UNSIGNED_CHUNKS ? undefined : verifyNext) : undefined;
     // The connection stays open after a refusal, so that the client can read it.
     const raw = this.#source.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
@@ -110,7 +120,8 @@ export class S3Request {
         yield piece;
       }
     const trailers = decoder?.end();
-    if (!Number.isNaN(declared) && length !== declared) throw new S3Error('IncompleteBody', `The body has ${length} bytes instead of ${declared}.`);
+    if (!Number.isNaN(declared) && length !== declared)
+      throw new S3Error('IncompleteBody', `The body has ${length} bytes instead of ${declared}.`);
     if (sha256 !== undefined && sha256.digest('hex') !== payload)
       throw new S3Error('XAmzContentSHA256Mismatch', 'The body does not match x-amz-content-sha256.');
     checksum.verify(trailers);
@@ -123,7 +134,8 @@ export class S3Request {
     let length = 0;
     for await (const piece of this.body(checksum)) {
       length += piece.length;
-      if (length > LIMITS.xmlBytesMax) throw new S3Error('MaxMessageLengthExceeded', `The body has more than ${LIMITS.xmlBytesMax} bytes.`);
+      if (length > LIMITS.xmlBytesMax)
+        throw new S3Error('MaxMessageLengthExceeded', `The body has more than ${LIMITS.xmlBytesMax} bytes.`);
       pieces.push(piece);
     }
     const bytes = Buffer.concat(pieces);

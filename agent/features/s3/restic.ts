@@ -10,9 +10,12 @@ export function mayUseReserve(store: ObjectStore, name: string): boolean {
   const [, repository, kind] = REPOSITORY_FILE.exec(name) ?? [];
   if (repository === undefined || !store.isFull()) return false;
   if (kind === 'locks' || kind === 'index') return true;
-  const versions = (folder: string) => store.listVersions({ prefix: repository + folder, after: '', delimiter: '', limit: SNAPSHOTS_MAX }).objects;
+  const versions = (folder: string) =>
+    store.listVersions({ prefix: repository + folder, after: '', delimiter: '', limit: SNAPSHOTS_MAX }).objects;
   // The running command's lock gives the time, by the same clock as the deletion.
   const locks = store.list({ prefix: `${repository}locks/`, after: '', delimiter: '', limit: SNAPSHOTS_MAX }).objects;
   const now = Math.max(...locks.map(({ storedAt }) => storedAt));
-  return locks.length > 0 && versions('snapshots/').some(({ deleted, storedAt }) => deleted && now - storedAt < REPACK_MS);
+  return (
+    locks.length > 0 && versions('snapshots/').some(({ deleted, storedAt }) => deleted && now - storedAt < REPACK_MS)
+  );
 }

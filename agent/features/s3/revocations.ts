@@ -43,8 +43,12 @@ export class RevocationCheck {
       } catch (error) {
         if (this.#startWaitMs() > 0 && !signal.aborted) await sleep(RETRY_MS);
         else {
-          if (!this.#hasFailed) log('warning', `S3 keys are checked against this node's copy, which may be outdated: ${messageOf(error)}`);
-          [this.#checkedAt, this.#hasFailed] = [this.#platform.members.online().some(({ leader }) => leader) ? performance.now() : -Infinity, true];
+          if (!this.#hasFailed)
+            log('warning', `S3 keys are checked against this node's copy, which may be outdated: ${messageOf(error)}`);
+          [this.#checkedAt, this.#hasFailed] = [
+            this.#platform.members.online().some(({ leader }) => leader) ? performance.now() : -Infinity,
+            true,
+          ];
           return;
         }
       }

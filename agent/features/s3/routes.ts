@@ -7,7 +7,15 @@ import { changeExpiryRules, getExpiryRules } from './expiry-rules.ts';
 import { refuseUnsupported } from './headers.ts';
 import { listObjects, listObjectsV2, listVersions } from './listings.ts';
 import { STORED_HEADERS } from './metadata.ts';
-import { abortUpload, completeUpload, copyPart, createUpload, listParts, listUploads, uploadPart } from './multipart.ts';
+import {
+  abortUpload,
+  completeUpload,
+  copyPart,
+  createUpload,
+  listParts,
+  listUploads,
+  uploadPart,
+} from './multipart.ts';
 import { copyObject, deleteObject, deleteObjects, getObject, getObjectAttributes, putObject } from './objects.ts';
 import { type Reply, type S3Request, xmlReply } from './request.ts';
 import { notImplemented } from './s3-error.ts';
@@ -43,7 +51,9 @@ const bucketSettings: readonly Route[] = [
 ];
 
 const ROUTES: Readonly<Record<string, readonly Route[]>> = {
-  'GET service': [{ accepts: ['max-buckets', 'continuation-token', 'prefix', 'bucket-region'], checksBucket: true, run: listBuckets }],
+  'GET service': [
+    { accepts: ['max-buckets', 'continuation-token', 'prefix', 'bucket-region'], checksBucket: true, run: listBuckets },
+  ],
   'HEAD bucket': [{ need: 'public', run: () => ({}) }],
   'GET bucket': [
     { when: ['location'], run: () => xmlReply('LocationConstraint', '') },
@@ -54,7 +64,12 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
     { when: ['lifecycle'], run: getExpiryRules },
     { when: ['versions'], accepts: [...LISTING, 'max-keys', 'key-marker', 'version-id-marker'], run: listVersions },
     { when: ['uploads'], accepts: [...LISTING, 'max-uploads', 'key-marker', 'upload-id-marker'], run: listUploads },
-    { when: ['list-type'], accepts: [...LISTING, 'max-keys', 'continuation-token', 'start-after', 'fetch-owner'], need: 'public', run: listObjectsV2 },
+    {
+      when: ['list-type'],
+      accepts: [...LISTING, 'max-keys', 'continuation-token', 'start-after', 'fetch-owner'],
+      need: 'public',
+      run: listObjectsV2,
+    },
     { accepts: [...LISTING, 'max-keys', 'marker'], need: 'public', run: listObjects },
   ],
   'PUT bucket': [
@@ -98,7 +113,11 @@ export function dispatch(request: S3Request): Promise<Reply> | Reply {
   const { when = [], accepts = [], need } = route;
   const isReading = method === 'GET' || method === 'HEAD';
   if (signer === undefined && bucket !== '') requireBucket(store, bucket);
-  const isOpen = signer === undefined && need === 'public' && ![...query.keys()].some((name) => /^(?:versionId|response-)/.test(name)) && isPublic(request);
+  const isOpen =
+    signer === undefined &&
+    need === 'public' &&
+    ![...query.keys()].some((name) => /^(?:versionId|response-)/.test(name)) &&
+    isPublic(request);
   if (!isOpen) checkAccess(signer, bucket, need === 'configure' ? need : isReading ? 'read' : 'write');
   const unknown = [...query.keys()].find((name) => ![ALWAYS, when, accepts].some((names) => names.includes(name)));
   if (unknown !== undefined) throw notImplemented(`the parameter ${unknown} in this request`);

@@ -11,12 +11,18 @@ import { S3_PORT } from './limits.ts';
 
 /** For AWS tools, restic and rclone. */
 export function shellVariables(url: string | undefined, { accessKeyId, secretAccessKey }: Credentials): string[] {
-  const aws = { AWS_ENDPOINT_URL: url, AWS_REGION: REGION, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
-  const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(([name, value]) => [
-    `RCLONE_CONFIG_ROBONET_${name}`,
-    value,
-  ]);
-  return [...Object.entries(aws), ...rclone].map(([name, value = `http://127.0.0.1:${S3_PORT}`]) => `export ${name}='${value}'`);
+  const aws = {
+    AWS_ENDPOINT_URL: url,
+    AWS_REGION: REGION,
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+  };
+  const rclone = Object.entries({ TYPE: 's3', PROVIDER: 'Other', ENV_AUTH: 'true', ENDPOINT: url }).map(
+    ([name, value]) => [`RCLONE_CONFIG_ROBONET_${name}`, value],
+  );
+  return [...Object.entries(aws), ...rclone].map(
+    ([name, value = `http://127.0.0.1:${S3_PORT}`]) => `export ${name}='${value}'`,
+  );
 }
 
 export async function s3(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
@@ -29,13 +35,26 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
     return;
   }
   const wanted = listenSettings(invocation, S3_PORT);
-  const isGiven = (['listen', 'tls', 'tlsCert'] as const).some((name) => invocation.value(name) !== undefined) || wanted.allowedHosts.length > 0;
+  const isGiven =
+    (['listen', 'tls', 'tlsCert'] as const).some((name) => invocation.value(name) !== undefined) ||
+    wanted.allowedHosts.length > 0;
   if (isDryRun) {
     const { enabled, ended } = await client.call('s3.status', {}, { signal });
-    const endpoint = enabled && !isGiven ? 'leave the S3 endpoint as it is' : `serve S3 on ${formatHostPort(wanted.host, wanted.port)}`;
-    return sayWould({ output }, endpoint, ...(rotate || ended !== undefined ? ['replace the credentials on all nodes'] : []));
+    const endpoint =
+      enabled && !isGiven
+        ? 'leave the S3 endpoint as it is'
+        : `serve S3 on ${formatHostPort(wanted.host, wanted.port)}`;
+    return sayWould(
+      { output },
+      endpoint,
+      ...(rotate || ended !== undefined ? ['replace the credentials on all nodes'] : []),
+    );
   }
-  const access = await client.call('s3.enable', { listen: isGiven ? wanted : undefined, rotate }, { signal, timeoutMs: 0 });
+  const access = await client.call(
+    's3.enable',
+    { listen: isGiven ? wanted : undefined, rotate },
+    { signal, timeoutMs: 0 },
+  );
   const { urls, region, accessKeyId, secretAccessKey, certificate } = access;
   const [url = ''] = urls;
   const printsCertificate = invocation.flag('printCert');
@@ -58,7 +77,9 @@ export async function s3(invocation: Invocation, { output, signal }: VerbContext
     );
   output.note(...securityNotes(access));
   if (certificate !== null && !printsCertificate)
-    output.note('if a client rejects the certificate, give it the output of `robonet store s3 --print-cert` as its CA file');
+    output.note(
+      'if a client rejects the certificate, give it the output of `robonet store s3 --print-cert` as its CA file',
+    );
   if (!invocation.flag('env') && isLoopback(new URL(url).hostname))
     output.note(`only programs on that node can connect; for the network, add --listen :${S3_PORT}`);
 }

@@ -63,6 +63,11 @@ export function notImplemented(what: string): S3Error {
 export function toS3Error(error: unknown): S3Error {
   if (error instanceof S3Error) return error;
   if (!isFault(error)) throw error;
-  const code = error.code === 'RN-OBJECT-001' ? 'NoSuchKey' : error.code === 'RN-OBJECT-005' ? 'InvalidRequest' : 'ServiceUnavailable';
+  const code =
+    error.code === 'RN-OBJECT-001'
+      ? 'NoSuchKey'
+      : error.code === 'RN-OBJECT-005'
+        ? 'InvalidRequest'
+        : 'ServiceUnavailable';
   return new S3Error(code, `${error.message} (${error.code})`);
 }

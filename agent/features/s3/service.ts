@@ -29,12 +29,22 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
     if (cached !== undefined) return cached;
     const number = generation.local.get('')?.value ?? 0;
     const key = keyNow();
-    const [id, secret] = await Promise.all([objects.deriveSecret(`s3 id ${number}`, key), objects.deriveSecret(`s3 secret ${number}`, key)]);
+    const [id, secret] = await Promise.all([
+      objects.deriveSecret(`s3 id ${number}`, key),
+      objects.deriveSecret(`s3 secret ${number}`, key),
+    ]);
     if (number !== (generation.local.get('')?.value ?? 0) || key !== keyNow()) return credentials();
-    return (cached = { accessKeyId: `RN${Buffer.from(id).toString('hex', 0, 9).toUpperCase()}`, secretAccessKey: Buffer.from(secret).toString('hex', 0, 20) });
+    return (cached = {
+      accessKeyId: `RN${Buffer.from(id).toString('hex', 0, 9).toUpperCase()}`,
+      secretAccessKey: Buffer.from(secret).toString('hex', 0, 20),
+    });
   };
   const forget = (): void => (cached = undefined);
-  const unsubscribe = [generation.onChange('', forget), sourceKey.onChange('', forget), platform.members.onChange(forget)];
+  const unsubscribe = [
+    generation.onChange('', forget),
+    sourceKey.onChange('', forget),
+    platform.members.onChange(forget),
+  ];
   const holders = new CredentialHolders(platform);
   const named = new NamedKeys(platform, objects);
   const revocations = new RevocationCheck(platform);
@@ -45,11 +55,17 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
     if (holders.ended !== null) throw new S3Error('AccessDenied', 'The credentials have ended. See `robonet status`.');
     const own = await credentials();
     if (id !== own.accessKeyId)
-      throw new S3Error('InvalidAccessKeyId', 'The access key is unknown, or was removed or rotated. See `robonet store s3-key list` or `robonet store s3`.');
+      throw new S3Error(
+        'InvalidAccessKeyId',
+        'The access key is unknown, or was removed or rotated. See `robonet store s3-key list` or `robonet store s3`.',
+      );
     return own;
   };
-  const open = (key?: Key): ReturnType<Objects['open']> => objects.open({ name: key?.name === undefined ? 'S3' : `S3 key ${key.name}`, via: 's3' });
-  const endpoint = new HttpEndpoint(platform, 's3', async () => (await import('./application.ts')).application(open, findKey));
+  const open = (key?: Key): ReturnType<Objects['open']> =>
+    objects.open({ name: key?.name === undefined ? 'S3' : `S3 key ${key.name}`, via: 's3' });
+  const endpoint = new HttpEndpoint(platform, 's3', async () =>
+    (await import('./application.ts')).application(open, findKey),
+  );
   platform.health.every('applying S3 expiry rules', S3_LIMITS.expiryMs, async () => {
     // The rules act for the holders of the credentials.
     if (endpoint.status().urls.length === 0 || holders.ended !== null) return;
@@ -69,10 +85,13 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
         await objects.open();
         const rotate = isAsked || holders.ended !== null;
         const isKept = listen === undefined && endpoint.status().urls.length > 0;
-        const status = isKept ? endpoint.status() : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
+        const status = isKept
+          ? endpoint.status()
+          : await endpoint.enable(listen ?? { host: LOOPBACK, port: S3_PORT, tls: 'off', allowedHosts: [] });
         if (rotate) await sourceKey.put('', await objects.activeKey());
         if (rotate) await generation.put('', ((await generation.get(''))?.value ?? 0) + 1).then(forget);
-        if (rotate) platform.authority.record(principal, { code: 'S3_KEY_CHANGED', text: 'the S3 credentials were replaced' });
+        if (rotate)
+          platform.authority.record(principal, { code: 'S3_KEY_CHANGED', text: 'the S3 credentials were replaced' });
         await holders.add(principal, rotate);
         return { ...status, region: REGION, ...(await credentials()) };
       },

@@ -4,7 +4,14 @@ import * as z from 'zod';
 export const tagList = z.array(z.tuple([z.string(), z.string()]));
 
 const texts = z.array(z.string());
-const corsRule = z.object({ id: z.string().optional(), origins: texts, methods: texts, headers: texts, exposed: texts, maxAge: z.int().optional() });
+const corsRule = z.object({
+  id: z.string().optional(),
+  origins: texts,
+  methods: texts,
+  headers: texts,
+  exposed: texts,
+  maxAge: z.int().optional(),
+});
 export type CorsRule = z.infer<typeof corsRule>;
 
 const expiryRule = z.object({
@@ -23,7 +30,13 @@ const expiryRule = z.object({
 export type ExpiryRule = z.infer<typeof expiryRule>;
 
 export const settingsSchema = z
-  .object({ versioning: z.enum(['Enabled', 'Suspended']), isPublic: z.boolean(), tags: tagList, cors: z.array(corsRule), expiry: z.array(expiryRule) })
+  .object({
+    versioning: z.enum(['Enabled', 'Suspended']),
+    isPublic: z.boolean(),
+    tags: tagList,
+    cors: z.array(corsRule),
+    expiry: z.array(expiryRule),
+  })
   .partial();
 /** Without public access, which a restore must not grant. */
 export const keptSettings = settingsSchema.omit({ isPublic: true });

@@ -33,7 +33,11 @@ export async function authenticate(
   const { headers } = request;
   if (headers.authorization === undefined && !target.query.has('X-Amz-Algorithm')) {
     const key = target.query.has('Signature') ? await authenticateUrlV2(request, target, findKey, now) : undefined;
-    return { key, payload: UNSIGNED_PAYLOAD, verifyNext: () => assert(false, 'an unsigned payload has no chunk signatures') };
+    return {
+      key,
+      payload: UNSIGNED_PAYLOAD,
+      verifyNext: () => assert(false, 'an unsigned payload has no chunk signatures'),
+    };
   }
   const { credential, signedHeaders, signature, date, payload, expiresMs } = claimOf(headers, target);
   const [, accessKeyId, scope = '', day = ''] = CREDENTIAL.exec(credential) ?? [];
@@ -43,13 +47,19 @@ export async function authenticate(
   const credentials = await findKey(accessKeyId);
   if (expiresMs !== undefined && now > time + expiresMs) throw new S3Error('AccessDenied', 'Request has expired');
   if ((expiresMs === undefined ? Math.abs(time - now) : time - now) > LIMITS.clockSkewMsMax)
-    throw new S3Error('RequestTimeTooSkewed', `The request is dated ${date}, and this node's clock says ${new Date(now).toISOString()}.`);
+    throw new S3Error(
+      'RequestTimeTooSkewed',
+      `The request is dated ${date}, and this node's clock says ${new Date(now).toISOString()}.`,
+    );
   const names = signedHeaders.split(';');
-  const unsigned = Object.keys(headers).find((name) => (name === 'host' || name.startsWith('x-amz-')) && !names.includes(name));
+  const unsigned = Object.keys(headers).find(
+    (name) => (name === 'host' || name.startsWith('x-amz-')) && !names.includes(name),
+  );
   if (unsigned !== undefined) throw new S3Error('AccessDenied', `The header ${unsigned} is not signed.`);
 
   const key = signingKey(credentials, scope);
-  const verify = (kind: string, lines: string, given: string): void => verifyV4(key, `${kind}\n${date}\n${scope}\n${lines}`, given);
+  const verify = (kind: string, lines: string, given: string): void =>
+    verifyV4(key, `${kind}\n${date}\n${scope}\n${lines}`, given);
   const query = [...target.query].filter(([name]) => name !== 'X-Amz-Signature').map((pair) => pair.map(encode));
   const canonical = [
     request.method,
@@ -78,9 +88,13 @@ export async function authenticate(
 
 /** A form signs only its policy. Field names are in lower case. */
 export async function authenticateForm(form: ReadonlyMap<string, string>, findKey: KeyFinder): Promise<Key> {
-  const [policy, idV2, signatureV2, credential, signature] = ['policy', 'awsaccesskeyid', 'signature', 'x-amz-credential', 'x-amz-signature'].map((name) =>
-    form.get(name),
-  );
+  const [policy, idV2, signatureV2, credential, signature] = [
+    'policy',
+    'awsaccesskeyid',
+    'signature',
+    'x-amz-credential',
+    'x-amz-signature',
+  ].map((name) => form.get(name));
   const [, id = idV2, scope] = CREDENTIAL.exec(credential ?? '') ?? [];
   if (id === undefined && policy === undefined) throw new S3Error('AccessDenied', 'The form is not signed.');
   const given = scope === undefined ? signatureV2 : signature;
@@ -93,7 +107,10 @@ export async function authenticateForm(form: ReadonlyMap<string, string>, findKe
 }
 
 function verifyV4(key: Buffer, text: string, given: string): void {
-  if (!/^[0-9a-f]{64}$/.test(given) || !timingSafeEqual(createHmac('sha256', key).update(text).digest(), Buffer.from(given, 'hex')))
+  if (
+    !/^[0-9a-f]{64}$/.test(given) ||
+    !timingSafeEqual(createHmac('sha256', key).update(text).digest(), Buffer.from(given, 'hex'))
+  )
     throw new S3Error('SignatureDoesNotMatch', 'The signature does not match. Check the secret key.');
 }
 
@@ -111,17 +128,31 @@ function claimOf(headers: IncomingMessage['headers'], { query }: Target): Claim 
   if (authorization === undefined && query.get('X-Amz-Algorithm') === ALGORITHM) {
     const field = (name: string): string => query.get(`X-Amz-${name}`) ?? '';
     const expiresMs = 1_000 * Number(field('Expires'));
-    if (!(expiresMs > 0 && expiresMs <= LIMITS.presignedMsMax)) throw new S3Error('AccessDenied', 'X-Amz-Expires must be between 1 second and 7 days.');
+    if (!(expiresMs > 0 && expiresMs <= LIMITS.presignedMsMax))
+      throw new S3Error('AccessDenied', 'X-Amz-Expires must be between 1 second and 7 days.');
     const payload = field('Content-Sha256') || UNSIGNED_PAYLOAD;
-    return { credential: field('Credential'), signedHeaders: field('SignedHeaders'), signature: field('Signature'), date: field('Date'), payload, expiresMs };
+    return {
+      credential: field('Credential'),
+      signedHeaders: field('SignedHeaders'),
+      signature: field('Signature'),
+      date: field('Date'),
+      payload,
+      expiresMs,
+    };
   }
   if (authorization?.startsWith(`${ALGORITHM} `) !== true)
-    throw new S3Error('InvalidRequest', `The authorization mechanism you have provided is not supported. Please use ${ALGORITHM}.`);
-  const [credential = '', signedHeaders = '', signature = ''] = [/Credential=([^,\s]+)/, /SignedHeaders=([^,\s]+)/, /Signature=([^,\s]+)/].map(
-    (pattern) => pattern.exec(authorization)?.[1],
-  );
+    throw new S3Error(
+      'InvalidRequest',
+      `The authorization mechanism you have provided is not supported. Please use ${ALGORITHM}.`,
+    );
+  const [credential = '', signedHeaders = '', signature = ''] = [
+    /Credential=([^,\s]+)/,
+    /SignedHeaders=([^,\s]+)/,
+    /Signature=([^,\s]+)/,
+  ].map((pattern) => pattern.exec(authorization)?.[1]);
   const payload = headers['x-amz-content-sha256'];
-  if (typeof payload !== 'string') throw new S3Error('InvalidRequest', 'Missing required header for this request: x-amz-content-sha256');
+  if (typeof payload !== 'string')
+    throw new S3Error('InvalidRequest', 'Missing required header for this request: x-amz-content-sha256');
   return { credential, signedHeaders, signature, date: String(headers['x-amz-date']), payload };
 }
 
@@ -130,7 +161,10 @@ function signingKey(credentials: Credentials, scope: string): Buffer {
   if (known?.scope === scope) return known.key;
   const key = scope
     .split('/')
-    .reduce<Buffer>((last, part) => createHmac('sha256', last).update(part).digest(), Buffer.from(`AWS4${credentials.secretAccessKey}`));
+    .reduce<Buffer>(
+      (last, part) => createHmac('sha256', last).update(part).digest(),
+      Buffer.from(`AWS4${credentials.secretAccessKey}`),
+    );
   signingKeys.set(credentials, { scope, key });
   return key;
 }

@@ -9,7 +9,9 @@ import { find, versionIdOf } from './versions.ts';
 import { childrenOf, type Fields, readXml, textOf } from './xml.ts';
 
 function checked(tags: Tags, countMax: number): Tags {
-  const isTooLong = tags.some(([key, value]) => key === '' || key.length > LIMITS.tagKeyMax || value.length > LIMITS.tagValueMax);
+  const isTooLong = tags.some(
+    ([key, value]) => key === '' || key.length > LIMITS.tagKeyMax || value.length > LIMITS.tagValueMax,
+  );
   if (isTooLong || tags.length > countMax || new Map(tags).size < tags.length)
     throw new S3Error(
       'InvalidTag',
@@ -18,7 +20,8 @@ function checked(tags: Tags, countMax: number): Tags {
   return tags.toSorted(([a], [b]) => (a < b ? -1 : 1));
 }
 
-export const tagsIn = (parent: XmlElement): Tags => childrenOf(parent, 'Tag').map((tag) => [textOf(tag, 'Key') ?? '', textOf(tag, 'Value') ?? '']);
+export const tagsIn = (parent: XmlElement): Tags =>
+  childrenOf(parent, 'Tag').map((tag) => [textOf(tag, 'Key') ?? '', textOf(tag, 'Value') ?? '']);
 export const tagFields = (tags: Tags): Fields[] => tags.map(([Key, Value]) => ({ Key, Value }));
 
 export function tagsOfHeader(header: string | undefined): Tags | undefined {
@@ -31,7 +34,11 @@ export function tagsOfXml(text: string, countMax: number = LIMITS.objectTagsMax)
 
 export function getObjectTags({ store, name, query }: S3Request): Reply {
   const object = find(store, name, query.get('versionId'));
-  return xmlReply('Tagging', { TagSet: { Tag: tagFields(amended(store, object, 'tags') ?? []) } }, { 'x-amz-version-id': versionIdOf(store, object) });
+  return xmlReply(
+    'Tagging',
+    { TagSet: { Tag: tagFields(amended(store, object, 'tags') ?? []) } },
+    { 'x-amz-version-id': versionIdOf(store, object) },
+  );
 }
 
 /** PUT and DELETE. */
@@ -50,6 +57,11 @@ export function getBucketTags({ store, bucket }: S3Request): Reply {
 
 /** PUT and DELETE. */
 export async function changeBucketTags(request: S3Request): Promise<Reply> {
-  await changeSetting(request.store, request.bucket, 'tags', request.method === 'PUT' ? tagsOfXml(await request.text(), LIMITS.bucketTagsMax) : undefined);
+  await changeSetting(
+    request.store,
+    request.bucket,
+    'tags',
+    request.method === 'PUT' ? tagsOfXml(await request.text(), LIMITS.bucketTagsMax) : undefined,
+  );
   return { status: 204 };
 }

@@ -9,10 +9,15 @@ import { S3Error } from './s3-error.ts';
 const bucketOf = (name: string): string => name.slice(0, name.indexOf('/'));
 const isNull = (store: ObjectStore, object: ObjectInfo): boolean => attributesOf(store, object).isNull === true;
 
-export const versionIdOf = (store: ObjectStore, object: ObjectInfo): string => (isNull(store, object) ? 'null' : object.version);
+export const versionIdOf = (store: ObjectStore, object: ObjectInfo): string =>
+  isNull(store, object) ? 'null' : object.version;
 
 export function versionHeaders(store: ObjectStore, object: ObjectInfo): Record<string, string | number> {
-  return { etag: `"${object.etag}"`, ...(!isNull(store, object) && { 'x-amz-version-id': object.version }), 'x-robonet-copies': object.copies };
+  return {
+    etag: `"${object.etag}"`,
+    ...(!isNull(store, object) && { 'x-amz-version-id': object.version }),
+    'x-robonet-copies': object.copies,
+  };
 }
 
 /** `attributes` is called after the last byte. */
@@ -35,15 +40,22 @@ function lookUp(store: ObjectStore, name: string, version: string | undefined): 
 
 export function find(store: ObjectStore, name: string, version: string | undefined): ObjectInfo {
   const object = lookUp(store, name, version);
-  if (object?.deleted === true) throw new S3Error('MethodNotAllowed', 'This version is a delete marker.', { 'x-amz-delete-marker': 'true' });
+  if (object?.deleted === true)
+    throw new S3Error('MethodNotAllowed', 'This version is a delete marker.', { 'x-amz-delete-marker': 'true' });
   if (object !== undefined) return object;
   requireBucket(store, bucketOf(name));
   if (version !== undefined) throw new S3Error('NoSuchVersion', 'The specified version does not exist.');
-  throw new S3Error('NoSuchKey', 'The specified key does not exist.', { 'x-amz-delete-marker': String(store.latestVersion(name) !== undefined) });
+  throw new S3Error('NoSuchKey', 'The specified key does not exist.', {
+    'x-amz-delete-marker': String(store.latestVersion(name) !== undefined),
+  });
 }
 
 /** With a version, purges it. Its holders keep the data for the grace period, unless the voters free it. */
-export async function remove(store: ObjectStore, name: string, version: string | undefined): Promise<{ version: string | undefined; isMarker: boolean }> {
+export async function remove(
+  store: ObjectStore,
+  name: string,
+  version: string | undefined,
+): Promise<{ version: string | undefined; isMarker: boolean }> {
   if (version === undefined) {
     const always = settingOf(store, bucketOf(name), 'versioning') !== undefined;
     const marker = await writeVersion(

@@ -29,7 +29,11 @@ export const vocabulary: Vocabulary = {
           'S3 key',
           keys.map(({ name }) => name),
         ),
-        rows: keys.map(({ name, buckets, readOnly }) => ({ key: name, buckets: buckets.join(', ') || 'all', access: readOnly ? 'read' : 'read and write' })),
+        rows: keys.map(({ name, buckets, readOnly }) => ({
+          key: name,
+          buckets: buckets.join(', ') || 'all',
+          access: readOnly ? 'read' : 'read and write',
+        })),
       }),
     }),
   ],

@@ -13,7 +13,8 @@ export function renderXml(root: string, content: Fields | string): string {
 }
 
 function render(content: Fields | string | number | boolean): string {
-  if (typeof content !== 'object') return String(content).replaceAll(/[<>&\p{Cc}]/gu, (mark) => (mark < ' ' ? '\uFFFD' : `&#${mark.charCodeAt(0)};`));
+  if (typeof content !== 'object')
+    return String(content).replaceAll(/[<>&\p{Cc}]/gu, (mark) => (mark < ' ' ? '\uFFFD' : `&#${mark.charCodeAt(0)};`));
   let text = '';
   for (const [name, value] of Object.entries(content))
     if (value !== undefined)
@@ -33,12 +34,15 @@ export function readXml(text: string, root: string): XmlElement {
 }
 
 export function childrenOf(parent: XmlElement, name?: string): XmlElement[] {
-  return parent.children.filter((child): child is XmlElement => child instanceof XmlElement && (name === undefined || child.name === name));
+  return parent.children.filter(
+    (child): child is XmlElement => child instanceof XmlElement && (name === undefined || child.name === name),
+  );
 }
 
 export function numberOf(parent: XmlElement, name: string): number | undefined {
   const text = textOf(parent, name)?.trim();
-  if (text !== undefined && !/^\d{1,15}$/.test(text)) throw new S3Error('InvalidArgument', `${name} must be a whole number.`);
+  if (text !== undefined && !/^\d{1,15}$/.test(text))
+    throw new S3Error('InvalidArgument', `${name} must be a whole number.`);
   return text === undefined ? undefined : Number(text);
 }
 

@@ -19,9 +19,17 @@ export const commands: readonly CommandGroup[] = [
             summary: 'store or replace a secret',
             description:
               'The value comes from a prompt, standard input or a file, and is encrypted before it leaves this command. A replaced secret keeps its nodes unless you name others.',
-            arguments: [nameArgument, { form: '[refused...]', text: 'never give the value here: other users can see arguments' }],
+            arguments: [
+              nameArgument,
+              { form: '[refused...]', text: 'never give the value here: other users can see arguments' },
+            ],
             options: [
-              { flags: '--on <node>', text: 'a node that may read it (repeatable)', repeatable: true, complete: nodeNames },
+              {
+                flags: '--on <node>',
+                text: 'a node that may read it (repeatable)',
+                repeatable: true,
+                complete: nodeNames,
+              },
               { flags: '--all', text: 'all current members; each must be trusted with secrets', conflicts: ['on'] },
               { flags: '--file <file>', text: 'read the value from this file' },
               dryRunOption,

@@ -5,7 +5,9 @@ import { nodeReference } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { READERS_MAX, SECRET_BYTES_MAX } from './limits.ts';
 
-const name = z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'expected up to 63 letters, digits and . _ -; the value goes on standard input');
+const name = z
+  .string()
+  .regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'expected up to 63 letters, digits and . _ -; the value goes on standard input');
 const key = z.base64url().length(43);
 const reader = z.object({ aid: z.string().max(64), key });
 
@@ -34,22 +36,42 @@ export const contract = {
   errors,
   api: {
     'secrets.dependants': dependantsMethod,
-    'secrets.list': { summary: 'All secrets, without their values.', role: 'viewer', risk: 'read', input: z.strictObject({}), output: z.array(secretView) },
+    'secrets.list': {
+      summary: 'All secrets, without their values.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: z.array(secretView),
+    },
     'secrets.readers': {
       summary: 'The public keys to encrypt a secret for: of the named nodes, of all, or else of its current readers.',
       role: 'admin',
       risk: 'read',
-      input: z.strictObject({ name, nodes: z.array(nodeReference).max(READERS_MAX).default([]), all: z.boolean().default(false) }),
+      input: z.strictObject({
+        name,
+        nodes: z.array(nodeReference).max(READERS_MAX).default([]),
+        all: z.boolean().default(false),
+      }),
       output: z.array(reader.extend({ name: z.string() })),
     },
     'secrets.set': {
       summary: 'Store an encrypted secret.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ name, envelope, replaces: z.array(name).max(20).default([]).describe('secrets to delete with the same approval') }),
+      input: z.strictObject({
+        name,
+        envelope,
+        replaces: z.array(name).max(20).default([]).describe('secrets to delete with the same approval'),
+      }),
       output: requested,
     },
-    'secrets.revoke': { summary: 'Delete a secret.', role: 'admin', risk: 'high', input: z.strictObject({ name }), output: requested },
+    'secrets.revoke': {
+      summary: 'Delete a secret.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ name }),
+      output: requested,
+    },
   },
   rpc: {
     'secrets.key': {

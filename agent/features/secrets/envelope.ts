@@ -1,5 +1,14 @@
 /** Envelope encryption: a random key encrypts the value, and is wrapped for each reader with X25519 and HKDF. */
-import { createCipheriv, createDecipheriv, createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync, type KeyObject, randomBytes } from 'node:crypto';
+import {
+  createCipheriv,
+  createDecipheriv,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+  hkdfSync,
+  type KeyObject,
+  randomBytes,
+} from 'node:crypto';
 import type { Envelope, Reader } from './contract.ts';
 
 const KEY_BYTES = 32;
@@ -18,21 +27,34 @@ export function seal(name: string, value: string, readers: readonly Reader[]): E
   return {
     ephemeralKey,
     ciphertext: encrypt(dataKey, Buffer.from(value)),
-    readers: readers.map(({ aid, key }) => ({ aid, key, wrappedKey: encrypt(wrappingKey(privateKey, key, ephemeralKey + key, name), dataKey) })),
+    readers: readers.map(({ aid, key }) => ({
+      aid,
+      key,
+      wrappedKey: encrypt(wrappingKey(privateKey, key, ephemeralKey + key, name), dataKey),
+    })),
   };
 }
 
 /** Undefined if the key is not a reader's. Throws if the envelope was altered or belongs to another name. */
-export function unseal(name: string, { ephemeralKey, ciphertext, readers }: Envelope, privateKey: KeyObject): string | undefined {
+export function unseal(
+  name: string,
+  { ephemeralKey, ciphertext, readers }: Envelope,
+  privateKey: KeyObject,
+): string | undefined {
   const own = publicKeyOf(privateKey);
   const reader = readers.find(({ key }) => key === own);
   if (reader === undefined) return undefined;
-  return decrypt(decrypt(wrappingKey(privateKey, ephemeralKey, ephemeralKey + own, name), reader.wrappedKey), ciphertext).toString();
+  return decrypt(
+    decrypt(wrappingKey(privateKey, ephemeralKey, ephemeralKey + own, name), reader.wrappedKey),
+    ciphertext,
+  ).toString();
 }
 
 function wrappingKey(privateKey: KeyObject, otherKey: string, salt: string, name: string): Buffer {
   const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: otherKey } });
-  return Buffer.from(hkdfSync('sha256', diffieHellman({ privateKey, publicKey }), salt, 'robonet secret v1 ' + name, KEY_BYTES));
+  return Buffer.from(
+    hkdfSync('sha256', diffieHellman({ privateKey, publicKey }), salt, 'robonet secret v1 ' + name, KEY_BYTES),
+  );
 }
 
 function encrypt(key: Buffer, plain: Buffer): string {

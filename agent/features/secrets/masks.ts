@@ -30,7 +30,9 @@ export class Masks {
     const known = file.readJson((json) => kept.parse(json)).value ?? [];
     const added = current.flatMap(({ key, value }) => {
       const readers = value.readers.filter(({ aid }) => aid === members.self().aid);
-      return readers.length === 0 || known.some((old) => old.value.ephemeralKey === value.ephemeralKey) ? [] : [{ key, value: { ...value, readers } }];
+      return readers.length === 0 || known.some((old) => old.value.ephemeralKey === value.ephemeralKey)
+        ? []
+        : [{ key, value: { ...value, readers } }];
     });
     for (const { key, value } of [...known, ...added]) {
       if (this.#masked.has(value.ephemeralKey)) continue;

@@ -14,14 +14,19 @@ interface Choice {
   readonly known: readonly Reader[];
 }
 
-export async function collectReaders({ node, members, rpc }: Platform, { nodes, areNamed, known }: Choice): Promise<(Reader & { name: string })[]> {
+export async function collectReaders(
+  { node, members, rpc }: Platform,
+  { nodes, areNamed, known }: Choice,
+): Promise<(Reader & { name: string })[]> {
   const isStrict = node.policy().rights === 'strict';
   const isAllowed = async ({ self, access }: NodeView): Promise<boolean> => {
     if (access?.rights.receivesSecrets === true || (areNamed && !isStrict && access?.rights.host === true)) return true;
     if (!self) return false;
     // A node does not know the trust that it has earned with others.
     const peer = members.online().find((other) => !other.self);
-    return peer === undefined ? members.list().length === 1 : (await rpc.call(peer.aid, 'secrets.key', {})).trustsCaller;
+    return peer === undefined
+      ? members.list().length === 1
+      : (await rpc.call(peer.aid, 'secrets.key', {})).trustsCaller;
   };
   const allowed = await Promise.all(nodes.map(isAllowed));
   const refused = nodes.filter((_, index) => allowed[index] !== true).map(({ name }) => name);

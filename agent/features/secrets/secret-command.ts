@@ -21,9 +21,14 @@ export async function set(invocation: Invocation, context: VerbContext): Promise
     });
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
-  const readers = await client.call('secrets.readers', { name, nodes: invocation.texts('on'), all: invocation.flag('all') }, { signal });
+  const readers = await client.call(
+    'secrets.readers',
+    { name, nodes: invocation.texts('on'), all: invocation.flag('all') },
+    { signal },
+  );
   const envelope = seal(name, await readValue(invocation.text('file'), signal), readers);
-  if (invocation.flag('dryRun')) return sayWould(context, `store the secret ${name} for ${readers.map((reader) => reader.name).join(', ')}`);
+  if (invocation.flag('dryRun'))
+    return sayWould(context, `store the secret ${name} for ${readers.map((reader) => reader.name).join(', ')}`);
   await approved(client, { ...(await client.call('secrets.set', { name, envelope })), value: null }, context);
   const secret = await find(client, name);
   output.document('secret-set', { secret });
@@ -78,5 +83,8 @@ async function find(client: AgentClient, name: string): Promise<SecretView> {
     name,
     secrets.map((each) => each.name),
   );
-  throw new Fault(errors['RN-SECRET-001'], `no secret is called '${printable(name)}'${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`);
+  throw new Fault(
+    errors['RN-SECRET-001'],
+    `no secret is called '${printable(name)}'${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
+  );
 }

@@ -19,8 +19,10 @@ const usesPrefix = (aid: string, name: string): string => `nodes/${aid}/${name}/
 export function start(platform: Platform): Service<'secrets'> {
   const { store, members, clock, redactor, log } = platform;
   const secrets = store.at('approved/', envelope.extend({ setAt: z.number() }));
-  const readers = (name: string): readonly string[] => secrets.local.get(name)?.value.readers.map(({ aid }) => aid) ?? [];
-  const readingMembers = (name: string): ReturnType<typeof members.list> => members.list().filter(({ aid }) => readers(name).includes(aid));
+  const readers = (name: string): readonly string[] =>
+    secrets.local.get(name)?.value.readers.map(({ aid }) => aid) ?? [];
+  const readingMembers = (name: string): ReturnType<typeof members.list> =>
+    members.list().filter(({ aid }) => readers(name).includes(aid));
   const dependants = (name: string): readonly string[] =>
     members.list().flatMap((member) => {
       const prefix = usesPrefix(member.aid, name);
@@ -40,14 +42,21 @@ export function start(platform: Platform): Service<'secrets'> {
 
   const read: Secrets['read'] = async (name, dependant, { allowStale = false } = {}) => {
     const entry = allowStale ? secrets.local.get(name) : await secrets.get(name);
-    if (entry === undefined) throw new Fault(errors['RN-SECRET-001'], `${dependant} needs the secret ${name}, which was revoked or never set`);
+    if (entry === undefined)
+      throw new Fault(errors['RN-SECRET-001'], `${dependant} needs the secret ${name}, which was revoked or never set`);
     const self = members.self();
     const value = readers(name).includes(self.aid) ? unseal(name, entry.value, nodeKey(platform.state)) : undefined;
-    if (value === undefined) throw new Fault(errors['RN-SECRET-002'], `${dependant} needs the secret ${name}, which was not set for ${self.name}`);
+    if (value === undefined)
+      throw new Fault(
+        errors['RN-SECRET-002'],
+        `${dependant} needs the secret ${name}, which was not set for ${self.name}`,
+      );
     redactor.add(value);
     const use = usesPrefix(self.aid, name) + dependant;
     if (store.local.get(use) === undefined)
-      store.put(use, true).catch((error: unknown) => log('warning', `the use of secret ${name} was not recorded: ${messageOf(error)}`));
+      store
+        .put(use, true)
+        .catch((error: unknown) => log('warning', `the use of secret ${name} was not recorded: ${messageOf(error)}`));
     return value;
   };
 
@@ -58,7 +67,16 @@ export function start(platform: Platform): Service<'secrets'> {
       secrets.local.list('').entries.flatMap(({ key }): Problem[] => {
         if (!readers(key).some((aid) => platform.node.credentials.removal(aid) === 'bar')) return [];
         const next = `Change it where it is used, then run \`robonet secret set ${key}\`.`;
-        return [{ code: 'SECRET_EXPOSED', severity: 'warning', scope: 'mesh', subject: key, text: `a banned node can decrypt the secret ${key}`, next }];
+        return [
+          {
+            code: 'SECRET_EXPOSED',
+            severity: 'warning',
+            scope: 'mesh',
+            subject: key,
+            text: `a banned node can decrypt the secret ${key}`,
+            next,
+          },
+        ];
       }),
     api: {
       'secrets.dependants': ({ node }) =>
@@ -83,14 +101,20 @@ export function start(platform: Platform): Service<'secrets'> {
         const known = (await secrets.list('')).entries.flatMap(({ value }) => value.readers);
         const ids = named.length > 0 ? named.map((reference) => members.find(reference).aid) : readers(name);
         const nodes = members.list().filter(({ aid }) => all || ids.includes(aid) || members.list().length === 1);
-        if (nodes.length === 0) throw new Fault('RN-CLI-001', `say which nodes need ${name}`, { next: 'Add --on NODE for each of them, or --all.' });
+        if (nodes.length === 0)
+          throw new Fault('RN-CLI-001', `say which nodes need ${name}`, {
+            next: 'Add --on NODE for each of them, or --all.',
+          });
         return collectReaders(platform, { nodes, areNamed: !all, known });
       },
       'secrets.set': async ({ name, envelope: sealed, replaces }) => {
         const value = { ...sealed, setAt: clock.now().wall };
         const replaced = replaces.filter((other) => other !== name);
         const reason = `set the secret ${name}${replaced.length === 0 ? '' : ` and revoke ${replaced.join(', ')}`}`;
-        const { request } = await store.requestApproval({ writes: [{ kind: 'put', key: `approved/${name}`, value }, ...replaced.flatMap(deletionOf)] }, reason);
+        const { request } = await store.requestApproval(
+          { writes: [{ kind: 'put', key: `approved/${name}`, value }, ...replaced.flatMap(deletionOf)] },
+          reason,
+        );
         return { request };
       },
       'secrets.revoke': async ({ name }) => {
@@ -99,7 +123,10 @@ export function start(platform: Platform): Service<'secrets'> {
       },
     },
     rpc: {
-      'secrets.key': (_, { from }) => ({ key: publicKeyOf(nodeKey(platform.state)), trustsCaller: members.find(from).access?.rights.receivesSecrets === true }),
+      'secrets.key': (_, { from }) => ({
+        key: publicKeyOf(nodeKey(platform.state)),
+        trustsCaller: members.find(from).access?.rights.receivesSecrets === true,
+      }),
     },
   };
 }

@@ -5,7 +5,11 @@ import type { Tally } from './activity-profile.ts';
 export class ActivityCounter {
   readonly #byPeer = new Map<string, Tally[]>();
 
-  add(from: string, kind: ActivityKind, { count = 1, operator, harmsOthers = false, hasExcuse = false }: ActivityDetails): void {
+  add(
+    from: string,
+    kind: ActivityKind,
+    { count = 1, operator, harmsOthers = false, hasExcuse = false }: ActivityDetails,
+  ): void {
     if (count <= 0) return;
     const tallies = this.#byPeer.get(from) ?? [];
     let tally = tallies.find((each) => each.kind === kind && each.operator === (operator ?? null));

@@ -73,7 +73,10 @@ export class ActivityProfile {
 
   raise(notice: Notice): void {
     const others = this.#record.notices.filter(({ kind }) => kind !== notice.kind);
-    this.#record.notices = [...others, { ...notice, windowsLeft: notice.cause === 'harm' ? LIMITS.harmNoticeWindows : LIMITS.noticeWindows }];
+    this.#record.notices = [
+      ...others,
+      { ...notice, windowsLeft: notice.cause === 'harm' ? LIMITS.harmNoticeWindows : LIMITS.noticeWindows },
+    ];
   }
 
   endWindow(): void {
@@ -103,11 +106,14 @@ export class ActivityProfile {
   #log(kind: ActivityKind, operator: string | null, count: number, at: number): void {
     const { hours } = this.#record;
     const entry = hours.findLast((each) => each.kind === kind && each.operator === operator);
-    if (entry !== undefined && at >= entry.from && at - entry.from < HOUR_MS) Object.assign(entry, { count: entry.count + count, until: at });
+    if (entry !== undefined && at >= entry.from && at - entry.from < HOUR_MS)
+      Object.assign(entry, { count: entry.count + count, until: at });
     else hours.push({ kind, operator, count, from: at, until: at });
     if (hours.length <= LIMITS.activityEntriesMax) return;
     // The most frequent kind gives up its oldest entry, so that routine work does not displace a rare deletion.
-    const [longest = []] = [...Map.groupBy(hours, (each) => `${each.kind} ${each.operator}`).values()].sort((a, b) => b.length - a.length);
+    const [longest = []] = [...Map.groupBy(hours, (each) => `${each.kind} ${each.operator}`).values()].sort(
+      (a, b) => b.length - a.length,
+    );
     this.#record.hours = hours.filter((each) => each !== longest[0]);
   }
 }

@@ -28,7 +28,8 @@ beforeAll(async () => {
 afterAll(() => mesh.stop());
 
 test('a first task without a key raises a notice, and explain lists it', async () => {
-  for (const node of ['laptop', 'attic']) expect(await withoutKey(shed, `run --no-input --on ${node} -- true`)).toMatchObject({ code: 0 });
+  for (const node of ['laptop', 'attic'])
+    expect(await withoutKey(shed, `run --no-input --on ${node} -- true`)).toMatchObject({ code: 0 });
   expect(await robonet(laptop, 'sentinel explain shed')).toMatch(/tasks started: 1 \(seen by attic, laptop\)/);
   await eventually(() => expect(problems(laptop)).toEqual(['shed started tasks on 2 nodes; it never has before']));
   expect((await laptop.robonet(['status'])).out).toContain('shed started tasks on 2 nodes; it never has before');
@@ -36,14 +37,19 @@ test('a first task without a key raises a notice, and explain lists it', async (
 
 test("a task with an operator's key is accounted to the operator", async () => {
   await robonet(attic, 'run --no-input --on shed -- true');
-  expect(await robonet(laptop, 'sentinel explain attic')).toMatch(/tasks started: 1, for operator \S+ \(seen by shed\)/);
+  expect(await robonet(laptop, 'sentinel explain attic')).toMatch(
+    /tasks started: 1, for operator \S+ \(seen by shed\)/,
+  );
   expect(problems(shed).join()).not.toContain('attic started');
 });
 
 test("an admin's undo is not a change by the node that it went through", async () => {
   await robonet(laptop, 'alerts silence --on laptop --for 1h');
   const [{ key: id }] = laptop.platform('alerts').store.at('trusted/silences/', z.unknown()).local.list('').entries;
-  const files = { alerts: 'rules: [{ name: busy, when: cpu > 99 }]', workflow: 'name: nightly\nsteps: { one: { run: echo one } }' };
+  const files = {
+    alerts: 'rules: [{ name: busy, when: cpu > 99 }]',
+    workflow: 'name: nightly\nsteps: { one: { run: echo one } }',
+  };
   const [file, empty] = [join(laptop.directory, 'input.yaml'), join(laptop.directory, 'empty.yaml')];
   for (const [command, text] of Object.entries(files)) {
     writeFileSync(file, text);
@@ -52,7 +58,9 @@ test("an admin's undo is not a change by the node that it went through", async (
   writeFileSync(empty, 'rules: []');
   for (const line of [`alerts apply ${empty}`, `alerts unsilence ${id}`, 'workflow remove nightly'])
     expect(await withoutKey(shed, line)).toMatchObject({ code: 0 });
-  expect(await robonet(attic, 'sentinel undo shed --since 1h --yes')).toContain('Reverted alert rules: 2, workflows: 1.');
+  expect(await robonet(attic, 'sentinel undo shed --since 1h --yes')).toContain(
+    'Reverted alert rules: 2, workflows: 1.',
+  );
   await robonet(attic, `alerts unsilence ${id}`);
   expect(await robonet(laptop, 'sentinel undo attic --since 1h --dry-run')).toContain('would revert no change');
   expect(problems(laptop).join()).not.toContain('attic changed');
@@ -61,9 +69,18 @@ test("an admin's undo is not a change by the node that it went through", async (
 test("a banned node's changes are listed, and reverted only with confirmation", async () => {
   await robonet(laptop, 'kv put pump on');
   expect(await withoutKey(shed, 'kv delete pump')).toMatchObject({ code: 0 });
-  expect((await laptop.robonet(['node', 'bar', 'shed', '--reason', 'stolen'])).err).toContain('robonet sentinel undo shed');
-  expect(await laptop.robonet(['sentinel', 'undo', 'shed', '--since', '1h'])).toMatchObject({ code: 64, err: expect.stringContaining('Add --yes.') });
+  expect((await laptop.robonet(['node', 'bar', 'shed', '--reason', 'stolen'])).err).toContain(
+    'robonet sentinel undo shed',
+  );
+  expect(await laptop.robonet(['sentinel', 'undo', 'shed', '--since', '1h'])).toMatchObject({
+    code: 64,
+    err: expect.stringContaining('Add --yes.'),
+  });
   expect(await robonet(laptop, 'sentinel undo shed --since 1h --yes')).toContain('Reverted kv values: 1.');
   expect(await robonet(laptop, 'kv get pump')).toBe('on');
-  await eventually(async () => expect(await robonet(laptop, 'timeline')).toMatch(/the changes of shed \(kv values: 1\) were reverted by \S+ on laptop/));
+  await eventually(async () =>
+    expect(await robonet(laptop, 'timeline')).toMatch(
+      /the changes of shed \(kv values: 1\) were reverted by \S+ on laptop/,
+    ),
+  );
 });

@@ -31,11 +31,15 @@ const subcommands: readonly VerbSpec[] = [
   {
     name: 'undo',
     summary: "revert a node's changes to objects, services, workflows, alert rules and kv",
-    description: 'Lists the changes, and asks before it reverts them. What others have changed since is left alone. The node may be banned or removed.',
+    description:
+      'Lists the changes, and asks before it reverts them. What others have changed since is left alone. The node may be banned or removed.',
     arguments: [nodeArgument],
     options: [
       { flags: '--since <duration>', text: 'how far back, such as 2h (required)', parse: parseDuration },
-      { flags: '--unverified', text: 'also revert objects and kv values that name an operator whose signature this node has not seen' },
+      {
+        flags: '--unverified',
+        text: 'also revert objects and kv values that name an operator whose signature this node has not seen',
+      },
       { flags: '--yes', text: 'do not ask for confirmation' },
       dryRunOption,
     ],
@@ -51,7 +55,13 @@ const subcommands: readonly VerbSpec[] = [
     summary: "end a node's notices, alert, quarantine or disconnect",
     description: 'Its history is kept, and its baseline is learnt anew. Without --local this is a high-risk command.',
     arguments: [nodeArgument],
-    options: [{ flags: '--local', text: "on this node only: needs no quorum, and ignores other observers' reports for an hour" }, dryRunOption],
+    options: [
+      {
+        flags: '--local',
+        text: "on this node only: needs no quorum, and ignores other observers' reports for an hour",
+      },
+      dryRunOption,
+    ],
     examples: [
       ['robonet sentinel release attic-pi', 'on all nodes'],
       ['robonet sentinel release attic-pi --local', 'when the voters cannot be reached'],

@@ -10,15 +10,23 @@ export const peerViewSchema = z.strictObject({
   aid: z.string(),
   name: z.string(),
   stage: stageSchema.describe('in force on this node'),
-  withheld: z.enum(['observe', 'console', 'quorum', 'voters']).nullable().describe('the safeguard that prevents a quarantine'),
+  withheld: z
+    .enum(['observe', 'console', 'quorum', 'voters'])
+    .nullable()
+    .describe('the safeguard that prevents a quarantine'),
   finding: findingSchema.nullable(),
-  messages: z.strictObject({ seen: z.number(), usualMax: z.number(), learningMinutesLeft: z.number() }).describe('control messages in the last 5 s'),
+  messages: z
+    .strictObject({ seen: z.number(), usualMax: z.number(), learningMinutesLeft: z.number() })
+    .describe('control messages in the last 5 s'),
   reports: z.array(
     z.strictObject({
       observer: z.string(),
       stage: stageSchema,
       finding: findingSchema.nullable(),
-      signed: z.strictObject({ body: z.string(), signature: z.string() }).nullable().describe("in hexadecimal; null for this node's own report"),
+      signed: z
+        .strictObject({ body: z.string(), signature: z.string() })
+        .nullable()
+        .describe("in hexadecimal; null for this node's own report"),
     }),
   ),
   quorum: z.strictObject({ needed: z.number(), observers: z.array(z.string()) }),
@@ -45,7 +53,10 @@ export const undoSchema = z.strictObject({
   aid: z.string(),
   name: z.string(),
   until: z.number().describe('the time from which the span was counted back'),
-  connectedMs: z.number().nullable().describe('how long the answering node has been connected to the mesh, if that is less than the span'),
+  connectedMs: z
+    .number()
+    .nullable()
+    .describe('how long the answering node has been connected to the mesh, if that is less than the span'),
   reports: z.array(revertReportSchema),
   failures: z.array(z.strictObject({ feature: z.string(), error: z.string() })),
 });
@@ -56,12 +67,37 @@ const ordered = z.custom<Ordered<null>>();
 
 export const contract = {
   api: {
-    'sentinel.status': { summary: "This node's judgement of every peer.", role: 'viewer', risk: 'read', input: z.strictObject({}), output: statusSchema },
-    'sentinel.explain': { summary: 'The evidence about one peer.', role: 'viewer', risk: 'read', input: target, output: peerViewSchema },
-    'sentinel.release': { summary: 'Release a member on all nodes.', role: 'admin', risk: 'high', input: target, output: ordered },
-    'sentinel.release-local': { summary: 'Release a peer on this node only.', role: 'admin', risk: 'write', input: target, output: ordered },
+    'sentinel.status': {
+      summary: "This node's judgement of every peer.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({}),
+      output: statusSchema,
+    },
+    'sentinel.explain': {
+      summary: 'The evidence about one peer.',
+      role: 'viewer',
+      risk: 'read',
+      input: target,
+      output: peerViewSchema,
+    },
+    'sentinel.release': {
+      summary: 'Release a member on all nodes.',
+      role: 'admin',
+      risk: 'high',
+      input: target,
+      output: ordered,
+    },
+    'sentinel.release-local': {
+      summary: 'Release a peer on this node only.',
+      role: 'admin',
+      risk: 'write',
+      input: target,
+      output: ordered,
+    },
     'sentinel.undo': {
-      summary: "Revert a node's changes to objects, services, workflows, alert rules and kv, from `sinceMs` before `until` (default: now) on.",
+      summary:
+        "Revert a node's changes to objects, services, workflows, alert rules and kv, from `sinceMs` before `until` (default: now) on.",
       role: 'admin',
       risk: 'write',
       input: z.strictObject({
@@ -74,7 +110,13 @@ export const contract = {
       output: undoSchema,
     },
     'sentinel.dependants': dependantsMethod,
-    'sentinel.mode': { summary: 'Enforce, or only observe.', role: 'admin', risk: 'high', input: z.strictObject({ mode: modeSchema }), output: ordered },
+    'sentinel.mode': {
+      summary: 'Enforce, or only observe.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ mode: modeSchema }),
+      output: ordered,
+    },
   },
   rpc: {
     'sentinel.report': {
@@ -86,7 +128,12 @@ export const contract = {
       }),
       output: z.null(),
     },
-    'sentinel.summary': { summary: "The caller's open notices and restrictions.", access: 'member', input: summarySchema, output: z.null() },
+    'sentinel.summary': {
+      summary: "The caller's open notices and restrictions.",
+      access: 'member',
+      input: summarySchema,
+      output: z.null(),
+    },
     'sentinel.activity': {
       summary: 'What a member has asked of this node.',
       access: 'read',

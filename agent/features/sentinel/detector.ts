@@ -52,7 +52,10 @@ export class Detector {
   judge(traffic: Traffic, isLinked: boolean, window: Window): Finding | null {
     const { index, length, closedPorts } = window;
     const volume = this.#judgeVolume(traffic.messages / length, isLinked, window);
-    const methods = traffic.unknownMethods.length === 0 ? 0 : new Set(this.#methods.add(index, [...traffic.unknownMethods]).flat()).size;
+    const methods =
+      traffic.unknownMethods.length === 0
+        ? 0
+        : new Set(this.#methods.add(index, [...traffic.unknownMethods]).flat()).size;
     const malformed = traffic.malformed === 0 ? 0 : this.#malformed.add(index, traffic.malformed);
     const violations = traffic.violations === 0 ? 0 : this.#violations.add(index, traffic.violations);
     if (traffic.bareConnections > 0) this.#bareAt = index;

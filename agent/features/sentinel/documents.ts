@@ -14,4 +14,8 @@ export const documents = {
 
 const ordered = requested(z.null());
 
-export const outputs = defineOutputs({ 'sentinel.release': ordered, 'sentinel.release-local': ordered, 'sentinel.mode': ordered });
+export const outputs = defineOutputs({
+  'sentinel.release': ordered,
+  'sentinel.release-local': ordered,
+  'sentinel.mode': ordered,
+});

@@ -22,10 +22,15 @@ async function meshOf(options = {}) {
 test('a member that runs refused commands on all nodes is quarantined, and says so', async () => {
   const [laptop, attic, shed] = (await meshOf({ join: 'token' })).agents;
   await eventually(async () => {
-    for (const node of ['laptop', 'attic']) expect((await withoutKey(shed, `run --no-input --on ${node} -- true`)).code).not.toBe(0);
+    for (const node of ['laptop', 'attic'])
+      expect((await withoutKey(shed, `run --no-input --on ${node} -- true`)).code).not.toBe(0);
     expect([await stageOf(laptop, 'shed'), await stageOf(attic, 'shed')]).toEqual(['quarantine', 'quarantine']);
   });
-  await eventually(async () => expect((await withoutKey(shed, 'status')).out).toMatch(/Sentinel on attic, laptop has quarantined shed: \d+ refused requests/));
+  await eventually(async () =>
+    expect((await withoutKey(shed, 'status')).out).toMatch(
+      /Sentinel on attic, laptop has quarantined shed: \d+ refused requests/,
+    ),
+  );
 });
 
 test("a member that overwrites others' objects is stopped, and undo restores them", async () => {
@@ -41,12 +46,21 @@ test("a member that overwrites others' objects is stopped, and undo restores the
 
   expect((await withoutKey(shed, `store put ${folder}/garbage photos`)).code).not.toBe(0);
   expect([await stageOf(laptop, 'shed'), await stageOf(attic, 'shed')]).toEqual(['quarantine', 'quarantine']);
-  expect(await robonet(laptop, 'sentinel explain shed')).toMatch(/objects overwritten: 4\d\d[^]*robonet sentinel undo shed --since/);
+  expect(await robonet(laptop, 'sentinel explain shed')).toMatch(
+    /objects overwritten: 4\d\d[^]*robonet sentinel undo shed --since/,
+  );
   expect(await robonet(laptop, 'sentinel undo shed --since 2h --dry-run')).toMatch(/would revert \d+ more objects/);
   expect((await withoutKey(attic, 'sentinel undo shed --since 2h --yes')).err).toContain("needs an operator's key");
-  expect((await laptop.robonet(['status'])).out).toContain('shed deleted or overwrote more than 400 objects that other nodes wrote');
-  expect(JSON.parse(await robonet(attic, 'sentinel undo shed --since 2h --yes --json'))).toMatchObject({ name: 'shed', failures: [] });
-  expect(await robonet(laptop, 'sentinel undo shed --since 2h')).toContain('There is no change by shed in the last 2h to revert.');
+  expect((await laptop.robonet(['status'])).out).toContain(
+    'shed deleted or overwrote more than 400 objects that other nodes wrote',
+  );
+  expect(JSON.parse(await robonet(attic, 'sentinel undo shed --since 2h --yes --json'))).toMatchObject({
+    name: 'shed',
+    failures: [],
+  });
+  expect(await robonet(laptop, 'sentinel undo shed --since 2h')).toContain(
+    'There is no change by shed in the last 2h to revert.',
+  );
 
   await robonet(laptop, 'sentinel release shed');
   await eventually(() => shed.client.call('objects.put', { name: 'after' }));
@@ -64,14 +78,20 @@ test('no label hides a mass change: one as S3 raises a warning, and one as an un
     const writer = await open(laptop, writtenVia);
     await Promise.all(names(folder).map((name) => writer.put(name, [Buffer.from('x')])));
     const store = await eventually(
-      async () => ((await open(shed)).list({ prefix: folder, after: '', delimiter: '', limit: 1_000 }).objects[449].name, open(shed, via)),
+      async () => (
+        (await open(shed)).list({ prefix: folder, after: '', delimiter: '', limit: 1_000 }).objects[449].name,
+        open(shed, via)
+      ),
     );
     await Promise.allSettled(names(folder).map((name) => store.remove(name)));
   };
   await deleteAll('backups', 's3', 's3');
   expect(await notices()).toBe('shed deleted objects; it never has before');
   await deleteAll('photos', undefined, 's3');
-  expect([await notices(), await stageOf(laptop, 'shed')]).toEqual([expect.stringContaining('more than 400 objects'), 'normal']);
+  expect([await notices(), await stageOf(laptop, 'shed')]).toEqual([
+    expect.stringContaining('more than 400 objects'),
+    'normal',
+  ]);
   await deleteAll('letters', undefined, 'undo');
   expect(await stageOf(laptop, 'shed')).toBe('quarantine');
 });

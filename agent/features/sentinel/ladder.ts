@@ -60,5 +60,9 @@ export function windowsToEscalation({ stage, finding, points }: Ladder): number 
 /** If the behaviour has stopped. */
 export function windowsToRelease({ stage, quarantines, quietWindows }: Ladder): number {
   const doublings = quarantines - (stage === 'disconnect' ? 0 : 1);
-  return (stage === 'alert' ? LIMITS.alertWindows : Math.min(LIMITS.holdWindowsMax, LIMITS.quarantineWindows * 2 ** doublings)) - quietWindows;
+  return (
+    (stage === 'alert'
+      ? LIMITS.alertWindows
+      : Math.min(LIMITS.holdWindowsMax, LIMITS.quarantineWindows * 2 ** doublings)) - quietWindows
+  );
 }

@@ -55,7 +55,8 @@ const activitySchema = z.object({
 export type ActivityRecord = z.infer<typeof activitySchema>;
 
 const SUMMARY_ENTRIES_MAX = 2_000;
-const listOf = <Item extends z.ZodType>(item: Item): z.ZodReadonly<z.ZodArray<Item>> => z.array(item).max(SUMMARY_ENTRIES_MAX).readonly();
+const listOf = <Item extends z.ZodType>(item: Item): z.ZodReadonly<z.ZodArray<Item>> =>
+  z.array(item).max(SUMMARY_ENTRIES_MAX).readonly();
 
 /** An observer's open notices, the peers that it refuses repeatedly, and those that it restricts. Each replaces its previous one. */
 export const summarySchema = z.object({
@@ -68,7 +69,13 @@ export type Summary = z.infer<typeof summarySchema>;
 /** What survives a restart, per peer. */
 export const recordSchema = z.object({
   baseline: z.object({ minutes: amount, mean: amount, deviation: amount }),
-  ladder: z.object({ stage: stageSchema, finding: findingSchema.nullable(), points: amount, quietWindows: amount, quarantines: amount }),
+  ladder: z.object({
+    stage: stageSchema,
+    finding: findingSchema.nullable(),
+    points: amount,
+    quietWindows: amount,
+    quarantines: amount,
+  }),
   accusations: z.object({ confirmed: amount, refuted: amount }),
   release: amount,
   history: historySchema,

@@ -4,7 +4,16 @@ import type { MeshSample } from '#mesh/node/links/peer-monitor.ts';
 import type { Tally } from './activity-profile.ts';
 import { advance, advanceForHarm, isHeldForHarm, pointsFor } from './ladder.ts';
 import { SENTINEL_LIMITS as LIMITS } from './limits.ts';
-import { type Finding, isAtLeast, type Mode, type Notice, type Report, type SavedRecord, type Stage, type Summary } from './model.ts';
+import {
+  type Finding,
+  isAtLeast,
+  type Mode,
+  type Notice,
+  type Report,
+  type SavedRecord,
+  type Stage,
+  type Summary,
+} from './model.ts';
 import { PeerState } from './peer-state.ts';
 import { type Doubt, doubtOf, electorateOf, safeguardFor } from './safeguards.ts';
 import { ageSummary, isEmpty, isRefusedElsewhere, summaryOf } from './summaries.ts';
@@ -46,12 +55,22 @@ export class Observer {
     this.#index += 1;
     this.#track(mesh);
     const index = this.#index;
-    const window = { index, length, closedPorts, isUnsettled: index < this.#unsettledUntil, isMemberDown: this.peers.some(({ wasUp }) => !wasUp) };
+    const window = {
+      index,
+      length,
+      closedPorts,
+      isUnsettled: index < this.#unsettledUntil,
+      isMemberDown: this.peers.some(({ wasUp }) => !wasUp),
+    };
     this.doubt = doubtOf(this.peers, index, length);
     for (const peer of this.peers) {
       const { sample, record } = peer;
       if (index > peer.graceUntil) {
-        const finding = peer.detector.judge(sample.traffic, sample.linkAgeMs !== null, peer.degradedUntil > index ? { ...window, isUnsettled: true } : window);
+        const finding = peer.detector.judge(
+          sample.traffic,
+          sample.linkAgeMs !== null,
+          peer.degradedUntil > index ? { ...window, isUnsettled: true } : window,
+        );
         advance(record.ladder, this.#sweepOf(peer) ?? finding, this.doubt === null);
       }
       peer.profile.endWindow();
@@ -88,11 +107,25 @@ export class Observer {
   /** Takes a report whose signature has been verified. */
   receive(from: string, report: Report, signed: SignedObject): void {
     const target = this.peer(report.target);
-    if (target === undefined || from === report.target || this.peer(from) === undefined || report.release < target.record.release) return;
+    if (
+      target === undefined ||
+      from === report.target ||
+      this.peer(from) === undefined ||
+      report.release < target.record.release
+    )
+      return;
     // It cites a part of the target's chain that does not exist.
     if (target.sample.linkAgeMs !== null && report.incarnation > target.sample.incarnation) return;
     if (report.stage === 'normal') target.testimonies.delete(from);
-    else target.testimonies.set(from, { aloneWindows: 0, isScored: false, ...target.testimonies.get(from), report, signed, receivedAt: this.#index });
+    else
+      target.testimonies.set(from, {
+        aloneWindows: 0,
+        isScored: false,
+        ...target.testimonies.get(from),
+        report,
+        signed,
+        receivedAt: this.#index,
+      });
     this.#decide(target);
     this.#shareSummary();
   }
@@ -136,7 +169,11 @@ export class Observer {
     const isRelearning = saved === 'lost' && this.mesh === null;
     this.mesh = mesh;
     if (mesh.peers.length !== this.peers.length || mesh.peers.some(({ aid }, at) => aid !== this.peers[at]?.sample.aid))
-      this.peers = mesh.peers.map((sample) => this.peer(sample.aid) ?? new PeerState(sample, saved === 'lost' ? undefined : saved[sample.aid], isRelearning));
+      this.peers = mesh.peers.map(
+        (sample) =>
+          this.peer(sample.aid) ??
+          new PeerState(sample, saved === 'lost' ? undefined : saved[sample.aid], isRelearning),
+      );
     const inAMinute = this.#index + LIMITS.minute;
     this.peers.forEach((peer, at) => {
       peer.sample = mesh.peers[at] ?? peer.sample;
@@ -153,9 +190,16 @@ export class Observer {
     const { ladder, release } = peer.record;
     if (ladder.stage !== peer.reported || (repeatsReport && ladder.stage !== 'normal')) {
       peer.reported = ladder.stage;
-      this.#output.report({ target: peer.sample.aid, incarnation: peer.sample.incarnation, release, stage: ladder.stage, finding: ladder.finding });
+      this.#output.report({
+        target: peer.sample.aid,
+        incarnation: peer.sample.incarnation,
+        release,
+        stage: ladder.stage,
+        finding: ladder.finding,
+      });
     }
-    if (this.mesh === null || (ladder.stage === 'normal' && peer.stage === 'normal' && peer.testimonies.size === 0)) return;
+    if (this.mesh === null || (ladder.stage === 'normal' && peer.stage === 'normal' && peer.testimonies.size === 0))
+      return;
     const wanted = this.#wantedStage(peer);
     const safeguard = this.mode === 'observe' ? 'observe' : safeguardFor(peer, this.peers, this.mesh);
     // A quarantined voter still replicates the log, and a console is only a guess, so these safeguards yield to harm that this node saw itself.
@@ -195,7 +239,8 @@ export class Observer {
     const looksHealthy = target.record.ladder.stage === 'normal' && target.sample.linkAgeMs !== null;
     for (const [aid, testimony] of target.testimonies) {
       const author = this.peer(aid);
-      if (author === undefined || this.#index - testimony.receivedAt > 3 * LIMITS.reportWindows) target.testimonies.delete(aid);
+      if (author === undefined || this.#index - testimony.receivedAt > 3 * LIMITS.reportWindows)
+        target.testimonies.delete(aid);
       if (author === undefined || testimony.isScored || !isAtLeast(testimony.report.stage, 'quarantine')) continue;
       if (looksHealthy) testimony.aloneWindows += 1;
       if (!isConfirmed && testimony.aloneWindows < LIMITS.reportWindows) continue;

@@ -40,7 +40,13 @@ export class PeerState {
 
   constructor(sample: PeerSample, saved: SavedRecord | undefined, isRelearning: boolean) {
     this.sample = sample;
-    const record = saved ?? { baseline: emptyBaseline(), ladder: emptyLadder(), accusations: { confirmed: 0, refuted: 0 }, release: 0, history: [] };
+    const record = saved ?? {
+      baseline: emptyBaseline(),
+      ladder: emptyLadder(),
+      accusations: { confirmed: 0, refuted: 0 },
+      release: 0,
+      history: [],
+    };
     this.record = { ...record, activity: saved?.activity ?? emptyActivity(isRelearning || saved !== undefined) };
     this.profile = new ActivityProfile(this.record.activity);
     this.detector = new Detector(this.record.baseline);

@@ -28,9 +28,14 @@ export function problemsOf(observer: Observer): readonly Problem[] {
   return [...alerts, ...notices, ...ownRestriction(observer, mesh.self)];
 }
 
-function ownRestriction({ peers }: Observer, self: { readonly aid: string; readonly name: string }): readonly Problem[] {
+function ownRestriction(
+  { peers }: Observer,
+  self: { readonly aid: string; readonly name: string },
+): readonly Problem[] {
   const verdicts = peers.flatMap(({ summary, sample }) =>
-    (summary?.restricted ?? []).filter(({ target }) => target === self.aid).map((verdict) => ({ ...verdict, by: sample.name })),
+    (summary?.restricted ?? [])
+      .filter(({ target }) => target === self.aid)
+      .map((verdict) => ({ ...verdict, by: sample.name })),
   );
   if (verdicts.length === 0) return [];
   const state = verdicts.some(({ stage }) => stage === 'disconnect') ? 'disconnected' : 'quarantined';

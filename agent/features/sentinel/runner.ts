@@ -20,7 +20,12 @@ import { describeDoubt, describeNext, describeNotice, describeState, findingOf, 
 export const MODE_KEY = 'approved/mode';
 export const RELEASE_PREFIX = 'approved/release/';
 
-const STAGE_EVENTS = { normal: 'SENTINEL_NORMAL', alert: 'SENTINEL_ALERT', quarantine: 'SENTINEL_QUARANTINE', disconnect: 'SENTINEL_DISCONNECT' } as const;
+const STAGE_EVENTS = {
+  normal: 'SENTINEL_NORMAL',
+  alert: 'SENTINEL_ALERT',
+  quarantine: 'SENTINEL_QUARANTINE',
+  disconnect: 'SENTINEL_DISCONNECT',
+} as const;
 const DOUBT_EVENT_WINDOWS = 10 * LIMITS.minute;
 
 export class Runner {
@@ -48,7 +53,13 @@ export class Runner {
         report: (report) => this.#send(report),
         changed: (peer) => this.#onChanged(peer),
         summary: (summary) => this.#share(summary),
-        noticed: (peer, notice) => this.#record(peer, 'SENTINEL_NOTICE', 'notice', describeNotice(peer.sample.name, notice, [platform.members.self().name])),
+        noticed: (peer, notice) =>
+          this.#record(
+            peer,
+            'SENTINEL_NOTICE',
+            'notice',
+            describeNotice(peer.sample.name, notice, [platform.members.self().name]),
+          ),
         refuted: (accuser, { sample }) =>
           this.#record(
             accuser,
@@ -94,7 +105,8 @@ export class Runner {
     this.applyDecisions();
     const known = observer.peers;
     for (const { aid, traffic } of mesh.peers)
-      for (const [method, count] of traffic.refusedMethods) if (this.#orderedCalls.has(method)) this.#counter.add(aid, 'refusals', { count });
+      for (const [method, count] of traffic.refusedMethods)
+        if (this.#orderedCalls.has(method)) this.#counter.add(aid, 'refusals', { count });
     this.account();
     observer.observe(mesh, length, closedPorts);
     if (observer.peers !== known) this.applyDecisions();
@@ -150,19 +162,22 @@ export class Runner {
     if (signed === undefined) return;
     for (const { sample } of this.observer.peers) {
       // Open reports are repeated, and withdrawn ones expire, so a lost one does no harm.
-      if (sample.linkAgeMs !== null && sample.aid !== report.target) rpc.call(sample.aid, 'sentinel.report', signed).catch(() => undefined);
+      if (sample.linkAgeMs !== null && sample.aid !== report.target)
+        rpc.call(sample.aid, 'sentinel.report', signed).catch(() => undefined);
     }
   }
 
   #share(summary: Summary): void {
     // A summary is repeated while it is not empty, and expires, so a lost one does no harm.
     for (const { sample } of this.observer.peers)
-      if (sample.linkAgeMs !== null) this.#platform.rpc.call(sample.aid, 'sentinel.summary', summary).catch(() => undefined);
+      if (sample.linkAgeMs !== null)
+        this.#platform.rpc.call(sample.aid, 'sentinel.summary', summary).catch(() => undefined);
   }
 
   #restrict(): void {
     const restrictions = new Map<string, Restriction>();
-    for (const { sample, stage } of this.observer.peers) if (stage === 'quarantine' || stage === 'disconnect') restrictions.set(sample.aid, stage);
+    for (const { sample, stage } of this.observer.peers)
+      if (stage === 'quarantine' || stage === 'disconnect') restrictions.set(sample.aid, stage);
     this.#platform.node.restrict(restrictions);
   }
 
@@ -170,13 +185,21 @@ export class Runner {
     this.#restrict();
     const code = peer.withheld === null ? STAGE_EVENTS[peer.stage] : 'SENTINEL_WITHHELD';
     if (peer.stage === 'normal') this.#record(peer, code, 'notice', describeState(peer));
-    else this.#record(peer, code, 'warning', describeState(peer), `. Next: ${describeNext(peer, this.observer.doubt)}. Undo: \`${undoCommand(peer)}\``);
+    else
+      this.#record(
+        peer,
+        code,
+        'warning',
+        describeState(peer),
+        `. Next: ${describeNext(peer, this.observer.doubt)}. Undo: \`${undoCommand(peer)}\``,
+      );
   }
 
   #record(peer: PeerState, code: string, severity: EventRecord['severity'], text: string, advice = ''): void {
     const { node, clock } = this.#platform;
     const { record, sample } = peer;
-    if (record.history.at(-1)?.text !== text) record.history = [...record.history, { at: clock.now().wall, text }].slice(-LIMITS.historyMax);
+    if (record.history.at(-1)?.text !== text)
+      record.history = [...record.history, { at: clock.now().wall, text }].slice(-LIMITS.historyMax);
     node.record({ code, severity, text: text + advice, data: { node: sample.aid, ...findingOf(peer) } });
     this.#saveAt = 0;
   }

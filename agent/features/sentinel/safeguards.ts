@@ -19,27 +19,42 @@ export function doubtOf(peers: readonly PeerState[], index: number, windowLength
     if (isRestricted) continue;
     if (degradedUntil > index) degraded += 1;
     if (degradedUntil > index || sample.linkAgeMs !== null) present += 1;
-    if (record.ladder.stage === 'alert' && pointsFor(record.ladder.finding) > 0 && record.ladder.quietWindows < LIMITS.minute) suspects += 1;
+    if (
+      record.ladder.stage === 'alert' &&
+      pointsFor(record.ladder.finding) > 0 &&
+      record.ladder.quietWindows < LIMITS.minute
+    )
+      suspects += 1;
   }
   if (degraded > Math.max(1, present / 2)) return 'links';
   return suspects > Math.max(1, present / 4) ? 'suspects' : null;
 }
 
 /** What forbids restricting this peer, if anything. */
-export function safeguardFor(target: PeerState, peers: readonly PeerState[], { self, quorum }: MeshSample): Safeguard | null {
+export function safeguardFor(
+  target: PeerState,
+  peers: readonly PeerState[],
+  { self, quorum }: MeshSample,
+): Safeguard | null {
   if (target.sample.voter) {
     const own = self.voter ? 1 : 0;
     const others = peers.filter((peer) => peer !== target && peer.sample.voter);
-    if (own + others.filter(({ sample, isRestricted }) => sample.liveness === 'up' && !isRestricted).length < quorum) return 'quorum';
-    if (others.filter(({ isRestricted }) => isRestricted).length >= Math.max(1, Math.floor((own + others.length) / 3))) return 'voters';
+    if (own + others.filter(({ sample, isRestricted }) => sample.liveness === 'up' && !isRestricted).length < quorum)
+      return 'quorum';
+    if (others.filter(({ isRestricted }) => isRestricted).length >= Math.max(1, Math.floor((own + others.length) / 3)))
+      return 'voters';
   }
   return target.sample.isConsole ? 'console' : null;
 }
 
 /** Whose reports count, and how many must agree: the voters, or in a mesh with fewer than three, all members that the owner admitted. */
-export function electorateOf({ self, peers }: MeshSample): { readonly observers: readonly MemberSample[]; readonly needed: number } {
+export function electorateOf({ self, peers }: MeshSample): {
+  readonly observers: readonly MemberSample[];
+  readonly needed: number;
+} {
   const members = [self, ...peers];
   const voters = members.filter(({ voter }) => voter);
-  const observers = voters.length >= 3 ? voters : members.filter(({ voter, isOwnerAdmitted }) => voter || isOwnerAdmitted);
+  const observers =
+    voters.length >= 3 ? voters : members.filter(({ voter, isOwnerAdmitted }) => voter || isOwnerAdmitted);
   return { observers, needed: Math.max(2, Math.floor(observers.length / 2) + 1) };
 }

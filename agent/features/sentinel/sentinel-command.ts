@@ -18,13 +18,21 @@ import { ACTIVITIES, describeFinding, PER_NODE } from './wording.ts';
 export async function status(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const view = await clientFor(invocation).call('sentinel.status', {}, { signal });
   output.document('sentinel-status', view);
-  output.line(view.mode === 'enforce' ? 'Sentinel is enforcing.' : 'Sentinel only observes: it raises alerts, but restricts nobody.');
+  output.line(
+    view.mode === 'enforce'
+      ? 'Sentinel is enforcing.'
+      : 'Sentinel only observes: it raises alerts, but restricts nobody.',
+  );
   if (view.doubt !== null) output.line(view.doubt);
   const columns = ['NODE', 'STAGE', 'SEEN', 'REPORTED BY'].map((heading) => ({ heading }));
-  const rows = view.peers.map((peer) => [peer.name, peer.stage, seen(peer), peer.reports.map(({ observer }) => observer).join(', ')].map(printable));
-  for (const line of rows.length === 0 ? ['This node has no peers yet.'] : renderTable(columns, rows)) output.line(line);
+  const rows = view.peers.map((peer) =>
+    [peer.name, peer.stage, seen(peer), peer.reports.map(({ observer }) => observer).join(', ')].map(printable),
+  );
+  for (const line of rows.length === 0 ? ['This node has no peers yet.'] : renderTable(columns, rows))
+    output.line(line);
   for (const notice of view.peers.flatMap(({ notices }) => notices)) output.line(printable(notice));
-  for (const { name, next, undo } of view.peers) if (undo !== null) output.line(printable(`${name}: ${next}. Undo: ${undo}`));
+  for (const { name, next, undo } of view.peers)
+    if (undo !== null) output.line(printable(`${name}: ${next}. Undo: ${undo}`));
   return undefined;
 }
 
@@ -38,9 +46,17 @@ export async function explain(invocation: Invocation, { output, signal }: VerbCo
     Stage: [peer.stage],
     Seen: [seen(peer)],
     Notices: peer.notices,
-    Did: [...peer.activity.map(describeActivity), ...(peer.unanswered ?? []).map((name) => `unknown on ${name}, which did not answer`)],
-    Reports: peer.reports.map(({ observer, stage, finding }) => `${observer}: ${stage}${finding === null ? '' : `, ${describeFinding(finding)}`}`),
-    Quorum: [observers.length < needed ? 'the mesh is too small to disconnect it' : `${needed} of ${observers.join(', ')}`],
+    Did: [
+      ...peer.activity.map(describeActivity),
+      ...(peer.unanswered ?? []).map((name) => `unknown on ${name}, which did not answer`),
+    ],
+    Reports: peer.reports.map(
+      ({ observer, stage, finding }) =>
+        `${observer}: ${stage}${finding === null ? '' : `, ${describeFinding(finding)}`}`,
+    ),
+    Quorum: [
+      observers.length < needed ? 'the mesh is too small to disconnect it' : `${needed} of ${observers.join(', ')}`,
+    ],
     Weight: [`${peer.weight.toFixed(2)} for its reports about others`],
     Next: [peer.next],
     Undo: peer.undo === null ? [] : [peer.undo],
@@ -48,7 +64,9 @@ export async function explain(invocation: Invocation, { output, signal }: VerbCo
     Evict: peer.stage === 'disconnect' ? [`robonet node bar ${peer.name} --reason TEXT`] : [],
     History: peer.history.map(({ at, text }) => `${formatRelative(at, Date.now())}: ${text}`),
   };
-  const pairs = Object.entries(sections).flatMap(([label, lines]) => lines.map((line, at) => [at === 0 ? label : '', printable(line)] as const));
+  const pairs = Object.entries(sections).flatMap(([label, lines]) =>
+    lines.map((line, at) => [at === 0 ? label : '', printable(line)] as const),
+  );
   for (const line of renderPairs(pairs)) output.line(line);
   return undefined;
 }
@@ -61,10 +79,18 @@ export async function release(invocation: Invocation, context: VerbContext): Pro
   if (!local) requireStore(view, 'a release without --local');
   const node = invocation.argument(0) ?? '';
   const { aid, name } = local ? await client.call('sentinel.explain', { node }, { signal }) : findNode(view, node);
-  if (!local) requireQuorum(view, printable(`Bring a voter online, or run \`robonet sentinel release ${name} --local\` on each other node.`));
+  if (!local)
+    requireQuorum(
+      view,
+      printable(`Bring a voter online, or run \`robonet sentinel release ${name} --local\` on each other node.`),
+    );
   const what = `${printable(name)} on ${local ? 'this node' : 'all nodes'}`;
   if (invocation.flag('dryRun')) return sayWould(context, `${local ? '' : 'ask for approval to '}release ${what}`);
-  await approved(client, await client.call(local ? 'sentinel.release-local' : 'sentinel.release', { node: aid }, { signal }), context);
+  await approved(
+    client,
+    await client.call(local ? 'sentinel.release-local' : 'sentinel.release', { node: aid }, { signal }),
+    context,
+  );
   output.document('sentinel-released', { aid, name, local });
   output.line(`Released ${what}. Its history is kept, and fixed limits still apply.`);
   return undefined;
@@ -73,13 +99,18 @@ export async function release(invocation: Invocation, context: VerbContext): Pro
 export async function setMode(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const mode = invocation.argument(0) ?? '';
-  if (mode !== 'enforce' && mode !== 'observe') throw new Fault('RN-CLI-001', `'${printable(mode)}' is not one of enforce, observe`);
+  if (mode !== 'enforce' && mode !== 'observe')
+    throw new Fault('RN-CLI-001', `'${printable(mode)}' is not one of enforce, observe`);
   const client = clientFor(invocation);
   requireStore(await client.call('status', {}, { signal }), "changing Sentinel's mode");
   if (invocation.flag('dryRun')) return sayWould(context, `ask for approval to set Sentinel's mode to ${mode}`);
   await approved(client, await client.call('sentinel.mode', { mode }, { signal }), context);
   output.document('sentinel-mode', { mode });
-  output.line(mode === 'enforce' ? 'Sentinel now enforces restrictions.' : 'Sentinel now only observes. All its restrictions are lifted.');
+  output.line(
+    mode === 'enforce'
+      ? 'Sentinel now enforces restrictions.'
+      : 'Sentinel now only observes. All its restrictions are lifted.',
+  );
   return undefined;
 }
 
@@ -97,7 +128,8 @@ function revertCommand({ name, activity }: PeerView): readonly string[] {
 
 function seen({ finding, messages }: PeerView): string {
   if (finding !== null) return describeFinding(finding);
-  if (messages.learningMinutesLeft > 0) return `fixed limits only; learning its baseline for ${messages.learningMinutesLeft} more min`;
+  if (messages.learningMinutesLeft > 0)
+    return `fixed limits only; learning its baseline for ${messages.learningMinutesLeft} more min`;
   return describeFinding({ measure: 'messages', rule: 'statistical', ...messages });
 }
 

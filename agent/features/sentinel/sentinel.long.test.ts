@@ -8,7 +8,8 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 let mesh, laptop, attic, shed, scanning;
 const explain = (at, node = 'shed') => at.client.call('sentinel.explain', { node });
-const reaches = (stage) => eventually(async () => expect([(await explain(laptop)).stage, (await explain(attic)).stage]).toEqual([stage, stage]));
+const reaches = (stage) =>
+  eventually(async () => expect([(await explain(laptop)).stage, (await explain(attic)).stage]).toEqual([stage, stage]));
 const events = (at) => at.node.recentEvents(500).filter(({ code }) => /^SENTINEL_(?!DOUBT)/.test(code));
 const work = () => shed.node.request('attic', 'test.work', new Uint8Array(1), 10_000);
 async function robonet(at, line) {
@@ -31,7 +32,13 @@ afterAll(async () => {
 test('SECU-08 ordered calls, writes and pings are not counted', async () => {
   attic.node.monitor.sample();
   for (let round = 0; round < 10; round += 1)
-    await Promise.all(Array.from({ length: 40 }, (_, at) => [work(), shed.node.ping('attic'), shed.platform('kv').store.put(`k${at}`, round)]).flat());
+    await Promise.all(
+      Array.from({ length: 40 }, (_, at) => [
+        work(),
+        shed.node.ping('attic'),
+        shed.platform('kv').store.put(`k${at}`, round),
+      ]).flat(),
+    );
   const { traffic } = attic.node.monitor.sample().peers.find(({ name }) => name === 'shed');
   expect(traffic).toMatchObject({ refused: 0, malformed: 0, unknownMethods: [] });
   expect(traffic.messages).toBeLessThan(100);
@@ -43,8 +50,16 @@ test('SECU-08 ordered calls, writes and pings are not counted', async () => {
 test('SECU-10 one accusation changes nothing, and a report under the name of another node is refused', async () => {
   await explain(laptop);
   const finding = { measure: 'malformed', rule: 'hard', usualMax: 10, seen: 99 };
-  const report = pack({ target: attic.node.status().self.aid, incarnation: 1, release: 0, at: 0, stage: 'disconnect', finding });
-  const send = (signer) => shed.platform('sentinel').rpc.call('laptop', 'sentinel.report', signer.node.monitor.sign(report));
+  const report = pack({
+    target: attic.node.status().self.aid,
+    incarnation: 1,
+    release: 0,
+    at: 0,
+    stage: 'disconnect',
+    finding,
+  });
+  const send = (signer) =>
+    shed.platform('sentinel').rpc.call('laptop', 'sentinel.report', signer.node.monitor.sign(report));
   await expect(send(laptop)).rejects.toThrow('does not verify');
   await send(shed);
   expect(await explain(laptop, 'attic')).toMatchObject({ stage: 'normal', reports: [{ observer: 'shed' }] });
@@ -53,10 +68,15 @@ test('SECU-10 one accusation changes nothing, and a report under the name of ano
 test('SECU-08 two observers agree on an alert about unknown methods', async () => {
   scanning = setInterval(() => {
     for (const node of ['laptop', 'attic'])
-      for (let at = 0; at < 30; at += 1) shed.node.request(node, 'rpc.member', pack(['id', `guess.${at}`, {}, 5_000, 'id']), 5_000).catch(() => undefined);
+      for (let at = 0; at < 30; at += 1)
+        shed.node
+          .request(node, 'rpc.member', pack(['id', `guess.${at}`, {}, 5_000, 'id']), 5_000)
+          .catch(() => undefined);
   }, 1_000);
   await eventually(async () => expect((await explain(laptop)).reports).toHaveLength(2));
-  expect(await robonet(laptop, 'sentinel explain shed')).toContain('attic: alert, 30 unknown methods in a minute (usual: 0 to 20)');
+  expect(await robonet(laptop, 'sentinel explain shed')).toContain(
+    'attic: alert, 30 unknown methods in a minute (usual: 0 to 20)',
+  );
   await robonet(laptop, 'sentinel explain shed --json');
 });
 

@@ -31,7 +31,9 @@ export function start(platform: Platform): Service<'sentinel'> {
     const { aid, name } = members.find(reference);
     const peer = observer.peer(aid);
     if (peer !== undefined) return peer;
-    throw new Fault('RN-AGENT-019', `${name} is not a peer of this node; a node does not observe itself`, { next: 'Run this command on another node.' });
+    throw new Fault('RN-AGENT-019', `${name} is not a peer of this node; a node does not observe itself`, {
+      next: 'Run this command on another node.',
+    });
   };
   /** The owner may ban a node first, and undo its changes afterwards. */
   const memberOrRemoved = (reference: string): { readonly aid: string; readonly name: string } => {
@@ -58,24 +60,44 @@ export function start(platform: Platform): Service<'sentinel'> {
         const view = peerView(observer, peerOf(node));
         return { ...view, ...(await gatherActivity(platform, view, signal)) };
       },
-      'sentinel.undo': async ({ node, sinceMs, until = clock.now().wall, dryRun, includeUnverified }, { principal, signal }) => {
+      'sentinel.undo': async (
+        { node, sinceMs, until = clock.now().wall, dryRun, includeUnverified },
+        { principal, signal },
+      ) => {
         includeNewMembers();
         const { aid, name } = memberOrRemoved(node);
         const revert = (isDryRun: boolean): ReturnType<typeof revertEverywhere> =>
-          revertEverywhere(platform.as(principal), { node: aid, since: until - sinceMs, dryRun: isDryRun, includeUnverified }, signal);
+          revertEverywhere(
+            platform.as(principal),
+            { node: aid, since: until - sinceMs, dryRun: isDryRun, includeUnverified },
+            signal,
+          );
         const isWatched = observer.mode === 'enforce' && observer.peers.length > 0;
         if (!dryRun && principal.proof === undefined && isWatched) refuseMassRevert((await revert(true)).reports);
         const linkedMs = Math.max(0, ...observer.peers.map(({ sample: { linkAgeMs } }) => linkAgeMs ?? 0));
         const result = await revert(dryRun);
-        const counts = result.reports.filter(({ reverted }) => reverted > 0).map(({ what, reverted }) => `${what}: ${reverted}`);
+        const counts = result.reports
+          .filter(({ reverted }) => reverted > 0)
+          .map(({ what, reverted }) => `${what}: ${reverted}`);
         if (!dryRun && counts.length > 0)
-          platform.authority.record(principal, { code: 'SENTINEL_UNDO', text: `the changes of ${name} (${counts.join(', ')}) were reverted` });
-        return { aid, name, until, connectedMs: observer.peers.length > 0 && linkedMs < sinceMs ? linkedMs : null, ...result };
+          platform.authority.record(principal, {
+            code: 'SENTINEL_UNDO',
+            text: `the changes of ${name} (${counts.join(', ')}) were reverted`,
+          });
+        return {
+          aid,
+          name,
+          until,
+          connectedMs: observer.peers.length > 0 && linkedMs < sinceMs ? linkedMs : null,
+          ...result,
+        };
       },
       'sentinel.dependants': ({ node, isBan }) => {
         const name = members.list().find(({ aid }) => aid === node)?.name;
         const what = 'what it has changed in objects, services, workflows, alert rules and kv';
-        return isBan && name !== undefined ? [{ what, ends: false, next: `robonet sentinel undo ${name} --since 1d --dry-run` }] : [];
+        return isBan && name !== undefined
+          ? [{ what, ends: false, next: `robonet sentinel undo ${name} --since 1d --dry-run` }]
+          : [];
       },
       'sentinel.release': ({ node }) => {
         const { aid, name } = members.find(node);
@@ -117,5 +139,11 @@ export function start(platform: Platform): Service<'sentinel'> {
 
 function stageMetric({ sample, stage }: PeerState): Sample {
   const help = "A peer's stage: 0 normal, 1 alert, 2 quarantine, 3 disconnect.";
-  return { name: 'robonet_sentinel_stage', help, type: 'gauge', value: STAGES.indexOf(stage), labels: { peer: sample.name } };
+  return {
+    name: 'robonet_sentinel_stage',
+    help,
+    type: 'gauge',
+    value: STAGES.indexOf(stage),
+    labels: { peer: sample.name },
+  };
 }

@@ -17,7 +17,9 @@ export function isEmpty({ notices, refused, restricted }: Summary): boolean {
 
 export function summaryOf(peers: readonly PeerState[]): Summary {
   return {
-    notices: peers.flatMap(({ sample, record }) => record.activity.notices.map(({ kind, cause }) => ({ target: sample.aid, kind, cause }))),
+    notices: peers.flatMap(({ sample, record }) =>
+      record.activity.notices.map(({ kind, cause }) => ({ target: sample.aid, kind, cause })),
+    ),
     refused: peers.filter(({ profile }) => profile.refusals > LIMITS.refusalsMax).map(({ sample }) => sample.aid),
     restricted: peers
       .filter(({ isRestricted }) => isRestricted)
@@ -28,12 +30,21 @@ export function summaryOf(peers: readonly PeerState[]): Summary {
 /** Ages the summary that this peer sent. A disconnected node hears nothing more, so a summary lasts longer without a link. */
 export function ageSummary(peer: PeerState): void {
   peer.summaryWindows += 1;
-  if (peer.summaryWindows > (peer.sample.linkAgeMs === null ? LIMITS.unlinkedSummaryWindows : 3 * LIMITS.summaryWindows)) peer.summary = null;
+  if (
+    peer.summaryWindows > (peer.sample.linkAgeMs === null ? LIMITS.unlinkedSummaryWindows : 3 * LIMITS.summaryWindows)
+  )
+    peer.summary = null;
 }
 
 /** Whether another credible node also refuses this peer again and again. */
 export function isRefusedElsewhere(target: PeerState, peers: readonly PeerState[]): boolean {
-  return peers.some((peer) => peer !== target && !peer.isRestricted && peer.sample.linkAgeMs !== null && peer.summary?.refused.includes(target.sample.aid));
+  return peers.some(
+    (peer) =>
+      peer !== target &&
+      !peer.isRestricted &&
+      peer.sample.linkAgeMs !== null &&
+      peer.summary?.refused.includes(target.sample.aid),
+  );
 }
 
 /** The open notices of all observers, one for each peer, kind and cause. */
@@ -48,6 +59,11 @@ export function sharedNotices(peers: readonly PeerState[], self: MemberSample): 
     const [first] = group;
     const target = [self, ...peers.map(({ sample }) => sample)].find(({ aid }) => aid === first?.target)?.name;
     if (first === undefined || target === undefined) return [];
-    return { target, kind: first.kind, cause: first.cause, observers: [...new Set(group.map(({ observer }) => observer))].sort() };
+    return {
+      target,
+      kind: first.kind,
+      cause: first.cause,
+      observers: [...new Set(group.map(({ observer }) => observer))].sort(),
+    };
   });
 }

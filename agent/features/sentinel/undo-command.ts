@@ -30,7 +30,8 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
       `This node has been connected for only ${formatDuration(preview.connectedMs)}. It may lack or misdate earlier changes; a node that stayed up knows them.`,
     );
   if (invocation.flag('dryRun')) {
-    if (would.length > 0 || preview.failures.length === 0) sayWould(context, ...(would.length === 0 ? [`revert no change by ${span}`] : would));
+    if (would.length > 0 || preview.failures.length === 0)
+      sayWould(context, ...(would.length === 0 ? [`revert no change by ${span}`] : would));
     return reportOmissions(preview, context);
   }
   let result = preview;
@@ -38,10 +39,16 @@ export async function undo(invocation: Invocation, context: VerbContext): Promis
     output.line(printable(`Changes by ${span}:`), ...would.map((line) => printable(`  ${line}`)));
     if (!invocation.flag('yes')) await confirm(signal);
     output.note('Reverting.');
-    result = await client.call('sentinel.undo', { node: preview.aid, ...scope, until: preview.until, dryRun: false }, options);
+    result = await client.call(
+      'sentinel.undo',
+      { node: preview.aid, ...scope, until: preview.until, dryRun: false },
+      options,
+    );
   }
   output.document('sentinel-undone', result);
-  const counts = result.reports.filter(({ reverted }) => reverted > 0).map(({ what, reverted }) => `${what}: ${reverted}`);
+  const counts = result.reports
+    .filter(({ reverted }) => reverted > 0)
+    .map(({ what, reverted }) => `${what}: ${reverted}`);
   if (counts.length > 0) output.line(printable(`Reverted ${counts.join(', ')}.`));
   else if (result.failures.length === 0) output.line(printable(`There is no change by ${span} to revert.`));
   return reportOmissions(result, context);
@@ -52,6 +59,7 @@ function reportOmissions({ reports, failures }: UndoResult, { output }: VerbCont
     for (const { name, reason } of skips) output.note(printable(`not reverted: ${name}: ${reason}`));
     if (skipped > skips.length) output.note(`not reverted: ${skipped - skips.length} more ${what}`);
   }
-  for (const { feature, error } of failures) output.note(printable(`${feature} failed, so run this command again: ${error}`));
+  for (const { feature, error } of failures)
+    output.note(printable(`${feature} failed, so run this command again: ${error}`));
   return failures.length > 0 ? EXIT.failed : undefined;
 }

@@ -25,9 +25,17 @@ export function refuseMassRevert(reports: readonly RevertReport[]): void {
 }
 
 /** A feature that fails does not keep the others from reverting. */
-export async function revertEverywhere({ features, api }: Platform, request: Request, signal: AbortSignal): Promise<Pick<UndoResult, 'reports' | 'failures'>> {
+export async function revertEverywhere(
+  { features, api }: Platform,
+  request: Request,
+  signal: AbortSignal,
+): Promise<Pick<UndoResult, 'reports' | 'failures'>> {
   // The methods are found at run time, so their names have no type.
-  const call = api.call.bind(api) as (method: string, input: Request, options: { signal: AbortSignal }) => Promise<RevertReport>;
+  const call = api.call.bind(api) as (
+    method: string,
+    input: Request,
+    options: { signal: AbortSignal },
+  ) => Promise<RevertReport>;
   const result: Pick<UndoResult, 'reports' | 'failures'> = { reports: [], failures: [] };
   for (const feature of features) {
     const method = `${feature.name}.revert-node`;

@@ -11,14 +11,21 @@ import { describeDoubt, describeNext, describeNotice, findingOf, undoCommand } f
 
 export function statusView(observer: Observer): SentinelStatus {
   const { mode, doubt, peers } = observer;
-  return { mode, doubt: doubt && describeDoubt(doubt), peers: peers.map((peer) => peerView(observer, peer)).sort((a, b) => a.name.localeCompare(b.name)) };
+  return {
+    mode,
+    doubt: doubt && describeDoubt(doubt),
+    peers: peers.map((peer) => peerView(observer, peer)).sort((a, b) => a.name.localeCompare(b.name)),
+  };
 }
 
 export function peerView(observer: Observer, peer: PeerState): PeerView {
   const { mesh, doubt } = observer;
   const { sample, stage, withheld, weight, record } = peer;
   const { baseline, ladder, history } = record;
-  const own = mesh === null || ladder.stage === 'normal' ? [] : [{ observer: mesh.self.name, stage: ladder.stage, finding: ladder.finding, signed: null }];
+  const own =
+    mesh === null || ladder.stage === 'normal'
+      ? []
+      : [{ observer: mesh.self.name, stage: ladder.stage, finding: ladder.finding, signed: null }];
   const others = [...peer.testimonies].map(([aid, { report, signed }]) => ({
     observer: observer.peer(aid)?.sample.name ?? aid,
     stage: report.stage,
@@ -38,7 +45,10 @@ export function peerView(observer: Observer, peer: PeerState): PeerView {
       learningMinutesLeft: Math.max(0, LIMITS.learningMinutes - baseline.minutes),
     },
     reports: [...own, ...others],
-    quorum: { needed: electorate?.needed ?? 0, observers: electorate?.observers.filter(({ aid }) => aid !== sample.aid).map(({ name }) => name) ?? [] },
+    quorum: {
+      needed: electorate?.needed ?? 0,
+      observers: electorate?.observers.filter(({ aid }) => aid !== sample.aid).map(({ name }) => name) ?? [],
+    },
     weight,
     next: describeNext(peer, doubt),
     undo: stage === 'normal' ? null : undoCommand(peer),

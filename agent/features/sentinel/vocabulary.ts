@@ -42,7 +42,10 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'sentinel.status',
       commands: ['sentinel status'],
-      examples: ['sentinel status', '(who is|is anything|is anyone|which nodes are|are any nodes) (quarantined|in quarantine|misbehaving)'],
+      examples: [
+        'sentinel status',
+        '(who is|is anything|is anyone|which nodes are|are any nodes) (quarantined|in quarantine|misbehaving)',
+      ],
       nouns: [
         `${SUSPICION}, break in, broken in, broken into, breaking in, attacker, untrustworthy, locked out, safe, anything suspicious going on, something suspicious going on`,
       ],
@@ -73,8 +76,11 @@ export const vocabulary: Vocabulary = {
       input: ({ node }) => ({ node }),
       answer: (peer) => {
         const { name, stage, next, notices } = peer;
-        const calm = notices.length === 0 ? `${name} behaves normally, and is not quarantined` : `${name} is not quarantined`;
-        return { text: `${[...(stage === 'normal' ? [calm] : [describeStage(peer), `Next: ${next}`]), ...notices].join('. ')}.` };
+        const calm =
+          notices.length === 0 ? `${name} behaves normally, and is not quarantined` : `${name} is not quarantined`;
+        return {
+          text: `${[...(stage === 'normal' ? [calm] : [describeStage(peer), `Next: ${next}`]), ...notices].join('. ')}.`,
+        };
       },
     }),
     frame({
@@ -93,7 +99,9 @@ export const vocabulary: Vocabulary = {
       commands: ['sentinel release'],
       examples: ['let {node} out of quarantine'],
       verbs: 'let, take, get, lift, end, remove, clear, free, bring, move, pull, undo, cancel, allow',
-      nouns: ['out of quarantine, from quarantine, quarantine on, quarantine of, quarantine for, quarantine from, out of isolation, from isolation'],
+      nouns: [
+        'out of quarantine, from quarantine, quarantine on, quarantine of, quarantine for, quarantine from, out of isolation, from isolation',
+      ],
       also: 'node, back, again',
       slots: { node },
       input: ({ node }) => ({ node }),

@@ -59,8 +59,11 @@ export function describeFinding({ measure, seen, usualMax }: Finding): string {
 }
 
 export function describeNotice(name: string, { kind, cause }: Notice, observers: readonly string[]): string {
-  if (cause === 'harm') return `${name} deleted or overwrote more than ${LIMITS.harmMax} objects that other nodes wrote`;
-  const where = PER_NODE.has(kind) ? ` on ${observers.length === 1 ? observers.join() : `${observers.length} nodes`}` : '';
+  if (cause === 'harm')
+    return `${name} deleted or overwrote more than ${LIMITS.harmMax} objects that other nodes wrote`;
+  const where = PER_NODE.has(kind)
+    ? ` on ${observers.length === 1 ? observers.join() : `${observers.length} nodes`}`
+    : '';
   return `${name} ${ACTIVITIES[kind].did}${where}; ${cause === 'first' ? 'it never has before' : `over ${LIMITS.volumeFactor} times as many as in any hour before`}`;
 }
 
@@ -77,18 +80,28 @@ export function describeState(peer: PeerState): string {
   return describeStage({ name: peer.sample.name, stage: peer.stage, finding: findingOf(peer) });
 }
 
-export function describeStage({ name, stage, finding }: { readonly name: string; readonly stage: Stage; readonly finding: Finding | null }): string {
+export function describeStage({
+  name,
+  stage,
+  finding,
+}: {
+  readonly name: string;
+  readonly stage: Stage;
+  readonly finding: Finding | null;
+}): string {
   return `${name} ${STATES[stage]}${finding === null ? '' : `: ${describeFinding(finding)}`}`;
 }
 
 export function describeNext({ stage, withheld, record: { ladder } }: PeerState, doubt: Doubt | null): string {
   if (stage === 'normal') return 'nothing';
   if (withheld !== null) return `Sentinel will not quarantine it, because ${SAFEGUARDS[withheld]}`;
-  if (stage !== 'alert' && (ladder.stage === 'normal' || ladder.stage === 'alert')) return 'release when the other observers withdraw their reports';
+  if (stage !== 'alert' && (ladder.stage === 'normal' || ladder.stage === 'alert'))
+    return 'release when the other observers withdraw their reports';
   const release = formatDuration(windowsToRelease(ladder) * LIMITS.windowMs);
   if (stage === 'disconnect') return `reconnect in ${release}`;
   const ifItStops = `back to normal in ${release} if it stops`;
-  if (stage === 'alert' && ladder.finding?.measure === 'harm') return `quarantine above ${LIMITS.harmMax}; ${ifItStops}`;
+  if (stage === 'alert' && ladder.finding?.measure === 'harm')
+    return `quarantine above ${LIMITS.harmMax}; ${ifItStops}`;
   if (doubt !== null) return `${describeDoubt(doubt)}; ${ifItStops}`;
   if (ladder.stage === 'disconnect') return `disconnect once a quorum agrees; ${ifItStops}`;
   const windows = windowsToEscalation(ladder);

@@ -9,14 +9,24 @@ function absenceOf({ replicas }: ServiceView, node: string): string | undefined 
   return state === 'healthy' ? undefined : (state ?? 'no replica');
 }
 
-function answerOf(lead: string, heading: string, absences: readonly (readonly [name: string, state: string | undefined])[]): Answer {
+function answerOf(
+  lead: string,
+  heading: string,
+  absences: readonly (readonly [name: string, state: string | undefined])[],
+): Answer {
   const found = absences.flatMap(([name, state]) => (state === undefined ? [] : [{ name, state }]));
   const names = found.map(({ name, state }) => (state === 'no replica' ? name : `${name} (${state})`));
-  return { text: `${lead}: ${listOf(names) || 'none'}.`, rows: found.map(({ name, state }) => ({ [heading]: name, state })) };
+  return {
+    text: `${lead}: ${listOf(names) || 'none'}.`,
+    rows: found.map(({ name, state }) => ({ [heading]: name, state })),
+  };
 }
 
 export function servicesNotOn(node: string, all: readonly ServiceView[], stopped: readonly string[]): Answer {
-  const absences = [...all.map((service) => [service.name, absenceOf(service, node)] as const), ...stopped.map((name) => [name, 'stopped'] as const)];
+  const absences = [
+    ...all.map((service) => [service.name, absenceOf(service, node)] as const),
+    ...stopped.map((name) => [name, 'stopped'] as const),
+  ];
   return answerOf(`Mesh services that are not running on ${node}`, 'service', absences);
 }
 

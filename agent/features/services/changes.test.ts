@@ -16,7 +16,8 @@ async function run(agent, line) {
   return out + err;
 }
 const viewOf = async (name) => (await a.client.call('services.list', { name }))[0];
-const needsApproval = async (name, spec) => (await a.client.call('services.apply', { name, spec, dryRun: true })).needsApproval;
+const needsApproval = async (name, spec) =>
+  (await a.client.call('services.apply', { name, spec, dryRun: true })).needsApproval;
 
 test('a stopped service is restored, and each change is recorded with its author', async () => {
   await run(a, 'service run web --replicas 0 --stop-timeout 30s -- httpd');
@@ -26,7 +27,9 @@ test('a stopped service is restored, and each change is recorded with its author
   await run(a, 'service restore web');
   expect((await viewOf('web')).spec).toEqual(spec);
   const { changes } = JSON.parse(await run(a, 'service history web --json'));
-  expect(changes).toMatchObject(['created', 'stopped', 'restored'].map((action) => ({ action, author: expect.any(String) })));
+  expect(changes).toMatchObject(
+    ['created', 'stopped', 'restored'].map((action) => ({ action, author: expect.any(String) })),
+  );
   await eventually(async () => expect(await run(a, 'timeline')).toMatch(/service web was stopped by /));
 });
 
@@ -46,16 +49,26 @@ test('an approval covers a number of replicas, and ends when its grant is withdr
 test('a member without a key reaches neither the definition nor the data of a protected service', async () => {
   await run(a, 'service run db --replicas 0 --volume data -- postgres');
   const { spec, isProtected } = await viewOf('db');
-  const apply = (changed) => b.client.call('services.apply', { name: 'db', spec: { ...spec, ...changed }, dryRun: true });
+  const apply = (changed) =>
+    b.client.call('services.apply', { name: 'db', spec: { ...spec, ...changed }, dryRun: true });
   expect([isProtected, (await viewOf('web')).isProtected]).toEqual([true, false]);
   expect(await apply({})).toMatchObject({ change: 'unchanged', needsApproval: false });
-  for (const changed of [{ command: ['cat', 'data/rows'] }, { volumes: undefined }, { generation: 1 }]) expect((await apply(changed)).needsApproval).toBe(true);
+  for (const changed of [{ command: ['cat', 'data/rows'] }, { volumes: undefined }, { generation: 1 }])
+    expect((await apply(changed)).needsApproval).toBe(true);
   await expect(b.client.call('services.stop', { name: 'db' })).rejects.toMatchObject({ code: 'RN-SERVICE-004' });
-  expect(await b.client.call('services.request-stop', { name: 'db', dryRun: true })).toMatchObject({ needsApproval: true, request: null });
+  expect(await b.client.call('services.request-stop', { name: 'db', dryRun: true })).toMatchObject({
+    needsApproval: true,
+    request: null,
+  });
   const volume = 'db/data';
   const attempts = [
     () => Array.fromAsync(b.client.stream('services.exec', { name: 'db', node: 'b', command: ['env'] })),
-    () => Array.fromAsync(b.platform('services').streams.open('a', 'services.exec-here', { name: 'db', command: ['env'] }, { upload: [] })),
+    () =>
+      Array.fromAsync(
+        b
+          .platform('services')
+          .streams.open('a', 'services.exec-here', { name: 'db', command: ['env'] }, { upload: [] }),
+      ),
     () => b.client.call('services.restart-container', { name: 'db', dryRun: true }),
     () => Array.fromAsync(b.client.stream('volumes.export', { volume })),
     () => b.client.call('volumes.checkpoint', { volume }),
@@ -64,15 +77,21 @@ test('a member without a key reaches neither the definition nor the data of a pr
     () => b.client.call('volumes.move', { volume, to: 'b' }),
     () => b.client.call('services.missing-paths', { node: 'a', paths: ['/etc'] }),
   ];
-  for (const attempt of attempts) await expect(attempt(), String(attempt)).rejects.toMatchObject({ code: 'RN-MESH-131' });
+  for (const attempt of attempts)
+    await expect(attempt(), String(attempt)).rejects.toMatchObject({ code: 'RN-MESH-131' });
   const files = [{ path: '/etc/passwd', digest: '0'.repeat(64) }];
-  expect((await b.client.call('apply.compare', { node: 'a', packages: [], files })).files).toEqual([{ path: '/etc/passwd' }]);
+  expect((await b.client.call('apply.compare', { node: 'a', packages: [], files })).files).toEqual([
+    { path: '/etc/passwd' },
+  ]);
   expect(await run(b, 'volume import db/data /etc --dry-run')).toContain('would fill');
 
   const stopping = runRobonet(b.client.path, ['service', 'stop', 'db']);
   await eventually(async () => {
     const { approvals } = JSON.parse(await run(a, 'requests --json'));
-    await run(a, `approve ${approvals.find((each) => JSON.stringify(each).includes('stop the service db')).id.slice(0, 8)}`);
+    await run(
+      a,
+      `approve ${approvals.find((each) => JSON.stringify(each).includes('stop the service db')).id.slice(0, 8)}`,
+    );
   });
   expect(await stopping).toMatchObject({ code: 0, out: 'Removed db.\n' });
   expect(await apply({ command: ['cat', 'data/rows'] })).toMatchObject({ change: 'created', needsApproval: true });
@@ -96,7 +115,9 @@ test("one node's changes are previewed and reverted", async () => {
   const revert = (dryRun) => a.client.call('services.revert-node', { node: b.node.status().self.aid, since, dryRun });
   const names = async () => (await a.client.call('services.list', {})).map(({ name }) => name);
   const preview = await revert(true);
-  expect(await a.client.call('services.dependants', { node: b.node.status().self.aid })).toMatchObject([{ what: 'service miner', ends: true }]);
+  expect(await a.client.call('services.dependants', { node: b.node.status().self.aid })).toMatchObject([
+    { what: 'service miner', ends: true },
+  ]);
   expect([preview.reverted, await names()]).toEqual([2, ['cam', 'miner']]);
   expect(await revert(false)).toEqual(preview);
   expect([await names(), (await viewOf('web')).spec.generation]).toEqual([['cam', 'web'], undefined]);
@@ -105,17 +126,33 @@ test("one node's changes are previewed and reverted", async () => {
 
 test('a member that erases a service and its history is named, and the service comes back', async () => {
   const [since, { spec }] = [Date.now(), await viewOf('web')];
-  await b.platform('services').store.transact({ writes: ['definitions', 'histories'].map((table) => ({ kind: 'delete', key: `trusted/${table}/web` })) });
-  await eventually(async () => expect((await a.client.call('services.history', { name: 'web' })).slice(-2)).toMatchObject([{ spec }, { action: 'stopped' }]));
+  await b
+    .platform('services')
+    .store.transact({
+      writes: ['definitions', 'histories'].map((table) => ({ kind: 'delete', key: `trusted/${table}/web` })),
+    });
+  await eventually(async () =>
+    expect((await a.client.call('services.history', { name: 'web' })).slice(-2)).toMatchObject([
+      { spec },
+      { action: 'stopped' },
+    ]),
+  );
   expect(a.node.recentEvents(3).map(({ text }) => text)).toContain('service web was stopped by b');
-  expect(await a.client.call('services.revert-node', { node: b.node.status().self.aid, since })).toMatchObject({ changes: [{ name: 'web' }], skipped: 0 });
+  expect(await a.client.call('services.revert-node', { node: b.node.status().self.aid, since })).toMatchObject({
+    changes: [{ name: 'web' }],
+    skipped: 0,
+  });
   expect((await viewOf('web')).spec).toEqual(spec);
 });
 
 test('a definition that an older agent stored is listed, and can be adopted and rolled back', async () => {
   const spec = { command: ['old'], replicas: 0, needs: '', on: [], env: {}, secrets: {} };
-  await a.platform('services').store.put('trusted/definitions/old', { spec, previous: { ...spec, command: ['older'] } });
-  await a.platform('services').store.put('trusted/placements/old', { replicas: [], versions: {}, proven: [(await viewOf('old')).version] });
+  await a
+    .platform('services')
+    .store.put('trusted/definitions/old', { spec, previous: { ...spec, command: ['older'] } });
+  await a
+    .platform('services')
+    .store.put('trusted/placements/old', { replicas: [], versions: {}, proven: [(await viewOf('old')).version] });
   expect(await viewOf('old')).toMatchObject({ author: null, stalled: null, state: 'healthy' });
   await run(a, 'service update old --adopt');
   await run(a, 'service update old --rollback');

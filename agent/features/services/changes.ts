@@ -26,9 +26,15 @@ export class Changes {
       activity: 'services',
       keyOf: (name) => KEYS.definitions + name,
       describe: (name, spec, before) => {
-        const state = spec === null ? '' : ` (version ${versionOf(spec).slice(0, 7)}, replicas: ${String(spec.replicas)})`;
-        const action = this.#recorded(name, records.definitions.lastChange(name)?.revision)?.action ?? actionOf(spec, before);
-        return { code: 'SERVICE_CHANGED', text: `service ${name}${state} was ${action === 'undone' ? 'reverted' : action}`, data: { service: name } };
+        const state =
+          spec === null ? '' : ` (version ${versionOf(spec).slice(0, 7)}, replicas: ${String(spec.replicas)})`;
+        const action =
+          this.#recorded(name, records.definitions.lastChange(name)?.revision)?.action ?? actionOf(spec, before);
+        return {
+          code: 'SERVICE_CHANGED',
+          text: `service ${name}${state} was ${action === 'undone' ? 'reverted' : action}`,
+          data: { service: name },
+        };
       },
     });
     const loop = platform.health.loop('keeping earlier versions of services');
@@ -53,7 +59,10 @@ export class Changes {
   async revert({ dryRun, ...span }: ParsedInputOf<Api['services.revert-node']>, by: Principal): Promise<RevertReport> {
     const { entries } = await this.#records.definitions.list('');
     this.#observe();
-    const { wanted, skips } = this.#history.planRevert(span, (name) => entries.find(({ key }) => key === name)?.value.spec ?? null);
+    const { wanted, skips } = this.#history.planRevert(
+      span,
+      (name) => entries.find(({ key }) => key === name)?.value.spec ?? null,
+    );
     const changes: RevertReport['changes'] = [];
     const revert = async (name: string, spec: ServiceSpec | null): Promise<void> => {
       const current = entries.find(({ key }) => key === name);
@@ -61,13 +70,24 @@ export class Changes {
         await this.#registry.remove(name, by, 'undone', dryRun);
         return void changes.push({ name, action: 'stop it' });
       }
-      const request = { name, spec, ifRevision: current?.revision ?? 0, skipPlacement: true, action: 'undone' } as const;
+      const request = {
+        name,
+        spec,
+        ifRevision: current?.revision ?? 0,
+        skipPlacement: true,
+        action: 'undone',
+      } as const;
       const { change, diff, needsApproval } = await this.#registry.apply({ ...request, dryRun: true }, by);
-      const command = current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
+      const command =
+        current === undefined ? `robonet service restore ${name}` : `robonet service update ${name} --rollback`;
       if (needsApproval) return void skips.push({ name, reason: `it needs approval again; run \`${command}\`` });
       if (change === 'unchanged') return;
       if (!dryRun) await this.#registry.apply(request, by);
-      changes.push({ name, action: current === undefined ? 'restore it' : `change ${diff.map((line) => line.split(':')[0]).join(', ')} back` });
+      changes.push({
+        name,
+        action:
+          current === undefined ? 'restore it' : `change ${diff.map((line) => line.split(':')[0]).join(', ')} back`,
+      });
     };
     // Stopping comes first, to make room for the services that return.
     for (const [name, spec] of [...wanted].sort(([, a], [, b]) => Number(b === null) - Number(a === null)))
@@ -81,7 +101,13 @@ export class Changes {
   #observe(): void {
     const { definitions, histories } = this.#records;
     const note = (name: string, revision: number, spec: ServiceSpec | null): void =>
-      void this.#history.observe({ name, revision, value: spec, author: this.#recorded(name, revision)?.author, subject: subjectOf(name, spec) });
+      void this.#history.observe({
+        name,
+        revision,
+        value: spec,
+        author: this.#recorded(name, revision)?.author,
+        subject: subjectOf(name, spec),
+      });
     const { entries } = definitions.local.list('');
     for (const { key, revision, value } of entries) note(key, revision, value.spec);
     for (const { key, revision, value } of histories.local.list('').entries)

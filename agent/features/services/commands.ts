@@ -10,22 +10,44 @@ import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { parseBytes } from '#core/terminal/size.ts';
 
-const parseWhole = (text: string): Parsed<number> => (/^\d{1,9}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a whole number`));
-const parsePort = (text: string): Parsed<string> => (/^\d{1,9}(?::\d{1,9})?$/.test(text) ? parsed(text) : problem(`'${text}' is not a whole number`));
+const parseWhole = (text: string): Parsed<number> =>
+  /^\d{1,9}$/.test(text) ? parsed(Number(text)) : problem(`'${text}' is not a whole number`);
+const parsePort = (text: string): Parsed<string> =>
+  /^\d{1,9}(?::\d{1,9})?$/.test(text) ? parsed(text) : problem(`'${text}' is not a whole number`);
 
 const nameArgument: ArgumentSpec = { form: '<name>', text: 'the name of the service' };
-const commandArgument: ArgumentSpec = { form: '[command...]', text: 'after --, a program that stays in the foreground; no shell reads it', isForeign: true };
+const commandArgument: ArgumentSpec = {
+  form: '[command...]',
+  text: 'after --, a program that stays in the foreground; no shell reads it',
+  isForeign: true,
+};
 const specOptions: readonly OptionSpec[] = [
   { flags: '--image <image>', text: "run this container image; a command replaces the image's own" },
   { flags: '--replicas <number>', text: 'how many nodes run it (a new service: 1)', parse: parseWhole },
   { flags: '--needs <list>', text: 'what a node must have, as with `robonet run` (repeatable)', repeatable: true },
   { flags: '--on <node>', text: 'use only this node (repeatable)', repeatable: true, complete: nodeNames },
-  { flags: '--port <number>', text: 'check that it accepts connections on this port; an image publishes it, or HOST:CONTAINER', parse: parsePort },
+  {
+    flags: '--port <number>',
+    text: 'check that it accepts connections on this port; an image publishes it, or HOST:CONTAINER',
+    parse: parsePort,
+  },
   { flags: '--health <path>', text: 'check that this HTTP path on --port returns 2xx or 3xx' },
   { flags: '--health-cmd <command>', text: "check that this shell command exits with 0, as the service's user" },
-  { flags: '--start-period <duration>', text: 'time to pass the first health check (a new service: 2m)', parse: parseDuration },
-  { flags: '--stop-timeout <duration>', text: 'time between SIGTERM and SIGKILL (a new service: 10s)', parse: parseDuration },
-  { flags: '--env-file <file>', text: 'read variables from a file of NAME=value lines on this computer (repeatable)', repeatable: true },
+  {
+    flags: '--start-period <duration>',
+    text: 'time to pass the first health check (a new service: 2m)',
+    parse: parseDuration,
+  },
+  {
+    flags: '--stop-timeout <duration>',
+    text: 'time between SIGTERM and SIGKILL (a new service: 10s)',
+    parse: parseDuration,
+  },
+  {
+    flags: '--env-file <file>',
+    text: 'read variables from a file of NAME=value lines on this computer (repeatable)',
+    repeatable: true,
+  },
   { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
   {
     flags: '--volume <name>',
@@ -53,8 +75,14 @@ const verbs: readonly VerbSpec[] = [
     arguments: [nameArgument, commandArgument],
     options: specOptions,
     examples: [
-      ['robonet service run web --replicas 2 --port 8080 --health / -- busybox httpd -f -p 8080 -h /srv/www', 'a web server on two nodes'],
-      ['robonet service run notes --volume data -- notes-server --database data/notes.db', 'with data that survives its node'],
+      [
+        'robonet service run web --replicas 2 --port 8080 --health / -- busybox httpd -f -p 8080 -h /srv/www',
+        'a web server on two nodes',
+      ],
+      [
+        'robonet service run notes --volume data -- notes-server --database data/notes.db',
+        'with data that survives its node',
+      ],
       ['robonet service run blog --image nginx:1.27 --port 8080:80', 'a container, on port 8080 of its node'],
       ['robonet service run cam --on door-pi --device /dev/video0 -- ustreamer', 'with access to a camera'],
     ],
@@ -95,7 +123,11 @@ const verbs: readonly VerbSpec[] = [
       { flags: '--restart', text: 'restart the replicas, for example after replacing the program or a secret' },
       { flags: '--rollback', text: 'return to the last version that was healthy' },
       { flags: '--adopt', text: 'become its author, so that it runs with your rights' },
-      { flags: '--unset <field>', text: 'remove an option such as port, publish or grant, or a variable by its name (repeatable)', repeatable: true },
+      {
+        flags: '--unset <field>',
+        text: 'remove an option such as port, publish or grant, or a variable by its name (repeatable)',
+        repeatable: true,
+      },
       ...specOptions,
     ],
     examples: [
@@ -145,5 +177,8 @@ const verbs: readonly VerbSpec[] = [
 ];
 
 export const commands: readonly CommandGroup[] = [
-  { topic: 'Run work', commands: [{ name: 'service', summary: 'keep a command running, and move it when its node fails', verbs }] },
+  {
+    topic: 'Run work',
+    commands: [{ name: 'service', summary: 'keep a command running, and move it when its node fails', verbs }],
+  },
 ];

@@ -9,7 +9,13 @@ import { errors } from './errors.ts';
 import type { Parts } from './parts.ts';
 
 /** Pins each image to a digest, and a service with a host path or a device to its nodes. An image that was pinned before keeps its digest. */
-export async function withPins(parts: Parts, name: string, spec: ServiceSpec, before: ServiceSpec | undefined, dryRun: boolean): Promise<ServiceSpec> {
+export async function withPins(
+  parts: Parts,
+  name: string,
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+  dryRun: boolean,
+): Promise<ServiceSpec> {
   if (spec.containers === undefined) return spec;
   check(spec);
   const containers: Record<string, ContainerSpec> = {};
@@ -20,7 +26,8 @@ export async function withPins(parts: Parts, name: string, spec: ServiceSpec, be
   }
   const pinned = { ...spec, containers };
   if (spec.on.length > 0 || !isBoundToNode(effectiveContainers(spec))) return pinned;
-  if (before !== undefined && before.on.length > 0 && isBoundToNode(effectiveContainers(before))) return { ...pinned, on: before.on };
+  if (before !== undefined && before.on.length > 0 && isBoundToNode(effectiveContainers(before)))
+    return { ...pinned, on: before.on };
   return { ...pinned, on: chooseNodes(parts, name, pinned) };
 }
 
@@ -28,7 +35,12 @@ export async function withPins(parts: Parts, name: string, spec: ServiceSpec, be
  * Any member can push an image under any tag. An admin's signature must not hand such an image the secrets and data of a protected service
  * unseen. For anybody else's request, returns the start of what the approver reads.
  */
-export async function checkPushers({ platform, records, permissions }: Parts, name: string, spec: ServiceSpec, by: Principal): Promise<string> {
+export async function checkPushers(
+  { platform, records, permissions }: Parts,
+  name: string,
+  spec: ServiceSpec,
+  by: Principal,
+): Promise<string> {
   if (spec.containers === undefined || !permissions.protects(name, spec, by)) return '';
   const current = records.definitions.local.get(name)?.value.spec;
   const deployed = [
@@ -41,7 +53,9 @@ export async function checkPushers({ platform, records, permissions }: Parts, na
           .map((each) => each.spec)
       : []),
   ];
-  const accepted = permissions.isProtected(name) ? deployed.flatMap((each) => (each == null ? [] : imagesOf(each))) : [];
+  const accepted = permissions.isProtected(name)
+    ? deployed.flatMap((each) => (each == null ? [] : imagesOf(each)))
+    : [];
   const images = await platform.use('images');
   for (const { image, pin } of Object.values(spec.containers)) {
     const pusher = pin === undefined || accepted.includes(pin.digest) ? undefined : images.pusherOf(image, pin.digest);
@@ -64,7 +78,9 @@ function chooseNodes({ platform, records, nodes }: Parts, name: string, spec: Se
     .toSorted((a, b) => Number(b.self) - Number(a.self) || a.name.localeCompare(b.name));
   const chosen = [...new Set([...running, ...fitting.map(({ aid }) => aid)])].slice(0, Math.max(1, spec.replicas));
   if (chosen.length > 0) return chosen.sort();
-  const reasons = platform.members.list().map((node) => `${node.name}: ${nodes.obstacles(node, name, spec).join(', ')}`);
+  const reasons = platform.members
+    .list()
+    .map((node) => `${node.name}: ${nodes.obstacles(node, name, spec).join(', ')}`);
   throw new Fault('RN-TASK-001', `no node can run ${name}. ${reasons.slice(0, 8).join('; ')}`);
 }
 
@@ -72,7 +88,8 @@ function check(spec: ServiceSpec): void {
   const refused = (text: string): Fault => new Fault(errors['RN-SERVICE-002'], text);
   if (spec.command.length > 0) throw refused('a service has either a command or containers');
   const unknown = secretValuesOf(spec).find(({ secret }) => !Object.hasOwn(spec.secrets, secret));
-  if (unknown !== undefined) throw refused(`a container refers to ${unknown.secret}, which is not among the service's secrets`);
+  if (unknown !== undefined)
+    throw refused(`a container refers to ${unknown.secret}, which is not among the service's secrets`);
   try {
     startOrder(spec.containers ?? {});
   } catch (error) {

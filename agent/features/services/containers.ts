@@ -1,6 +1,12 @@
 /** What a definition means for its containers. Pure. */
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
-import { containerGrants, type Containers, type ContainerSpec, type ContainerValue, publishedPorts } from '#agent/platform/container-spec.ts';
+import {
+  containerGrants,
+  type Containers,
+  type ContainerSpec,
+  type ContainerValue,
+  publishedPorts,
+} from '#agent/platform/container-spec.ts';
 import type { ServiceSpec } from './contract.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 
@@ -21,8 +27,13 @@ export function secretValuesOf({ containers = {} }: ServiceSpec): readonly Exclu
 export function effectiveContainers(spec: ServiceSpec): Containers {
   const { containers = {}, env, secrets, memoryBytes, grant = {}, port } = spec;
   const referred = secretValuesOf(spec).map(({ secret }) => secret);
-  const shared = Object.fromEntries(Object.keys(secrets).flatMap((secret) => (referred.includes(secret) ? [] : [[secret, { secret }]])));
-  const isPortMissing = port !== undefined && Object.keys(containers).length === 1 && !publishedPorts(containers).some((each) => each.port === port);
+  const shared = Object.fromEntries(
+    Object.keys(secrets).flatMap((secret) => (referred.includes(secret) ? [] : [[secret, { secret }]])),
+  );
+  const isPortMissing =
+    port !== undefined &&
+    Object.keys(containers).length === 1 &&
+    !publishedPorts(containers).some((each) => each.port === port);
   const effective = (own: ContainerSpec): ContainerSpec => ({
     ...own,
     environment: { ...env, ...shared, ...own.environment },
@@ -30,7 +41,10 @@ export function effectiveContainers(spec: ServiceSpec): Containers {
     user: own.user ?? grant.user,
     workdir: own.workdir ?? grant.workdir,
     devices: [...(own.devices ?? []), ...(grant.devices ?? []).map((source) => ({ source }))],
-    mounts: [...(own.mounts ?? []), ...(grant.write ?? []).map((source) => ({ type: 'host', source, target: source }) as const)],
+    mounts: [
+      ...(own.mounts ?? []),
+      ...(grant.write ?? []).map((source) => ({ type: 'host', source, target: source }) as const),
+    ],
     ports: [...(own.ports ?? []), ...(isPortMissing ? [{ host: port, container: port }] : [])],
   });
   return Object.fromEntries(Object.entries(containers).map(([name, own]) => [name, effective(own)]));
@@ -42,18 +56,29 @@ export function imagesOf({ containers = {} }: ServiceSpec): readonly string[] {
 
 export function bundlesOf({ containers = {} }: ServiceSpec): readonly string[] {
   const mounts = Object.values(containers).flatMap((container) => container.mounts ?? []);
-  return [...new Set(mounts.flatMap((mount) => (mount.type === 'files' ? mount.source : mount.type === 'volume' ? (mount.files ?? []) : [])))];
+  return [
+    ...new Set(
+      mounts.flatMap((mount) =>
+        mount.type === 'files' ? mount.source : mount.type === 'volume' ? (mount.files ?? []) : [],
+      ),
+    ),
+  ];
 }
 
 /** Containers start one after another, and their own checks may allow them more time. */
 export function startPeriodOf({ startPeriodMs, containers }: ServiceSpec): number {
-  const allowed = Object.values(containers ?? {}).reduce((sum, { healthCheck }) => sum + (healthCheck?.startPeriodMs ?? 0), LIMITS.containerStartPeriodMs);
+  const allowed = Object.values(containers ?? {}).reduce(
+    (sum, { healthCheck }) => sum + (healthCheck?.startPeriodMs ?? 0),
+    LIMITS.containerStartPeriodMs,
+  );
   return startPeriodMs ?? (containers === undefined ? LIMITS.startPeriodMs : allowed);
 }
 
 /** Containers stop one after another, each within its own time. */
 export function stopPeriodOf({ stopTimeoutMs = LIMITS.stopGraceMs, containers }: ServiceSpec): number {
-  return containers === undefined ? stopTimeoutMs : Object.values(containers).reduce((sum, each) => sum + (each.stopTimeoutMs ?? stopTimeoutMs), stopTimeoutMs);
+  return containers === undefined
+    ? stopTimeoutMs
+    : Object.values(containers).reduce((sum, each) => sum + (each.stopTimeoutMs ?? stopTimeoutMs), stopTimeoutMs);
 }
 
 /** Its command, or its images. */
@@ -64,5 +89,7 @@ export function describeProgram({ command, containers }: ServiceSpec): string {
 }
 
 export function describePrivileges({ grant, secrets, containers }: ServiceSpec): string {
-  return [...containerGrants(containers), describeGrant(grant, secrets)].filter(Boolean).join(', ') || 'its protected data';
+  return (
+    [...containerGrants(containers), describeGrant(grant, secrets)].filter(Boolean).join(', ') || 'its protected data'
+  );
 }

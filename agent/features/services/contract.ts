@@ -15,7 +15,9 @@ import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { volumesSpec } from './volume-spec.ts';
 
-export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
+export const serviceName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
 const variable = z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' });
 const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
 
@@ -27,14 +29,22 @@ export const serviceSpec = z.strictObject({
   needs: z.string().max(1_000).default('').describe('what a node must have, as for `robonet run --needs`'),
   on: z.array(nodeReference).readonly().default([]).describe('only these nodes'),
   env: z.record(variable, text).default({}),
-  secrets: z.record(variable, z.string().min(1).max(128)).default({}).describe('environment variable: name of a secret'),
+  secrets: z
+    .record(variable, z.string().min(1).max(128))
+    .default({})
+    .describe('environment variable: name of a secret'),
   port: z.int().min(1).max(65_535).optional().describe('TCP port that a healthy replica listens on'),
   health: z
     .string()
     .regex(/^\/[!-~]{0,200}$/, { error: 'expected an HTTP path such as /healthz' })
     .optional()
     .describe('HTTP path on `port` that must return 2xx or 3xx'),
-  healthCommand: z.array(text).min(1).readonly().optional().describe('a program and its arguments that must exit with 0'),
+  healthCommand: z
+    .array(text)
+    .min(1)
+    .readonly()
+    .optional()
+    .describe('a program and its arguments that must exit with 0'),
   startPeriodMs: z
     .int()
     .min(SECOND, { error: 'expected at least 1s' })
@@ -60,7 +70,10 @@ export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;
 
 const replicaStatus = z.object({
   version: z.string(),
-  runningVersion: z.string().optional().describe('the earlier version, while it still runs because `version` has not started'),
+  runningVersion: z
+    .string()
+    .optional()
+    .describe('the earlier version, while it still runs because `version` has not started'),
   state: z.enum(['starting', 'healthy', 'failing', 'stopping', 'unreachable']),
   restarts: z.int(),
   detail: z.string().nullable().describe('why it is not healthy'),
@@ -68,7 +81,10 @@ const replicaStatus = z.object({
   isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
   isStable: z.boolean().optional().describe('it has been up for a minute'),
   isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
-  earlyFailures: z.int().optional().describe('exits and failed checks of this version; absent once it has stayed up for ten minutes'),
+  earlyFailures: z
+    .int()
+    .optional()
+    .describe('exits and failed checks of this version; absent once it has stayed up for ten minutes'),
   recoveries: z.int().optional().describe('how often it failed and recovered in the last 24 hours'),
   cpuPercent: z.number().optional().describe('100 is one core'),
   memoryBytes: z.number().optional(),
@@ -96,7 +112,9 @@ export const serviceView = z.strictObject({
   revision: z.int(),
   version: z.string().describe('digest of everything in `spec` but `replicas` and `publish`'),
   links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
-  state: z.enum(['healthy', 'starting', 'updating', 'degraded']).describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
+  state: z
+    .enum(['healthy', 'starting', 'updating', 'degraded'])
+    .describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
   replicas: z.array(replicaStatus.extend({ node: z.string(), aid: z.string() })),
   unplaced: z.string().nullable().describe('why some replicas have no node'),
   stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
@@ -133,9 +151,17 @@ export const historyEntry = z.object({
 });
 export type HistoryEntry = z.infer<typeof historyEntry>;
 
-const logLine = z.object({ at: z.number(), text: z.string(), version: z.string().optional(), container: z.string().optional() });
+const logLine = z.object({
+  at: z.number(),
+  text: z.string(),
+  version: z.string().optional(),
+  container: z.string().optional(),
+});
 export type LogLine = z.infer<typeof logLine>;
-export const nodeLogLine = logLine.extend({ node: z.string(), isError: z.boolean().describe("`text` says why this node's log cannot be read") });
+export const nodeLogLine = logLine.extend({
+  node: z.string(),
+  isError: z.boolean().describe("`text` says why this node's log cannot be read"),
+});
 export type NodeLogLine = z.infer<typeof nodeLogLine>;
 
 const named = z.strictObject({ name: serviceName });
@@ -155,9 +181,16 @@ const execOptions = {
     .describe('the input is then as for `terminal.open`'),
 };
 const hostPaths = z.array(z.string().startsWith('/').max(500)).max(256).readonly();
-const execOutput = z.union([z.object({ stream: z.enum(['stdout', 'stderr']), data: z.string().describe('base64') }), z.object({ code: z.int() })]);
+const execOutput = z.union([
+  z.object({ stream: z.enum(['stdout', 'stderr']), data: z.string().describe('base64') }),
+  z.object({ code: z.int() }),
+]);
 export type ExecOutput = z.infer<typeof execOutput>;
-const logQuery = { name: serviceName, container: containerName.optional(), lines: z.int().min(1).max(LIMITS.logLinesMax).default(100) };
+const logQuery = {
+  name: serviceName,
+  container: containerName.optional(),
+  lines: z.int().min(1).max(LIMITS.logLinesMax).default(100),
+};
 
 export const contract = {
   api: {
@@ -180,13 +213,27 @@ export const contract = {
       }),
       output: applied,
     },
-    'services.restart': { summary: 'Restart the replicas of a service, one at a time.', role: 'admin', risk: 'write', input: named, output: applied },
-    'services.rollback': { summary: 'Return a service to its last healthy version.', role: 'admin', risk: 'write', input: named, output: applied },
+    'services.restart': {
+      summary: 'Restart the replicas of a service, one at a time.',
+      role: 'admin',
+      risk: 'write',
+      input: named,
+      output: applied,
+    },
+    'services.rollback': {
+      summary: 'Return a service to its last healthy version.',
+      role: 'admin',
+      risk: 'write',
+      input: named,
+      output: applied,
+    },
     'services.scale': {
       summary: 'Change the number of replicas.',
       role: 'admin',
       risk: 'write',
-      input: named.extend({ replicas: z.union([z.int(), z.string().trim().regex(/^\d+$/, { error: 'expected a whole number' })]) }),
+      input: named.extend({
+        replicas: z.union([z.int(), z.string().trim().regex(/^\d+$/, { error: 'expected a whole number' })]),
+      }),
       output: applied,
     },
     'services.history': {
@@ -208,7 +255,13 @@ export const contract = {
       role: 'admin',
       risk: 'write',
       upload: true,
-      input: z.strictObject({ ...inContainer, node: replicaNode, command: execCommand, ...execOptions, input: z.string().optional() }),
+      input: z.strictObject({
+        ...inContainer,
+        node: replicaNode,
+        command: execCommand,
+        ...execOptions,
+        input: z.string().optional(),
+      }),
       output: execOutput,
       streams: 'items',
     },
@@ -248,7 +301,11 @@ export const contract = {
       role: 'admin',
       risk: 'high',
       input: named.extend({ dryRun: z.boolean().default(false) }),
-      output: z.object({ needsApproval: z.boolean(), request: z.string().nullable(), nodes: z.array(z.string()).describe('identities of those that run it') }),
+      output: z.object({
+        needsApproval: z.boolean(),
+        request: z.string().nullable(),
+        nodes: z.array(z.string()).describe('identities of those that run it'),
+      }),
     },
     'services.await-stop': {
       summary: 'Wait until these nodes no longer run a stopped service. Returns those that have not confirmed it.',
@@ -267,10 +324,30 @@ export const contract = {
     },
   },
   rpc: {
-    'services.report': { summary: 'The replicas on this node, and whether it accepts more.', access: 'read', input: nothing.loose(), output: nodeReport },
-    'services.folders': { summary: 'The service folders on this node that hold data.', access: 'read', input: nothing.loose(), output: z.array(dataFolder) },
-    'services.missing-here': { summary: 'Which of these paths this node lacks.', access: 'work', input: z.object({ paths: hostPaths }), output: hostPaths },
-    'services.restart-here': { summary: 'Restart a container on this node.', access: 'work', input: z.object(inContainer), output: z.null() },
+    'services.report': {
+      summary: 'The replicas on this node, and whether it accepts more.',
+      access: 'read',
+      input: nothing.loose(),
+      output: nodeReport,
+    },
+    'services.folders': {
+      summary: 'The service folders on this node that hold data.',
+      access: 'read',
+      input: nothing.loose(),
+      output: z.array(dataFolder),
+    },
+    'services.missing-here': {
+      summary: 'Which of these paths this node lacks.',
+      access: 'work',
+      input: z.object({ paths: hostPaths }),
+      output: hostPaths,
+    },
+    'services.restart-here': {
+      summary: 'Restart a container on this node.',
+      access: 'work',
+      input: z.object(inContainer),
+      output: z.null(),
+    },
   },
   streams: {
     'services.exec-here': {
@@ -291,10 +368,12 @@ export const contract = {
   events: {
     SERVICE_PLACED: 'the scheduler changed where a service runs, or which version a replica runs',
     SERVICE_CHANGED: 'a service was created, updated, scaled, stopped or restored',
-    SERVICE_STALLED: 'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
+    SERVICE_STALLED:
+      'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
     SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
     SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
-    SERVICE_FAILING: 'a replica on this node cannot start, has exited, fails its health check, or fails again and again',
+    SERVICE_FAILING:
+      'a replica on this node cannot start, has exited, fails its health check, or fails again and again',
     SERVICE_DEGRADED: 'a service has fewer replicas on reachable nodes than it should',
   },
 } as const satisfies Contract;

@@ -8,8 +8,17 @@ import { versionOf } from './versions.ts';
 function replica(text) {
   const [[node, version], ...words] = text.split(' ');
   const standing = words.find((word) => ['lost', 'away', 'forbidden'].includes(word)) ?? 'up';
-  const condition = words.find((word) => ['trial', 'unknown', 'failing', 'looping'].includes(word)) ?? (standing === 'up' ? 'healthy' : 'unknown');
-  return { node, version, standing, condition, hasData: words.includes('data'), tried: /from=(\w+)/.exec(text)?.[1].split('') };
+  const condition =
+    words.find((word) => ['trial', 'unknown', 'failing', 'looping'].includes(word)) ??
+    (standing === 'up' ? 'healthy' : 'unknown');
+  return {
+    node,
+    version,
+    standing,
+    condition,
+    hasData: words.includes('data'),
+    tried: /from=(\w+)/.exec(text)?.[1].split(''),
+  };
 }
 
 test.each([
@@ -51,14 +60,24 @@ test.each([
 });
 
 test('a lost replica of a failed version is replaced by the healthy version, not by an untested one', () => {
-  const situation = { count: 2, version: '3', proven: ['1'], isProvisional: false, failed: ['2'], candidates: () => ['b', 'c'] };
-  expect(plan({ ...situation, replicas: ['a2 lost', 'b3 unknown'].map(replica) }).replicas).toContainEqual({ node: 'c', version: '1' });
+  const situation = {
+    count: 2,
+    version: '3',
+    proven: ['1'],
+    isProvisional: false,
+    failed: ['2'],
+    candidates: () => ['b', 'c'],
+  };
+  expect(plan({ ...situation, replicas: ['a2 lost', 'b3 unknown'].map(replica) }).replicas).toContainEqual({
+    node: 'c',
+    version: '1',
+  });
 });
 
 test('a stored definition keeps the version that earlier releases gave it', () => {
-  expect(versionOf({ command: ['httpd'], replicas: 1, needs: '', on: [], env: {}, secrets: {}, stopTimeoutMs: undefined })).toBe(
-    'e7fc560ac1267afb3f4c24211426ca4c',
-  );
+  expect(
+    versionOf({ command: ['httpd'], replicas: 1, needs: '', on: [], env: {}, secrets: {}, stopTimeoutMs: undefined }),
+  ).toBe('e7fc560ac1267afb3f4c24211426ca4c');
 });
 
 describe('history', () => {
@@ -83,13 +102,17 @@ describe('health', () => {
 
   test('three failed checks in a row restart a replica', () => {
     const health = new Health();
-    const restarts = [null, 'down', null, 'down', 'down', 'down'].map((failure, at) => health.observe(running, failure, at * 5_000));
+    const restarts = [null, 'down', null, 'down', 'down', 'down'].map((failure, at) =>
+      health.observe(running, failure, at * 5_000),
+    );
     expect(restarts.indexOf(true)).toBe(5);
   });
 
   test('a slow start gets two minutes', () => {
     const health = new Health();
-    expect([0, 1, 2, 119, 120].map((seconds) => health.observe(running, 'down', seconds * 1_000)).indexOf(true)).toBe(4);
+    expect([0, 1, 2, 119, 120].map((seconds) => health.observe(running, 'down', seconds * 1_000)).indexOf(true)).toBe(
+      4,
+    );
   });
 
   test('the start period can be set', () => {
@@ -121,7 +144,8 @@ describe('health', () => {
   test('failures that are too far apart for a crash loop are counted for a day', () => {
     const health = new Health();
     for (let restarts = 0; restarts <= 6; restarts += 1)
-      for (const minutes of [0, 2]) health.observe({ ...running, pid: 7 + restarts, restarts }, null, (restarts * 30 + minutes) * 60_000);
+      for (const minutes of [0, 2])
+        health.observe({ ...running, pid: 7 + restarts, restarts }, null, (restarts * 30 + minutes) * 60_000);
     expect(health.status).toMatchObject({ state: 'healthy', failures: 0, recoveries: 6 });
     health.observe({ ...running, pid: 13, restarts: 6 }, null, 28 * 3_600_000);
     expect(health.status.recoveries).toBe(0);

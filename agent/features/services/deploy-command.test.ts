@@ -11,9 +11,13 @@ const spec = { command: ['httpd'], replicas: 1, needs: '', on: [], env: {}, secr
 const version = '1c91ab0b';
 
 async function failedUpdate(option) {
-  const replicas = [{ node: 'pi', aid: 'rn1pi', version, state: 'failing', restarts: 0, detail: 'the command exited with code 1' }];
+  const replicas = [
+    { node: 'pi', aid: 'rn1pi', version, state: 'failing', restarts: 0, detail: 'the command exited with code 1' },
+  ];
   const agent = await startFakeAgent({
-    'services.list': () => [{ name: 'web', spec, previous: spec, revision: 2, version, replicas, unplaced: null, state: 'degraded' }],
+    'services.list': () => [
+      { name: 'web', spec, previous: spec, revision: 2, version, replicas, unplaced: null, state: 'degraded' },
+    ],
     'services.apply': () => ({ change: 'updated', diff: [], version, needsApproval: false, request: null }),
     async *'services.logs'() {
       yield* JOURNAL.map((line) => ({ at: 0, ...line, node: 'pi', isError: false }));
@@ -38,6 +42,12 @@ test('a failed rollback does not suggest another', async () => {
 });
 
 test('a difference uses the names of the options', () => {
-  expect(diffOf({ env: { A: '1', B: '2' } }, { env: { A: '1', C: '' } })).toEqual(['env B: "2" -> (none)', 'env C: (none) -> ""']);
-  expect(diffOf(spec, { ...spec, memoryBytes: 2 ** 28, generation: 188 })).toEqual(['memory: (none) -> 256 MiB', 'restart: all replicas']);
+  expect(diffOf({ env: { A: '1', B: '2' } }, { env: { A: '1', C: '' } })).toEqual([
+    'env B: "2" -> (none)',
+    'env C: (none) -> ""',
+  ]);
+  expect(diffOf(spec, { ...spec, memoryBytes: 2 ** 28, generation: 188 })).toEqual([
+    'memory: (none) -> 256 MiB',
+    'restart: all replicas',
+  ]);
 });

@@ -35,13 +35,21 @@ const UNSET = new Map<string, Partial<ServiceSpec>>([
 export async function runService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   if (invocation.arguments.length < 2 && invocation.text('image') === undefined)
     throw new Fault('RN-CLI-001', 'give a name and a command: `robonet service run NAME -- COMMAND`, or --image IMAGE');
-  return deploy(invocation, context, withOptions({ command: [], replicas: 1, needs: '', on: [], env: {}, secrets: {} }, invocation), 0);
+  return deploy(
+    invocation,
+    context,
+    withOptions({ command: [], replicas: 1, needs: '', on: [], env: {}, secrets: {} }, invocation),
+    0,
+  );
 }
 
 export async function updateService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { name, spec, previous, revision } = await viewOf(clientFor(invocation), invocation.argument(0) ?? '', context);
   const base = invocation.flag('rollback') ? previous : spec;
-  if (base === null) throw new Fault(errors['RN-SERVICE-002'], `${name} has no earlier healthy version`, { next: 'Give the new command or options instead.' });
+  if (base === null)
+    throw new Fault(errors['RN-SERVICE-002'], `${name} has no earlier healthy version`, {
+      next: 'Give the new command or options instead.',
+    });
   // A rollback keeps the volumes, which hold the data.
   const volumes = spec.volumes === undefined ? base.volumes : { ...base.volumes, ...spec.volumes };
   const kept = invocation.texts('unset').reduce<ServiceSpec>(without, {
@@ -59,7 +67,9 @@ export async function restoreService(invocation: Invocation, context: VerbContex
   const history = await clientFor(invocation).call('services.history', { name }, { signal: context.signal });
   const last = history.findLast(({ spec }) => spec !== null)?.spec;
   if (last == null || history.at(-1)?.spec !== null)
-    throw new Fault(errors['RN-SERVICE-002'], `${name} is not stopped`, { next: `To undo an update, run \`robonet service update ${name} --rollback\`.` });
+    throw new Fault(errors['RN-SERVICE-002'], `${name} is not stopped`, {
+      next: `To undo an update, run \`robonet service update ${name} --rollback\`.`,
+    });
   return deploy(invocation, context, withOptions(last, invocation), 0);
 }
 
@@ -67,7 +77,8 @@ function without(spec: ServiceSpec, field: string): ServiceSpec {
   if (UNSET.has(field)) return { ...spec, containers: containersWithout(spec, field), ...UNSET.get(field) };
   const known = [...UNSET.keys(), ...Object.keys({ ...spec.env, ...spec.secrets })];
   if (!known.includes(field)) throw new Fault('RN-CLI-001', `cannot unset '${field}'; choose from ${known.join(', ')}`);
-  const omit = (variables: ServiceSpec['env']): ServiceSpec['env'] => Object.fromEntries(Object.entries(variables).filter(([name]) => name !== field));
+  const omit = (variables: ServiceSpec['env']): ServiceSpec['env'] =>
+    Object.fromEntries(Object.entries(variables).filter(([name]) => name !== field));
   return { ...spec, env: omit(spec.env), secrets: omit(spec.secrets) };
 }
 
@@ -76,7 +87,14 @@ function containersWithout({ containers, port }: ServiceSpec, field: string): Se
   const own = containers?.[MAIN_CONTAINER];
   if (own === undefined) return containers;
   const ports = own.ports?.filter(({ host }) => field !== 'port' || host !== port);
-  return { ...containers, [MAIN_CONTAINER]: { ...own, ports, mounts: own.mounts?.filter(({ type }) => field !== 'volume' || type !== 'volume') } };
+  return {
+    ...containers,
+    [MAIN_CONTAINER]: {
+      ...own,
+      ports,
+      mounts: own.mounts?.filter(({ type }) => field !== 'volume' || type !== 'volume'),
+    },
+  };
 }
 
 function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
@@ -109,42 +127,78 @@ function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<Se
   const [host, inner] = invocation.text('port')?.split(':').map(Number) ?? [];
   const volumes = invocation.texts('volume').map(parseVolume);
   const all = Object.entries(base.containers ?? {});
-  if (image === undefined && all.length === 0 && inner !== undefined) throw new Fault('RN-CLI-001', '--port HOST:CONTAINER needs --image');
-  if (image === undefined && (all.length === 0 || (words.length + volumes.length === 0 && host === undefined))) return {};
-  if (all.length > 1) throw new Fault('RN-CLI-001', 'this service has several containers; change them in its Compose file');
+  if (image === undefined && all.length === 0 && inner !== undefined)
+    throw new Fault('RN-CLI-001', '--port HOST:CONTAINER needs --image');
+  if (image === undefined && (all.length === 0 || (words.length + volumes.length === 0 && host === undefined)))
+    return {};
+  if (all.length > 1)
+    throw new Fault('RN-CLI-001', 'this service has several containers; change them in its Compose file');
   const [name, own] = all[0] ?? [MAIN_CONTAINER, { image: image ?? '' }];
   const mapped = own.ports?.find((each) => each.host === base.port);
   const container = inner ?? mapped?.container;
-  const ports = host === undefined || container === undefined ? own.ports : [...(own.ports ?? []).filter((each) => each !== mapped), { host, container }];
+  const ports =
+    host === undefined || container === undefined
+      ? own.ports
+      : [...(own.ports ?? []).filter((each) => each !== mapped), { host, container }];
   const added = volumes.map(({ name: source, target }) => {
     const earlier = own.mounts?.find((mount) => mount.type === 'volume' && mount.source === source);
     return { type: 'volume', source, target: target ?? earlier?.target ?? `/${source}` } as const;
   });
   const kept = (own.mounts ?? []).filter(
-    (mount) => !added.some(({ source, target }) => mount.target === target || (mount.type === 'volume' && mount.source === source)),
+    (mount) =>
+      !added.some(
+        ({ source, target }) => mount.target === target || (mount.type === 'volume' && mount.source === source),
+      ),
   );
   const mounts = added.length === 0 ? own.mounts : [...kept, ...added];
-  const changed = { ...own, ...(image !== undefined && { image, pin: undefined }), command: words.length > 0 ? words : own.command, ports, mounts };
+  const changed = {
+    ...own,
+    ...(image !== undefined && { image, pin: undefined }),
+    command: words.length > 0 ? words : own.command,
+    ports,
+    mounts,
+  };
   return { command: [], containers: { [name]: changed } };
 }
 
-async function deploy(invocation: Invocation, context: VerbContext, given: ServiceSpec, ifRevision: number): Promise<number | undefined> {
+async function deploy(
+  invocation: Invocation,
+  context: VerbContext,
+  given: ServiceSpec,
+  ifRevision: number,
+): Promise<number | undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
   const spec =
     given.containers === undefined
       ? given
-      : { ...given, containers: await pullImages(client, given.containers, context, { dryRun: invocation.flag('dryRun') }) };
-  const input = { name, spec, ifRevision, reason: invocation.text('reason'), ...(invocation.flag('adopt') && { adopt: true }) };
-  const { change, diff, needsApproval, version } = await client.call('services.apply', { ...input, dryRun: true }, { signal });
+      : {
+          ...given,
+          containers: await pullImages(client, given.containers, context, { dryRun: invocation.flag('dryRun') }),
+        };
+  const input = {
+    name,
+    spec,
+    ifRevision,
+    reason: invocation.text('reason'),
+    ...(invocation.flag('adopt') && { adopt: true }),
+  };
+  const { change, diff, needsApproval, version } = await client.call(
+    'services.apply',
+    { ...input, dryRun: true },
+    { signal },
+  );
   if (invocation.flag('dryRun')) {
     const what = `${change === 'created' ? 'create' : 'update'} ${name}${needsApproval ? ' after approval' : ''} (${diff.join('; ')})`;
     return sayWould(context, change === 'unchanged' ? `leave ${name} unchanged` : printable(what));
   }
-  if (change !== 'created') output.note(...(diff.length === 0 ? ['The definition is unchanged.'] : diff.map((line) => printable(line))));
+  if (change !== 'created')
+    output.note(...(diff.length === 0 ? ['The definition is unchanged.'] : diff.map((line) => printable(line))));
   if (needsApproval) {
-    output.note(printable(`About to run \`${describeProgram(spec)}\` as service ${name} with ${describePrivileges(spec)}.`));
+    output.note(
+      printable(`About to run \`${describeProgram(spec)}\` as service ${name} with ${describePrivileges(spec)}.`),
+    );
     if (!invocation.flag('yes')) await confirm(signal);
   }
   const { request } = await client.call('services.apply', input, { signal });

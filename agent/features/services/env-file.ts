@@ -25,7 +25,8 @@ export function parseEnvFile(source: string): Parsed<Record<string, string>> {
   while (at < text.length) {
     if (take(BLANK) !== null) continue;
     const start = at;
-    const refuse = (why: string): Parsed<never> => problem(`line ${String(text.slice(0, start).split('\n').length)}: ${why}`);
+    const refuse = (why: string): Parsed<never> =>
+      problem(`line ${String(text.slice(0, start).split('\n').length)}: ${why}`);
     const name = take(NAME)?.[1];
     if (name === undefined) return refuse('expected NAME=value, with only letters, digits and _ in the name');
     const quoted = take(QUOTED);
@@ -36,7 +37,11 @@ export function parseEnvFile(source: string): Parsed<Record<string, string>> {
       variables.set(name, value);
     } else {
       if (take(BLANK) === null) return refuse(`text follows the closing quote in the value of ${name}`);
-      variables.set(name, quoted[1]?.replace(/\\([^])/g, (whole, letter: string) => ESCAPES[letter] ?? whole) ?? (quoted[2] ?? '').replaceAll("\\'", "'"));
+      variables.set(
+        name,
+        quoted[1]?.replace(/\\([^])/g, (whole, letter: string) => ESCAPES[letter] ?? whole) ??
+          (quoted[2] ?? '').replaceAll("\\'", "'"),
+      );
     }
   }
   return parsed(Object.fromEntries(variables));
@@ -48,7 +53,9 @@ export function readEnvFiles(paths: readonly string[]): Record<string, string> {
     const file = readTextFile(path, FILE_BYTES_MAX);
     const variables = file.kind === 'problem' ? problem(file.why) : parseEnvFile(file.text);
     if (variables.kind === 'value') return Object.entries(variables.value);
-    throw new Fault(errors['RN-SERVICE-002'], `cannot use the environment file ${path}: ${variables.problem}`, { next: 'Correct the file or its path.' });
+    throw new Fault(errors['RN-SERVICE-002'], `cannot use the environment file ${path}: ${variables.problem}`, {
+      next: 'Correct the file or its path.',
+    });
   });
   return Object.fromEntries(entries);
 }

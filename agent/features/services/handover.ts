@@ -24,7 +24,9 @@ export class Handover {
     const self = platform.members.self();
     if (node !== self.aid) return [];
     const moved = [...this.#names].filter(
-      (name) => records.definitions.local.get(name) !== undefined && !records.placementOf(name).replicas.some((replica) => replica.node === node),
+      (name) =>
+        records.definitions.local.get(name) !== undefined &&
+        !records.placementOf(name).replicas.some((replica) => replica.node === node),
     );
     const views = (await Promise.all(moved.map((name) => listServices(this.#parts, name)))).flat();
     return views.flatMap(({ name, replicas }): Holding[] => {

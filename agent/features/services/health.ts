@@ -59,7 +59,8 @@ export class Health {
   }
 
   onStarted(): void {
-    if (this.#state.state !== 'failing' || this.#state.isBlocked === true) this.#state = { state: 'starting', detail: null };
+    if (this.#state.state !== 'failing' || this.#state.isBlocked === true)
+      this.#state = { state: 'starting', detail: null };
     if (this.#supervised !== undefined) this.#earlierRestarts += this.#supervised.restarts + 1;
     this.#supervised = { restarts: 0, exits: 0 };
     this.#process = { ...this.#process, pid: 0 };
@@ -70,7 +71,8 @@ export class Health {
     const exits = restarts + Number(pid === 0);
     const seen = this.#supervised?.exits ?? restarts;
     this.#supervised = { restarts, exits: Math.max(seen, exits) };
-    if (exits > seen) this.fail(pid === 0 ? `the command ${exit}` : 'the command exited and was restarted', exits - seen);
+    if (exits > seen)
+      this.fail(pid === 0 ? `the command ${exit}` : 'the command exited and was restarted', exits - seen);
     this.#countEarly(Math.max(0, exits - seen));
     if (pid === 0) return this.backoffMs > 0;
     if (pid !== this.#process.pid) {
@@ -81,11 +83,15 @@ export class Health {
     this.#process.failedChecks = 0;
     this.#process.hasPassed = true;
     const uptimeMs = now - this.#process.since;
-    if (uptimeMs >= (this.#failures > 1 ? LIMITS.recoveryUptimeMs : LIMITS.minUptimeMs)) this.#state = { state: 'healthy', detail: null };
+    if (uptimeMs >= (this.#failures > 1 ? LIMITS.recoveryUptimeMs : LIMITS.minUptimeMs))
+      this.#state = { state: 'healthy', detail: null };
     this.#isStable = uptimeMs >= LIMITS.stableUptimeMs;
     if (uptimeMs >= LIMITS.probationMs) this.#earlyFailures = undefined;
     const hasRecovered = this.#isStable && this.#failures > 0;
-    this.#recoveredAt = [...this.#recoveredAt.filter((at) => now - at < LIMITS.recoveriesWindowMs), ...(hasRecovered ? [now] : [])];
+    this.#recoveredAt = [
+      ...this.#recoveredAt.filter((at) => now - at < LIMITS.recoveriesWindowMs),
+      ...(hasRecovered ? [now] : []),
+    ];
     if (hasRecovered) this.#failures = 0;
     this.#isOnTrial = uptimeMs < LIMITS.trialUptimeMs || this.#failures > 0;
     return false;
@@ -100,7 +106,9 @@ export class Health {
   #onFailedCheck(failure: string, now: number): boolean {
     const current = this.#process;
     current.failedChecks += 1;
-    const mustRestart = current.hasPassed ? current.failedChecks >= LIMITS.failedChecksMax : now - current.since >= this.#startPeriodMs;
+    const mustRestart = current.hasPassed
+      ? current.failedChecks >= LIMITS.failedChecksMax
+      : now - current.since >= this.#startPeriodMs;
     if (current.hasPassed || mustRestart) this.fail(failure, Number(mustRestart));
     else if (this.#state.state === 'starting') this.#state = { state: 'starting', detail: failure };
     this.#countEarly(Number(mustRestart));

@@ -15,9 +15,15 @@ export async function showHistory(invocation: Invocation, { output, signal }: Ve
   const rows = changes.map(({ name, at, action, author, spec, version, outcome }, index) => {
     const before = changes[index - 1]?.name === name ? changes[index - 1]?.spec : null;
     const change = spec === null ? '' : before == null ? describeProgram(spec) : diffOf(before, spec).join('; ');
-    return [name, at === null ? '-' : formatTimestamp(at), action, author ?? '-', version?.slice(0, 7) ?? '-', outcome ?? '-', change].map((cell) =>
-      printable(cell),
-    );
+    return [
+      name,
+      at === null ? '-' : formatTimestamp(at),
+      action,
+      author ?? '-',
+      version?.slice(0, 7) ?? '-',
+      outcome ?? '-',
+      change,
+    ].map((cell) => printable(cell));
   });
   if (rows.length === 0) output.note('No changes are recorded.');
   else output.line(...renderTable(COLUMNS, rows, output.palette.dim));

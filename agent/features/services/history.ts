@@ -20,8 +20,13 @@ export interface Change {
  */
 export function withChange(history: readonly Change[], change: Change): readonly Change[] {
   const kept = [...history, change];
-  while (kept.length > LIMITS.historyEntriesMax || (kept.length > 2 && Buffer.byteLength(JSON.stringify(kept)) > LIMITS.historyBytesMax)) {
-    const followedUp = kept.findIndex((each, index) => index < kept.length - 2 && actorOf(each) === actorOf(kept[index + 1]));
+  while (
+    kept.length > LIMITS.historyEntriesMax ||
+    (kept.length > 2 && Buffer.byteLength(JSON.stringify(kept)) > LIMITS.historyBytesMax)
+  ) {
+    const followedUp = kept.findIndex(
+      (each, index) => index < kept.length - 2 && actorOf(each) === actorOf(kept[index + 1]),
+    );
     kept.splice(Math.max(0, followedUp), 1);
   }
   return kept;
@@ -30,7 +35,14 @@ export function withChange(history: readonly Change[], change: Change): readonly
 const actorOf = (change: Change | undefined): string | undefined => change?.author?.key ?? change?.node;
 
 /** The last healthy version besides the current one. Without one, the latest of `known` (latest first) that has not failed. */
-export function rollbackVersion(current: string, known: readonly string[], { proven, failed }: Pick<Plan, 'proven' | 'failed'>): string | undefined {
+export function rollbackVersion(
+  current: string,
+  known: readonly string[],
+  { proven, failed }: Pick<Plan, 'proven' | 'failed'>,
+): string | undefined {
   const others = known.filter((version) => version !== current);
-  return proven.find((version) => others.includes(version)) ?? (proven.length > 0 ? undefined : others.find((version) => !failed.includes(version)));
+  return (
+    proven.find((version) => others.includes(version)) ??
+    (proven.length > 0 ? undefined : others.find((version) => !failed.includes(version)))
+  );
 }

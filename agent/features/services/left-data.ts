@@ -12,13 +12,21 @@ export function nextStepFor(name: string, node: string, isExcluded: boolean): st
 }
 
 /** The folders with data on members where the service does not run, while it runs elsewhere. */
-export function leftBehind({ platform, records }: Parts, name: string): readonly { readonly node: string; readonly path: string }[] {
+export function leftBehind(
+  { platform, records }: Parts,
+  name: string,
+): readonly { readonly node: string; readonly path: string }[] {
   const { replicas, dismissed } = records.placementOf(name);
   if (replicas.length === 0) return [];
   return platform.members
     .list()
-    .filter(({ aid, liveness }) => liveness !== 'left' && !dismissed.includes(aid) && !replicas.some(({ node }) => node === aid))
-    .flatMap(({ aid }) => records.foldersOn(aid).flatMap((folder) => (folder.name === name ? [{ node: aid, path: folder.path }] : [])));
+    .filter(
+      ({ aid, liveness }) =>
+        liveness !== 'left' && !dismissed.includes(aid) && !replicas.some(({ node }) => node === aid),
+    )
+    .flatMap(({ aid }) =>
+      records.foldersOn(aid).flatMap((folder) => (folder.name === name ? [{ node: aid, path: folder.path }] : [])),
+    );
 }
 
 /** For `node drain` and `node forget`. */
@@ -27,11 +35,25 @@ export function holdingsOn(parts: Parts, node: string, folders: readonly DataFol
   const nodeName = nodes.nameOf(node);
   const immovable = records.assignedTo(node).assignments.flatMap(({ name, spec }): Holding[] => {
     if (spec.on.length === 1 || volumes.holderOf(name, spec)?.canMove === false)
-      return [{ kind: 'service', name, text: `service ${name} is pinned to ${nodeName}, and is down while the node is off`, blocks: false }];
+      return [
+        {
+          kind: 'service',
+          name,
+          text: `service ${name} is pinned to ${nodeName}, and is down while the node is off`,
+          blocks: false,
+        },
+      ];
     const taken = records.placementOf(name).replicas.map((replica) => replica.node);
-    if (platform.members.online().some((other) => !taken.includes(other.aid) && nodes.obstacles(other, name, spec).length === 0)) return [];
+    if (
+      platform.members
+        .online()
+        .some((other) => !taken.includes(other.aid) && nodes.obstacles(other, name, spec).length === 0)
+    )
+      return [];
     const next = `Make another node suitable, or run \`robonet service update ${name} --replicas ${String(taken.length - 1)}\`.`;
-    return [{ kind: 'service', name, text: `service ${name} cannot move: no other node can take it`, blocks: true, next }];
+    return [
+      { kind: 'service', name, text: `service ${name} cannot move: no other node can take it`, blocks: true, next },
+    ];
   });
   const data = folders.flatMap(({ name, path }): Holding[] => {
     if (records.placementOf(name).dismissed.includes(node)) return [];
@@ -54,10 +76,17 @@ export async function dismiss(parts: Parts, name: string, reference: string, dry
     const stored = await records.placements.get(name);
     records.find(name);
     const path = records.foldersOn(node.aid).find((folder) => folder.name === name)?.path;
-    if (stored === undefined || path === undefined || stored.value.replicas.some((replica) => replica.node === node.aid))
-      throw new Fault(errors['RN-SERVICE-002'], `${name} has left no data on ${node.name}`, { next: `See \`robonet service list ${name}\`.` });
+    if (
+      stored === undefined ||
+      path === undefined ||
+      stored.value.replicas.some((replica) => replica.node === node.aid)
+    )
+      throw new Fault(errors['RN-SERVICE-002'], `${name} has left no data on ${node.name}`, {
+        next: `See \`robonet service list ${name}\`.`,
+      });
     const value = { ...stored.value, dismissed: [...new Set([...stored.value.dismissed, node.aid])] };
     const checks = [{ kind: 'revision', key: name, equals: stored.revision }] as const;
-    if ((await records.placements.transact({ checks, writes: [{ kind: 'put', key: name, value }], dryRun })).succeeded) return path;
+    if ((await records.placements.transact({ checks, writes: [{ kind: 'put', key: name, value }], dryRun })).succeeded)
+      return path;
   }
 }

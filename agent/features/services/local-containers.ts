@@ -23,11 +23,15 @@ export async function prepareGroup(platform: Platform, { name, spec }: Assignmen
     if (image === undefined) throw new Error(`the image of container ${key} has no digest`);
     return [key, { spec: each, image }] as const;
   });
-  const bundles = await Promise.all(bundlesOf(spec).map(async (digest) => [digest, await images.files(digest)] as const));
+  const bundles = await Promise.all(
+    bundlesOf(spec).map(async (digest) => [digest, await images.files(digest)] as const),
+  );
   const group = { containers: Object.fromEntries(containers), bundles: Object.fromEntries(bundles) };
   const [taken] = await engine.takenPorts(name, group);
   if (taken !== undefined) throw new Error(`another program listens on port ${taken}`);
-  const [device] = await missingPaths(Object.values(effectiveContainers(spec)).flatMap(({ devices = [] }) => devices.map(({ source }) => source)));
+  const [device] = await missingPaths(
+    Object.values(effectiveContainers(spec)).flatMap(({ devices = [] }) => devices.map(({ source }) => source)),
+  );
   if (device !== undefined) throw new Error(`the device ${device} does not exist`);
   return group;
 }
@@ -49,24 +53,38 @@ export async function preloadImages({ platform, records, nodes }: Parts): Promis
   if (self.capabilities?.skills.includes(CONTAINERS_SKILL) !== true) return;
   const specs = records
     .all()
-    .flatMap(({ key, value: { spec } }) => (spec.containers !== undefined && spec.replicas > 0 && nodes.obstacles(self, key, spec).length === 0 ? [spec] : []));
+    .flatMap(({ key, value: { spec } }) =>
+      spec.containers !== undefined && spec.replicas > 0 && nodes.obstacles(self, key, spec).length === 0 ? [spec] : [],
+    );
   if (specs.length === 0) return;
   const images = await platform.use('images');
   const failures: unknown[] = [];
-  for (const digest of specs.flatMap(imagesOf)) await images.preload(digest).catch((error: unknown) => failures.push(error));
-  for (const digest of specs.flatMap(bundlesOf)) await images.preloadFiles(digest).catch((error: unknown) => failures.push(error));
+  for (const digest of specs.flatMap(imagesOf))
+    await images.preload(digest).catch((error: unknown) => failures.push(error));
+  for (const digest of specs.flatMap(bundlesOf))
+    await images.preloadFiles(digest).catch((error: unknown) => failures.push(error));
   if (failures.length > 0) throw failures[0];
 }
 
 /** For the images feature: what the definitions, the replicas and the histories refer to. */
 export async function imagesInUse({ records }: Parts): Promise<{ digest: string; user: string }[]> {
-  const [definitions, placements, histories] = await Promise.all([records.definitions.list(''), records.placements.list(''), records.histories.list('')]);
+  const [definitions, placements, histories] = await Promise.all([
+    records.definitions.list(''),
+    records.placements.list(''),
+    records.histories.list(''),
+  ]);
   const uses = (user: string, specs: readonly (ServiceSpec | null | undefined)[]): { digest: string; user: string }[] =>
-    specs.flatMap((spec) => (spec == null ? [] : [...imagesOf(spec), ...bundlesOf(spec)])).map((digest) => ({ digest, user }));
+    specs
+      .flatMap((spec) => (spec == null ? [] : [...imagesOf(spec), ...bundlesOf(spec)]))
+      .map((digest) => ({ digest, user }));
   return [
-    ...definitions.entries.flatMap((entry) => uses(entry.key, [entry.value.spec, entry.value.previous, records.rollbackOf(entry)])),
+    ...definitions.entries.flatMap((entry) =>
+      uses(entry.key, [entry.value.spec, entry.value.previous, records.rollbackOf(entry)]),
+    ),
     ...placements.entries.flatMap(({ key, value }) => uses(key, Object.values(value.versions))),
-    ...histories.entries.flatMap(({ key, value }) => (value.at(-1)?.spec === null ? uses(`${key} (stopped)`, [value.at(-2)?.spec]) : [])),
+    ...histories.entries.flatMap(({ key, value }) =>
+      value.at(-1)?.spec === null ? uses(`${key} (stopped)`, [value.at(-2)?.spec]) : [],
+    ),
   ];
 }
 
@@ -79,7 +97,8 @@ interface Restarter {
   restartContainer(name: string, container: string | undefined): Promise<void>;
 }
 
-const refused = (error: unknown): Fault => new Fault(errors['RN-SERVICE-002'], messageOf(error), { next: 'Run `robonet service list`.' });
+const refused = (error: unknown): Fault =>
+  new Fault(errors['RN-SERVICE-002'], messageOf(error), { next: 'Run `robonet service list`.' });
 
 function checkCaller({ platform, permissions }: Parts, name: string, principal: Principal, action: string): void {
   // This node's API has checked it.
@@ -88,10 +107,18 @@ function checkCaller({ platform, permissions }: Parts, name: string, principal: 
   if (principal.role === 'viewer') throw new Fault('RN-MESH-131', `${principal.name} may only view the mesh`);
 }
 
-export async function restartContainer(parts: Parts, local: Restarter, { name, container }: Target, principal: Principal): Promise<null> {
+export async function restartContainer(
+  parts: Parts,
+  local: Restarter,
+  { name, container }: Target,
+  principal: Principal,
+): Promise<null> {
   checkCaller(parts, name, principal, 'restart its containers');
   await local.restartContainer(name, container).catch((error: unknown) => {
-    throw new Fault(errors['RN-SERVICE-002'], messageOf(error), { effect: 'The container may be down.', next: 'Run `robonet app list`.' });
+    throw new Fault(errors['RN-SERVICE-002'], messageOf(error), {
+      effect: 'The container may be down.',
+      next: 'Run `robonet app list`.',
+    });
   });
   return null;
 }
@@ -110,7 +137,8 @@ export async function* execInContainer(
     .then((engine) => engine.attach(name, container, command, { user, terminal }))
     .catch((error: unknown) => Promise.reject(refused(error)));
   if (terminal !== undefined) {
-    for await (const item of driveTerminal(child, readTerminalInput(input), signal)) yield 'code' in item ? item : { stream: 'stdout', ...item };
+    for await (const item of driveTerminal(child, readTerminalInput(input), signal))
+      yield 'code' in item ? item : { stream: 'stdout', ...item };
     return;
   }
   const output = new PassThrough({ objectMode: true });

@@ -24,7 +24,10 @@ export class LocalFolders {
   list(ageMsMax: number = LIMITS.folderScanMsMin): Promise<readonly DataFolder[]> {
     const at = this.#parts.platform.clock.now().mono;
     if (this.#scan === undefined || at - this.#scan.at >= ageMsMax)
-      this.#scan = { at, folders: this.#supervisor.folders().then((found) => found.map(({ name, path }) => ({ name, path }))) };
+      this.#scan = {
+        at,
+        folders: this.#supervisor.folders().then((found) => found.map(({ name, path }) => ({ name, path }))),
+      };
     return this.#scan.folders;
   }
 
@@ -41,7 +44,9 @@ export class LocalFolders {
     this.#states = states;
     this.#isPublished = false;
     const isReported = published.some(({ name }) => leftBehind(this.#parts, name).some(({ node }) => node === aid));
-    const folders = await this.list(Math.min(now - this.#changedAt, 2 * (isReported ? MINUTE : LIMITS.folderScanMsMax)) / 2);
+    const folders = await this.list(
+      Math.min(now - this.#changedAt, 2 * (isReported ? MINUTE : LIMITS.folderScanMsMax)) / 2,
+    );
     if (!isDeepStrictEqual(folders, published)) await records.folders.put(`${aid}/folders`, folders);
     this.#isPublished = true;
   }

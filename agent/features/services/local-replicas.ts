@@ -51,7 +51,9 @@ export class LocalReplicas {
     this.#isReady = true;
     this.sync();
     // Units that the file lacks, because it was lost or could not be written.
-    if (isCurrent && !signal.aborted) for (const name of await this.#supervisor.adopt()) if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
+    if (isCurrent && !signal.aborted)
+      for (const name of await this.#supervisor.adopt())
+        if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
   }
 
   /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */
@@ -72,15 +74,27 @@ export class LocalReplicas {
     return {
       refusal: workloads.refusal(),
       supportsVolumes: true,
-      replicas: [...this.#replicas].map(([name, { status }]) => ({ name, ...status, detail: status.detail === null ? null : redactor.mask(status.detail) })),
+      replicas: [...this.#replicas].map(([name, { status }]) => ({
+        name,
+        ...status,
+        detail: status.detail === null ? null : redactor.mask(status.detail),
+      })),
     };
   }
 
-  async logs(name: string, lines: number, after: string | undefined, container: string | undefined): Promise<readonly CursorLine[]> {
+  async logs(
+    name: string,
+    lines: number,
+    after: string | undefined,
+    container: string | undefined,
+  ): Promise<readonly CursorLine[]> {
     const current = this.#replicas.get(name)?.assignment;
     // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
     if (current !== undefined && after === undefined) await this.#readSecrets(current);
-    return (await this.#supervisor.logs(name, lines, after, container)).map((line) => ({ ...line, text: this.#parts.platform.redactor.mask(line.text) }));
+    return (await this.#supervisor.logs(name, lines, after, container)).map((line) => ({
+      ...line,
+      text: this.#parts.platform.redactor.mask(line.text),
+    }));
   }
 
   async restartContainer(name: string, container: string | undefined): Promise<void> {
@@ -103,7 +117,11 @@ export class LocalReplicas {
       attachVolumes: (each) => this.#parts.volumes.attach(each),
       onFailing: (detail) => {
         const { node, redactor } = this.#parts.platform;
-        node.record({ code: 'SERVICE_FAILING', severity: 'warning', text: `service ${first.name} is failing: ${redactor.mask(detail)}` });
+        node.record({
+          code: 'SERVICE_FAILING',
+          severity: 'warning',
+          text: `service ${first.name} is failing: ${redactor.mask(detail)}`,
+        });
       },
       onStopped: () => {
         this.#replicas.delete(first.name);
@@ -119,13 +137,16 @@ export class LocalReplicas {
     const refusal = platform.workloads.refusal();
     if (refusal !== null) throw new Error(`this node runs no services: ${refusal}`);
     const count = records.placementOf(name).replicas.filter((replica) => replica.version === version).length;
-    const why = isSelected(platform.members.self(), spec) ? permissions.refusal(name, spec, author, count) : 'it is not named by --on';
+    const why = isSelected(platform.members.self(), spec)
+      ? permissions.refusal(name, spec, author, count)
+      : 'it is not named by --on';
     if (why !== null) throw new Error(`this version may not run on this node: ${why}`);
   }
 
   async #readSecrets({ name, spec }: Assignment): Promise<Record<string, string>> {
     const values: Record<string, string> = {};
-    for (const [variable, secret] of Object.entries(spec.secrets)) values[variable] = await this.#secrets.read(secret, `service ${name}`, { allowStale: true });
+    for (const [variable, secret] of Object.entries(spec.secrets))
+      values[variable] = await this.#secrets.read(secret, `service ${name}`, { allowStale: true });
     // A missing field must fail the start before the running version stops.
     for (const value of secretValuesOf(spec)) resolverOf(values)(value);
     return values;

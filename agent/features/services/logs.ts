@@ -23,10 +23,14 @@ export async function* readLogs(
   const failed = new Set<string>();
   const read = async ({ aid, name: node }: Source): Promise<NodeLogLine[]> => {
     const after = cursors.get(aid);
-    const query = after === undefined ? { name, container, lines } : { name, container, lines: LIMITS.logLinesMax, after };
+    const query =
+      after === undefined ? { name, container, lines } : { name, container, lines: LIMITS.logLinesMax, after };
     const found: NodeLogLine[] = [];
     try {
-      for await (const { cursor, ...line } of streams.open(aid, 'services.tail', query, { signal, idleTimeoutMs: 20 * SECOND })) {
+      for await (const { cursor, ...line } of streams.open(aid, 'services.tail', query, {
+        signal,
+        idleTimeoutMs: 20 * SECOND,
+      })) {
         cursors.set(aid, cursor);
         found.push({ ...line, node, isError: false });
       }

@@ -48,9 +48,14 @@ export class Nodes {
   /** Why a node gets no new replica; empty if it can. */
   obstacles(node: NodeView, name: string, spec: ServiceSpec): readonly string[] {
     const holder = this.#volumes.holderOf(name, spec);
-    const pinned = holder?.canMove === false && holder.node !== node.aid ? [`a local volume pins the service to ${this.nameOf(holder.node)}`] : [];
+    const pinned =
+      holder?.canMove === false && holder.node !== node.aid
+        ? [`a local volume pins the service to ${this.nameOf(holder.node)}`]
+        : [];
     // A hot or nearly full node is better than an empty folder on another.
-    const tolerated: readonly string[] = this.#runsWithData(node.aid, name) ? node.conditions.map(({ kind }) => kind) : [];
+    const tolerated: readonly string[] = this.#runsWithData(node.aid, name)
+      ? node.conditions.map(({ kind }) => kind)
+      : [];
     const misses = this.#eligibility(node, spec).obstacles.filter((miss) => !tolerated.includes(miss));
     return [...misses, ...containerObstacles(node, spec), ...this.#portConflicts(node.aid, name, spec), ...pinned];
   }
@@ -97,7 +102,9 @@ export class Nodes {
         .filter((node) => isSelected(node, spec))
         .map(async (node) => {
           const reason = this.obstacles(node, name, spec).join(', ') || refusalOf(await reports(node.aid), spec);
-          return reason === null ? null : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
+          return reason === null
+            ? null
+            : `${node.name}: ${reason ?? 'no response; its agent may be too old for services'}`;
         }),
     );
     const gone = spec.on.filter((id) => !this.#platform.members.list().some(({ aid }) => aid === id));
@@ -112,14 +119,20 @@ export class Nodes {
 
   #eligibility(node: NodeView, { on, needs, secrets }: ServiceSpec): ReturnType<typeof eligibility> {
     const missing = Object.values(secrets).filter((name) => !this.#secrets.readers(name).includes(node.aid));
-    return eligibility(node, { on, needs, prohibitions: missing.map((name) => `has no secret ${name}; see \`robonet secret set\``) });
+    return eligibility(node, {
+      on,
+      needs,
+      prohibitions: missing.map((name) => `has no secret ${name}; see \`robonet secret set\``),
+    });
   }
 
   #portConflicts(node: string, name: string, spec: ServiceSpec): readonly string[] {
     const wanted = portsOf(spec);
     if (wanted.length === 0) return [];
     const others = this.#records.assignedTo(node).assignments.filter((other) => other.name !== name);
-    return others.flatMap((other) => portsOf(other.spec).flatMap((port) => (wanted.includes(port) ? [`service ${other.name} uses port ${port}`] : [])));
+    return others.flatMap((other) =>
+      portsOf(other.spec).flatMap((port) => (wanted.includes(port) ? [`service ${other.name} uses port ${port}`] : [])),
+    );
   }
 
   /** Gives up when the node goes down, so that waiting for it does not delay a failover. */
@@ -143,7 +156,9 @@ export class Nodes {
 
 /** Undefined if the node did not respond. An older agent would start the service without its volumes. */
 export function refusalOf(report: NodeReport | undefined, spec: ServiceSpec): string | null | undefined {
-  return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true ? 'its agent is too old for volumes' : report?.refusal;
+  return report?.refusal === null && hasVolumes(spec) && report.supportsVolumes !== true
+    ? 'its agent is too old for volumes'
+    : report?.refusal;
 }
 
 function containerObstacles({ name, capabilities, access }: NodeView, { containers }: ServiceSpec): readonly string[] {

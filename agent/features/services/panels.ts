@@ -53,7 +53,15 @@ export const panels: readonly Panel[] = [
         };
       });
       const empty = 'No services yet. See `robonet service run --help`.';
-      return [{ kind: 'table', title: 'All services', columns: ['Service', 'State', 'Healthy', 'Nodes', 'Port', 'Link', 'CPU', 'Memory'], rows, empty }];
+      return [
+        {
+          kind: 'table',
+          title: 'All services',
+          columns: ['Service', 'State', 'Healthy', 'Nodes', 'Port', 'Link', 'CPU', 'Memory'],
+          rows,
+          empty,
+        },
+      ];
     },
   },
 ];
@@ -86,7 +94,13 @@ async function servicePage(api: ApiCaller, service: ServiceView): Promise<readon
       title: 'Replicas',
       columns: ['Node', 'State', 'Restarts', 'CPU', 'Memory', 'Detail'],
       rows: replicas.map((each) => ({
-        cells: [{ text: each.node, link: { panel: 'nodes', item: each.node } }, stateCell(each.state), each.restarts, ...usageCells([each]), each.detail],
+        cells: [
+          { text: each.node, link: { panel: 'nodes', item: each.node } },
+          stateCell(each.state),
+          each.restarts,
+          ...usageCells([each]),
+          each.detail,
+        ],
       })),
       empty: 'No replica is placed.',
     },
@@ -100,7 +114,15 @@ function containersTable({ spec: { containers }, replicas }: ServiceView): reado
   const rows = replicas.flatMap(({ node, containers: running = [] }) =>
     running.map(({ name, state }) => ({ cells: [name, node, stateCell(state), containers[name]?.image ?? null] })),
   );
-  return [{ kind: 'table', title: 'Containers', columns: ['Container', 'Node', 'State', 'Image'], rows, empty: 'No container has started.' }];
+  return [
+    {
+      kind: 'table',
+      title: 'Containers',
+      columns: ['Container', 'Node', 'State', 'Image'],
+      rows,
+      empty: 'No container has started.',
+    },
+  ];
 }
 
 function stateCell(state: string): Cell {
@@ -110,7 +132,10 @@ function stateCell(state: string): Cell {
 /** Summed over the replicas that report them. */
 function usageCells(replicas: ServiceView['replicas']): readonly Cell[] {
   const sum = (field: 'cpuPercent' | 'memoryBytes'): number | null =>
-    replicas.reduce<number | null>((total, { [field]: value }) => (value === undefined ? total : (total ?? 0) + value), null);
+    replicas.reduce<number | null>(
+      (total, { [field]: value }) => (value === undefined ? total : (total ?? 0) + value),
+      null,
+    );
   return [
     { value: sum('cpuPercent'), unit: 'percent' },
     { value: sum('memoryBytes'), unit: 'bytes' },
@@ -121,14 +146,32 @@ function changes({ name, spec, previous }: ServiceView): readonly Action[] {
   const privileges = previous === null ? '' : describePrivileges(previous);
   const confirm = `Return ${name} to \`${previous === null ? '' : describeProgram(previous)}\`${privileges === '' ? '' : ` with ${privileges}`}?`;
   return [
-    { label: 'Restart', method: 'services.restart', input: { name }, confirm: `Restart ${name}, one replica at a time?` },
-    { label: 'Scale', method: 'services.scale', input: { name }, fields: [{ name: 'replicas', label: `Replicas (now ${spec.replicas})` }] },
-    ...(previous === null ? [] : [{ label: 'Roll back', method: 'services.rollback', input: { name }, confirm } as const]),
+    {
+      label: 'Restart',
+      method: 'services.restart',
+      input: { name },
+      confirm: `Restart ${name}, one replica at a time?`,
+    },
+    {
+      label: 'Scale',
+      method: 'services.scale',
+      input: { name },
+      fields: [{ name: 'replicas', label: `Replicas (now ${spec.replicas})` }],
+    },
+    ...(previous === null
+      ? []
+      : [{ label: 'Roll back', method: 'services.rollback', input: { name }, confirm } as const]),
   ];
 }
 
 function stop({ name }: ServiceView): Action {
-  return { label: 'Stop', method: 'services.stop', input: { name }, confirm: `Stop ${name} on all nodes and remove its definition?`, danger: true };
+  return {
+    label: 'Stop',
+    method: 'services.stop',
+    input: { name },
+    confirm: `Stop ${name} on all nodes and remove its definition?`,
+    danger: true,
+  };
 }
 
 async function readLog(api: ApiCaller, name: string): Promise<string> {

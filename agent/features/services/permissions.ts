@@ -21,7 +21,8 @@ const KEYS = { approvals: 'approved/', scopes: 'approved/_scopes/', active: 'tru
 const scope = z.object({ replicas: z.int(), author: authorSchema });
 
 /** What an author signs. */
-export const subjectOf = (name: string, spec: ServiceSpec | null): string => `service ${name} ${spec === null ? 'stopped' : versionOf(spec)}`;
+export const subjectOf = (name: string, spec: ServiceSpec | null): string =>
+  `service ${name} ${spec === null ? 'stopped' : versionOf(spec)}`;
 
 export class Permissions {
   readonly #platform: Pick<Platform, 'store' | 'authority'>;
@@ -41,15 +42,24 @@ export class Permissions {
 
   /** Why no replica may start, or null. */
   refusal(name: string, spec: ServiceSpec, author: Author | undefined, replicas: number): string | null {
-    return this.revocation(name, spec, author) ?? (this.#isApproved(name, spec, replicas) ? null : 'its grant or secrets are not approved');
+    return (
+      this.revocation(name, spec, author) ??
+      (this.#isApproved(name, spec, replicas) ? null : 'its grant or secrets are not approved')
+    );
   }
 
   /** The services that stop when the holder's rights end. */
   dependants(holder: Holder): Dependant[] {
     return this.#records
       .all()
-      .filter(({ key: name, value: { spec, author } }) => [author, this.#scopeOf(name, spec)?.value.author].some((each) => dependsOn(each, holder)))
-      .map(({ key: name }) => ({ what: `service ${name}`, ends: true, next: `robonet service update ${name} --adopt` }));
+      .filter(({ key: name, value: { spec, author } }) =>
+        [author, this.#scopeOf(name, spec)?.value.author].some((each) => dependsOn(each, holder)),
+      )
+      .map(({ key: name }) => ({
+        what: `service ${name}`,
+        ends: true,
+        next: `robonet service update ${name} --adopt`,
+      }));
   }
 
   /** An older agent marks no service as protected. */
@@ -64,11 +74,16 @@ export class Permissions {
 
   /** Whether it is protected after this change. Null is a stop. */
   protects(name: string, spec: ServiceSpec | null, by: Principal): boolean {
-    return this.isProtected(name) || (spec !== null && (isPrivileged(spec) || (hasVolumes(spec) && this.#platform.authority.isAdmin(by))));
+    return (
+      this.isProtected(name) ||
+      (spec !== null && (isPrivileged(spec) || (hasVolumes(spec) && this.#platform.authority.isAdmin(by))))
+    );
   }
 
   protect(name: string, spec: ServiceSpec | null, by: Principal): readonly Write<unknown>[] {
-    return this.protects(name, spec, by) && !isProtected(this.#platform, name) ? [{ kind: 'put', key: PROTECTED_KEYS + name, value: true }] : [];
+    return this.protects(name, spec, by) && !isProtected(this.#platform, name)
+      ? [{ kind: 'put', key: PROTECTED_KEYS + name, value: true }]
+      : [];
   }
 
   /** Before `spec` becomes the definition. */
@@ -91,7 +106,9 @@ export class Permissions {
       .entries.map(({ key }) => key.slice(KEYS.approvals.length))
       .filter((other) => !used.includes(other));
     return [
-      ...unused.flatMap((other) => Object.values(KEYS).map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + other }))),
+      ...unused.flatMap((other) =>
+        Object.values(KEYS).map((prefix): Write<unknown> => ({ kind: 'delete', key: prefix + other })),
+      ),
       { kind: 'put', key: KEYS.approvals + id, value: true },
       { kind: 'put', key: KEYS.scopes + id, value: { replicas: spec.replicas, author } },
       { kind: 'put', key: KEYS.active + id, value: true },
@@ -100,7 +117,8 @@ export class Permissions {
 
   /** Ends the approval of each version that has a privilege which `next` lacks. Null ends all. */
   withdraw(name: string, next: ServiceSpec | null): readonly Write<unknown>[] {
-    const kept = next === null ? [] : [next, ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier))];
+    const kept =
+      next === null ? [] : [next, ...this.#versionsInUse(name).filter((earlier) => !withdraws(next, earlier))];
     const keys = kept.map((spec) => `${KEYS.active}${name}/${versionOf(spec)}`);
     const { entries } = this.#platform.store.local.list(`${KEYS.active}${name}/`);
     return entries.filter(({ key }) => !keys.includes(key)).map(({ key }) => ({ kind: 'delete', key }));
@@ -119,7 +137,10 @@ export class Permissions {
     const approvedAt = local.get(KEYS.approvals + id)?.revision ?? 0;
     if (approvedAt < (this.#records.definitions.local.get(name)?.created ?? Infinity)) return false;
     const scoped = this.#scopeOf(name, spec);
-    return scoped === undefined || (local.get(KEYS.active + id)?.revision === approvedAt && replicas <= scoped.value.replicas);
+    return (
+      scoped === undefined ||
+      (local.get(KEYS.active + id)?.revision === approvedAt && replicas <= scoped.value.replicas)
+    );
   }
 
   /** Undefined if an older agent requested the approval. */

@@ -48,11 +48,13 @@ export interface Situation extends Plan {
 
 const KEEP_ORDER: readonly Standing[] = ['up', 'away', 'lost', 'forbidden'];
 
-const isConvincing = ({ condition }: ObservedReplica): boolean => condition === 'healthy' || condition === 'stable' || condition === 'trial';
+const isConvincing = ({ condition }: ObservedReplica): boolean =>
+  condition === 'healthy' || condition === 'stable' || condition === 'trial';
 const isHealthy = (replica: ObservedReplica): boolean => isConvincing(replica) || replica.condition === 'recovering';
 const isFailing = ({ condition }: ObservedReplica): boolean => condition === 'failing' || condition === 'looping';
 const isRelapsing = ({ earlyFailures = 0 }: ObservedReplica): boolean => earlyFailures >= LIMITS.crashLoopFailures;
-const withFirst = (first: string, list: readonly string[]): string[] => [...new Set([first, ...list])].slice(0, LIMITS.outcomesMax);
+const withFirst = (first: string, list: readonly string[]): string[] =>
+  [...new Set([first, ...list])].slice(0, LIMITS.outcomesMax);
 
 export function conditionOf(status: Omit<ReplicaStatus, 'version'> | undefined): Condition {
   if (status?.state === 'healthy') {
@@ -87,7 +89,9 @@ class Step {
 
   constructor(situation: Situation) {
     this.#situation = situation;
-    this.#replicas = situation.replicas.map((replica) => (replica.condition === 'stable' ? { ...replica, tried: undefined } : replica));
+    this.#replicas = situation.replicas.map((replica) =>
+      replica.condition === 'stable' ? { ...replica, tried: undefined } : replica,
+    );
     this.#proven = situation.proven;
     this.#isProvisional = situation.isProvisional;
     this.#failed = situation.failed;
@@ -97,7 +101,8 @@ class Step {
     const reachable = this.#replicas.filter(({ standing }) => standing === 'up' || standing === 'away');
     const version = reachable.find(isConvincing)?.version;
     if (version === undefined) return;
-    if (this.#proven.length > 0 && !reachable.every((replica) => isConvincing(replica) && replica.version === version)) return;
+    if (this.#proven.length > 0 && !reachable.every((replica) => isConvincing(replica) && replica.version === version))
+      return;
     if (this.#proven[0] !== version) this.#isProvisional = this.#proven.length > 0 && !this.#proven.includes(version);
     this.#proven = withFirst(version, this.#proven);
     this.#failed = this.#failed.filter((other) => other !== version);
@@ -108,7 +113,8 @@ class Step {
     const stable = own.filter(({ condition }) => condition === 'stable');
     const hasPassed = stable.some(({ earlyFailures }) => earlyFailures === undefined);
     const hasFailed =
-      !stable.some(({ earlyFailures = 0 }) => earlyFailures === 0) && own.some((replica) => replica.condition === 'looping' || isRelapsing(replica));
+      !stable.some(({ earlyFailures = 0 }) => earlyFailures === 0) &&
+      own.some((replica) => replica.condition === 'looping' || isRelapsing(replica));
     if (!this.#isProvisional || !(hasPassed || hasFailed)) return;
     this.#isProvisional = false;
     const [version, ...earlier] = this.#proven;
@@ -120,13 +126,19 @@ class Step {
 
   /** An unproven version that keeps failing after minutes is not tried on other nodes, where it would look healthy again for as long. */
   abandonRelapsing(): void {
-    for (const { version } of this.#replicas.filter((replica) => isRelapsing(replica) && replica.condition !== 'looping'))
-      if (!this.#proven.includes(version) && this.#fallback(version) !== undefined) this.#failed = withFirst(version, this.#failed);
+    for (const { version } of this.#replicas.filter(
+      (replica) => isRelapsing(replica) && replica.condition !== 'looping',
+    ))
+      if (!this.#proven.includes(version) && this.#fallback(version) !== undefined)
+        this.#failed = withFirst(version, this.#failed);
   }
 
   scaleDown(): void {
     const rank = (replica: ObservedReplica): number =>
-      8 * KEEP_ORDER.indexOf(replica.standing) + 4 * Number(!isHealthy(replica)) + 2 * Number(!this.#fits(replica, replica.version)) + Number(!replica.hasData);
+      8 * KEEP_ORDER.indexOf(replica.standing) +
+      4 * Number(!isHealthy(replica)) +
+      2 * Number(!this.#fits(replica, replica.version)) +
+      Number(!replica.hasData);
     this.#replicas = this.#replicas.sort((a, b) => rank(a) - rank(b)).slice(0, this.#situation.count);
   }
 
@@ -134,8 +146,11 @@ class Step {
   replaceLost(): void {
     for (const replica of this.#replicas.filter(({ standing }) => standing === 'lost' || standing === 'forbidden')) {
       const own = this.#failed.includes(replica.version) ? this.#proven.slice(0, 1) : [replica.version];
-      const isReplaced = [...own, ...this.#versionsToStart()].some((version) => this.#assign(replica, version, this.#free(version)[0]));
-      if (!isReplaced && replica.standing === 'forbidden') this.#replicas = this.#replicas.filter((other) => other !== replica);
+      const isReplaced = [...own, ...this.#versionsToStart()].some((version) =>
+        this.#assign(replica, version, this.#free(version)[0]),
+      );
+      if (!isReplaced && replica.standing === 'forbidden')
+        this.#replicas = this.#replicas.filter((other) => other !== replica);
     }
   }
 
@@ -147,7 +162,8 @@ class Step {
       if (condition === 'looping' && !this.#failed.includes(version)) {
         const isProven = this.#proven.includes(version);
         // A new version may fail because of the data, and would then look healthy in an empty folder.
-        const mayMove = (isProven || (version === wanted && !hasData)) && !tried.includes(node) && tried.length < LIMITS.movesMax;
+        const mayMove =
+          (isProven || (version === wanted && !hasData)) && !tried.includes(node) && tried.length < LIMITS.movesMax;
         if (
           mayMove &&
           this.#assign(
@@ -158,18 +174,22 @@ class Step {
           )
         )
           continue;
-        if (this.#fallback(version) !== undefined && version !== this.#proven[0]) this.#failed = withFirst(version, this.#failed);
-        else if (!tried.includes(node)) this.#assign(replica, version, this.#origin(replica, version), [...tried, node]);
+        if (this.#fallback(version) !== undefined && version !== this.#proven[0])
+          this.#failed = withFirst(version, this.#failed);
+        else if (!tried.includes(node))
+          this.#assign(replica, version, this.#origin(replica, version), [...tried, node]);
       }
       const fallback = this.#fallback(version);
       const isBroken = !isHealthy(replica) || (isRelapsing(replica) && this.#replicas.every(isHealthy));
-      if (this.#failed.includes(version) && isBroken && fallback !== undefined) this.#assign(replica, fallback, this.#nodeFor(replica, fallback));
+      if (this.#failed.includes(version) && isBroken && fallback !== undefined)
+        this.#assign(replica, fallback, this.#nodeFor(replica, fallback));
     }
   }
 
   scaleUp(): void {
     for (const version of this.#versionsToStart())
-      for (const node of this.#free(version).slice(0, this.#situation.count - this.#replicas.length)) this.#replicas.push(starting(node, version));
+      for (const node of this.#free(version).slice(0, this.#situation.count - this.#replicas.length))
+        this.#replicas.push(starting(node, version));
   }
 
   /** Updates one replica, or moves one off a node that is draining or no longer matches. */
@@ -179,30 +199,46 @@ class Step {
     const up = present.filter(({ standing }) => standing === 'up');
     const updated = this.#replicas.filter(({ version }) => version === wanted);
     // A lost replica says nothing about its version.
-    const isWorking = updated.length === 0 || (updated.some(isHealthy) && updated.every((replica) => isConvincing(replica) || replica.standing === 'lost'));
+    const isWorking =
+      updated.length === 0 ||
+      (updated.some(isHealthy) && updated.every((replica) => isConvincing(replica) || replica.standing === 'lost'));
     const mayUpdate = !this.#failed.includes(wanted) && (wanted === this.#proven[0] || isWorking);
     const outdated = mayUpdate ? up.filter(({ version }) => version !== wanted) : [];
     const update = (replica: ObservedReplica): boolean => this.#assign(replica, wanted, this.#nodeFor(replica, wanted));
-    const move = (replica: ObservedReplica): boolean => this.#assign(replica, replica.version, this.#free(replica.version)[0]);
+    const move = (replica: ObservedReplica): boolean =>
+      this.#assign(replica, replica.version, this.#free(replica.version)[0]);
     const misplaced = up.filter((replica) => !this.#fits(replica, replica.version));
     if (outdated.filter(isFailing).some(update) || misplaced.filter(isFailing).some(move)) return;
     // A replica of an abandoned update may never become healthy, so the rollout does not wait for it.
-    if (outdated.filter((replica) => !isHealthy(replica) && !this.#proven.includes(replica.version)).some(update)) return;
-    const isOnTrial = !this.#proven.includes(wanted) && updated.length > 0 && updated.every(({ condition }) => !['healthy', 'stable'].includes(condition));
+    if (outdated.filter((replica) => !isHealthy(replica) && !this.#proven.includes(replica.version)).some(update))
+      return;
+    const isOnTrial =
+      !this.#proven.includes(wanted) &&
+      updated.length > 0 &&
+      updated.every(({ condition }) => !['healthy', 'stable'].includes(condition));
     if (isOnTrial && outdated.length > 0) return;
     if (present.every(isHealthy) && !outdated.some(update)) misplaced.some(move);
   }
 
   result(): Plan {
-    const replicas = this.#replicas.map(({ node, version, tried }) => (tried === undefined ? { node, version } : { node, version, tried }));
-    return { replicas: replicas.sort((a, b) => (a.node < b.node ? -1 : 1)), proven: this.#proven, isProvisional: this.#isProvisional, failed: this.#failed };
+    const replicas = this.#replicas.map(({ node, version, tried }) =>
+      tried === undefined ? { node, version } : { node, version, tried },
+    );
+    return {
+      replicas: replicas.sort((a, b) => (a.node < b.node ? -1 : 1)),
+      proven: this.#proven,
+      isProvisional: this.#isProvisional,
+      failed: this.#failed,
+    };
   }
 
   /** What an additional replica runs, in order of preference. */
   #versionsToStart(): readonly string[] {
     const { version: wanted } = this.#situation;
     const fallback = this.#fallback(wanted);
-    const isSuspect = this.#failed.includes(wanted) || this.#replicas.some((replica) => replica.version === wanted && isFailing(replica));
+    const isSuspect =
+      this.#failed.includes(wanted) ||
+      this.#replicas.some((replica) => replica.version === wanted && isFailing(replica));
     return isSuspect && fallback !== undefined ? [fallback] : [wanted];
   }
 
@@ -217,7 +253,9 @@ class Step {
   }
 
   #free(version: string): readonly string[] {
-    return this.#situation.candidates(version).filter((node) => !this.#replicas.some((replica) => replica.node === node));
+    return this.#situation
+      .candidates(version)
+      .filter((node) => !this.#replicas.some((replica) => replica.node === node));
   }
 
   /** The node that a failing replica first left, which has its data. */
@@ -231,7 +269,10 @@ class Step {
 
   /** Returns false, and changes nothing, without a node. */
   #assign(replica: ObservedReplica, version: string, node: string | undefined, tried?: readonly string[]): boolean {
-    if (node !== undefined) this.#replicas = this.#replicas.map((other) => (other === replica ? { ...starting(node, version), tried } : other));
+    if (node !== undefined)
+      this.#replicas = this.#replicas.map((other) =>
+        other === replica ? { ...starting(node, version), tried } : other,
+      );
     return node !== undefined;
   }
 }

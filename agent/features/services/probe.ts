@@ -10,7 +10,11 @@ import type { Supervisor } from './supervisor.ts';
 const OUTPUT_CHARACTERS_MAX = 200;
 
 /** Why a check failed, or null if all passed. */
-export async function probe(assignment: Assignment, supervisor: Supervisor, readSecrets: () => Promise<Record<string, string>>): Promise<string | null> {
+export async function probe(
+  assignment: Assignment,
+  supervisor: Supervisor,
+  readSecrets: () => Promise<Record<string, string>>,
+): Promise<string | null> {
   const { port, health, healthCommand } = assignment.spec;
   if (port !== undefined) {
     const failure = await checkPort(port, health);
@@ -18,10 +22,18 @@ export async function probe(assignment: Assignment, supervisor: Supervisor, read
     if (!(await supervisor.ownsPort(assignment.name, port))) return `another program listens on port ${String(port)}`;
   }
   if (healthCommand === undefined) return null;
-  const { code, output } = await supervisor.exec(assignment, await readSecrets(), healthCommand, LIMITS.healthCommandMsMax);
+  const { code, output } = await supervisor.exec(
+    assignment,
+    await readSecrets(),
+    healthCommand,
+    LIMITS.healthCommandMsMax,
+  );
   if (code === 0) return null;
   // Every member can read a replica's status, and the output could hold a secret.
-  const shown = Object.keys(assignment.spec.secrets).length > 0 ? '' : (output.trim().split('\n').at(-1) ?? '').slice(0, OUTPUT_CHARACTERS_MAX);
+  const shown =
+    Object.keys(assignment.spec.secrets).length > 0
+      ? ''
+      : (output.trim().split('\n').at(-1) ?? '').slice(0, OUTPUT_CHARACTERS_MAX);
   return `the health command ${code === null ? 'did not finish' : `exited with code ${String(code)}`}${shown === '' ? '' : `: ${shown}`}`;
 }
 
@@ -34,7 +46,10 @@ async function checkPort(port: number, health: ServiceSpec['health']): Promise<s
   const target = { host: '127.0.0.1', port, signal: AbortSignal.timeout(LIMITS.responseMsMax) };
   try {
     const status = await new Promise<number>((resolve, reject) => {
-      get({ ...target, path: health, agent: false }, (response) => resolve(response.resume().statusCode ?? 0)).on('error', reject);
+      get({ ...target, path: health, agent: false }, (response) => resolve(response.resume().statusCode ?? 0)).on(
+        'error',
+        reject,
+      );
     });
     return status >= 200 && status < 400 ? null : `GET ${health} returned ${String(status)}`;
   } catch (error) {

@@ -9,7 +9,10 @@ import type { Definition } from './records.ts';
 import { isPrivileged, versionOf } from './versions.ts';
 
 /** Why a definition is not being rolled out, and what to do. */
-export function stallOf({ records, permissions }: Parts, { key: name, value: { spec, author } }: Entry<Definition>): { why: string; next: string } | null {
+export function stallOf(
+  { records, permissions }: Parts,
+  { key: name, value: { spec, author } }: Entry<Definition>,
+): { why: string; next: string } | null {
   if (spec.replicas === 0) return null;
   const refusal = permissions.refusal(name, spec, author, spec.replicas);
   if (refusal !== null) return { why: `it may not run: ${refusal}`, next: `robonet service update ${name} --adopt` };
@@ -33,7 +36,10 @@ export class Problems {
 
   list({ replicas }: NodeReport): readonly Problem[] {
     const entries = this.#parts.records.all();
-    const ofMesh = [...this.#degraded(entries), ...entries.flatMap((entry) => [...this.#ofDefinition(entry), ...this.#leftData(entry)])];
+    const ofMesh = [
+      ...this.#degraded(entries),
+      ...entries.flatMap((entry) => [...this.#ofDefinition(entry), ...this.#leftData(entry)]),
+    ];
     return [...replicas.flatMap(failing), ...ofMesh.map((problem): Problem => ({ ...problem, scope: 'mesh' }))];
   }
 
@@ -48,9 +54,13 @@ export class Problems {
       const next = `robonet service list ${name}`;
       if (placed.length >= spec.replicas) {
         const fitting = platform.members.online().filter((node) => nodes.obstacles(node, name, spec).length === 0);
-        const updated = placed.filter(({ node, version }) => version === versionOf(spec) && !fitting.some(({ aid }) => aid === node));
+        const updated = placed.filter(
+          ({ node, version }) => version === versionOf(spec) && !fitting.some(({ aid }) => aid === node),
+        );
         const text = `service ${name} is stalled: too few nodes can run its new version`;
-        return fitting.length + updated.length < spec.replicas ? [{ code: 'SERVICE_STALLED', severity: 'warning', subject: `${name} nodes`, text, next }] : [];
+        return fitting.length + updated.length < spec.replicas
+          ? [{ code: 'SERVICE_STALLED', severity: 'warning', subject: `${name} nodes`, text, next }]
+          : [];
       }
       const since = earlier.get(name) ?? now;
       this.#shortSince.set(name, since);
@@ -64,10 +74,26 @@ export class Problems {
     const { key: name, value } = entry;
     const stall = stallOf(this.#parts, entry);
     if (stall !== null)
-      return [{ code: 'SERVICE_STALLED', severity: 'critical', subject: name, text: `service ${name} is stalled: ${stall.why}`, next: stall.next }];
+      return [
+        {
+          code: 'SERVICE_STALLED',
+          severity: 'critical',
+          subject: name,
+          text: `service ${name} is stalled: ${stall.why}`,
+          next: stall.next,
+        },
+      ];
     if (value.author !== undefined || !isPrivileged(value.spec)) return [];
     const text = `service ${name} has a grant or a secret, but no recorded author`;
-    return [{ code: 'SERVICE_UNADOPTED', severity: 'notice', subject: name, text, next: `robonet service update ${name} --adopt` }];
+    return [
+      {
+        code: 'SERVICE_UNADOPTED',
+        severity: 'notice',
+        subject: name,
+        text,
+        next: `robonet service update ${name} --adopt`,
+      },
+    ];
   }
 
   #leftData({ key: name, value: { spec } }: Entry<Definition>): readonly Problem[] {
@@ -80,13 +106,36 @@ export class Problems {
   }
 }
 
-function failing({ name, state, detail, failures = 0, recoveries = 0, isBlocked = false }: NodeReport['replicas'][number]): readonly Problem[] {
+function failing({
+  name,
+  state,
+  detail,
+  failures = 0,
+  recoveries = 0,
+  isBlocked = false,
+}: NodeReport['replicas'][number]): readonly Problem[] {
   const isLooping = failures >= LIMITS.crashLoopFailures;
   if (state !== 'failing' && !isLooping) {
     if (recoveries < LIMITS.recoveriesMax) return [];
     const next = `Read \`robonet service logs ${name}\`. Once the cause is gone, \`robonet service update ${name} --restart\` resets the count.`;
-    return [{ code: 'SERVICE_FAILING', severity: 'warning', subject: name, text: `service ${name} failed ${String(recoveries)} times in 24 hours`, next }];
+    return [
+      {
+        code: 'SERVICE_FAILING',
+        severity: 'warning',
+        subject: name,
+        text: `service ${name} failed ${String(recoveries)} times in 24 hours`,
+        next,
+      },
+    ];
   }
   const text = `service ${name} is failing: ${detail ?? `it has restarted ${String(failures)} times in a row`}`;
-  return [{ code: 'SERVICE_FAILING', severity: isLooping || isBlocked ? 'critical' : 'warning', subject: name, text, next: `robonet service logs ${name}` }];
+  return [
+    {
+      code: 'SERVICE_FAILING',
+      severity: isLooping || isBlocked ? 'critical' : 'warning',
+      subject: name,
+      text,
+      next: `robonet service logs ${name}`,
+    },
+  ];
 }

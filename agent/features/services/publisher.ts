@@ -38,7 +38,10 @@ export class Publisher {
     this.#records = records;
     this.#nodes = nodes;
     this.#secrets = secrets;
-    this.#loop = new Loop(async () => (await platform.health.loop('publishing services').run(() => this.#poll())) ?? LIMITS.scheduleMs, platform.signal);
+    this.#loop = new Loop(
+      async () => (await platform.health.loop('publishing services').run(() => this.#poll())) ?? LIMITS.scheduleMs,
+      platform.signal,
+    );
   }
 
   /** Call it before a replica starts: the proxy may have to close that replica's port. */
@@ -51,16 +54,25 @@ export class Publisher {
     if (spec.publish === undefined) return;
     const wanted = publicationFor(name, spec);
     if (!wanted.hasHttp && wanted.ports.length === 0 && portsOf(spec).length === 0)
-      throw new Fault(errors['RN-SERVICE-002'], `${name} has no port to publish`, { next: 'Add --port with the port that it listens on.' });
+      throw new Fault(errors['RN-SERVICE-002'], `${name} has no port to publish`, {
+        next: 'Add --port with the port that it listens on.',
+      });
     for (const other of this.#records.all()) {
-      const port = wanted.ports.find((each) => other.key !== name && occupiedBy(other.key, other.value.spec).some((theirs) => isSamePort(theirs, each)))?.port;
-      if (port !== undefined) throw new Fault(errors['RN-SERVICE-002'], `port ${String(port)} is taken by service ${other.key}`, { next: 'Choose another.' });
+      const port = wanted.ports.find(
+        (each) =>
+          other.key !== name && occupiedBy(other.key, other.value.spec).some((theirs) => isSamePort(theirs, each)),
+      )?.port;
+      if (port !== undefined)
+        throw new Fault(errors['RN-SERVICE-002'], `port ${String(port)} is taken by service ${other.key}`, {
+          next: 'Choose another.',
+        });
     }
     await (await this.#load()).check(wanted);
   }
 
   async drain(name: string): Promise<void> {
-    if (this.#records.all().some(({ key, value }) => key === name && value.spec.publish !== undefined)) await this.#ingress?.drain(name);
+    if (this.#records.all().some(({ key, value }) => key === name && value.spec.publish !== undefined))
+      await this.#ingress?.drain(name);
   }
 
   linksOf(name: string, spec: ServiceSpec): string[] {
@@ -83,7 +95,8 @@ export class Publisher {
   /** Does not wait for the reports, so that a silent node delays no other. */
   async #poll(): Promise<number> {
     const publications = this.#publications();
-    if (publications.length === 0 && this.#platform.store.raw.local.list('ingress/', { limit: 1 }).entries.length === 0) return LIMITS.checkMs;
+    if (publications.length === 0 && this.#platform.store.raw.local.list('ingress/', { limit: 1 }).entries.length === 0)
+      return LIMITS.checkMs;
     if (this.#ingress === undefined) await this.#load();
     const backends = publications.flatMap((each) => each.backends);
     const reports = this.#nodes.reports();
@@ -115,10 +128,17 @@ export class Publisher {
       const { replicas, versions } = this.#records.placementOf(name);
       const backends = replicas.map(({ node, version }): Backend => {
         const http = httpPortOf({ ...(versions[version] ?? spec), publish: spec.publish }) ?? httpPortOf(spec);
-        if (this.#nodes.find(node)?.liveness === 'suspect') return { node, http, state: 'pending', detail: 'not responding' };
+        if (this.#nodes.find(node)?.liveness === 'suspect')
+          return { node, http, state: 'pending', detail: 'not responding' };
         if (!this.#nodes.isOnline(node)) return { node, http, state: 'offline', detail: 'offline' };
-        const { state = 'starting', detail } = this.#reports.get(node)?.replicas.find((each) => each.name === name && each.version === version) ?? {};
-        return { node, http, state: state === 'healthy' || state === 'failing' ? state : 'pending', detail: detail ?? state };
+        const { state = 'starting', detail } =
+          this.#reports.get(node)?.replicas.find((each) => each.name === name && each.version === version) ?? {};
+        return {
+          node,
+          http,
+          state: state === 'healthy' || state === 'failing' ? state : 'pending',
+          detail: detail ?? state,
+        };
       });
       return [publicationFor(name, spec, backends)];
     });
@@ -126,7 +146,11 @@ export class Publisher {
 }
 
 function occupiedBy(service: string, spec: ServiceSpec): readonly OccupiedPort[] {
-  return portsOf(spec).map((port) => ({ service, port: Number.parseInt(port, 10), protocol: port.endsWith('/udp') ? 'udp' : 'tcp' }));
+  return portsOf(spec).map((port) => ({
+    service,
+    port: Number.parseInt(port, 10),
+    protocol: port.endsWith('/udp') ? 'udp' : 'tcp',
+  }));
 }
 
 function publicationFor(name: string, spec: ServiceSpec, backends?: readonly Backend[]): Publication {
@@ -136,5 +160,10 @@ function publicationFor(name: string, spec: ServiceSpec, backends?: readonly Bac
 /** A container's port on a loopback address is meant to stay private. */
 function httpPortOf({ publish, port, containers }: ServiceSpec): number | undefined {
   if (publish?.http !== undefined) return publish.http === false ? undefined : publish.http;
-  return port ?? publishedPorts(containers).find(({ protocol, address = '' }) => protocol === 'tcp' && !/^(?:127\.|::1$)/.test(address))?.port;
+  return (
+    port ??
+    publishedPorts(containers).find(
+      ({ protocol, address = '' }) => protocol === 'tcp' && !/^(?:127\.|::1$)/.test(address),
+    )?.port
+  );
 }

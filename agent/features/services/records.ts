@@ -10,7 +10,11 @@ import { errors } from './errors.ts';
 import { type Change, rollbackVersion } from './history.ts';
 import { versionOf } from './versions.ts';
 
-export const KEYS = { definitions: 'trusted/definitions/', placements: 'trusted/placements/', histories: 'trusted/histories/' } as const;
+export const KEYS = {
+  definitions: 'trusted/definitions/',
+  placements: 'trusted/placements/',
+  histories: 'trusted/histories/',
+} as const;
 
 const storedSpec = z.object(serviceSpec.shape);
 const names = z.array(z.string()).readonly();
@@ -38,11 +42,30 @@ const placement = z.object({
 });
 export type Placement = z.infer<typeof placement>;
 
-const UNPLACED: Placement = { replicas: [], versions: {}, authors: {}, proven: [], isProvisional: false, failed: [], dismissed: [] };
+const UNPLACED: Placement = {
+  replicas: [],
+  versions: {},
+  authors: {},
+  proven: [],
+  isProvisional: false,
+  failed: [],
+  dismissed: [],
+};
 
-const change = z.object({ at: z.number(), node: z.string(), action: changeAction, spec: storedSpec.nullable(), author: authorSchema.optional() });
+const change = z.object({
+  at: z.number(),
+  node: z.string(),
+  action: changeAction,
+  spec: storedSpec.nullable(),
+  author: authorSchema.optional(),
+});
 
-export const assignment = z.object({ name: serviceName, version: z.string(), spec: storedSpec, author: authorSchema.optional() });
+export const assignment = z.object({
+  name: serviceName,
+  version: z.string(),
+  spec: storedSpec,
+  author: authorSchema.optional(),
+});
 export type Assignment = z.infer<typeof assignment>;
 
 export class Records {
@@ -67,12 +90,17 @@ export class Records {
     const entry = this.definitions.local.get(name);
     if (entry !== undefined) return entry;
     if (this.historyOf(name).length > 0)
-      throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'; it was stopped`, { next: `Run \`robonet service restore ${name}\`.` });
+      throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'; it was stopped`, {
+        next: `Run \`robonet service restore ${name}\`.`,
+      });
     const near = nearest(
       name,
       this.all().map(({ key }) => key),
     );
-    throw new Fault(errors['RN-SERVICE-001'], `there is no service '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+    throw new Fault(
+      errors['RN-SERVICE-001'],
+      `there is no service '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
+    );
   }
 
   /** A version that is being tried again does not count as failed. */
@@ -80,7 +108,11 @@ export class Records {
     const stored = this.placements.local.get(name)?.value ?? UNPLACED;
     const wanted = this.definitions.local.get(name)?.value;
     if (wanted === undefined || wanted.attempt === stored.attempt) return stored;
-    return { ...stored, attempt: wanted.attempt, failed: stored.failed.filter((version) => version !== versionOf(wanted.spec)) };
+    return {
+      ...stored,
+      attempt: wanted.attempt,
+      failed: stored.failed.filter((version) => version !== versionOf(wanted.spec)),
+    };
   }
 
   historyOf(name: string): readonly Change[] {
@@ -101,14 +133,20 @@ export class Records {
         history.findLastIndex(({ action }) => action === 'created'),
       ),
     );
-    const earlier = [previous, ...sinceCreation.map((each) => each.spec).reverse(), ...Object.values(placed.versions)].filter((each) => each !== null);
+    const earlier = [
+      previous,
+      ...sinceCreation.map((each) => each.spec).reverse(),
+      ...Object.values(placed.versions),
+    ].filter((each) => each !== null);
     const among = (specs: readonly ServiceSpec[]): ServiceSpec | undefined => {
       const known = specs.map(versionOf);
       return specs[known.indexOf(rollbackVersion(versionOf(spec), known, placed) ?? '')];
     };
     // A restart makes a new version. Unless it failed, the owner wants to undo the update before it.
-    const differs = (other: ServiceSpec): boolean => versionOf({ ...other, generation: spec.generation }) !== versionOf(spec);
-    const found = (placed.proven.includes(versionOf(spec)) ? among(earlier.filter(differs)) : undefined) ?? among(earlier);
+    const differs = (other: ServiceSpec): boolean =>
+      versionOf({ ...other, generation: spec.generation }) !== versionOf(spec);
+    const found =
+      (placed.proven.includes(versionOf(spec)) ? among(earlier.filter(differs)) : undefined) ?? among(earlier);
     if (found !== undefined || previous === null) return found ?? null;
     // An older agent recorded no outcome for the version that it replaced.
     return history.some((each) => each.spec !== null && versionOf(each.spec) === versionOf(previous)) ? null : previous;
@@ -118,7 +156,9 @@ export class Records {
     const { entries, revision } = this.placements.local.list('');
     const assignments = entries.flatMap(({ key: name, value: { replicas, versions, authors } }) => {
       const version = replicas.find((replica) => replica.node === node)?.version;
-      return version === undefined ? [] : (assignment.safeParse({ name, version, spec: versions[version], author: authors[version] }).data ?? []);
+      return version === undefined
+        ? []
+        : (assignment.safeParse({ name, version, spec: versions[version], author: authors[version] }).data ?? []);
     });
     return { revision, assignments };
   }

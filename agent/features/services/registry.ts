@@ -20,10 +20,12 @@ import { type Definition, KEYS } from './records.ts';
 import { diffOf, isPrivileged, RETRY_LINE, versionOf } from './versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
-type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> & Partial<ParsedInputOf<Api['services.apply']>> & { readonly action?: ChangeAction };
+type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> &
+  Partial<ParsedInputOf<Api['services.apply']>> & { readonly action?: ChangeAction };
 
 const refused = (text: string, next: string): Fault => new Fault(errors['RN-SERVICE-002'], text, { next });
-const conflict = (name: string): Fault => refused(`${name} was changed by another command`, 'Check `robonet service list` and try again.');
+const conflict = (name: string): Fault =>
+  refused(`${name} was changed by another command`, 'Check `robonet service list` and try again.');
 
 export class Registry {
   readonly #parts: Parts;
@@ -32,7 +34,10 @@ export class Registry {
     this.#parts = parts;
   }
 
-  async apply({ name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action }: Request, by: Principal): Promise<Applied> {
+  async apply(
+    { name, spec: given, ifRevision, reason, dryRun = false, skipPlacement, adopt, action }: Request,
+    by: Principal,
+  ): Promise<Applied> {
     const { platform, records, nodes, permissions } = this.#parts;
     const existing = await records.definitions.get(name);
     const before = existing?.value.spec;
@@ -40,19 +45,26 @@ export class Registry {
     const spec = await withPins(this.#parts, name, { ...given, on: [...new Set(on)].sort() }, before, dryRun);
     const version = versionOf(spec);
     const isNewVersion = before === undefined || versionOf(before) !== version;
-    const isAdoption = !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
+    const isAdoption =
+      !isNewVersion && (adopt === true || permissions.revocation(name, spec, existing?.value.author) !== null);
     const diff = diffOf(before === undefined ? {} : nodes.withNames(before), nodes.withNames(spec));
     const isRetry = diff.length === 0 && records.placementOf(name).failed.includes(version);
     if (isRetry) diff.push(RETRY_LINE);
     if (isAdoption) diff.push(`author: ${existing?.value.author?.name ?? '(none)'} -> ${by.name}`);
     const needsGrant = permissions.needsApproval(name, spec) || (isAdoption && isPrivileged(spec));
-    if (diff.length === 0 && !needsGrant) return { change: 'unchanged', diff, version, needsApproval: false, request: null };
+    if (diff.length === 0 && !needsGrant)
+      return { change: 'unchanged', diff, version, needsApproval: false, request: null };
     const needsApproval = needsGrant || permissions.isClosedTo(name, by);
     const revision = existing?.revision ?? 0;
     if (ifRevision !== undefined && ifRevision !== revision)
-      throw ifRevision === 0 ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`) : conflict(name);
+      throw ifRevision === 0
+        ? refused(`${name} already exists with another definition`, `Use \`robonet service update ${name}\`.`)
+        : conflict(name);
     if (hasVolumes(spec) && spec.replicas > 1)
-      throw refused('a volume has one writer, so its service has one replica', 'Leave out --replicas; standbys keep the copies.');
+      throw refused(
+        'a volume has one writer, so its service has one replica',
+        'Leave out --replicas; standbys keep the copies.',
+      );
     if (isNewVersion) this.#check(name, spec);
     await this.#parts.publisher.check(name, spec);
     const pushed = await checkPushers(this.#parts, name, spec, by);
@@ -66,12 +78,25 @@ export class Registry {
       attempt: isNewVersion || isRetry ? revision : existing?.value.attempt,
     };
     const { checks, writes } = this.#record(name, existing, action ?? this.#actionOf(name, before, spec), spec, author);
-    writes.push(...permissions.protect(name, spec, by), { kind: 'put', key: KEYS.definitions + name, value: definition });
-    const result = { change: before === undefined ? 'created' : 'updated', diff, version, needsApproval, request: null } as const;
+    writes.push(...permissions.protect(name, spec, by), {
+      kind: 'put',
+      key: KEYS.definitions + name,
+      value: definition,
+    });
+    const result = {
+      change: before === undefined ? 'created' : 'updated',
+      diff,
+      version,
+      needsApproval,
+      request: null,
+    } as const;
     if (needsApproval && !dryRun) {
       const where = `${String(spec.replicas)} of ${nodes.withNames(spec).on.join(', ') || 'all nodes'}`;
       const summary = `${pushed}on ${where} with ${describePrivileges(spec)}: ${describeProgram(spec)}`;
-      const transaction = { checks, writes: [...writes.reverse(), ...(needsGrant ? permissions.approve(name, spec, author) : [])] };
+      const transaction = {
+        checks,
+        writes: [...writes.reverse(), ...(needsGrant ? permissions.approve(name, spec, author) : [])],
+      };
       return { ...result, request: (await platform.store.requestApproval(transaction, reason ?? summary)).request };
     }
     if (!(await platform.store.transact({ checks, writes, dryRun })).succeeded) throw conflict(name);
@@ -88,9 +113,15 @@ export class Registry {
   rollBack(name: string, by: Principal): Promise<Applied> {
     return this.edit(name, by, (current) => {
       const spec = this.#parts.records.rollbackOf(current);
-      if (spec === null) throw refused(`${name} has no earlier healthy version`, `See \`robonet service history ${name}\`.`);
+      if (spec === null)
+        throw refused(`${name} has no earlier healthy version`, `See \`robonet service history ${name}\`.`);
       const { replicas, volumes, publish } = current.value.spec;
-      return { ...spec, replicas, publish, volumes: volumes === undefined ? spec.volumes : { ...spec.volumes, ...volumes } };
+      return {
+        ...spec,
+        replicas,
+        publish,
+        volumes: volumes === undefined ? spec.volumes : { ...spec.volumes, ...volumes },
+      };
     });
   }
 
@@ -107,7 +138,9 @@ export class Registry {
     await records.definitions.get(name);
     const removal = this.#removal(name, by, 'stopped');
     const result = { needsApproval: permissions.isClosedTo(name, by), request: null, nodes: this.#hostsOf(name) };
-    return dryRun ? result : { ...result, request: (await platform.store.requestApproval(removal, `stop the service ${name}`)).request };
+    return dryRun
+      ? result
+      : { ...result, request: (await platform.store.requestApproval(removal, `stop the service ${name}`)).request };
   }
 
   async awaitStop(name: string, hosts: readonly string[], signal: AbortSignal): Promise<string[]> {
@@ -126,9 +159,13 @@ export class Registry {
     const { platform, permissions } = this.#parts;
     const removal = this.#removal(name, by, action);
     if (permissions.isClosedTo(name, by))
-      throw new Fault(errors['RN-SERVICE-004'], `${name} is protected, so stopping it needs an admin's key or an approval`, {
-        next: `Run \`robonet service stop ${name}\`, which requests the approval.`,
-      });
+      throw new Fault(
+        errors['RN-SERVICE-004'],
+        `${name} is protected, so stopping it needs an admin's key or an approval`,
+        {
+          next: `Run \`robonet service stop ${name}\`, which requests the approval.`,
+        },
+      );
     if (!dryRun && !(await platform.store.transact(removal)).succeeded) throw conflict(name);
   }
 
@@ -138,11 +175,26 @@ export class Registry {
 
   #removal(name: string, by: Principal, action: ChangeAction): Transaction<unknown> {
     const { platform, records, permissions } = this.#parts;
-    const { checks, writes } = this.#record(name, records.find(name), action, null, platform.authority.sign(by, subjectOf(name, null)));
-    const stopped = records.histories.local.list('').entries.filter(({ key }) => records.definitions.local.get(key) === undefined);
+    const { checks, writes } = this.#record(
+      name,
+      records.find(name),
+      action,
+      null,
+      platform.authority.sign(by, subjectOf(name, null)),
+    );
+    const stopped = records.histories.local
+      .list('')
+      .entries.filter(({ key }) => records.definitions.local.get(key) === undefined);
     const expired = stopped.sort((a, b) => b.revision - a.revision).slice(LIMITS.stoppedMax - 1);
     const keys = [KEYS.definitions + name, KEYS.placements + name, ...expired.map(({ key }) => KEYS.histories + key)];
-    return { checks, writes: [...keys.map((key): Write<unknown> => ({ kind: 'delete', key })), ...writes, ...permissions.protect(name, null, by)] };
+    return {
+      checks,
+      writes: [
+        ...keys.map((key): Write<unknown> => ({ kind: 'delete', key })),
+        ...writes,
+        ...permissions.protect(name, null, by),
+      ],
+    };
   }
 
   /** The part that all changes share: the history entry, and the end of the approvals that the change withdraws. */
@@ -158,7 +210,9 @@ export class Registry {
     const history = stored?.value ?? [];
     // Older agents change the definition without the history.
     const isRecorded = existing === undefined || existing.revision === stored?.revision;
-    const earlier: readonly Change[] = isRecorded ? history : [...history, { at: 0, node: '', action: 'updated', spec: existing.value.spec }];
+    const earlier: readonly Change[] = isRecorded
+      ? history
+      : [...history, { at: 0, node: '', action: 'updated', spec: existing.value.spec }];
     return {
       checks: [
         { kind: 'revision', key: KEYS.definitions + name, equals: existing?.revision ?? 0 },
@@ -166,13 +220,18 @@ export class Registry {
       ],
       writes: [
         ...permissions.withdraw(name, spec),
-        { kind: 'put', key: KEYS.histories + name, value: withChange(earlier, { at: author.at, node: author.node, action, spec, author }) },
+        {
+          kind: 'put',
+          key: KEYS.histories + name,
+          value: withChange(earlier, { at: author.at, node: author.node, action, spec, author }),
+        },
       ],
     };
   }
 
   #actionOf(name: string, before: ServiceSpec | undefined, spec: ServiceSpec): ChangeAction {
-    if (before !== undefined) return versionOf(before) === versionOf(spec) && before.replicas !== spec.replicas ? 'scaled' : 'updated';
+    if (before !== undefined)
+      return versionOf(before) === versionOf(spec) && before.replicas !== spec.replicas ? 'scaled' : 'updated';
     const last = this.#parts.records.historyOf(name).findLast((change) => change.spec !== null)?.spec;
     return last != null && versionOf(last) === versionOf(spec) ? 'restored' : 'created';
   }
@@ -184,9 +243,15 @@ export class Registry {
     if (spec.health !== undefined && spec.port === undefined)
       throw refused('a health path needs a port', 'Add --port with the port that the service listens on.');
     if (Buffer.byteLength(JSON.stringify(spec)) > bytesMax)
-      throw refused(`the definition is larger than ${String(bytesMax)} bytes`, 'Copy long scripts to the nodes with `robonet file put`.');
+      throw refused(
+        `the definition is larger than ${String(bytesMax)} bytes`,
+        'Copy long scripts to the nodes with `robonet file put`.',
+      );
     if (this.#parts.records.all().filter(({ key }) => key !== name).length >= LIMITS.servicesMax)
-      throw refused(`a mesh has at most ${String(LIMITS.servicesMax)} services`, 'Remove one with `robonet service stop`.');
+      throw refused(
+        `a mesh has at most ${String(LIMITS.servicesMax)} services`,
+        'Remove one with `robonet service stop`.',
+      );
     const terms = parseTerms(spec.needs);
     if (terms.kind === 'problem') throw new Fault('RN-TASK-003', terms.problem);
   }

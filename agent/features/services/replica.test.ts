@@ -5,13 +5,18 @@ test('a restart that somebody asked for is no failure', async () => {
   let running = { version: '1', pid: 8, restarts: 1, exit: '', unready: undefined };
   const stopped = new AbortController();
   onTestFinished(() => stopped.abort());
-  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, { supervisor: { inspect: async () => running }, signal: stopped.signal });
+  const replica = new Replica(
+    { name: 'shop', version: '1', spec: {} },
+    { supervisor: { inspect: async () => running }, signal: stopped.signal },
+  );
   await vi.waitFor(() => expect(replica.status.restarts).toBe(1));
 
   const restart = Promise.withResolvers();
   running = { ...running, unready: 'container db is starting' };
   const restarted = replica.expectRestart(restart.promise);
-  await vi.waitFor(() => expect(replica.status).toMatchObject({ state: 'starting', detail: 'container db is starting' }));
+  await vi.waitFor(() =>
+    expect(replica.status).toMatchObject({ state: 'starting', detail: 'container db is starting' }),
+  );
   running = { ...running, pid: 7, restarts: 0 };
   restart.resolve();
   await restarted;
@@ -25,7 +30,10 @@ test('a crash loop is reported once', async () => {
   onTestFinished(() => stopped.abort());
   const onFailing = vi.fn();
   const supervisor = { inspect: async () => ({ version: '1', pid: 0, restarts, exit: 'exited with code 3' }) };
-  const replica = new Replica({ name: 'shop', version: '1', spec: {} }, { supervisor, signal: stopped.signal, onFailing });
+  const replica = new Replica(
+    { name: 'shop', version: '1', spec: {} },
+    { supervisor, signal: stopped.signal, onFailing },
+  );
   await vi.waitFor(() => expect(replica.status.failures).toBe(1));
   restarts = 1;
   replica.loop.wake();
@@ -38,11 +46,24 @@ test('unavailable volumes make a replica fail, but do not count against its vers
   onTestFinished(() => stopped.abort());
   const attachVolumes = vi.fn(() => Promise.reject(new Error('the data disk is missing')));
   const supervisor = { inspect: async () => undefined, prepare: vi.fn() };
-  const host = { supervisor, signal: stopped.signal, admit: vi.fn(), readSecrets: vi.fn(), attachVolumes, onFailing: vi.fn() };
+  const host = {
+    supervisor,
+    signal: stopped.signal,
+    admit: vi.fn(),
+    readSecrets: vi.fn(),
+    attachVolumes,
+    onFailing: vi.fn(),
+  };
   const replica = new Replica({ name: 'shop', version: '1', spec: {} }, host);
   await vi.waitFor(() => {
     replica.loop.wake();
     expect(attachVolumes.mock.calls.length).toBeGreaterThan(4);
   });
-  expect(replica.status).toMatchObject({ state: 'failing', detail: 'the data disk is missing', isBlocked: true, failures: 0, earlyFailures: 0 });
+  expect(replica.status).toMatchObject({
+    state: 'failing',
+    detail: 'the data disk is missing',
+    isBlocked: true,
+    failures: 0,
+    earlyFailures: 0,
+  });
 });

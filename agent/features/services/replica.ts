@@ -33,7 +33,13 @@ export class Replica {
   #failureReportedAt = -Infinity;
   /** The values that the running process got, for its health command. */
   #secrets: Record<string, string> | undefined;
-  #usage: { readonly at: number; readonly cpuSeconds: number; readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'> } | undefined;
+  #usage:
+    | {
+        readonly at: number;
+        readonly cpuSeconds: number;
+        readonly figures: Pick<ReplicaStatus, 'cpuPercent' | 'memoryBytes'>;
+      }
+    | undefined;
 
   constructor(assignment: Assignment, host: Host) {
     this.assignment = assignment;
@@ -92,7 +98,12 @@ export class Replica {
   #reportFailure(): void {
     const { state, detail, isStable } = this.status;
     if (isStable === true) this.#failureReportedAt = -Infinity;
-    if (state !== 'failing' || this.#host.signal.aborted || performance.now() - this.#failureReportedAt < LIMITS.failureEventMs) return;
+    if (
+      state !== 'failing' ||
+      this.#host.signal.aborted ||
+      performance.now() - this.#failureReportedAt < LIMITS.failureEventMs
+    )
+      return;
     this.#failureReportedAt = performance.now();
     this.#host.onFailing(detail ?? 'the cause is unknown');
   }
@@ -107,9 +118,15 @@ export class Replica {
       const failure =
         running.pid === 0
           ? null
-          : (running.unready ?? (await probe(assignment, supervisor, async () => (this.#secrets ??= await this.#host.readSecrets(assignment)))));
+          : (running.unready ??
+            (await probe(
+              assignment,
+              supervisor,
+              async () => (this.#secrets ??= await this.#host.readSecrets(assignment)),
+            )));
       if (health !== this.#health) return 0;
-      if (!health.observe(running, failure, performance.now())) return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
+      if (!health.observe(running, failure, performance.now()))
+        return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
       await supervisor.stop(name);
       return health.backoffMs;
     }
@@ -139,7 +156,10 @@ export class Replica {
     const [at, last] = [performance.now(), this.#usage];
     if (usage === undefined) return void (this.#usage = undefined);
     const { cpuSeconds, memoryBytes } = usage;
-    const cpuPercent = last === undefined ? undefined : Math.max(0, Math.round((1e6 * (cpuSeconds - last.cpuSeconds)) / (at - last.at)) / 10);
+    const cpuPercent =
+      last === undefined
+        ? undefined
+        : Math.max(0, Math.round((1e6 * (cpuSeconds - last.cpuSeconds)) / (at - last.at)) / 10);
     this.#usage = { at, cpuSeconds, figures: { cpuPercent, memoryBytes } };
   }
 

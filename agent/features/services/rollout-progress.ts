@@ -17,23 +17,33 @@ const FAILURE_LINES = 10;
 
 /** Prints the result and returns the exit code. `isUnderWay`: the command has changed the service and not waited for the effect. */
 export function reportRollout(view: ServiceView, version: string, { output }: VerbContext, isUnderWay = false): number {
-  const healthy = view.replicas.filter((replica) => replica.state === 'healthy' && replica.version === version).map(({ node }) => node);
+  const healthy = view.replicas
+    .filter((replica) => replica.state === 'healthy' && replica.version === version)
+    .map(({ node }) => node);
   output.line(
     printable(
       `${view.name}: ${String(healthy.length)} of ${String(view.spec.replicas)} replicas healthy${healthy.length > 0 ? ` on ${healthy.join(', ')}` : ''}`,
     ),
   );
   for (const link of view.links ?? []) output.line(printable(`  ${link}`));
-  for (const { node, path } of view.leftBehind ?? []) output.complain(printable(`${view.name} has left data in ${path} on ${node}.`));
+  for (const { node, path } of view.leftBehind ?? [])
+    output.complain(printable(`${view.name} has left data in ${path} on ${node}.`));
   const failing = isUnderWay ? [] : view.replicas.filter(({ state }) => state === 'failing');
-  for (const { node, detail } of failing) output.complain(printable(`${view.name} is failing on ${node}: ${detail ?? ''}`));
+  for (const { node, detail } of failing)
+    output.complain(printable(`${view.name} is failing on ${node}: ${detail ?? ''}`));
   if (view.stalled != null) output.complain(printable(`${view.name} is stalled: ${view.stalled}`));
   if (view.unplaced !== null) output.complain(printable(`Some replicas wait for a suitable node: ${view.unplaced}`));
   if (failing.length > 0 || view.stalled != null) return EXIT.failed;
   return view.unplaced !== null || (!isUnderWay && view.state === 'degraded') ? EXIT.partlyFailed : EXIT.ok;
 }
 
-export async function awaitRollout(client: AgentClient, name: string, version: string, context: VerbContext, isRollback = false): Promise<ServiceView> {
+export async function awaitRollout(
+  client: AgentClient,
+  name: string,
+  version: string,
+  context: VerbContext,
+  isRollback = false,
+): Promise<ServiceView> {
   const { output, signal } = context;
   const shown = new Set<string>();
   for (let progressAt = performance.now(); ; await sleep(POLL_MS, undefined, { signal })) {
@@ -44,10 +54,13 @@ export async function awaitRollout(client: AgentClient, name: string, version: s
         next: `Run \`robonet service list ${name}\`.`,
       });
     if (view.stalled != null)
-      throw new Fault(errors['RN-SERVICE-003'], printable(`${name} is stalled: ${view.stalled}`), { next: `Read \`robonet service logs ${name}\`.` });
+      throw new Fault(errors['RN-SERVICE-003'], printable(`${name} is stalled: ${view.stalled}`), {
+        next: `Read \`robonet service logs ${name}\`.`,
+      });
     const updated = view.replicas.filter((replica) => replica.version === version && replica.state !== 'unreachable');
     for (const { node, state, detail } of updated) {
-      if (state === 'failing') throw await failure(client, isRollback ? { ...view, previous: null } : view, node, detail ?? '', context);
+      if (state === 'failing')
+        throw await failure(client, isRollback ? { ...view, previous: null } : view, node, detail ?? '', context);
       const line = printable(`${node}: ${state}${detail === null ? '' : `, ${detail}`}`);
       if (shown.has(line)) continue;
       shown.add(line);
@@ -60,7 +73,9 @@ export async function awaitRollout(client: AgentClient, name: string, version: s
     const waitedMs = performance.now() - progressAt;
     if (view.unplaced !== null && isIdle && (isComplete || waitedMs > LIMITS.startupGraceMs)) return view;
     if (waitedMs > patienceFor(view))
-      throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, { next: `Run \`robonet service list ${name}\` and \`robonet status\`.` });
+      throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, {
+        next: `Run \`robonet service list ${name}\` and \`robonet status\`.`,
+      });
   }
 }
 
@@ -79,9 +94,12 @@ async function failure(
 ): Promise<Fault> {
   const log = await Array.fromAsync(client.stream('services.logs', { name, node }, { signal }));
   const lastOfOther = log.findLastIndex((line) => (line.version ?? version) !== version);
-  for (const { text } of log.slice(lastOfOther + 1).slice(-FAILURE_LINES)) output.note(printable(`${node} | ${stripVTControlCharacters(text)}`));
+  for (const { text } of log.slice(lastOfOther + 1).slice(-FAILURE_LINES))
+    output.note(printable(`${node} | ${stripVTControlCharacters(text)}`));
   const undo = previous === null ? `robonet service stop ${name}` : `robonet service update ${name} --rollback`;
-  const hint = detail.endsWith('exited with code 0') ? 'A service must stay in the foreground; for a command that ends, use `robonet run`. ' : '';
+  const hint = detail.endsWith('exited with code 0')
+    ? 'A service must stay in the foreground; for a command that ends, use `robonet run`. '
+    : '';
   return new Fault(errors['RN-SERVICE-003'], printable(`${name} is failing on ${node}: ${detail}`), {
     next: `${hint}Correct it with \`robonet service update ${name}\`, or run \`${undo}\`.`,
   });

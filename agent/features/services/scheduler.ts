@@ -37,38 +37,57 @@ export class Scheduler {
     if (errors.length > 0) throw errors[0];
   }
 
-  async #schedule({ key: name, value: { spec, author }, revision }: Entry<Definition>, reports: Reports): Promise<void> {
+  async #schedule(
+    { key: name, value: { spec, author }, revision }: Entry<Definition>,
+    reports: Reports,
+  ): Promise<void> {
     const { platform, records } = this.#parts;
     const stored = records.placements.local.get(name);
     const before = records.placementOf(name);
     const wanted = versionOf(spec);
     const known = new Map<string, Assignment>(
-      Object.entries(before.versions).map(([version, earlier]) => [version, { name, version, spec: earlier, author: before.authors[version] }]),
+      Object.entries(before.versions).map(([version, earlier]) => [
+        version,
+        { name, version, spec: earlier, author: before.authors[version] },
+      ]),
     ).set(wanted, { name, version: wanted, spec, author });
-    const observed = await Promise.all(before.replicas.map((replica) => this.#observe(replica, known.get(replica.version), reports)));
+    const observed = await Promise.all(
+      before.replicas.map((replica) => this.#observe(replica, known.get(replica.version), reports)),
+    );
     const fitting = new Map([...known].map(([version, each]) => [version, this.#fitting(each, spec.replicas)]));
     const step = (isWilling: (node: string) => boolean): ReturnType<typeof plan> =>
-      plan({ ...before, count: spec.replicas, version: wanted, replicas: observed, candidates: (version) => fitting.get(version)?.filter(isWilling) ?? [] });
+      plan({
+        ...before,
+        count: spec.replicas,
+        version: wanted,
+        replicas: observed,
+        candidates: (version) => fitting.get(version)?.filter(isWilling) ?? [],
+      });
 
     // Only the nodes that would get a replica are asked whether they accept one.
     const unwilling = new Set<string>();
     let planned = step(() => true);
     for (;;) {
       const added = planned.replicas.filter(({ node }) => !before.replicas.some((replica) => replica.node === node));
-      const refusing = (await Promise.all(added.map(async ({ node }) => (refusalOf(await reports(node), spec) === null ? [] : [node])))).flat();
+      const refusing = (
+        await Promise.all(added.map(async ({ node }) => (refusalOf(await reports(node), spec) === null ? [] : [node])))
+      ).flat();
       if (refusing.length === 0) break;
       for (const node of refusing) unwilling.add(node);
       planned = step((node) => !unwilling.has(node));
     }
 
     const kept = [...known.values()].filter(
-      ({ version }) => planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
+      ({ version }) =>
+        planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
     );
     const next: Placement = {
       ...before,
       ...planned,
       versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
-      authors: Object.fromEntries(kept.flatMap((each) => (each.author === undefined ? [] : [[each.version, each.author]]))),
+      authors: Object.fromEntries(
+        kept.flatMap((each) => (each.author === undefined ? [] : [[each.version, each.author]])),
+      ),
       dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
     };
     if (isDeepStrictEqual(next, before)) return;
@@ -80,18 +99,37 @@ export class Scheduler {
       writes: [{ kind: 'put', key: KEYS.placements + name, value: next }],
     });
     if (succeeded && this.#describe(next) !== this.#describe(before))
-      platform.node.record({ code: 'SERVICE_PLACED', severity: 'info', text: `service ${name} is placed on ${this.#describe(next)}` });
+      platform.node.record({
+        code: 'SERVICE_PLACED',
+        severity: 'info',
+        text: `service ${name} is placed on ${this.#describe(next)}`,
+      });
   }
 
   #describe({ replicas }: Placement): string {
-    return replicas.map(({ node, version }) => `${this.#parts.nodes.nameOf(node)} (${version.slice(0, 7)})`).join(', ') || 'no node';
+    return (
+      replicas.map(({ node, version }) => `${this.#parts.nodes.nameOf(node)} (${version.slice(0, 7)})`).join(', ') ||
+      'no node'
+    );
   }
 
-  async #observe(replica: Placement['replicas'][number], running: Assignment | undefined, reports: Reports): Promise<ObservedReplica> {
+  async #observe(
+    replica: Placement['replicas'][number],
+    running: Assignment | undefined,
+    reports: Reports,
+  ): Promise<ObservedReplica> {
     if (running === undefined) return { ...replica, standing: 'forbidden', condition: 'unknown', hasData: false };
-    const status = (await reports(replica.node))?.replicas.find(({ name, version }) => name === running.name && version === running.version);
+    const status = (await reports(replica.node))?.replicas.find(
+      ({ name, version }) => name === running.name && version === running.version,
+    );
     const standing = this.#standing(replica.node, running);
-    return { ...replica, standing, condition: conditionOf(status), earlyFailures: status?.earlyFailures, hasData: this.#hasData(replica.node, running.name) };
+    return {
+      ...replica,
+      standing,
+      condition: conditionOf(status),
+      earlyFailures: status?.earlyFailures,
+      hasData: this.#hasData(replica.node, running.name),
+    };
   }
 
   #hasData(node: string, name: string): boolean {
@@ -109,7 +147,10 @@ export class Scheduler {
     }
     const seenAt = this.#seenAt.get(id);
     const unseenMs = this.#hasData(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
-    const graceMs = Math.max(node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0, seenAt === undefined ? unseenMs : 0);
+    const graceMs = Math.max(
+      node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0,
+      seenAt === undefined ? unseenMs : 0,
+    );
     const isUncertain = node.liveness === 'suspect' || (node.liveness === 'down' && !platform.members.hasFailed(id));
     return isUncertain || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }

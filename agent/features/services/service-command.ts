@@ -25,9 +25,16 @@ export async function listServices(invocation: Invocation, { output, signal }: V
   for (const service of services) {
     if (service.links?.[0] !== undefined) output.line(printable(`${service.name} is at ${service.links.join(', ')}`));
     if (service.stalled != null) output.line(printable(`${service.name} is stalled: ${service.stalled}`));
-    for (const { node, path } of service.leftBehind ?? []) output.line(printable(`${service.name} has left data in ${path} on ${node}`));
+    for (const { node, path } of service.leftBehind ?? [])
+      output.line(printable(`${service.name} has left data in ${path} on ${node}`));
   }
-  if (name !== undefined) output.line('', ...Object.entries(services[0]?.spec ?? {}).map(([field, value]) => printable(`${field}: ${JSON.stringify(value)}`)));
+  if (name !== undefined)
+    output.line(
+      '',
+      ...Object.entries(services[0]?.spec ?? {}).map(([field, value]) =>
+        printable(`${field}: ${JSON.stringify(value)}`),
+      ),
+    );
   return invocation.flag('check') && services.some(({ state }) => state !== 'healthy') ? EXIT.failed : EXIT.ok;
 }
 
@@ -36,7 +43,8 @@ function rowsOf({ name, spec, version, replicas, unplaced }: ServiceView): strin
   const ports = portsOf(spec);
   const rows = replicas.map(({ node, version: running, restarts, state, detail }) => [
     node,
-    (ports.slice(0, PORTS_SHOWN).join() || '-') + (ports.length > PORTS_SHOWN ? ` +${String(ports.length - PORTS_SHOWN)}` : ''),
+    (ports.slice(0, PORTS_SHOWN).join() || '-') +
+      (ports.length > PORTS_SHOWN ? ` +${String(ports.length - PORTS_SHOWN)}` : ''),
     running.slice(0, 7) + (running === version ? '' : ' (old)'),
     String(restarts),
     detail === null ? state : `${state}: ${detail}`,
@@ -47,7 +55,12 @@ function rowsOf({ name, spec, version, replicas, unplaced }: ServiceView): strin
 }
 
 export async function showLogs(invocation: Invocation, { output, signal }: VerbContext): Promise<number> {
-  const query = { name: invocation.argument(0) ?? '', node: invocation.text('on'), lines: invocation.number('lines'), follow: invocation.flag('follow') };
+  const query = {
+    name: invocation.argument(0) ?? '',
+    node: invocation.text('on'),
+    lines: invocation.number('lines'),
+    follow: invocation.flag('follow'),
+  };
   let isComplete = true;
   for await (const line of clientFor(invocation).stream('services.logs', query, { signal })) {
     output.document('service-log', line);
@@ -69,7 +82,9 @@ export async function stopService(invocation: Invocation, context: VerbContext):
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
   if (invocation.flag('dryRun')) {
-    const nodes = (await client.call('services.list', { name }, { signal })).flatMap(({ replicas }) => replicas.map(({ node }) => node));
+    const nodes = (await client.call('services.list', { name }, { signal })).flatMap(({ replicas }) =>
+      replicas.map(({ node }) => node),
+    );
     const where = nodes.length === 0 ? '' : ` and stop it on ${nodes.join(', ')}`;
     return sayWould(context, printable(`remove ${name}${where}${await conditionOfStop(client, name, context)}`));
   }
@@ -77,14 +92,21 @@ export async function stopService(invocation: Invocation, context: VerbContext):
   output.document('service-stop', { name, unconfirmed });
   output.line(`Removed ${name}.`);
   if (unconfirmed.length === 0) return EXIT.ok;
-  output.complain(printable(`It may still run on ${unconfirmed.join(', ')}. A node stops its replica when it reconnects.`));
+  output.complain(
+    printable(`It may still run on ${unconfirmed.join(', ')}. A node stops its replica when it reconnects.`),
+  );
   return EXIT.tryAgain;
 }
 
 export async function dismissData(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const [name, node, dryRun] = [invocation.argument(0) ?? '', invocation.text('on'), invocation.flag('dryRun')];
-  if (node === undefined) throw new Fault('RN-CLI-001', `name the node that has the data: \`robonet service dismiss ${name} --on NODE\``);
-  const { path } = await clientFor(invocation).call('services.dismiss', { name, node, dryRun }, { signal: context.signal });
+  if (node === undefined)
+    throw new Fault('RN-CLI-001', `name the node that has the data: \`robonet service dismiss ${name} --on NODE\``);
+  const { path } = await clientFor(invocation).call(
+    'services.dismiss',
+    { name, node, dryRun },
+    { signal: context.signal },
+  );
   if (dryRun) return sayWould(context, printable(`stop reporting ${path} on ${node}`));
   context.output.document('service-dismiss', { name, node, path });
   context.output.line(printable(`${path} stays on ${node}, and is no longer reported.`));

@@ -34,7 +34,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const volumes = new VolumeLink(platform, records);
   const nodes = new Nodes(platform, records, secrets, volumes);
   const publisher = new Publisher(platform, records, nodes, secrets);
-  const parts: Parts = { platform, records, nodes, permissions: new Permissions(platform, records), volumes, publisher };
+  const parts: Parts = {
+    platform,
+    records,
+    nodes,
+    permissions: new Permissions(platform, records),
+    volumes,
+    publisher,
+  };
   const supervisor = supervisorOf(platform, publisher);
   const registry = new Registry(parts);
   const changes = new Changes(parts, registry);
@@ -57,7 +64,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   volumes.serve((name) => nodes.demandOf(name), onChange);
   const subscriptions = [store.onChange('', onChange), members.onChange(onChange), changes.close];
   health.every("following this node's services", LIMITS.checkMs, () => local.sync());
-  health.every('looking for data in service folders', LIMITS.folderScanMsMin, () => folders.publish(local.report()).catch(ignoreLostQuorum));
+  health.every('looking for data in service folders', LIMITS.folderScanMsMin, () =>
+    folders.publish(local.report()).catch(ignoreLostQuorum),
+  );
   health.every('loading images for failover', LIMITS.preloadMs, () => preloadImages(parts));
   void health.loop("resuming this node's services").run(() => local.resume());
 
@@ -65,13 +74,20 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const foldersOn = async (node: string): Promise<readonly DataFolder[]> => {
     if (node === members.self().aid) return folders.list();
     if (!nodes.isOnline(node)) return records.foldersOn(node);
-    return platform.rpc.call(node, 'services.folders', {}, { timeoutMs: LIMITS.responseMsMax }).catch(() => records.foldersOn(node));
+    return platform.rpc
+      .call(node, 'services.folders', {}, { timeoutMs: LIMITS.responseMsMax })
+      .catch(() => records.foldersOn(node));
   };
   const hostsOf = (name: string): readonly [string, ...string[]] => {
     records.find(name);
-    const [first, ...others] = records.placementOf(name).replicas.flatMap(({ node }) => (nodes.isOnline(node) ? [node] : []));
+    const [first, ...others] = records
+      .placementOf(name)
+      .replicas.flatMap(({ node }) => (nodes.isOnline(node) ? [node] : []));
     if (first === undefined)
-      throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no reachable node`, { effect: 'Nothing was changed.', changedNothing: true });
+      throw new Fault(errors['RN-SERVICE-003'], `${name} runs on no reachable node`, {
+        effect: 'Nothing was changed.',
+        changedNothing: true,
+      });
     return [first, ...others];
   };
   const checkRights = (name: string, principal: Principal, action: string): void => {
@@ -85,22 +101,32 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.exec': ({ node, input, ...command }, { principal, body, signal }) => {
         checkRights(command.name, principal, 'run commands in it');
         const upload = input === undefined ? body : [Buffer.from(input)];
-        return platform.as(principal).streams.open(node ?? hostsOf(command.name)[0], 'services.exec-here', command, { signal, upload });
+        return platform
+          .as(principal)
+          .streams.open(node ?? hostsOf(command.name)[0], 'services.exec-here', command, { signal, upload });
       },
       'services.restart-container': async ({ dryRun, ...target }, { principal, signal }) => {
         checkRights(target.name, principal, 'restart its containers');
         const hosts = hostsOf(target.name);
         for (const node of dryRun ? [] : hosts)
-          await platform.as(principal).rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
+          await platform
+            .as(principal)
+            .rpc.call(node, 'services.restart-here', target, { signal, timeoutMs: LIMITS.stopTimeoutMsMax });
         return null;
       },
       'services.apply': (input, { principal }) => registry.apply(input, principal),
-      'services.restart': ({ name }, { principal }) => registry.edit(name, principal, ({ value, revision }) => ({ ...value.spec, generation: revision })),
-      'services.scale': ({ name, replicas }, { principal }) => registry.edit(name, principal, ({ value }) => ({ ...value.spec, replicas: Number(replicas) })),
+      'services.restart': ({ name }, { principal }) =>
+        registry.edit(name, principal, ({ value, revision }) => ({ ...value.spec, generation: revision })),
+      'services.scale': ({ name, replicas }, { principal }) =>
+        registry.edit(name, principal, ({ value }) => ({ ...value.spec, replicas: Number(replicas) })),
       'services.rollback': ({ name }, { principal }) => registry.rollBack(name, principal),
-      'services.stop': async ({ name }, { principal, signal }) => ({ unconfirmed: await registry.stop(name, principal, signal) }),
+      'services.stop': async ({ name }, { principal, signal }) => ({
+        unconfirmed: await registry.stop(name, principal, signal),
+      }),
       'services.request-stop': ({ name, dryRun }, { principal }) => registry.requestStop(name, principal, dryRun),
-      'services.await-stop': async ({ name, nodes: hosts }, { signal }) => ({ unconfirmed: await registry.awaitStop(name, hosts, signal) }),
+      'services.await-stop': async ({ name, nodes: hosts }, { signal }) => ({
+        unconfirmed: await registry.awaitStop(name, hosts, signal),
+      }),
       'services.dismiss': async ({ name, node, dryRun }) => ({ path: await dismiss(parts, name, node, dryRun) }),
       'services.revert-node': (input, { principal }) => changes.revert(input, principal),
       'services.dependants': (holder) => parts.permissions.dependants(holder),
@@ -109,7 +135,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       async *'services.logs'(query, { principal, signal }) {
         const named = query.node === undefined ? undefined : [members.find(query.node)];
         if (named === undefined) records.find(query.name);
-        const sources = (): ReturnType<typeof members.list> => named ?? records.placementOf(query.name).replicas.flatMap(({ node }) => nodes.find(node) ?? []);
+        const sources = (): ReturnType<typeof members.list> =>
+          named ?? records.placementOf(query.name).replicas.flatMap(({ node }) => nodes.find(node) ?? []);
         yield* readLogs(platform.as(principal).streams, query, sources, signal);
       },
     },
@@ -123,7 +150,8 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
       'services.folders': async () => [...(await folders.list())],
     },
     streams: {
-      'services.exec-here': (command, { principal, upload, signal }) => execInContainer(parts, command, principal, upload, signal),
+      'services.exec-here': (command, { principal, upload, signal }) =>
+        execInContainer(parts, command, principal, upload, signal),
       async *'services.tail'({ name, lines, after, container }) {
         yield* await local.logs(name, lines, after, container);
       },
@@ -141,11 +169,14 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
 
 /** A lost quorum is already in the list of problems. */
 function ignoreLostQuorum(error: unknown): void {
-  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome)) throw error;
+  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome))
+    throw error;
 }
 
 function overviewOf(count: number): readonly OverviewItem[] {
-  return count === 0 ? [] : [{ name: 'services', value: count, text: `${String(count)} ${count === 1 ? 'service' : 'services'}` }];
+  return count === 0
+    ? []
+    : [{ name: 'services', value: count, text: `${String(count)} ${count === 1 ? 'service' : 'services'}` }];
 }
 
 function samples({ replicas }: NodeReport): readonly Sample[] {
@@ -157,6 +188,12 @@ function samples({ replicas }: NodeReport): readonly Sample[] {
       value: Number(state === 'healthy'),
       labels: { service },
     },
-    { name: 'robonet_service_restarts_total', help: 'Restarts of the replica on this node.', type: 'counter', value: restarts, labels: { service } },
+    {
+      name: 'robonet_service_restarts_total',
+      help: 'Restarts of the replica on this node.',
+      type: 'counter',
+      value: restarts,
+      labels: { service },
+    },
   ]);
 }

@@ -21,7 +21,9 @@ export async function stopAndWait(client: AgentClient, name: string, context: Ve
 /** Ends the sentence of a dry run. */
 export async function conditionOfStop(client: AgentClient, name: string, { signal }: VerbContext): Promise<string> {
   try {
-    return (await client.call('services.request-stop', { name, dryRun: true }, { signal })).needsApproval ? ', after approval' : '';
+    return (await client.call('services.request-stop', { name, dryRun: true }, { signal })).needsApproval
+      ? ', after approval'
+      : '';
   } catch (error) {
     // An older agent protects no service.
     if (isFault(error, 'RN-AGENT-008')) return '';

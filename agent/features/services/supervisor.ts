@@ -1,7 +1,14 @@
 /** Runs assigned replicas on `platform.workloads`. */
 import type { ContainerGroup } from '#agent/platform/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
-import type { AttachedVolumes, CommandResult, OutputLine, ProcessState as WorkloadState, ServiceWorkload, Workloads } from '#agent/platform/workloads.ts';
+import type {
+  AttachedVolumes,
+  CommandResult,
+  OutputLine,
+  ProcessState as WorkloadState,
+  ServiceWorkload,
+  Workloads,
+} from '#agent/platform/workloads.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import { prepareGroup } from './local-containers.ts';
 import type { Publisher } from './publisher.ts';
@@ -23,11 +30,18 @@ export function supervisorOf(platform: Platform, publisher: Publisher): Supervis
   const groups = new WeakMap<Assignment, ContainerGroup>();
   return {
     ...services,
-    prepare: async (assignment) => void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
+    prepare: async (assignment) =>
+      void (assignment.spec.containers && groups.set(assignment, await prepareGroup(platform, assignment))),
     start: (assignment, secrets, volumes) =>
-      services.start({ ...workloadOf(assignment, secrets), volumes, group: groups.get(assignment), hosts: publisher.hosts() }),
+      services.start({
+        ...workloadOf(assignment, secrets),
+        volumes,
+        group: groups.get(assignment),
+        hosts: publisher.hosts(),
+      }),
     stop: (name) => publisher.drain(name).then(() => services.stop(name)),
-    exec: (assignment, secrets, command, timeoutMs) => services.exec(workloadOf(assignment, secrets), command, timeoutMs),
+    exec: (assignment, secrets, command, timeoutMs) =>
+      services.exec(workloadOf(assignment, secrets), command, timeoutMs),
   };
 }
 

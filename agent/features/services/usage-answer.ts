@@ -6,19 +6,34 @@ import type { ServiceView } from './contract.ts';
 
 export function usageAnswer(all: readonly ServiceView[], measure: 'memory' | 'CPU', node: string | undefined): Answer {
   const services = all.flatMap(({ name, replicas }) => {
-    const values = replicas.filter((one) => (node ?? one.node) === one.node).map((one) => (measure === 'memory' ? one.memoryBytes : one.cpuPercent));
-    return values.length === 0 ? [] : [{ name, isKnown: !values.includes(undefined), total: values.reduce<number>((sum, value = 0) => sum + value, 0) }];
+    const values = replicas
+      .filter((one) => (node ?? one.node) === one.node)
+      .map((one) => (measure === 'memory' ? one.memoryBytes : one.cpuPercent));
+    return values.length === 0
+      ? []
+      : [
+          {
+            name,
+            isKnown: !values.includes(undefined),
+            total: values.reduce<number>((sum, value = 0) => sum + value, 0),
+          },
+        ];
   });
   const where = node === undefined ? '' : ` on ${node}`;
   const ranked = services
     .filter(({ isKnown }) => isKnown)
     .toSorted((a, b) => b.total - a.total)
-    .map(({ name, total }) => ({ service: name, use: measure === 'memory' ? formatBytes(total) : `${total.toFixed(0)} % of a core` }));
+    .map(({ name, total }) => ({
+      service: name,
+      use: measure === 'memory' ? formatBytes(total) : `${total.toFixed(0)} % of a core`,
+    }));
   const unknown = services.filter(({ isKnown }) => !isKnown).map(({ name }) => name);
   const sentences = [
     ...(ranked.length === 0
       ? []
-      : [`Apps and services${where} by ${measure} use, highest first: ${listOf(ranked.map(({ service, use }) => `${service} (${use})`))}.`]),
+      : [
+          `Apps and services${where} by ${measure} use, highest first: ${listOf(ranked.map(({ service, use }) => `${service} (${use})`))}.`,
+        ]),
     ...(unknown.length === 0 ? [] : [`The ${measure} use of ${listOf(unknown)} is unknown.`]),
   ];
   return { text: sentences.join(' ') || `No app or mesh service runs${where}.`, rows: ranked };

@@ -15,7 +15,9 @@ const LABELS: Readonly<Record<string, readonly [label: string, format?: (value: 
 
 /** The host ports that a replica occupies. */
 export function portsOf({ port, containers }: ServiceSpec): readonly string[] {
-  const published = publishedPorts(containers).map((each) => `${String(each.port)}${each.protocol === 'udp' ? '/udp' : ''}`);
+  const published = publishedPorts(containers).map(
+    (each) => `${String(each.port)}${each.protocol === 'udp' ? '/udp' : ''}`,
+  );
   return [...new Set([...(port === undefined ? [] : [String(port)]), ...published])];
 }
 
@@ -27,8 +29,13 @@ export function isPrivileged(spec: ServiceSpec): boolean {
 /** Whether `next` takes a privilege away from `earlier`, on any node. */
 export function withdraws(next: ServiceSpec, earlier: ServiceSpec): boolean {
   const kept = privilegesOf(next);
-  const keepsNodes = next.on.length === 0 || (earlier.on.length > 0 && earlier.on.every((node) => next.on.includes(node)));
-  return !keepsNodes || ![earlier.needs, ''].includes(next.needs) || privilegesOf(earlier).some((privilege) => !kept.includes(privilege));
+  const keepsNodes =
+    next.on.length === 0 || (earlier.on.length > 0 && earlier.on.every((node) => next.on.includes(node)));
+  return (
+    !keepsNodes ||
+    ![earlier.needs, ''].includes(next.needs) ||
+    privilegesOf(earlier).some((privilege) => !kept.includes(privilege))
+  );
 }
 
 function privilegesOf({ grant, secrets, containers }: ServiceSpec): readonly string[] {
@@ -54,11 +61,14 @@ export function diffOf(before: Readonly<Record<string, unknown>>, after: Readonl
   return Object.keys(serviceSpec.shape)
     .filter((field) => show(before[field]) !== show(after[field]))
     .flatMap((field) => {
-      if (field === 'containers') return containerDiff(before[field] as Fields | undefined, after[field] as Fields | undefined);
-      if (field === 'env') return variablesDiff(before[field] as Variables | undefined, after[field] as Variables | undefined);
+      if (field === 'containers')
+        return containerDiff(before[field] as Fields | undefined, after[field] as Fields | undefined);
+      if (field === 'env')
+        return variablesDiff(before[field] as Variables | undefined, after[field] as Variables | undefined);
       if (field === 'generation') return 'restart: all replicas';
       const [label, format] = LABELS[field] ?? [field, undefined];
-      const text = (value: unknown): string => (typeof value === 'number' && format !== undefined ? format(value) : show(value));
+      const text = (value: unknown): string =>
+        typeof value === 'number' && format !== undefined ? format(value) : show(value);
       return `${label}: ${text(before[field])} -> ${text(after[field])}`;
     });
 }
@@ -68,7 +78,8 @@ type Fields = Readonly<Record<string, Readonly<Record<string, unknown>> | undefi
 type Variables = ServiceSpec['env'];
 
 function variablesDiff(before: Variables = {}, after: Variables = {}): string[] {
-  const text = (variables: Variables, name: string): string => (Object.hasOwn(variables, name) ? JSON.stringify(variables[name]) : '(none)');
+  const text = (variables: Variables, name: string): string =>
+    Object.hasOwn(variables, name) ? JSON.stringify(variables[name]) : '(none)';
   const changed = Object.keys({ ...before, ...after }).filter((name) => text(before, name) !== text(after, name));
   return changed.sort().map((name) => `env ${name}: ${text(before, name)} -> ${text(after, name)}`);
 }
@@ -76,9 +87,12 @@ function variablesDiff(before: Variables = {}, after: Variables = {}): string[] 
 function containerDiff(before: Fields = {}, after: Fields = {}): string[] {
   return Object.keys({ ...before, ...after }).flatMap((name) => {
     const [from, to] = [before[name], after[name]];
-    if (from === undefined || to === undefined) return `container ${name}: ${show(from?.['image'])} -> ${show(to?.['image'])}`;
+    if (from === undefined || to === undefined)
+      return `container ${name}: ${show(from?.['image'])} -> ${show(to?.['image'])}`;
     const changed = Object.keys({ ...from, ...to }).filter((field) => show(from[field]) !== show(to[field]));
-    return changed.map((field) => `container ${name}, ${field}: ${show(from[field])} -> ${show(to[field])}`.replace(/(sha256:\w{12})\w{52}/g, '$1'));
+    return changed.map((field) =>
+      `container ${name}, ${field}: ${show(from[field])} -> ${show(to[field])}`.replace(/(sha256:\w{12})\w{52}/g, '$1'),
+    );
   });
 }
 
@@ -88,6 +102,8 @@ function show(value: unknown): string {
 
 function canonical(value: unknown): string {
   return JSON.stringify(value, (_key, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
+    typeof part === 'object' && part !== null && !Array.isArray(part)
+      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : part,
   );
 }

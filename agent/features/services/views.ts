@@ -46,8 +46,14 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
   const replicas = await Promise.all(
     records.placementOf(name).replicas.map(async (replica) => {
       const report = await reports(replica.node);
-      const unreported: Omit<ReplicaStatus, 'version'> = { state: report === undefined ? 'unreachable' : 'starting', restarts: 0, detail: null };
-      const { name: _name, ...status } = report?.replicas.find((each) => each.name === name && each.version === replica.version) ?? { name, ...unreported };
+      const unreported: Omit<ReplicaStatus, 'version'> = {
+        state: report === undefined ? 'unreachable' : 'starting',
+        restarts: 0,
+        detail: null,
+      };
+      const { name: _name, ...status } = report?.replicas.find(
+        (each) => each.name === name && each.version === replica.version,
+      ) ?? { name, ...unreported };
       return { node: nodes.nameOf(replica.node), aid: replica.node, version: replica.version, ...status };
     }),
   );
@@ -55,7 +61,9 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
     const node = nodes.find(aid);
     // The scheduler leaves a replica on a suspect node.
     return (
-      node !== undefined && (nodes.isOnline(aid) || node.liveness === 'suspect') && (running === version || nodes.obstacles(node, name, spec).length === 0)
+      node !== undefined &&
+      (nodes.isOnline(aid) || node.liveness === 'suspect') &&
+      (running === version || nodes.obstacles(node, name, spec).length === 0)
     );
   });
   const others = platform.members.list().filter(({ aid }) => !usable.some((replica) => replica.aid === aid));
@@ -78,7 +86,12 @@ async function viewOf(parts: Parts, entry: Entry<Definition>, reports: Reports):
 }
 
 function stateOf({ spec, version, replicas, unplaced, stalled }: Omit<ServiceView, 'state'>): ServiceView['state'] {
-  if (unplaced !== null || stalled !== null || replicas.some(({ state }) => state === 'failing' || state === 'unreachable')) return 'degraded';
+  if (
+    unplaced !== null ||
+    stalled !== null ||
+    replicas.some(({ state }) => state === 'failing' || state === 'unreachable')
+  )
+    return 'degraded';
   if (replicas.length > spec.replicas || replicas.some((replica) => replica.version !== version)) return 'updating';
   return replicas.filter(({ state }) => state === 'healthy').length === spec.replicas ? 'healthy' : 'starting';
 }

@@ -1,7 +1,18 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
 import { LOG_LIMITS } from '#agent/features/logs/limits.ts';
 import { readAround, withCaveats } from '#agent/features/logs/period.ts';
-import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, troubleIn, unknownFor, withLead } from '#agent/platform/answers.ts';
+import {
+  counted,
+  droppedBefore,
+  isWithin,
+  listing,
+  listOf,
+  momentWords,
+  rangeWords,
+  troubleIn,
+  unknownFor,
+  withLead,
+} from '#agent/platform/answers.ts';
 import type { Api, InputOf, OutputOf } from '#agent/platform/contract.ts';
 import {
   ABOUT_LOGS,
@@ -46,7 +57,8 @@ const STOPPED: NameType = { ...SERVICE, list: stoppedServices };
 /** A service with volumes moves with them. */
 const STATELESS: NameType = {
   ...SERVICE,
-  list: async (api) => (await api.call('services.list', {})).filter(({ spec }) => spec.volumes === undefined).map(({ name }) => name),
+  list: async (api) =>
+    (await api.call('services.list', {})).filter(({ spec }) => spec.volumes === undefined).map(({ name }) => name),
 };
 const REPLICAS = 'replica, copy, instance';
 const EVERYWHERE = 'all nodes, every node, all machines, every machine, everywhere, across mesh, across cluster';
@@ -74,10 +86,14 @@ function stateOf(service: ServiceView): string {
 }
 
 function overview(all: readonly ServiceView[], { node }: { readonly node?: string | undefined }): Answer {
-  const services = all.filter(({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node));
+  const services = all.filter(
+    ({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node),
+  );
   const unwell = services.filter((service) => !isUp(service));
   const healthy = services.filter(isUp).map((service) => service.name);
-  const restarted = services.filter(({ replicas }) => replicas.some(({ restarts }) => restarts > 0)).map((service) => service.name);
+  const restarted = services
+    .filter(({ replicas }) => replicas.some(({ restarts }) => restarts > 0))
+    .map((service) => service.name);
   return {
     text:
       (node === undefined ? '' : `On ${node}: `) +
@@ -85,18 +101,29 @@ function overview(all: readonly ServiceView[], { node }: { readonly node?: strin
         ? `${listing('mesh service', healthy)}${healthy.length === 0 ? '' : ' All are healthy.'}`
         : [...unwell.map(stateOf), listing('healthy service', healthy)].join(' ')) +
       (restarted.length === 0 ? '' : ` Replicas of ${listOf(restarted)} have restarted.`),
-    rows: services.map((one) => ({ service: one.name, state: stateWord(one), nodes: one.replicas.map(({ node }) => node).join(', ') })),
+    rows: services.map((one) => ({
+      service: one.name,
+      state: stateWord(one),
+      nodes: one.replicas.map(({ node }) => node).join(', '),
+    })),
   };
 }
 
-async function overviewWithStopped(all: readonly ServiceView[], slots: { readonly node?: string | undefined }, { api }: AnswerContext): Promise<Answer> {
+async function overviewWithStopped(
+  all: readonly ServiceView[],
+  slots: { readonly node?: string | undefined },
+  { api }: AnswerContext,
+): Promise<Answer> {
   const { text, ...table } = overview(all, slots);
   const names = slots.node === undefined ? await STOPPED.list(api) : [];
   return { text: names.length === 0 ? text : `${text} ${listing('stopped service', names)}`, ...table };
 }
 
 /** Newest first. A restart is stored as an update of the generation. */
-function changesOf(all: readonly HistoryEntry[], range: TimeRange | undefined): readonly { at: number | null; action: string; author: string | null }[] {
+function changesOf(
+  all: readonly HistoryEntry[],
+  range: TimeRange | undefined,
+): readonly { at: number | null; action: string; author: string | null }[] {
   const isRestart = ({ action, spec }: HistoryEntry, before: HistoryEntry | undefined): boolean =>
     action === 'updated' && before !== undefined && (spec?.generation ?? 0) > (before.spec?.generation ?? 0);
   return all
@@ -105,12 +132,22 @@ function changesOf(all: readonly HistoryEntry[], range: TimeRange | undefined): 
     .toReversed();
 }
 
-function historyOf(all: readonly HistoryEntry[], { name, range }: { readonly name: string; readonly range: TimeRange | undefined }): Answer {
+function historyOf(
+  all: readonly HistoryEntry[],
+  { name, range }: { readonly name: string; readonly range: TimeRange | undefined },
+): Answer {
   const entries = changesOf(all, range);
-  const rows = entries.map(({ at, action, author }) => ({ time: at === null ? 'unknown' : momentWords(at), action, by: author ?? 'unknown' }));
+  const rows = entries.map(({ at, action, author }) => ({
+    time: at === null ? 'unknown' : momentWords(at),
+    action,
+    by: author ?? 'unknown',
+  }));
   const [last] = rows;
   const others = [...Map.groupBy(rows, ({ action }) => action).values()].slice(1).flatMap((group) => group.slice(0, 1));
-  const before = others.length === 0 ? '' : ` Before, it was ${listOf(others.map(({ action, by, time }) => `${action} by ${by} (${time})`))}.`;
+  const before =
+    others.length === 0
+      ? ''
+      : ` Before, it was ${listOf(others.map(({ action, by, time }) => `${action} by ${by} (${time})`))}.`;
   const text =
     last === undefined
       ? `${name} has no recorded change${rangeWords(range)}.`
@@ -135,7 +172,10 @@ async function problemsOf(
 ): Promise<Answer> {
   const { api, self } = context;
   const timeline = found ?? (await api.call('logs.timeline', timelineInput(asked)));
-  const [{ earlier, caveats }, all] = await Promise.all([readAround(timeline, asked, context), api.call('services.list', {})]);
+  const [{ earlier, caveats }, all] = await Promise.all([
+    readAround(timeline, asked, context),
+    api.call('services.list', {}),
+  ]);
   const services = all.filter(({ name }) => name === asked.name);
   const replicas = services.flatMap((service) => service.replicas);
   const [first] = await api.call('services.history', { name: asked.name });
@@ -149,17 +189,30 @@ async function problemsOf(
   );
 }
 
-async function restartsOf(all: readonly HistoryEntry[], asked: { readonly name: string; readonly range: TimeRange }, context: AnswerContext): Promise<Answer> {
+async function restartsOf(
+  all: readonly HistoryEntry[],
+  asked: { readonly name: string; readonly range: TimeRange },
+  context: AnswerContext,
+): Promise<Answer> {
   const { name, range } = asked;
   const restarts = changesOf(all, range)
     .filter(({ action }) => /^(restarted|updated|restored|undone)$/.test(action))
-    .map(({ action, author, at }) => `${action} by ${author ?? 'unknown'} (${at === null ? 'at an unknown time' : momentWords(at)})`);
-  const lead = restarts.length === 0 ? `Nobody restarted or updated ${name} ${range.text}.` : `${name} was ${listOf(restarts, 3)}.`;
-  const dropped = all.length > 0 && all[0]?.action !== 'created' ? droppedBefore('Changes', all[0]?.at ?? -Infinity, range) : [];
+    .map(
+      ({ action, author, at }) =>
+        `${action} by ${author ?? 'unknown'} (${at === null ? 'at an unknown time' : momentWords(at)})`,
+    );
+  const lead =
+    restarts.length === 0
+      ? `Nobody restarted or updated ${name} ${range.text}.`
+      : `${name} was ${listOf(restarts, 3)}.`;
+  const dropped =
+    all.length > 0 && all[0]?.action !== 'created' ? droppedBefore('Changes', all[0]?.at ?? -Infinity, range) : [];
   return withLead(await problemsOf(undefined, asked, context), lead, ...dropped);
 }
 
-const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({ text: `${name} is set to ${counted(replicas, 'replica')}.` });
+const scaled = (_: unknown, { name, replicas }: { name: string; replicas: number }): Answer => ({
+  text: `${name} is set to ${counted(replicas, 'replica')}.`,
+});
 
 /** Never to zero: that takes the service down, and must be said. */
 function scaledBy(name: string, change: number): Restatement {
@@ -181,14 +234,22 @@ function publish({ name, as }: { readonly name: string; readonly as: string | un
 const stopped = ({ unconfirmed }: { readonly unconfirmed: readonly string[] }, { name }: { name: string }): Answer => ({
   text: `${name} is stopped; \`robonet service restore ${name}\` brings it back.${unconfirmed.length === 0 ? '' : ` It may still run on ${listOf(unconfirmed)}.`}`,
 });
-const rolledBack = (_: unknown, { name }: { name: string }): Answer => ({ text: `${name} returns to its last healthy version.` });
+const rolledBack = (_: unknown, { name }: { name: string }): Answer => ({
+  text: `${name} returns to its last healthy version.`,
+});
 
-async function rollout({ version }: Applied, { name }: { readonly name: string }, { api }: Pick<AnswerContext, 'api'>): Promise<Progress> {
+async function rollout(
+  { version }: Applied,
+  { name }: { readonly name: string },
+  { api }: Pick<AnswerContext, 'api'>,
+): Promise<Progress> {
   const [service] = await api.call('services.list', { name });
   if (service?.version !== version) return { failure: `another command changed ${name}` };
   // A replica of the earlier version may be failing; that is often why it is replaced.
   const isFailing = service.replicas.some((replica) => replica.state === 'failing' && replica.version === version);
-  const isSettled = service.replicas.every((replica) => replica.state === 'unreachable' || (replica.state === 'healthy' && replica.version === version));
+  const isSettled = service.replicas.every(
+    (replica) => replica.state === 'unreachable' || (replica.state === 'healthy' && replica.version === version),
+  );
   if (isFailing || service.stalled != null || (service.state === 'degraded' && isSettled && service.unplaced !== null))
     return { failure: stateOf(service).slice(0, -1) };
   return service.state === 'healthy' ? 'done' : 'running';
@@ -214,7 +275,11 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'services.list',
       commands: ['service list'],
-      examples: ['(list|show [me]) [the|all|my] mesh services', '(what|which) mesh services are running', 'what is deployed'],
+      examples: [
+        '(list|show [me]) [the|all|my] mesh services',
+        '(what|which) mesh services are running',
+        'what is deployed',
+      ],
       nouns: [
         `mesh service, replica, deployment, deployed, deployed service, workload, hosting, rollout, running on cluster, running on mesh, running in cluster, crash looping,
         not running that should, mesh run, cluster run, we host, i host, self-host`,
@@ -254,14 +319,20 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: (all, slots) => {
         const { text, ...table } = overview(all, slots);
-        return { text: `${text} For other programs, ask for the "processes" or "tasks"${slots.node === undefined ? '' : ` on ${slots.node}`}.`, ...table };
+        return {
+          text: `${text} For other programs, ask for the "processes" or "tasks"${slots.node === undefined ? '' : ` on ${slots.node}`}.`,
+          ...table,
+        };
       },
     }),
     frame({
       method: 'services.list',
       commands: ['service list'],
       examples: ['which services are not running on {node}'],
-      nouns: ['service, mesh service, app, application, what', 'not running on, not run on, not on, not deployed on, not hosted on'],
+      nouns: [
+        'service, mesh service, app, application, what',
+        'not running on, not run on, not on, not deployed on, not hosted on',
+      ],
       precedes: SERVICE,
       isUnspoken: true,
       slots: { node: { type: 'node', isRequired: true, after: 'on' } },
@@ -279,7 +350,8 @@ export const vocabulary: Vocabulary = {
       isUnspoken: true,
       slots: { name },
       input: ({ name }) => ({ name }),
-      answer: ([service], { name }, { members }) => (service === undefined ? { text: `${name} is gone.` } : nodesWithout(service, members)),
+      answer: ([service], { name }, { members }) =>
+        service === undefined ? { text: `${name} is gone.` } : nodesWithout(service, members),
     }),
     ranking('memory', 'memory, ram, most memory, most ram'),
     ranking('CPU', 'cpu, most cpu'),
@@ -312,7 +384,10 @@ export const vocabulary: Vocabulary = {
         const { text, ...table } = historyOf(all, { name, range: undefined });
         const period = range ?? context.past;
         const past = period === undefined ? '' : (await problemsOf(undefined, { name, range: period }, context)).text;
-        return withLead({ text: `${name} is not running. ${text} \`robonet service restore ${name}\` brings it back.`, ...table }, past);
+        return withLead(
+          { text: `${name} is not running. ${text} \`robonet service restore ${name}\` brings it back.`, ...table },
+          past,
+        );
       },
     }),
     frame({
@@ -349,7 +424,12 @@ export const vocabulary: Vocabulary = {
       answer: async ([service], { name, node }, context) => {
         if (service === undefined) return { text: `${name} is gone.` };
         const here = service.replicas.find((replica) => replica.node === node);
-        const lead = node === undefined ? '' : here === undefined ? `${name} does not run on ${node}. ` : `${name} is ${here.state} on ${node}. `;
+        const lead =
+          node === undefined
+            ? ''
+            : here === undefined
+              ? `${name} does not run on ${node}. `
+              : `${name} is ${here.state} on ${node}. `;
         const rows = service.replicas.map(({ node, state, restarts, version, detail }) => ({
           node,
           state,
@@ -374,7 +454,9 @@ export const vocabulary: Vocabulary = {
       also: ABOUT_STATE,
       slots: { name, other: name },
       input: () => ({}),
-      answer: (all, { name, other }) => ({ text: all.flatMap((one) => (one.name === name || one.name === other ? [stateOf(one)] : [])).join(' ') }),
+      answer: (all, { name, other }) => ({
+        text: all.flatMap((one) => (one.name === name || one.name === other ? [stateOf(one)] : [])).join(' '),
+      }),
     }),
     frame({
       method: 'logs.timeline',
@@ -438,7 +520,9 @@ export const vocabulary: Vocabulary = {
       method: 'services.list',
       commands: ['service list'],
       examples: ['what image does {name} run'],
-      nouns: ['what image, which image, what tag, which tag, what command, which command, image of, command of, command line'],
+      nouns: [
+        'what image, which image, what tag, which tag, what command, which command, image of, command of, command line',
+      ],
       also: 'run, use, using, container, docker, start, execute',
       slots: { name },
       input: ({ name }) => ({ name }),
@@ -447,8 +531,11 @@ export const vocabulary: Vocabulary = {
         const { command, containers = {} } = service.spec;
         const images = Object.values(containers).map(({ image }) => image);
         const what = images.length === 0 ? `the command \`${command.join(' ')}\`` : listOf(images);
-        const behind = service.replicas.filter(({ version, runningVersion }) => (runningVersion ?? version) !== service.version).map(({ node }) => node);
-        if (behind.length > 0) return { text: `${name} is set to run ${what}, but an earlier version still runs on ${listOf(behind)}.` };
+        const behind = service.replicas
+          .filter(({ version, runningVersion }) => (runningVersion ?? version) !== service.version)
+          .map(({ node }) => node);
+        if (behind.length > 0)
+          return { text: `${name} is set to run ${what}, but an earlier version still runs on ${listOf(behind)}.` };
         return { text: isUp(service) ? `${name} runs ${what}.` : `${name} is set to run ${what}. ${stateOf(service)}` };
       },
     }),
@@ -467,7 +554,10 @@ export const vocabulary: Vocabulary = {
       input: ({ name }) => ({ name }),
       answer: ([service], { name }) => {
         const { links = [], replicas = [], spec } = service ?? {};
-        const direct = spec?.port === undefined ? '' : ` It listens on port ${String(spec.port)} of ${listOf(replicas.map(({ node }) => node)) || 'no node'}.`;
+        const direct =
+          spec?.port === undefined
+            ? ''
+            : ` It listens on port ${String(spec.port)} of ${listOf(replicas.map(({ node }) => node)) || 'no node'}.`;
         const text = `${name} is not published; \`robonet service update ${name} --publish\` gives it a name.${direct}`;
         const trouble = service === undefined || isUp(service) ? '' : ` ${stateOf(service)}`;
         return { text: (links.length === 0 ? text : `${name} is at ${listOf(links)}.`) + trouble };
@@ -477,10 +567,19 @@ export const vocabulary: Vocabulary = {
       method: 'services.logs',
       isStream: true,
       commands: ['service logs', 'app logs'],
-      examples: ['logs of {name} [on {node}] [{range}]', '[show [me]] [the] ({name} (logs|output)|(logs|output) (of|for|from) [the] {name} [service])'],
+      examples: [
+        'logs of {name} [on {node}] [{range}]',
+        '[show [me]] [the] ({name} (logs|output)|(logs|output) (of|for|from) [the] {name} [service])',
+      ],
       nouns: [`${LOG_WORDS}, error, warning, line, exception, complaining`],
       also: `${ABOUT_LOGS}, before it crashed, before it died, before crashing, before crash, throwing, ${REPLICAS}`,
-      slots: { name, node: { type: 'node' }, lines: { type: 'number' }, range: { type: 'range' }, trouble: LOG_TROUBLE },
+      slots: {
+        name,
+        node: { type: 'node' },
+        lines: { type: 'number' },
+        range: { type: 'range' },
+        trouble: LOG_TROUBLE,
+      },
       input: ({ name, node, lines }) => ({ name, node, lines }),
       answer: (all, { name, range, trouble }) => {
         const lines = all.filter(({ at, isError }) => !isError && isWithin(at, range));
@@ -490,7 +589,10 @@ export const vocabulary: Vocabulary = {
             ? `Only the latest output of ${name} was read, and it has no line${rangeWords(range)}.`
             : `${name} last printed${rangeWords(range)}: ${last.text}`;
         const rows = lines.map(({ at, node, text }) => ({ time: momentWords(at), node, text }));
-        return withLead({ text: lead + unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node)), rows }, troubleIn(lines, trouble));
+        return withLead(
+          { text: lead + unknownFor(all.filter(({ isError }) => isError).map(({ node }) => node)), rows },
+          troubleIn(lines, trouble),
+        );
       },
     }),
     frame({
@@ -514,7 +616,8 @@ export const vocabulary: Vocabulary = {
       nouns: ['happened to, happened with'],
       slots: { name, range: { type: 'range', fallback: 'in the last 7 days' } },
       input: ({ name }) => ({ name }),
-      answer: async (all, asked, context) => withLead(historyOf(all, asked), (await problemsOf(undefined, asked, context)).text),
+      answer: async (all, asked, context) =>
+        withLead(historyOf(all, asked), (await problemsOf(undefined, asked, context)).text),
     }),
     frame({
       method: 'services.history',
@@ -525,10 +628,17 @@ export const vocabulary: Vocabulary = {
         'updated, upgraded, deployed, last restarted, last started, created, started, stopped, installed, redeployed, last deploy, last update',
       ],
       also: LATEST_WORDS,
-      slots: { name, range: { type: 'range' }, about: { type: { choices: { start: 'last restarted, last started, started', person: 'who' } } } },
+      slots: {
+        name,
+        range: { type: 'range' },
+        about: { type: { choices: { start: 'last restarted, last started, started', person: 'who' } } },
+      },
       input: ({ name }) => ({ name }),
       answer: (all, { name, range, about = [] }) =>
-        withLead(historyOf(all, { name, range }), about.includes('start') && !about.includes('person') ? unknownStart(name) : ''),
+        withLead(
+          historyOf(all, { name, range }),
+          about.includes('start') && !about.includes('person') ? unknownStart(name) : '',
+        ),
     }),
     frame({
       method: 'services.restart',
@@ -648,7 +758,8 @@ export const vocabulary: Vocabulary = {
       method: 'services.rollback',
       commands: ['service update', 'app rollback'],
       examples: ['undo the last update of {name}'],
-      verbs: 'undo, put back, take back, go back, switch back, bring back, get back, back out, return, restore, change back, set back, turn back, reverse',
+      verbs:
+        'undo, put back, take back, go back, switch back, bring back, get back, back out, return, restore, change back, set back, turn back, reverse',
       nouns: [
         `update, upgrade, deploy, deployment, rollout, change, version, release, old, previous, way it was, how it was, as it was, before, last working, last good,
         known good`,
@@ -764,14 +875,21 @@ export const vocabulary: Vocabulary = {
       examples: ['move {name} to {node}'],
       verbs: 'move, migrate, relocate, pin, shift, transfer, reschedule',
       also: 'over, back',
-      slots: { name: { type: STATELESS, isRequired: true }, node: { type: 'node', isRequired: true, after: 'to, onto' } },
+      slots: {
+        name: { type: STATELESS, isRequired: true },
+        node: { type: 'node', isRequired: true, after: 'to, onto' },
+      },
       command: ({ name, node }) => ['service', 'update', name, '--on', node],
     }),
   ],
   progress: { 'services.restart': rollout, 'services.scale': rollout, 'services.rollback': rollout },
   failures: async ({ nodes }, api) => {
     const services = await api.call('services.list', {});
-    const restarted = services.filter(({ replicas }) => replicas.some(({ node, restarts }) => restarts > 0 && (nodes?.includes(node) ?? true)));
-    return restarted.length === 0 ? [] : [`Replicas of ${listOf(restarted.map(({ name }) => name))} have restarted, at unknown times.`];
+    const restarted = services.filter(({ replicas }) =>
+      replicas.some(({ node, restarts }) => restarts > 0 && (nodes?.includes(node) ?? true)),
+    );
+    return restarted.length === 0
+      ? []
+      : [`Replicas of ${listOf(restarted.map(({ name }) => name))} have restarted, at unknown times.`];
   },
 };

@@ -24,12 +24,22 @@ export function parseVolume(text: string): VolumeOption {
 
 export function withVolumes(base: ServiceSpec['volumes'], options: readonly VolumeOption[]): ServiceSpec['volumes'] {
   if (options.length === 0) return base;
-  return { ...base, ...Object.fromEntries(options.map(({ name, copies }) => [name, copies === undefined ? (base?.[name] ?? {}) : { copies }])) };
+  return {
+    ...base,
+    ...Object.fromEntries(
+      options.map(({ name, copies }) => [name, copies === undefined ? (base?.[name] ?? {}) : { copies }]),
+    ),
+  };
 }
 
-export async function reportVolumes(client: AgentClient, service: string, { output, signal }: VerbContext): Promise<void> {
+export async function reportVolumes(
+  client: AgentClient,
+  service: string,
+  { output, signal }: VerbContext,
+): Promise<void> {
   for (const each of (await client.call('volumes.list', {}, { signal })).filter((view) => view.service === service)) {
-    const where = each.pinned === null ? `; copies: ${describeCopies(each)}` : `, and ${service} is pinned there: ${each.pinned}`;
+    const where =
+      each.pinned === null ? `; copies: ${describeCopies(each)}` : `, and ${service} is pinned there: ${each.pinned}`;
     output.note(printable(`The volume ${each.name} is on ${each.holder}${where}.`));
   }
 }

@@ -3,12 +3,23 @@ import * as z from 'zod';
 
 const VOLUMES_MAX = 32;
 
-const volumeName = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,63}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' });
+const volumeName = z
+  .string()
+  .regex(/^[a-zA-Z0-9][\w.-]{0,63}$/, { error: 'expected at most 64 letters, digits, dots, dashes and underscores' });
 
 export const volumesSpec = z
   .record(
     volumeName,
-    z.strictObject({ copies: z.int().min(1).max(3).optional().describe('nodes that keep it, 3 by default; with 1 the service stays on its node') }),
+    z.strictObject({
+      copies: z
+        .int()
+        .min(1)
+        .max(3)
+        .optional()
+        .describe('nodes that keep it, 3 by default; with 1 the service stays on its node'),
+    }),
   )
-  .refine((volumes) => Object.keys(volumes).length <= VOLUMES_MAX, { error: `expected at most ${String(VOLUMES_MAX)} volumes` })
+  .refine((volumes) => Object.keys(volumes).length <= VOLUMES_MAX, {
+    error: `expected at most ${String(VOLUMES_MAX)} volumes`,
+  })
   .describe('folders that follow the service, by name');

@@ -6,7 +6,10 @@ import { dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 const dismiss: VerbSpec = {
   name: 'dismiss',
   summary: 'stop reporting files that were missing or damaged; deletes nothing',
-  options: [{ flags: '--on <node>', text: 'the node that lost them (default: this one)', complete: nodeNames }, dryRunOption],
+  options: [
+    { flags: '--on <node>', text: 'the node that lost them (default: this one)', complete: nodeNames },
+    dryRunOption,
+  ],
   examples: [['robonet state dismiss --on attic-pi', 'after restoring what `robonet status` lists as lost']],
   exits: [agentSilent],
   run: async (invocation, context) => (await import('./dismiss-command.ts')).dismiss(invocation, context),

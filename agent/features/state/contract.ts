@@ -15,7 +15,12 @@ export const contract = {
     },
   },
   rpc: {
-    'state.dismiss-here': { summary: 'The same on this node.', access: 'work', input: z.object({ dryRun: z.boolean() }), output: dismissed },
+    'state.dismiss-here': {
+      summary: 'The same on this node.',
+      access: 'work',
+      input: z.object({ dryRun: z.boolean() }),
+      output: dismissed,
+    },
   },
 } as const satisfies Contract;
 

@@ -6,7 +6,11 @@ import { printable } from '#core/terminal/table.ts';
 
 export async function dismiss(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
-  const { files } = await clientFor(invocation).call('state.dismiss', { node: invocation.text('on'), dryRun }, { signal });
+  const { files } = await clientFor(invocation).call(
+    'state.dismiss',
+    { node: invocation.text('on'), dryRun },
+    { signal },
+  );
   const what = files.length === 0 ? 'nothing; no lost file is reported' : `the loss of ${printable(files.join(', '))}`;
   if (dryRun) return sayWould({ output }, `dismiss ${what}`);
   output.document('state-dismiss', { files });

@@ -13,7 +13,8 @@ test('another node names lost files, and its next step clears the problem', asyn
   rmSync(grants.path);
   writeFileSync(strikers.path, Buffer.alloc(100));
   await shed.start();
-  const lost = async () => JSON.parse((await attic.robonet(['status', '--json'])).out).problems.filter(({ code }) => code === 'STATE_LOST');
+  const lost = async () =>
+    JSON.parse((await attic.robonet(['status', '--json'])).out).problems.filter(({ code }) => code === 'STATE_LOST');
   await eventually(async () => expect(await lost()).toHaveLength(2));
   const [, command] = /`robonet (state [^`]+)`/.exec((await lost())[0].next);
   expect(await attic.robonet(command.split(' '))).toMatchObject({ code: 0 });

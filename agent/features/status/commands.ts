@@ -41,10 +41,12 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'heal-report',
         summary: 'show what each side did during the last network partition, and what was discarded',
-        description: 'Queries every member that was involved. A side could commit changes only if it reached a quorum of voters.',
+        description:
+          'Queries every member that was involved. A side could commit changes only if it reached a quorum of voters.',
         examples: [['robonet heal-report', 'after `robonet events` shows SPLIT_HEALED']],
         exits: [agentSilent],
-        run: async (invocation, context) => (await import('./heal-report-command.ts')).showHealReport(invocation, context),
+        run: async (invocation, context) =>
+          (await import('./heal-report-command.ts')).showHealReport(invocation, context),
       },
       {
         name: 'doctor',

@@ -109,19 +109,24 @@ export const contract = {
     },
   },
   events: {
-    FEATURE_FAILED: 'a feature did not start on a node; it is retried, and the node takes no work of that kind meanwhile',
+    FEATURE_FAILED:
+      'a feature did not start on a node; it is retried, and the node takes no work of that kind meanwhile',
     BACKGROUND_FAILING: 'background work on a node keeps failing; the problem clears when it next succeeds',
     CHECK_FAILED: 'a feature could not check its own health',
-    HEALTH_UNKNOWN: 'a member is online, but did not report its problems: it is frozen, unreachable from here or runs an older version',
+    HEALTH_UNKNOWN:
+      'a member is online, but did not report its problems: it is frozen, unreachable from here or runs an older version',
     PROBLEMS_OMITTED: 'a member has more problems than fit in its report; `robonet status` on it lists all',
     CLOCK_WRONG: "a node's clock is not set, or is more than two minutes from the clocks of the other nodes",
     DRAINING: 'a node is draining and still holds work or data; do not unplug it yet',
     DRAINED: 'a node is drained and safe to unplug',
     UNPLUGGED_EARLY: 'a node went offline before it was drained; the event lists the affected tasks',
     JOINING: 'this node is looking for a member of the mesh it is joining',
-    RIGHTS_SUSPENDED: "a member's rights from admission are suspended until the owner confirms it or resolves its conflict",
-    TRUST_FROZEN: 'a member reused an incarnation number; its trust is frozen until you run `robonet identity settle NAME --restored`',
-    SKILLS_UNTOLD: 'this node has more skills, folders and labels than it can advertise; `robonet status` lists the omitted ones',
+    RIGHTS_SUSPENDED:
+      "a member's rights from admission are suspended until the owner confirms it or resolves its conflict",
+    TRUST_FROZEN:
+      'a member reused an incarnation number; its trust is frozen until you run `robonet identity settle NAME --restored`',
+    SKILLS_UNTOLD:
+      'this node has more skills, folders and labels than it can advertise; `robonet status` lists the omitted ones',
     NODE_DOWN: 'a member is offline',
     NODE_UNSTABLE: 'a member is flapping; check its cable, Wi-Fi signal and power supply',
     NODE_NOT_REACHED: 'a member is online, but this node cannot connect to it; `robonet doctor` shows what is blocked',

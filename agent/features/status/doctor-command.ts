@@ -26,18 +26,26 @@ export async function runDoctorVerb(invocation: Invocation, { output, signal }: 
     clearTimeout(note);
   }
   const bad = report.findings.filter((finding) => finding.level !== 'ok');
-  output.document('doctor', { findings: report.findings, tookMs: report.tookMs, healthy: !bad.some((finding) => finding.level === 'critical') });
+  output.document('doctor', {
+    findings: report.findings,
+    tookMs: report.tookMs,
+    healthy: !bad.some((finding) => finding.level === 'critical'),
+  });
   output.line(...report.findings.flatMap((finding) => findingLines(finding, output)));
-  const worst = bad.length === 0 ? 'no problems found' : `${String(bad.length)} finding${bad.length === 1 ? '' : 's'} to review`;
+  const worst =
+    bad.length === 0 ? 'no problems found' : `${String(bad.length)} finding${bad.length === 1 ? '' : 's'} to review`;
   output.line('', `${worst} (${String(report.findings.length)} checks)`);
   return bad.some((finding) => finding.level === 'critical') ? EXIT.failed : EXIT.ok;
 }
 
 function findingLines(finding: Finding, output: Output): readonly string[] {
   const paint = output.palette;
-  const mark = { ok: paint.good('ok      '), notice: paint.accent('notice  '), warning: paint.warn('warning '), critical: paint.bad('critical') }[
-    finding.level
-  ];
+  const mark = {
+    ok: paint.good('ok      '),
+    notice: paint.accent('notice  '),
+    warning: paint.warn('warning '),
+    critical: paint.bad('critical'),
+  }[finding.level];
   const next = finding.next === null ? [] : [`          ${paint.dim(printable(finding.next))}`];
   return [`${mark}  ${pad(finding.check, 15)} ${printable(finding.subject)}: ${printable(finding.text)}`, ...next];
 }

@@ -65,7 +65,10 @@ const problem = z.strictObject({
   nodes: z.array(name).describe('all nodes that have it; empty for the mesh as a whole'),
 });
 
-const unchecked = z.strictObject({ node: name, reason: z.enum(['offline', 'asleep', 'drained', 'older-version', 'silent', 'refused', 'not-asked']) });
+const unchecked = z.strictObject({
+  node: name,
+  reason: z.enum(['offline', 'asleep', 'drained', 'older-version', 'silent', 'refused', 'not-asked']),
+});
 
 /** The fields of a status, as the API gives them. */
 const statusFields = {
@@ -84,7 +87,9 @@ const statusFields = {
   raft: raft.nullable(),
   sandbox,
   agent,
-  pending: z.array(pending).describe('discovered boards that have not yet requested to join, as they describe themselves'),
+  pending: z
+    .array(pending)
+    .describe('discovered boards that have not yet requested to join, as they describe themselves'),
   problems: z.array(problem).describe('of the whole mesh, worst first'),
   unchecked: z.array(unchecked).describe('nodes that may have further problems'),
 };
@@ -110,7 +115,10 @@ export const documents = {
             members: z.array(name),
             term: count.nullable(),
             leader: name.nullable(),
-            voters: z.strictObject({ reached: count, all: count, quorum: count }).nullable().describe('the side was read-only if `reached` is below `quorum`'),
+            voters: z
+              .strictObject({ reached: count, all: count, quorum: count })
+              .nullable()
+              .describe('the side was read-only if `reached` is below `quorum`'),
             decided: z.array(deed),
             refused: z.array(nodeDeed),
             dropped: z.array(deed).describe('entries that were never committed'),
@@ -131,7 +139,11 @@ export const documents = {
     source: text.nullable().describe('source address'),
     data: z.record(text, z.union([text, z.number(), flag, z.null()])),
   }).describe('`events`: one per line'),
-  doctor: documentOf('doctor', { findings: z.array(finding), tookMs: millis, healthy: flag.describe('no critical finding') }).describe('`doctor`'),
+  doctor: documentOf('doctor', {
+    findings: z.array(finding),
+    tookMs: millis,
+    healthy: flag.describe('no critical finding'),
+  }).describe('`doctor`'),
 } as const;
 
 export const statusOutput = z.strictObject(statusFields);

@@ -21,7 +21,12 @@ export async function showEvents(invocation: Invocation, { output, signal }: Ver
 
 function eventLine(event: EventRecord, output: Output): string {
   const paint = output.palette;
-  const colour = event.severity === 'critical' ? paint.bad : event.severity === 'warning' ? paint.warn : (text: string): string => text;
+  const colour =
+    event.severity === 'critical'
+      ? paint.bad
+      : event.severity === 'warning'
+        ? paint.warn
+        : (text: string): string => text;
   const source = event.source === null ? '' : paint.dim(` (${event.source})`);
   return `${formatTimestamp(event.at)}  ${colour(pad(event.code, 22))}  ${printable(event.text)}${source}`;
 }

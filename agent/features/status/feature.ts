@@ -5,7 +5,15 @@ import { commands } from './commands.ts';
 export const status: Feature = {
   name: 'status',
   requires: ['discovery', 'hardware'],
-  exports: ['documents.ts', 'health/clocks.ts', 'health/problems.ts', 'quorum-text.ts', 'read-status.ts', 'status-command.ts', 'health/verdict.ts'],
+  exports: [
+    'documents.ts',
+    'health/clocks.ts',
+    'health/problems.ts',
+    'quorum-text.ts',
+    'read-status.ts',
+    'status-command.ts',
+    'health/verdict.ts',
+  ],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

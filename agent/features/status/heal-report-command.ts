@@ -72,7 +72,11 @@ function sideLines(side: HealedSide, number: number): readonly string[] {
   ];
 }
 
-function group<Item extends PartitionAction>(heading: string, deeds: readonly Item[], words: (deed: Item) => string): readonly string[] {
+function group<Item extends PartitionAction>(
+  heading: string,
+  deeds: readonly Item[],
+  words: (deed: Item) => string,
+): readonly string[] {
   if (deeds.length === 0) return [`  ${heading}: nothing`];
   return [`  ${heading}:`, ...deeds.map((deed) => `    ${formatTimestamp(deed.at)}  ${words(deed)}`)];
 }

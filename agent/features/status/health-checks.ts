@@ -41,7 +41,8 @@ export class HealthChecks {
 
   /** A laptop runs or sleeps through a blackout, so its report does not count. */
   noteMeshUptime({ capabilities }: NodeView, uptimeMs: Millis): void {
-    if (capabilities?.sleeps !== true) this.#meshStartedAt = Math.min(this.#meshStartedAt, this.#platform.clock.now().mono - uptimeMs);
+    if (capabilities?.sleeps !== true)
+      this.#meshStartedAt = Math.min(this.#meshStartedAt, this.#platform.clock.now().mono - uptimeMs);
   }
 
   /** Asks the online members whose answer is too old. Takes at most three seconds, and never rejects. */
@@ -70,7 +71,11 @@ export class HealthChecks {
       if ('failure' in check) checks.set(aid, check);
       else
         checks.set(aid, {
-          report: { ...check.report, uptimeMs: check.report.uptimeMs + ageMs, wall: check.report.wall === null ? null : check.report.wall + ageMs },
+          report: {
+            ...check.report,
+            uptimeMs: check.report.uptimeMs + ageMs,
+            wall: check.report.wall === null ? null : check.report.wall + ageMs,
+          },
         });
     }
     return checks;
@@ -94,12 +99,19 @@ export class HealthChecks {
     try {
       if (!streams.isSupportedBy(aid)) return { failure: 'older-version', detail: '' };
       const bytesMax = trust?.may.includes('call-read-only') === true ? BYTES : BYTES_NEWCOMER;
-      const report = await rpc.call(aid, 'status.report', { bytesMax, meshUptimeMs: this.meshUptimeMs }, { timeoutMs: TIMEOUT_MS });
+      const report = await rpc.call(
+        aid,
+        'status.report',
+        { bytesMax, meshUptimeMs: this.meshUptimeMs },
+        { timeoutMs: TIMEOUT_MS },
+      );
       this.noteMeshUptime(node, report.meshUptimeMs);
       return { report };
     } catch (error) {
-      if (isFault(error, 'RN-AGENT-008') && error.message.includes('does not support')) return { failure: 'older-version', detail: '' };
-      if (isFault(error, 'RN-MESH-021') || isFault(error, 'RN-AGENT-002')) return { failure: 'silent', detail: 'it did not answer in time' };
+      if (isFault(error, 'RN-AGENT-008') && error.message.includes('does not support'))
+        return { failure: 'older-version', detail: '' };
+      if (isFault(error, 'RN-MESH-021') || isFault(error, 'RN-AGENT-002'))
+        return { failure: 'silent', detail: 'it did not answer in time' };
       return { failure: isFault(error, 'RN-MESH-023') ? 'silent' : 'refused', detail: messageOf(error) };
     }
   }

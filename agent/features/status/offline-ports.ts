@@ -23,7 +23,12 @@ export class OfflinePorts {
         const { aid, address, self, liveness } = member;
         if (self || address === null || liveness === 'left' || !isGone(member) || isAsleep(member)) return [];
         const last = this.#probes.get(aid);
-        return [[aid, last !== undefined && now - last.at < FRESH_MS ? last : { at: now, answer: node.probePort(address) }] as const];
+        return [
+          [
+            aid,
+            last !== undefined && now - last.at < FRESH_MS ? last : { at: now, answer: node.probePort(address) },
+          ] as const,
+        ];
       }),
     );
     return new Map(await Promise.all([...this.#probes].map(async ([aid, { answer }]) => [aid, await answer] as const)));

@@ -9,7 +9,8 @@ export function quorumWords(status: StatusView): string {
   const margin = quorumMargin(status);
   if (mesh === null || margin === null) return '';
   const { voters, quorum } = mesh;
-  if (margin < 0) return `read-only: ${String(quorum + margin)} of ${String(voters)} voters are reachable, need ${String(quorum)}`;
+  if (margin < 0)
+    return `read-only: ${String(quorum + margin)} of ${String(voters)} voters are reachable, need ${String(quorum)}`;
   const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
   if (voters === 1) return `1 voter (${printable(only)}). The mesh is read-only while it is offline.`;
   return `${String(voters)} voters, can lose ${margin === 0 ? 'none' : `${String(margin)} more`}`;

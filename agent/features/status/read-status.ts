@@ -13,6 +13,12 @@ export async function readCheckedStatus(api: ApiCaller, signal?: AbortSignal): P
     // An older agent knows only its own problems.
     const status = await api.call('status', {}, options);
     const problems = status.problems.map((problem) => ({ ...problem, node: null, nodes: [] }));
-    return { ...status, problems, unchecked: status.nodes.flatMap(({ self, name }) => (self ? [] : [{ node: name, reason: 'older-version' as const }])) };
+    return {
+      ...status,
+      problems,
+      unchecked: status.nodes.flatMap(({ self, name }) =>
+        self ? [] : [{ node: name, reason: 'older-version' as const }],
+      ),
+    };
   }
 }

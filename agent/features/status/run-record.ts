@@ -10,7 +10,10 @@ import type { HealthReport } from './health/report.ts';
 
 const FILE = 'run';
 
-export function recordRun({ directory, node, log }: Platform): { readonly previous: HealthReport['previousRun']; stop(): void } {
+export function recordRun({ directory, node, log }: Platform): {
+  readonly previous: HealthReport['previousRun'];
+  stop(): void;
+} {
   const path = join(directory, FILE);
   // Without the record a blackout goes unreported, and a disk that refuses it is a problem of its own.
   const tolerant = <Result>(action: () => Result): Result | null => {
@@ -31,7 +34,9 @@ export function recordRun({ directory, node, log }: Platform): { readonly previo
   const previous = tolerant(() => {
     const [state, meshId] = (textOf(readWholeFile(path, 1024) ?? new Uint8Array()) ?? '').trim().split(' ');
     if (meshId === undefined || meshId !== node.ownStatus().mesh?.id) return null;
-    return state === 'stopped' ? { isClean: true, at: statSync(path).mtimeMs } : { isClean: false, at: lastWriteIn(dirname(directory)) };
+    return state === 'stopped'
+      ? { isClean: true, at: statSync(path).mtimeMs }
+      : { isClean: false, at: lastWriteIn(dirname(directory)) };
   });
   write('running');
   const unsubscribe = node.onEvent(({ code }) => {
@@ -49,6 +54,8 @@ export function recordRun({ directory, node, log }: Platform): { readonly previo
 /** The features that write regularly start after this one, so these times are from the previous run. */
 function lastWriteIn(features: string): Millis {
   const folders = readdirSync(features, { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  const files = folders.flatMap(({ name }) => readdirSync(join(features, name)).map((file) => join(features, name, file)));
+  const files = folders.flatMap(({ name }) =>
+    readdirSync(join(features, name)).map((file) => join(features, name, file)),
+  );
   return files.reduce((latest, file) => Math.max(latest, statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0), 0);
 }

@@ -32,5 +32,10 @@ export function raftOf(
   if (mesh === null) return null;
   const role = self.leader ? 'leader' : self.voter ? 'follower' : 'learner';
   const ends = lease !== null && lease.leftMs > 0 && lease.leftMs < NEVER;
-  return { role, term: mesh.term, commitIndex: mesh.commitIndex, lease: ends ? Math.floor(lease.wall + lease.leftMs) : null };
+  return {
+    role,
+    term: mesh.term,
+    commitIndex: mesh.commitIndex,
+    lease: ends ? Math.floor(lease.wall + lease.leftMs) : null,
+  };
 }

@@ -37,7 +37,10 @@ export function start(platform: Platform): Service<'status'> {
   const ownReport = (): HealthReport => {
     const { wall, mono } = clock.now();
     const nodes = platform.members.list();
-    const problems = [...ownProblems({ ...node.ownStatus(), nodes }, interfaces()?.filter(({ used }) => used).length ?? null), ...platform.problems()];
+    const problems = [
+      ...ownProblems({ ...node.ownStatus(), nodes }, interfaces()?.filter(({ used }) => used).length ?? null),
+      ...platform.problems(),
+    ];
     return {
       problems,
       omitted: 0,
@@ -93,7 +96,9 @@ export function start(platform: Platform): Service<'status'> {
         const current = checks.current();
         const readings = platform.members.list().flatMap((member) => {
           const check = current.get(member.aid);
-          return !member.self && check !== undefined && 'report' in check && check.report.wall !== null ? [{ node: member, wall: check.report.wall }] : [];
+          return !member.self && check !== undefined && 'report' in check && check.report.wall !== null
+            ? [{ node: member, wall: check.report.wall }]
+            : [];
         });
         return agreedWall({ node: platform.members.self(), wall: clock.now().wall }, readings);
       },
@@ -129,7 +134,10 @@ export function start(platform: Platform): Service<'status'> {
           board: hardware && { facts: hardware.facts, runDirectory: platform.runDirectory },
           binding: `identity ${node.ownStatus().self.fingerprint}, binding ${kind} (${reason}); profile: ${hardware?.watch.profileReason ?? 'unknown'}`,
         });
-        return { ...report, findings: [...report.findings, ...pairFindings(platform.members.list(), checks.current(VALID_MS))] };
+        return {
+          ...report,
+          findings: [...report.findings, ...pairFindings(platform.members.list(), checks.current(VALID_MS))],
+        };
       },
     },
     stop: () => run.stop(),

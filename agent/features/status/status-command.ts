@@ -1,6 +1,14 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { closedWords, conditionWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import {
+  closedWords,
+  conditionWords,
+  machineWords,
+  onlineWords,
+  roleWords,
+  rttWords,
+  trustWords,
+} from '#agent/cli/node-text.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -26,7 +34,12 @@ export async function showStatus(invocation: Invocation, { output, signal }: Ver
 
 /** The status document or page; also what `init` and `join` end with. */
 export function printStatus(status: StatusAnswer, output: Output, overview: readonly OverviewItem[] = []): void {
-  output.document('status', overview.length === 0 ? status : { ...status, overview: Object.fromEntries(overview.map(({ name, value }) => [name, value])) });
+  output.document(
+    'status',
+    overview.length === 0
+      ? status
+      : { ...status, overview: Object.fromEntries(overview.map(({ name, value }) => [name, value])) },
+  );
   if (output.json) return;
   const paint = output.palette;
   const figures = overview.length === 0 ? [] : [printable(overview.map(({ text }) => text).join('; '))];
@@ -45,7 +58,8 @@ export function printStatus(status: StatusAnswer, output: Output, overview: read
 
 function headline(status: StatusAnswer): string {
   const { mesh, self } = status;
-  if (mesh === null) return `${printable(self.name)} (${self.fingerprint}): ${status.state === 'lobby' ? 'waiting for approval' : status.state}`;
+  if (mesh === null)
+    return `${printable(self.name)} (${self.fingerprint}): ${status.state === 'lobby' ? 'waiting for approval' : status.state}`;
   const up = status.nodes.filter((node) => node.self || node.liveness === 'up').length;
   const leader = status.nodes.find((node) => node.leader)?.name ?? 'none';
   const nodes = `${String(status.nodes.length)} node${status.nodes.length === 1 ? '' : 's'}, ${String(up)} online`;
@@ -54,25 +68,45 @@ function headline(status: StatusAnswer): string {
 }
 
 /** An older agent sends no `unchecked`. */
-function problemLines({ problems, unchecked = [], nodes }: Omit<StatusAnswer, 'unchecked'> & Partial<StatusAnswer>, output: Output): readonly string[] {
+function problemLines(
+  { problems, unchecked = [], nodes }: Omit<StatusAnswer, 'unchecked'> & Partial<StatusAnswer>,
+  output: Output,
+): readonly string[] {
   const paint = output.palette;
   const unknown = uncheckedText(unchecked);
   if (problems.length === 0 && unknown === null) return [paint.good('no problems')];
   if (problems.length === 0)
-    return [printable(`${String(nodes.length - unchecked.length)} of ${String(nodes.length)} nodes checked and healthy; ${unknown ?? ''}`)];
+    return [
+      printable(
+        `${String(nodes.length - unchecked.length)} of ${String(nodes.length)} nodes checked and healthy; ${unknown ?? ''}`,
+      ),
+    ];
   const lines = problems.flatMap((problem) => {
-    const colour = problem.severity === 'critical' ? paint.bad : problem.severity === 'warning' ? paint.warn : paint.accent;
-    return [`${colour(problem.severity.padEnd(8))} ${printable(problem.text)}`, `         ${paint.dim(printable(problem.next))}`];
+    const colour =
+      problem.severity === 'critical' ? paint.bad : problem.severity === 'warning' ? paint.warn : paint.accent;
+    return [
+      `${colour(problem.severity.padEnd(8))} ${printable(problem.text)}`,
+      `         ${paint.dim(printable(problem.next))}`,
+    ];
   });
   return unknown === null ? lines : [...lines, paint.dim(printable(unknown))];
 }
 
 /** A node is not "ok" while the verdict has a problem on it. An older agent does not say where its problems are. */
 function healthWords(node: StatusAnswer['self'], { problems }: StatusAnswer, { palette }: Output): string {
-  const worst = problems.find(({ severity, nodes }) => severity !== 'notice' && (nodes as readonly string[] | undefined)?.includes(node.name) === true);
-  if (worst === undefined || !(node.self || node.liveness === 'up') || node.conditions.some(({ until }) => until === null))
+  const worst = problems.find(
+    ({ severity, nodes }) =>
+      severity !== 'notice' && (nodes as readonly string[] | undefined)?.includes(node.name) === true,
+  );
+  if (
+    worst === undefined ||
+    !(node.self || node.liveness === 'up') ||
+    node.conditions.some(({ until }) => until === null)
+  )
     return conditionWords(node, palette);
-  return (worst.severity === 'critical' ? palette.bad : palette.warn)(printable(worst.code.toLowerCase().replaceAll('_', ' ')));
+  return (worst.severity === 'critical' ? palette.bad : palette.warn)(
+    printable(worst.code.toLowerCase().replaceAll('_', ' ')),
+  );
 }
 
 function nodeTable(status: StatusAnswer, output: Output): readonly string[] {
@@ -120,10 +154,14 @@ export async function showNodes(invocation: Invocation, { output, signal }: Verb
           '',
           'banned identities:',
           ...status.barred.map(({ name, fingerprint, reason, hardware }) =>
-            printable(`  ${name} (${fingerprint}): ${reason}${hardware === null ? '' : `; hardware also banned (${hardware})`}`),
+            printable(
+              `  ${name} (${fingerprint}): ${reason}${hardware === null ? '' : `; hardware also banned (${hardware})`}`,
+            ),
           ),
         ]),
-    ...(status.closed.length === 0 ? [] : ['', 'closed identities:', ...status.closed.map((closed) => `  ${closedWords(closed)}`)]),
+    ...(status.closed.length === 0
+      ? []
+      : ['', 'closed identities:', ...status.closed.map((closed) => `  ${closedWords(closed)}`)]),
   );
   return undefined;
 }

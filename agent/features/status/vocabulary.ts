@@ -4,7 +4,9 @@ import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { type Answer, frame, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 function doctorAnswer({ findings }: OutputOf<Api['doctor']>): Answer {
-  const rows = findings.filter(({ level }) => level !== 'ok').map(({ subject, text, next }) => ({ subject, finding: text, next }));
+  const rows = findings
+    .filter(({ level }) => level !== 'ok')
+    .map(({ subject, text, next }) => ({ subject, finding: text, next }));
   return {
     text:
       rows.length === 0
@@ -23,8 +25,15 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'status',
       commands: ['voters'],
-      examples: ['who is the leader', 'which (node|one|machine) is the leader', '(who|which nodes) are the voters', 'do we have [a] quorum'],
-      nouns: ['leader, voter, quorum, in charge, leading, coordinator, master, boss, vote, voting, lead, primary, consensus, raft'],
+      examples: [
+        'who is the leader',
+        'which (node|one|machine) is the leader',
+        '(who|which nodes) are the voters',
+        'do we have [a] quorum',
+      ],
+      nouns: [
+        'leader, voter, quorum, in charge, leading, coordinator, master, boss, vote, voting, lead, primary, consensus, raft',
+      ],
       also: `elected, member, ok, okay, fine, healthy, status, state, enough, pi, lose, afford, intact, up, online, act, acting, role, serving, main, currently, elect, healthy,
         majority, left, present, holds, runs, lost, can fail, may fail, can go down, before, without losing, tolerate`,
       slots: { node: { type: 'node' } },

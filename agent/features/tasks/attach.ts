@@ -33,7 +33,12 @@ export interface TaskResult {
 const CLAIM_BYTES = 32 * 1024;
 
 /** The stored output as it grows and, if `isLive`, the output beyond the stored limit. Ends when the task is over. */
-export async function* attachOutput(peers: Peers, task: Task, isLive: boolean, signal: AbortSignal): AsyncGenerator<TaskOutput> {
+export async function* attachOutput(
+  peers: Peers,
+  task: Task,
+  isLive: boolean,
+  signal: AbortSignal,
+): AsyncGenerator<TaskOutput> {
   for (;;) {
     const { transcript } = task;
     const isCurrent = (): boolean => task.transcript === transcript;
@@ -48,7 +53,8 @@ export async function* attachOutput(peers: Peers, task: Task, isLive: boolean, s
         const bytes = transcript.read(offset, LIMITS.pieceBytesLocal);
         offset += bytes.length;
         yield { task: view, output: base64(bytes) };
-        if (truncated === undefined && offset >= task.storedBytesMax && offset === transcript.length) truncated = live === undefined || !(yield* live.read());
+        if (truncated === undefined && offset >= task.storedBytesMax && offset === transcript.length)
+          truncated = live === undefined || !(yield* live.read());
         if (!isOver(view) || offset < view.outputBytes) continue;
         if (truncated === true && view.state !== 'overflow') yield { task: view, output: '', truncated };
         return;
@@ -60,7 +66,10 @@ export async function* attachOutput(peers: Peers, task: Task, isLive: boolean, s
 }
 
 /** The output of several tasks, in the order in which it arrives. */
-export function mergeOutputs(ids: readonly string[], outputOf: (id: string) => AsyncIterable<TaskOutput>): AsyncIterable<SharedOutput> {
+export function mergeOutputs(
+  ids: readonly string[],
+  outputOf: (id: string) => AsyncIterable<TaskOutput>,
+): AsyncIterable<SharedOutput> {
   const merged = new PassThrough({ objectMode: true, highWaterMark: 1 });
   const write = (output: SharedOutput): Promise<unknown> => new Promise((resolve) => merged.write(output, resolve));
   const copy = async (id: string): Promise<void> => {
@@ -84,16 +93,25 @@ export async function awaitResult(task: Task, signal: AbortSignal): Promise<Task
   }
   const { transcript } = task;
   const [stdout, stderr]: [Uint8Array[], Uint8Array[]] = [[], []];
-  new TranscriptReader((stream, data) => (stream === 1 ? stdout : stderr).push(data)).push(transcript.read(0, transcript.length));
+  new TranscriptReader((stream, data) => (stream === 1 ? stdout : stderr).push(data)).push(
+    transcript.read(0, transcript.length),
+  );
   const truncated = transcript.length >= task.storedBytesMax || task.view.state === 'overflow';
-  return { task: task.view, stdout: Buffer.concat(stdout).toString(), stderr: Buffer.concat(stderr).toString(), truncated };
+  return {
+    task: task.view,
+    stdout: Buffer.concat(stdout).toString(),
+    stderr: Buffer.concat(stderr).toString(),
+    truncated,
+  };
 }
 
 /** Claims the live output of a task's current attempt, however far the client lags behind in the stored part. */
 class LiveClaim {
   readonly #task: Task;
   readonly #released = new AbortController();
-  #stream: { readonly chunks: AsyncGenerator<Uint8Array, void>; readonly first: Promise<IteratorResult<Uint8Array, void>> } | undefined;
+  #stream:
+    | { readonly chunks: AsyncGenerator<Uint8Array, void>; readonly first: Promise<IteratorResult<Uint8Array, void>> }
+    | undefined;
   readonly #unwatch: () => void;
   readonly #attempt: number;
 
@@ -104,7 +122,12 @@ class LiveClaim {
       const { id, node, state, attempt, outputBytes } = task.view;
       if (attempt !== this.#attempt || state === 'unknown') return this.#released.abort();
       if (this.#stream !== undefined || state !== 'running' || outputBytes < CLAIM_BYTES) return;
-      const chunks = peers.streams.open(node.aid, 'tasks.live', { id }, { signal: AbortSignal.any([signal, this.#released.signal]) });
+      const chunks = peers.streams.open(
+        node.aid,
+        'tasks.live',
+        { id },
+        { signal: AbortSignal.any([signal, this.#released.signal]) },
+      );
       this.#stream = { chunks, first: chunks.next() };
       // A failure matters only if the output gets that far, and `read` reports it then.
       this.#stream.first.catch(() => undefined);
@@ -136,12 +159,22 @@ class LiveClaim {
 }
 
 /** Sends `chunks` to the task's standard input once it runs, and closes that. */
-export async function attachInput(peers: Peers, task: Task, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+export async function attachInput(
+  peers: Peers,
+  task: Task,
+  chunks: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): Promise<void> {
   while (task.view.state === 'waiting' && !signal.aborted) await task.beyond(Infinity, LIMITS.waitMsMax);
   const { id, node, state } = task.view;
   if (state !== 'running') return;
   if (peers.streams.isSupportedBy(node.aid)) {
-    for await (const _closed of peers.streams.open(node.aid, 'tasks.input', { id }, { upload: coalesce(chunks), signal }));
+    for await (const _closed of peers.streams.open(
+      node.aid,
+      'tasks.input',
+      { id },
+      { upload: coalesce(chunks), signal },
+    ));
     return;
   }
   let offset = 0;
@@ -150,7 +183,8 @@ export async function attachInput(peers: Peers, task: Task, chunks: AsyncIterabl
     offset += data?.length ?? 0;
   };
   for await (const chunk of chunks)
-    for (let at = 0; at < chunk.length; at += LIMITS.inputPieceBytes) await send(chunk.subarray(at, at + LIMITS.inputPieceBytes));
+    for (let at = 0; at < chunk.length; at += LIMITS.inputPieceBytes)
+      await send(chunk.subarray(at, at + LIMITS.inputPieceBytes));
   await send(null);
 }
 

@@ -11,7 +11,10 @@ test('keeps every byte in order, in no more messages than it got chunks', async 
     expect(Buffer.concat(joined).equals(Buffer.concat(chunks))).toBe(true);
     expect(joined.length).toBeLessThanOrEqual(chunks.length);
   };
-  await fc.assert(fc.asyncProperty(fc.array(fc.integer({ min: 1, max: STREAM_LIMITS.chunkBytes })), isKept), { seed: 1, numRuns: 20 });
+  await fc.assert(fc.asyncProperty(fc.array(fc.integer({ min: 1, max: STREAM_LIMITS.chunkBytes })), isKept), {
+    seed: 1,
+    numRuns: 20,
+  });
 });
 
 test('passes on what it has when the source pauses, and then its failure', async () => {

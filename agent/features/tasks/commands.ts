@@ -10,13 +10,28 @@ import { parseBytes } from '#core/terminal/size.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import { parseShare } from './waves.ts';
 
-const taskArgument: ArgumentSpec = { form: '<task>', text: 'the task ID; a prefix is enough on the node that submitted or ran it' };
+const taskArgument: ArgumentSpec = {
+  form: '<task>',
+  text: 'the task ID; a prefix is enough on the node that submitted or ran it',
+};
 const followOption: OptionSpec = { flags: '--follow', text: 'with --json: print a document for each chunk of output' };
 const skillArgument: ArgumentSpec = { form: '<skill>', text: 'a skill from the setting `skills`' };
-const skillNodesOption: OptionSpec = { flags: '--on <node>', text: 'only on this node (repeatable)', repeatable: true, complete: nodeNames };
+const skillNodesOption: OptionSpec = {
+  flags: '--on <node>',
+  text: 'only on this node (repeatable)',
+  repeatable: true,
+  complete: nodeNames,
+};
 const outputOptions: readonly OptionSpec[] = [
-  { flags: '--output <path>', text: 'bring back this file or folder from its working directory (repeatable)', repeatable: true },
-  { flags: '--output-dir <folder>', text: 'save them here instead of the current folder; from many nodes, in a subfolder for each' },
+  {
+    flags: '--output <path>',
+    text: 'bring back this file or folder from its working directory (repeatable)',
+    repeatable: true,
+  },
+  {
+    flags: '--output-dir <folder>',
+    text: 'save them here instead of the current folder; from many nodes, in a subfolder for each',
+  },
 ];
 const unknown = [EXIT.unavailable, 'the outcome is unknown, or the agent is not running'] as const;
 
@@ -30,13 +45,26 @@ export const commands: readonly CommandGroup[] = [
         description:
           'Standard input is forwarded (with --all, a pipe or file goes to every node), and output, errors and the exit code come back. The command runs unprivileged in a sandbox with resource limits and its own working directory; its child processes end with it. --needs takes minimums (cores=4, memory=2G, disk=10G, trust=0.6), arch=arm64, gpu, a skill such as ai-inference, or a label such as room=attic. Nodes that are not yet trusted get work only if --on names them or --needs sets a trust level.',
         arguments: [
-          { form: '[command...]', text: 'the program and its arguments, after --; no shell is used. With --script or --skill: the arguments', isForeign: true },
+          {
+            form: '[command...]',
+            text: 'the program and its arguments, after --; no shell is used. With --script or --skill: the arguments',
+            isForeign: true,
+          },
         ],
         options: [
           ...under('Where', [
-            { flags: '--needs <list>', text: 'requirements for the node (repeatable, or comma-separated)', repeatable: true },
+            {
+              flags: '--needs <list>',
+              text: 'requirements for the node (repeatable, or comma-separated)',
+              repeatable: true,
+            },
             { flags: '--prefer <list>', text: 'like --needs, but only a preference', repeatable: true },
-            { flags: '--on <node>', text: 'run on this node (repeatable with --all)', repeatable: true, complete: nodeNames },
+            {
+              flags: '--on <node>',
+              text: 'run on this node (repeatable with --all)',
+              repeatable: true,
+              complete: nodeNames,
+            },
             { flags: '--why', text: 'show the matching nodes, their scores and the deciding factor' },
           ]),
           ...under('On many nodes', [
@@ -52,7 +80,11 @@ export const commands: readonly CommandGroup[] = [
               conflicts: ['all', 'on', 'detach', 'repeatable', 'priority'],
             },
             { flags: '--spread <label>', text: '--nodes: spread evenly over the values of this label, such as room' },
-            { flags: '--canary <nodes>', text: '--all: run on this many first (3, or 10%), and continue only if all succeed', parse: parseShare },
+            {
+              flags: '--canary <nodes>',
+              text: '--all: run on this many first (3, or 10%), and continue only if all succeed',
+              parse: parseShare,
+            },
             { flags: '--batch <nodes>', text: '--all: run on this many at a time (3, or 25%)', parse: parseShare },
             {
               flags: '--max-failed <nodes>',
@@ -61,7 +93,11 @@ export const commands: readonly CommandGroup[] = [
             },
           ]),
           ...under('Input and limits', [
-            { flags: '--file <path>', text: 'copy this local file into its working directory (repeatable)', repeatable: true },
+            {
+              flags: '--file <path>',
+              text: 'copy this local file into its working directory (repeatable)',
+              repeatable: true,
+            },
             {
               flags: '--from-store <name>',
               text: 'copy this stored object into its working directory; nodes that hold it are preferred (repeatable)',
@@ -72,12 +108,25 @@ export const commands: readonly CommandGroup[] = [
               text: 'run it in this container image, instead of its entry point',
               conflicts: ['skill', 'user', 'device', 'write', 'workdir', 'secret'],
             },
-            { flags: '--script <path>', text: 'run this local script with the interpreter on its first line (default: sh)' },
-            { flags: '--skill <name>', text: 'run a skill of a plugin, or one from the setting `skills`', conflicts: ['script'] },
+            {
+              flags: '--script <path>',
+              text: 'run this local script with the interpreter on its first line (default: sh)',
+            },
+            {
+              flags: '--skill <name>',
+              text: 'run a skill of a plugin, or one from the setting `skills`',
+              conflicts: ['script'],
+            },
             { flags: '--env <name=value>', text: 'set an environment variable (repeatable)', repeatable: true },
             { flags: '--no-input', text: 'do not read standard input, for example inside a `while read` loop' },
             { flags: '--memory <size>', text: "memory limit (default: half of the node's memory)", parse: parseBytes },
-            { flags: '--timeout <duration>', text: 'stop it after this time, at most 24h', parse: parseDuration, default: 3_600_000, defaultText: '1h' },
+            {
+              flags: '--timeout <duration>',
+              text: 'stop it after this time, at most 24h',
+              parse: parseDuration,
+              default: 3_600_000,
+              defaultText: '1h',
+            },
           ]),
           ...under('Result files', [
             ...outputOptions,
@@ -89,8 +138,15 @@ export const commands: readonly CommandGroup[] = [
           ]),
           ...grantOptions,
           ...under('Queueing and retries', [
-            { flags: '--priority <level>', text: 'queue priority when all nodes are busy (default: normal)', choices: PRIORITIES },
-            { flags: '--repeatable', text: 'restart it on another node if its node fails; it cannot use --file or standard input' },
+            {
+              flags: '--priority <level>',
+              text: 'queue priority when all nodes are busy (default: normal)',
+              choices: PRIORITIES,
+            },
+            {
+              flags: '--repeatable',
+              text: 'restart it on another node if its node fails; it cannot use --file or standard input',
+            },
             { flags: '--detach', text: 'print the task ID and leave it running' },
           ]),
           { ...followOption, text: `${followOption.text}; on many nodes, print each result as it arrives` },
@@ -100,16 +156,28 @@ export const commands: readonly CommandGroup[] = [
           ['robonet run -- uname -a', 'anywhere'],
           ['robonet run --needs cores=4,memory=2G --why -- make -j4', 'pick a node and show why'],
           ['robonet run --on attic-pi -- sh -c "dmesg | tail"', 'use a shell on one node'],
-          ['robonet run --on door-pi --device /dev/video0 --output door.jpg -- fswebcam door.jpg', 'use a camera and fetch the picture'],
+          [
+            'robonet run --on door-pi --device /dev/video0 --output door.jpg -- fswebcam door.jpg',
+            'use a camera and fetch the picture',
+          ],
           ['robonet run --script cleanup.sh --all -- /srv/cache', 'run a local script on every node'],
           ['robonet run --needs ai-inference -- python3 - < classify.py', 'a program from standard input'],
-          ['robonet run --file model.bin --file classify.py -- python3 classify.py model.bin', 'send local files with it'],
+          [
+            'robonet run --file model.bin --file classify.py -- python3 classify.py model.bin',
+            'send local files with it',
+          ],
           [
             'for f in *.wav; do robonet run --detach --repeatable -- convert "$f"; done',
             'submit many; they queue when all nodes are busy, and `robonet tasks` shows the queue',
           ],
-          ['robonet run --all --timeout 10s -- uname -r', 'on all nodes at once; identical results are grouped, and unresponsive nodes listed'],
-          ['robonet run --all --canary 1 --batch 25% --max-failed 10% -- ./convert', 'on one node first, then a quarter at a time, until more than 10% fail'],
+          [
+            'robonet run --all --timeout 10s -- uname -r',
+            'on all nodes at once; identical results are grouped, and unresponsive nodes listed',
+          ],
+          [
+            'robonet run --all --canary 1 --batch 25% --max-failed 10% -- ./convert',
+            'on one node first, then a quarter at a time, until more than 10% fail',
+          ],
         ],
         exits: [
           [EXIT.ok, "the command's own exit code"],
@@ -147,10 +215,16 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'grant',
             summary: 'give a skill a user, devices, folders or secrets',
-            description: 'It replaces an earlier grant, and applies on the online nodes that have the skill. Whoever may run the skill chooses its arguments.',
+            description:
+              'It replaces an earlier grant, and applies on the online nodes that have the skill. Whoever may run the skill chooses its arguments.',
             arguments: [skillArgument],
             options: [skillNodesOption, dryRunOption, ...grantOptions],
-            examples: [['robonet task grant snap --device /dev/video0 --write /srv/clips', '`robonet run --skill snap` then needs no approval']],
+            examples: [
+              [
+                'robonet task grant snap --device /dev/video0 --write /srv/clips',
+                '`robonet run --skill snap` then needs no approval',
+              ],
+            ],
             exits: [notApproved, agentSilent],
             run: async (invocation, context) => (await import('./grant-command.ts')).grantSkill(invocation, context),
           },

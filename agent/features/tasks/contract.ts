@@ -26,7 +26,9 @@ export interface DrainView {
   readonly account: DrainAccount | null;
 }
 
-const taskNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit task ID or at least its first 4 digits' });
+const taskNumber = z
+  .string()
+  .regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit task ID or at least its first 4 digits' });
 
 const needs = z.string().max(1_000).default('').describe('requirements, as in `robonet run --needs`');
 const prefers = z.string().max(1_000).default('').describe('preferences, as in `robonet run --prefer`');
@@ -50,7 +52,10 @@ export interface TasksInterface {
   runForSite(request: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'>;
 }
 
-export const grantList = z.object({ grants: z.array(skillGrant.extend({ node: z.string() })), unreached: z.array(z.string()) });
+export const grantList = z.object({
+  grants: z.array(skillGrant.extend({ node: z.string() })),
+  unreached: z.array(z.string()),
+});
 
 export const contract = {
   operations: {
@@ -64,9 +69,20 @@ export const contract = {
       risk: 'policy',
       input: privileges.extend({ skill: skillGrant.shape.skill }),
     },
-    'tasks.revoke-skill': { summary: 'Return a skill to the default sandbox.', risk: 'policy', input: z.strictObject({ skill: skillGrant.shape.skill }) },
+    'tasks.revoke-skill': {
+      summary: 'Return a skill to the default sandbox.',
+      risk: 'policy',
+      input: z.strictObject({ skill: skillGrant.shape.skill }),
+    },
   },
-  rpc: { 'tasks.skill-grants': { summary: 'The grants of the skills on this node.', access: 'work', input: z.object({}), output: z.array(skillGrant) } },
+  rpc: {
+    'tasks.skill-grants': {
+      summary: 'The grants of the skills on this node.',
+      access: 'work',
+      input: z.object({}),
+      output: z.array(skillGrant),
+    },
+  },
   streams: {
     'tasks.follow': {
       summary: 'The state and stored output of a task, as they change.',
@@ -80,7 +96,13 @@ export const contract = {
       input: z.object({ id: taskNumber }),
       output: 'bytes',
     },
-    'tasks.input': { summary: 'The standard input of a running task.', access: 'work', input: z.object({ id: taskNumber }), upload: 'bytes', output: z.null() },
+    'tasks.input': {
+      summary: 'The standard input of a running task.',
+      access: 'work',
+      input: z.object({ id: taskNumber }),
+      upload: 'bytes',
+      output: z.null(),
+    },
   },
   api: {
     'tasks.grants': {
@@ -129,7 +151,12 @@ export const contract = {
         ...order,
         prefers,
         on: nodeReference.nullable().default(null),
-        owner: z.string().min(1).max(64).optional().describe('whose share of the queue it uses; the default is the caller'),
+        owner: z
+          .string()
+          .min(1)
+          .max(64)
+          .optional()
+          .describe('whose share of the queue it uses; the default is the caller'),
         priority: z.enum(PRIORITIES).default('normal'),
         repeatable: z.boolean().default(false).describe('restart it elsewhere if its node fails'),
         dryRun: z.boolean().default(false),
@@ -164,7 +191,11 @@ export const contract = {
       summary: 'Read task output from an offset.',
       role: 'user',
       risk: 'read',
-      input: z.strictObject({ task: taskNumber, offset: z.int().min(0).default(0), waitMs: z.int().min(0).max(TASK_LIMITS.waitMsMax).default(0) }),
+      input: z.strictObject({
+        task: taskNumber,
+        offset: z.int().min(0).default(0),
+        waitMs: z.int().min(0).max(TASK_LIMITS.waitMsMax).default(0),
+      }),
       output: z.custom<TaskReading>(),
     },
     'task-write': {
@@ -192,7 +223,10 @@ export const contract = {
       summary: 'Take a node out of service, or back into it.',
       role: 'admin',
       risk: 'high',
-      input: z.strictObject({ node: nodeReference, isOver: z.boolean().default(false).describe('true returns it to service') }),
+      input: z.strictObject({
+        node: nodeReference,
+        isOver: z.boolean().default(false).describe('true returns it to service'),
+      }),
       output: z.custom<Ordered<null>>(),
     },
     'drain-view': {

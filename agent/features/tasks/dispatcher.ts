@@ -87,12 +87,22 @@ export class Dispatcher {
   }
 
   /** Starts the task at once or queues it. Throws if no node could ever run it or the queue is full. */
-  async submit(asked: Asked, { owner, priority, repeatable }: SchedulingOptions): Promise<{ readonly choice: Choice; readonly task: Task }> {
+  async submit(
+    asked: Asked,
+    { owner, priority, repeatable }: SchedulingOptions,
+  ): Promise<{ readonly choice: Choice; readonly task: Task }> {
     const { order, wish } = asked;
     const choice = fitting(this.#parts.peers.status(), wish, order.command.join('\0'));
     const task = newTask(order, this.#parts.peers.self);
     this.#asked.set(order.id, { ...asked, task });
-    const job = { id: order.id, owner, priority, wish: JSON.stringify(wish), repeatable, bytes: JSON.stringify(asked).length };
+    const job = {
+      id: order.id,
+      owner,
+      priority,
+      wish: JSON.stringify(wish),
+      repeatable,
+      bytes: JSON.stringify(asked).length,
+    };
     const begun = new Promise<Choice>((resolve, reject) => this.#askers.set(order.id, { resolve, reject }));
     const { begin, events } = this.#step({ kind: 'submit', job });
     const [refused] = events.filter((event) => event.kind === 'refused');
@@ -133,7 +143,15 @@ export class Dispatcher {
     } as const;
     if (isElsewhere) this.#recalled.set(task, untold);
     if (isElsewhere && !(await this.#endsAt(node, task))) {
-      const order = { id, attempt, command, environment: {}, timeoutMs: LIMITS.timeoutMsDefault, memoryBytes: null, input: false };
+      const order = {
+        id,
+        attempt,
+        command,
+        environment: {},
+        timeoutMs: LIMITS.timeoutMsDefault,
+        memoryBytes: null,
+        input: false,
+      };
       if (!this.#asked.has(id)) this.#asked.set(id, { order, wish: { needs: '', prefers: '', on: node.aid }, task });
       const job: Job = { id, owner: '', priority: 'normal', wish: '', repeatable: false, bytes: 0 };
       this.#step({ kind: 'abandon', job, node: node.aid, attempt });
@@ -149,7 +167,9 @@ export class Dispatcher {
     const { peers } = this.#parts;
     const isThere = (): boolean => peers.isOnline(node.aid);
     if (!isThere()) return false;
-    const answer = await peers.ask(node.aid, 'task.cancel', { id: task.view.id }, LIMITS.cancelMsMax).catch(notAnswered);
+    const answer = await peers
+      .ask(node.aid, 'task.cancel', { id: task.view.id }, LIMITS.cancelMsMax)
+      .catch(notAnswered);
     if (answer === null || (answer.task !== null && !isOver(answer.task))) return false;
     // Its last output comes before its end.
     const heard = task.transcript.length;
@@ -171,7 +191,16 @@ export class Dispatcher {
     this.#file.write(
       output.keep.flatMap((entry) => {
         const asked = this.#asked.get(entry.job.id);
-        return asked === undefined ? [] : [{ entry, order: withoutProof(asked.order), wish: asked.wish, ...(asked.operator && { operator: asked.operator }) }];
+        return asked === undefined
+          ? []
+          : [
+              {
+                entry,
+                order: withoutProof(asked.order),
+                wish: asked.wish,
+                ...(asked.operator && { operator: asked.operator }),
+              },
+            ];
       }),
       output.drop,
     );
@@ -192,7 +221,10 @@ export class Dispatcher {
     this.#timer = setTimeout(
       () => {
         const { peers } = this.#parts;
-        this.#step({ kind: 'look', online: new Set([this.#parts.peers.self.aid, ...peers.online().map(({ aid }) => aid)]) });
+        this.#step({
+          kind: 'look',
+          online: new Set([this.#parts.peers.self.aid, ...peers.online().map(({ aid }) => aid)]),
+        });
       },
       Math.max(0, at - performance.now()),
     ).unref();
@@ -208,7 +240,9 @@ export class Dispatcher {
       const choice = await this.#parts.launcher.place(wish, order.command);
       let isFull = false;
       const lostBy = this.#lostBy.get(task);
-      for (const { node } of choice.ranked.toSorted((a, b) => Number(a.node.aid === lostBy) - Number(b.node.aid === lostBy))) {
+      for (const { node } of choice.ranked.toSorted(
+        (a, b) => Number(a.node.aid === lostBy) - Number(b.node.aid === lostBy),
+      )) {
         if ((node.busyPercent ?? 0) >= LIMITS.fullPercent) {
           isFull = true;
           continue;
@@ -235,7 +269,12 @@ export class Dispatcher {
           else refusals.push(error);
         }
       }
-      if (!isFull) throw new Fault('RN-TASK-002', refusals.map(({ message }) => message).join('; '), refusals[0] && { next: refusals[0].next });
+      if (!isFull)
+        throw new Fault(
+          'RN-TASK-002',
+          refusals.map(({ message }) => message).join('; '),
+          refusals[0] && { next: refusals[0].next },
+        );
       this.#step({ kind: 'no-room', id });
       await this.#file.confirmed();
       this.#answer(id, choice);
@@ -285,7 +324,9 @@ export class Dispatcher {
       // The node that runs it gets one round to stop it by itself, and so to give the reason.
       if (!hasWaited) return void (hasWaited = true);
       clearInterval(timer);
-      this.recall(task, reason).catch((error: unknown) => this.#parts.log('error', `task ${id} was not cancelled: ${messageOf(error)}`));
+      this.recall(task, reason).catch((error: unknown) =>
+        this.#parts.log('error', `task ${id} was not cancelled: ${messageOf(error)}`),
+      );
     }, RIGHTS_CHECK_MS).unref();
   }
 
@@ -303,7 +344,8 @@ export class Dispatcher {
     task.move({ attempt });
     if (node !== null) task.move({ state: 'running', node: { aid: node, name: peers.nameOf(node) } });
     this.#watch(task);
-    if (node === this.#parts.peers.self.aid) setImmediate(() => this.#lose(id, interrupted('this node restarted while running it')));
+    if (node === this.#parts.peers.self.aid)
+      setImmediate(() => this.#lose(id, interrupted('this node restarted while running it')));
     else if (node !== null) this.#follow(node, task);
   }
 
@@ -330,17 +372,25 @@ export class Dispatcher {
     const node = this.#parts.peers.nameOf(event.node);
     const untold = this.#recalled.get(task);
     if (untold !== undefined) return task.end(untold);
-    if (event.kind === 'unknown') return giveUp(task, this.#lost.get(event.id) ?? `${node} is offline, as are all nodes that ran it before`);
+    if (event.kind === 'unknown')
+      return giveUp(task, this.#lost.get(event.id) ?? `${node} is offline, as are all nodes that ran it before`);
     this.#lostBy.set(task, event.node);
     task.move({ state: 'waiting', node: this.#parts.peers.self, attempt: event.attempt });
     const text = `${node} is offline: restarting '${printable(task.view.command.join(' ')).slice(0, 100)}' on another node`;
-    this.#parts.peers.mesh.record({ code: 'TASK_AGAIN', severity: 'notice', text, data: { task: event.id, node: event.node, attempt: event.attempt } });
+    this.#parts.peers.mesh.record({
+      code: 'TASK_AGAIN',
+      severity: 'notice',
+      text,
+      data: { task: event.id, node: event.node, attempt: event.attempt },
+    });
   }
 
   async #dismiss(id: string, node: string, attempt: number, ends: boolean): Promise<void> {
     const { peers } = this.#parts;
     // This node loses an attempt only when its agent restarts, which has ended it.
-    const heard = await (node === peers.self.aid ? Promise.resolve({}) : peers.ask(node, 'task.dismiss', { id, attempt, ends }).catch(notAnswered));
+    const heard = await (node === peers.self.aid
+      ? Promise.resolve({})
+      : peers.ask(node, 'task.dismiss', { id, attempt, ends }).catch(notAnswered));
     if (heard !== null) this.#step({ kind: 'dismissed', id, node, attempt });
   }
 
@@ -355,6 +405,8 @@ function fullQueue({ why, retryAfterMs }: Extract<QueueEvent, { kind: 'refused' 
   const retry = `retry after ${formatDuration(retryAfterMs)}`;
   return new Fault(
     'RN-TASK-009',
-    why === 'full' ? `${String(waiting)} tasks are queued on this node; ${retry}` : `too many of your tasks are queued on this node; ${retry}`,
+    why === 'full'
+      ? `${String(waiting)} tasks are queued on this node; ${retry}`
+      : `too many of your tasks are queued on this node; ${retry}`,
   );
 }

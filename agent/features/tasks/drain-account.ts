@@ -45,13 +45,23 @@ export interface Holdings {
 
 export function accountOf({ since, vote, running, results, stored, holdings = [] }: Holdings): DrainAccount {
   const named = (tasks: readonly TaskView[]): HeldTask[] =>
-    tasks.slice(0, LIMITS.namedMax).map(({ id, command, by }) => ({ id, command: command.join(' ').slice(0, LIMITS.commandCharactersMax), by: by.name }));
+    tasks
+      .slice(0, LIMITS.namedMax)
+      .map(({ id, command, by }) => ({
+        id,
+        command: command.join(' ').slice(0, LIMITS.commandCharactersMax),
+        by: by.name,
+      }));
   const more = [running, results].reduce((sum, { length }) => sum + Math.max(0, length - LIMITS.namedMax), 0);
   // What blocks comes first, so that the limit never hides it. `running` already names the tasks.
   const others = holdings.filter(({ kind }) => kind !== 'task').sort((a, b) => Number(b.blocks) - Number(a.blocks));
   const held = others
     .slice(0, LIMITS.namedMax)
-    .map(({ folder, next, ...rest }) => ({ ...rest, ...(folder !== undefined && { folder }), ...(next !== undefined && { next }) }));
+    .map(({ folder, next, ...rest }) => ({
+      ...rest,
+      ...(folder !== undefined && { folder }),
+      ...(next !== undefined && { next }),
+    }));
   return {
     since,
     vote,
@@ -80,7 +90,8 @@ export function storedWords(stored: DrainAccount['stored']): readonly string[] {
 
 /** Summarises an account in one line. */
 export function heldWords({ running, results, more, stored, held = [] }: DrainAccount): string {
-  const list = (tasks: readonly HeldTask[]): string => tasks.map(({ id, command, by }) => `${id} (${command}, submitted on ${by})`).join(', ');
+  const list = (tasks: readonly HeldTask[]): string =>
+    tasks.map(({ id, command, by }) => `${id} (${command}, submitted on ${by})`).join(', ');
   return [
     running.length === 0 ? '' : `unfinished: ${list(running)}`,
     results.length === 0 ? '' : `results with no other copy: ${list(results)}`,

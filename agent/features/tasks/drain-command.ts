@@ -37,12 +37,19 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
     const isInService = node.capabilities?.drain === undefined;
     if (node.self || isInService === isOver) return sayWould(context, ...would);
     if (!isOver) checkReachable(node);
-    return dryRun(client, { kind: 'act', operation: isOver ? 'undrain' : 'drain', targets: [node.aid] }, context, ...would);
+    return dryRun(
+      client,
+      { kind: 'act', operation: isOver ? 'undrain' : 'drain', targets: [node.aid] },
+      context,
+      ...would,
+    );
   }
   const before = await client.call('drain-view', { node: node.aid }, { signal });
   if (isOver) return undrain(client, node, before, context);
   if (before.stage === 'in-service') await begin(client, node, context);
-  const view = invocation.flag('wait') ? await settled(client, node, context) : await client.call('drain-view', { node: node.aid }, { signal });
+  const view = invocation.flag('wait')
+    ? await settled(client, node, context)
+    : await client.call('drain-view', { node: node.aid }, { signal });
   output.document('drain', view);
   if (view.stage === 'done') {
     const held = view.account === null ? await holdingsOn(client, node, signal) : (view.account.held ?? []);
@@ -69,7 +76,10 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
 
 function wouldDo(holdings: readonly Holding[], node: string): readonly string[] {
   const running = holdings.filter(({ kind, folder }) => kind !== 'task' && folder === undefined);
-  return [...running.map(({ kind, name, blocks }) => `${blocks ? 'wait for' : 'not move'} ${kind} ${name}`), ...wouldLeave(holdings, node)];
+  return [
+    ...running.map(({ kind, name, blocks }) => `${blocks ? 'wait for' : 'not move'} ${kind} ${name}`),
+    ...wouldLeave(holdings, node),
+  ];
 }
 
 function checkReachable(node: NodeView): void {
@@ -84,16 +94,33 @@ async function begin(client: AgentClient, node: NodeView, context: VerbContext):
   await approved(client, await client.call('drain', { node: node.aid, isOver: false }), context);
   const deadline = performance.now() + BEGIN_MS_MAX;
   while ((await client.call('drain-view', { node: node.aid }, { signal: context.signal })).stage === 'in-service') {
-    if (performance.now() > deadline) throw new Fault('RN-MESH-023', `${node.name} received the request but has not started draining`);
+    if (performance.now() > deadline)
+      throw new Fault('RN-MESH-023', `${node.name} received the request but has not started draining`);
     await pause();
   }
 }
 
-async function undrain(client: AgentClient, node: NodeView, { stage }: DrainView, context: VerbContext): Promise<undefined> {
+async function undrain(
+  client: AgentClient,
+  node: NodeView,
+  { stage }: DrainView,
+  context: VerbContext,
+): Promise<undefined> {
   const { output } = context;
-  if (stage !== 'in-service') await approved(client, await client.call('drain', { node: node.aid, isOver: true }), context);
-  output.document('drain', { aid: node.aid, name: node.name, fingerprint: node.fingerprint, stage: 'in-service', account: null });
-  output.line(stage === 'in-service' ? `nothing to do: ${printable(node.name)} is in service.` : `${printable(node.name)} is back in service.`);
+  if (stage !== 'in-service')
+    await approved(client, await client.call('drain', { node: node.aid, isOver: true }), context);
+  output.document('drain', {
+    aid: node.aid,
+    name: node.name,
+    fingerprint: node.fingerprint,
+    stage: 'in-service',
+    account: null,
+  });
+  output.line(
+    stage === 'in-service'
+      ? `nothing to do: ${printable(node.name)} is in service.`
+      : `${printable(node.name)} is back in service.`,
+  );
   return undefined;
 }
 
@@ -103,8 +130,12 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
   for (;;) {
     const view = await client.call('drain-view', { node: node.aid }, { signal });
     if (view.stage === 'done' || view.stage === 'cut-short') return view;
-    if (view.stage === 'in-service') throw new Fault('RN-MESH-072', `${node.name} was returned to service during the drain`);
-    const lines = [...(await remainingLines(client, node, view, signal)), ...waitingFor(await client.call('status', {}, { signal }), view)];
+    if (view.stage === 'in-service')
+      throw new Fault('RN-MESH-072', `${node.name} was returned to service during the drain`);
+    const lines = [
+      ...(await remainingLines(client, node, view, signal)),
+      ...waitingFor(await client.call('status', {}, { signal }), view),
+    ];
     const text = lines.join('\n');
     if (text !== told) output.note(`do not unplug ${printable(node.name)} yet:`, ...lines);
     told = text;
@@ -113,7 +144,12 @@ async function settled(client: AgentClient, node: NodeView, { output, signal }: 
 }
 
 /** A node that joined by invitation may not send its account, but can be asked for its workloads. */
-async function remainingLines(client: AgentClient, node: NodeView, view: DrainView, signal: AbortSignal): Promise<readonly string[]> {
+async function remainingLines(
+  client: AgentClient,
+  node: NodeView,
+  view: DrainView,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   const blocking = view.account === null ? (await holdingsOn(client, node, signal)).filter(({ blocks }) => blocks) : [];
   return blocking.length > 0 ? blocking.map(holdingLine) : heldLines(view);
 }
@@ -123,8 +159,12 @@ function heldLines({ stage, account }: DrainView): readonly string[] {
   const { running, results, more, vote, stored, held = [] } = account;
   const isGone = stage === 'cut-short';
   return [
-    ...running.map(({ id, command, by }) => printable(`  task ${id} ${isGone ? 'was running' : 'is running'}, submitted on ${by}: ${command}`)),
-    ...results.map(({ id, command, by }) => printable(`  the result of task ${id} has no other copy, submitted on ${by}: ${command}`)),
+    ...running.map(({ id, command, by }) =>
+      printable(`  task ${id} ${isGone ? 'was running' : 'is running'}, submitted on ${by}: ${command}`),
+    ),
+    ...results.map(({ id, command, by }) =>
+      printable(`  the result of task ${id} has no other copy, submitted on ${by}: ${command}`),
+    ),
     ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
     ...storedWords(stored).map((text) => `  ${text}`),
     ...held.map(holdingLine),
@@ -138,10 +178,16 @@ function heldLines({ stage, account }: DrainView): readonly string[] {
 /** The steps that need a person. */
 function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainView): readonly string[] {
   const request = approvals.find(
-    ({ operation, phase, targets }) => operation === 'voter-remove' && phase === 'open' && targets.some((each) => each.aid === aid),
+    ({ operation, phase, targets }) =>
+      operation === 'voter-remove' && phase === 'open' && targets.some((each) => each.aid === aid),
   );
-  if (request !== undefined) return [`  to remove its vote, run \`robonet approve ${shortId(request)}\` on a voter other than ${printable(name)}`];
-  return account?.vote === 'only' ? ['  the vote moves once another node has proved reliable; to move it now, run `robonet voters add NODE`'] : [];
+  if (request !== undefined)
+    return [
+      `  to remove its vote, run \`robonet approve ${shortId(request)}\` on a voter other than ${printable(name)}`,
+    ];
+  return account?.vote === 'only'
+    ? ['  the vote moves once another node has proved reliable; to move it now, run `robonet voters add NODE`']
+    : [];
 }
 
 async function pause(): Promise<void> {

@@ -82,16 +82,25 @@ export class Drain {
     const wasSafe = this.#stage === 'done';
     this.#stage = stage;
     onStage(stage);
-    if (stage === 'done') node.record({ code: 'DRAIN_DONE', severity: 'notice', text: 'this node is drained and safe to unplug' });
-    else if (wasSafe) node.record({ code: 'DRAIN_AGAIN', severity: 'notice', text: 'this node is needed again: it is not safe to unplug' });
+    if (stage === 'done')
+      node.record({ code: 'DRAIN_DONE', severity: 'notice', text: 'this node is drained and safe to unplug' });
+    else if (wasSafe)
+      node.record({
+        code: 'DRAIN_AGAIN',
+        severity: 'notice',
+        text: 'this node is needed again: it is not safe to unplug',
+      });
   }
 
   /** Sends each change to each member once. Members that are offline or do not trust this node yet get it later. */
   async #tell({ nodes }: StatusView): Promise<void> {
     const text = JSON.stringify(this.#account);
-    const send = (aid: string, account: object): Promise<unknown> => this.#parts.node.request(aid, 'drain.account', encodeMessage(account), 2 * SECOND);
+    const send = (aid: string, account: object): Promise<unknown> =>
+      this.#parts.node.request(aid, 'drain.account', encodeMessage(account), 2 * SECOND);
     const { held, ...withoutHeld } = this.#account;
-    const others = nodes.filter(({ self, liveness, aid }) => !self && liveness === 'up' && this.#told.get(aid) !== text);
+    const others = nodes.filter(
+      ({ self, liveness, aid }) => !self && liveness === 'up' && this.#told.get(aid) !== text,
+    );
     await Promise.all(
       others.map(async ({ aid }) => {
         try {

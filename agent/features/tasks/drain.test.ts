@@ -12,7 +12,9 @@ const notes = {
   requires: [],
   background: true,
   service: async () => ({
-    start: () => ({ drain: () => [{ kind: 'service', name: 'notes', text: 'the data of notes stays', blocks: false, folder: FOLDER }] }),
+    start: () => ({
+      drain: () => [{ kind: 'service', name: 'notes', text: 'the data of notes stays', blocks: false, folder: FOLDER }],
+    }),
   }),
 };
 
@@ -24,7 +26,16 @@ beforeAll(async () => {
 afterAll(() => mesh.stop());
 
 test('a node is safe to unplug only after its pool job, and its folders are named', async () => {
-  const worker = shed.robonet(['worker', 'start', 'slow', '--', 'sh', '-c', 'until [ -e "$1" ]; do sleep 0.1; done', 'sh']);
+  const worker = shed.robonet([
+    'worker',
+    'start',
+    'slow',
+    '--',
+    'sh',
+    '-c',
+    'until [ -e "$1" ]; do sleep 0.1; done',
+    'sh',
+  ]);
   await attic.robonet(['pool', 'submit', 'slow', `${shed.directory}/go`]);
   await eventually(async () => expect((await attic.robonet(['pool', 'jobs', 'slow'])).out).toContain('running'));
   await eventually(async () => expect((await attic.robonet(['top'])).out).toMatch(/^shed .* worker slow$/m));
@@ -34,10 +45,14 @@ test('a node is safe to unplug only after its pool job, and its folders are name
   );
 
   await eventually(async () =>
-    expect((await attic.robonet(['node', 'drain', 'shed', '--no-wait'])).out).toMatch(/do not unplug it yet[^]*worker of pool slow has not finished/),
+    expect((await attic.robonet(['node', 'drain', 'shed', '--no-wait'])).out).toMatch(
+      /do not unplug it yet[^]*worker of pool slow has not finished/,
+    ),
   );
   writeFileSync(`${shed.directory}/go`, '');
-  expect((await attic.robonet(['node', 'drain', 'shed'])).out).toMatch(new RegExp(`^shed is safe to unplug[^]*${FOLDER}`));
+  expect((await attic.robonet(['node', 'drain', 'shed'])).out).toMatch(
+    new RegExp(`^shed is safe to unplug[^]*${FOLDER}`),
+  );
   expect((await worker).code).toBe(0);
   expect((await attic.robonet(['pool', 'jobs', 'slow'])).out).toContain('succeeded');
 });

@@ -62,7 +62,8 @@ export class Drains {
     this.handlers = {
       drain: async ({ node: who, isOver }) => {
         const { self, state } = node.ownStatus();
-        if (state !== 'member') throw new Fault('RN-MESH-005', 'this node belongs to no mesh, so no other node can take over its work');
+        if (state !== 'member')
+          throw new Fault('RN-MESH-005', 'this node belongs to no mesh, so no other node can take over its work');
         if (who !== self.aid) return node.drain([who], isOver);
         await (isOver ? this.#end() : this.#begin());
         return { request: null, value: null };
@@ -145,11 +146,25 @@ export class Drains {
     const member = nodes.find(({ aid }) => aid === who);
     if (member === undefined) throw new Fault('RN-AGENT-019', `no node has the identity '${who}'`);
     const { aid, name, fingerprint } = member;
-    if (aid === self.aid) return { aid, name, fingerprint, stage: this.#stage ?? 'in-service', account: (await this.#own)?.account ?? null };
+    if (aid === self.aid)
+      return {
+        aid,
+        name,
+        fingerprint,
+        stage: this.#stage ?? 'in-service',
+        account: (await this.#own)?.account ?? null,
+      };
     const stage = member.capabilities?.drain ?? 'in-service';
     const account = stage === 'in-service' ? null : (this.#accounts.get(aid) ?? null);
-    if (!isGone(member) || stage === 'in-service' || stage === 'done') return { aid, name, fingerprint, stage, account };
-    return { aid, name, fingerprint, stage: 'cut-short', account: account === null ? null : await this.#atRisk(account) };
+    if (!isGone(member) || stage === 'in-service' || stage === 'done')
+      return { aid, name, fingerprint, stage, account };
+    return {
+      aid,
+      name,
+      fingerprint,
+      stage: 'cut-short',
+      account: account === null ? null : await this.#atRisk(account),
+    };
   }
 
   /** Removes the entries that another node turns out to hold. */
@@ -171,7 +186,12 @@ export class Drains {
     const held = heldWords(account);
     const vote = account.vote === 'none' ? '' : '; it was still a voter';
     const text = `${member.name} went offline before it was safe to unplug${held === '' ? '' : `: ${held}`}${vote}`;
-    node.record({ code: 'UNPLUGGED_EARLY', severity: 'warning', text, data: { node: aid, running: account.running.length, results: account.results.length } });
+    node.record({
+      code: 'UNPLUGGED_EARLY',
+      severity: 'warning',
+      text,
+      data: { node: aid, running: account.running.length, results: account.results.length },
+    });
   }
 }
 

@@ -31,7 +31,11 @@ async function followed(answers: readonly Answer[], heard: number[] = []): Promi
     return answer instanceof Fault ? Promise.reject(answer) : Promise.resolve(answer);
   };
   const task = new Task(running);
-  const lost = await follow(Object.assign(new Peers({} as never, NO_STREAMS), { read, pieceBytes: () => 48_000 }), cellar.aid, task);
+  const lost = await follow(
+    Object.assign(new Peers({} as never, NO_STREAMS), { read, pieceBytes: () => 48_000 }),
+    cellar.aid,
+    task,
+  );
   if (lost !== null) giveUp(task, lost);
   return task;
 }
@@ -40,7 +44,10 @@ afterEach(() => void vi.useRealTimers());
 
 it('a task whose node was restarted has an unknown outcome (K-10)', async () => {
   const { view } = await followed([{ task: null, output: new Uint8Array(0) }]);
-  expect([view.state, view.reason]).toEqual(['unknown', 'interrupted: cellar restarted and no longer has the task: the outcome is unknown']);
+  expect([view.state, view.reason]).toEqual([
+    'unknown',
+    'interrupted: cellar restarted and no longer has the task: the outcome is unknown',
+  ]);
 });
 
 it('so has one whose node is silent for too long, and what it says later is not heard (K-10)', async () => {

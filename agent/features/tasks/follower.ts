@@ -23,7 +23,12 @@ export interface FollowOptions {
  * Resolves with null when the task ends or moves. Otherwise resolves with the reason for giving up: `source` went silent, forgot the task, sent invalid data or
  * exceeded `msMax`. Later responses are ignored.
  */
-export async function follow(peers: Peers, source: string, task: Task, { isCopy = false, msMax = Infinity }: FollowOptions = {}): Promise<string | null> {
+export async function follow(
+  peers: Peers,
+  source: string,
+  task: Task,
+  { isCopy = false, msMax = Infinity }: FollowOptions = {},
+): Promise<string | null> {
   const { id, node, attempt } = task.view;
   const isSettled = (): boolean => task.isOver || (!isCopy && task.view.attempt !== attempt);
   const beganAt = performance.now();
@@ -32,17 +37,28 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
   for (let reads = 0; !isSettled(); reads += 1) {
     try {
       const [start, askedAt] = [task.transcript.length, performance.now()];
-      for await (const { task: view, output } of peers.follow(source, id, start, bytesMax, reads >= CALLS_BEFORE_STREAM)) {
+      for await (const { task: view, output } of peers.follow(
+        source,
+        id,
+        start,
+        bytesMax,
+        reads >= CALLS_BEFORE_STREAM,
+      )) {
         if (isSettled()) return null;
         heardAt = performance.now();
-        if (heardAt - beganAt > msMax) return `${node.name} did not send the full output within ${formatDuration(msMax)}`;
-        if (view === null || (!isCopy && view.attempt !== attempt)) return interrupted(`${node.name} restarted and no longer has the task`);
+        if (heardAt - beganAt > msMax)
+          return `${node.name} did not send the full output within ${formatDuration(msMax)}`;
+        if (view === null || (!isCopy && view.attempt !== attempt))
+          return interrupted(`${node.name} restarted and no longer has the task`);
         if (isCopy && hasMoved(task, view)) break;
-        if (task.transcript.length + output.length > TRANSCRIPT_BYTES_MAX) return `${node.name} reported more output than the limit allows`;
+        if (task.transcript.length + output.length > TRANSCRIPT_BYTES_MAX)
+          return `${node.name} reported more output than the limit allows`;
         if (output.length > 0) task.copy(output);
-        if (!isCopy && view.state === 'unknown') return interrupted(`${node.name} was stopped or lost power while running it`);
+        if (!isCopy && view.state === 'unknown')
+          return interrupted(`${node.name} was stopped or lost power while running it`);
         const { state, exitCode, reason, tookMs, outputBytes } = view;
-        if (state !== 'waiting' && state !== 'running' && task.transcript.length >= outputBytes) task.end({ state, exitCode, reason, tookMs });
+        if (state !== 'waiting' && state !== 'running' && task.transcript.length >= outputBytes)
+          task.end({ state, exitCode, reason, tookMs });
       }
       // A source that returns at once without news must not cause a busy loop.
       if (!isSettled() && task.transcript.length === start && performance.now() - askedAt < PAUSE_MS)
@@ -52,7 +68,8 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
       if (peers.isClosed) return 'this node is stopping';
       // A link opened while the peer was a newcomer accepts only small responses until it reconnects.
       if (error.code === 'RN-MESH-022' && bytesMax > LIMITS.pieceBytesNewcomer) bytesMax = LIMITS.pieceBytesNewcomer;
-      else if (performance.now() - heardAt > LIMITS.silentMsMax) return `${node.name} has not responded for ${formatDuration(LIMITS.silentMsMax)}`;
+      else if (performance.now() - heardAt > LIMITS.silentMsMax)
+        return `${node.name} has not responded for ${formatDuration(LIMITS.silentMsMax)}`;
       else await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }
@@ -65,9 +82,21 @@ export async function follow(peers: Peers, source: string, task: Task, { isCopy 
 function hasMoved(copy: Task, now: TaskView): boolean {
   const { view } = copy;
   const state = now.state === 'waiting' ? 'waiting' : 'running';
-  if (view.attempt === now.attempt && view.state === state && view.position === now.position && view.node.aid === now.node.aid) return false;
+  if (
+    view.attempt === now.attempt &&
+    view.state === state &&
+    view.position === now.position &&
+    view.node.aid === now.node.aid
+  )
+    return false;
   if (now.attempt < view.attempt) return false;
-  copy.move({ state, node: now.node, startedAt: Math.min(now.startedAt, Date.now()), attempt: now.attempt, position: now.position });
+  copy.move({
+    state,
+    node: now.node,
+    startedAt: Math.min(now.startedAt, Date.now()),
+    attempt: now.attempt,
+    position: now.position,
+  });
   return view.attempt !== now.attempt;
 }
 

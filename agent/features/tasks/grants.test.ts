@@ -18,7 +18,10 @@ test('`task grant` warns about a folder that the skill cannot write to', async (
   mkdirSync(folder, { mode: 0o755 });
   const grant = (...options) => robonet('task', 'grant', 'snap', '--write', folder, '--yes', ...options);
   const silent = { code: 0, err: expect.not.stringContaining('Warning') };
-  expect(await grant()).toMatchObject({ code: 0, err: expect.stringContaining(`Warning: pi: granted, but the skill cannot write to ${folder}.`) });
+  expect(await grant()).toMatchObject({
+    code: 0,
+    err: expect.stringContaining(`Warning: pi: granted, but the skill cannot write to ${folder}.`),
+  });
   expect(await grant('--user', 'root')).toMatchObject(silent);
   chmodSync(folder, 0o777);
   expect(await grant()).toMatchObject(silent);

@@ -37,8 +37,19 @@ export function identifyRun({
   const variables = Object.entries(environment)
     .map(([name, value]) => `${name}=${value}`)
     .sort();
-  const covered = [grantToken, command, isSkill, variables, files.map(({ name, bytes }) => [name, bytes]), outputs, ...fromStore.map(({ name }) => name)];
-  return { command: [...command, ...variables].join(' ').slice(0, 300), digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex') };
+  const covered = [
+    grantToken,
+    command,
+    isSkill,
+    variables,
+    files.map(({ name, bytes }) => [name, bytes]),
+    outputs,
+    ...fromStore.map(({ name }) => name),
+  ];
+  return {
+    command: [...command, ...variables].join(' ').slice(0, 300),
+    digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex'),
+  };
 }
 
 export class Grants {
@@ -60,11 +71,17 @@ export class Grants {
   }
 
   /** The skill grants of the named nodes, or of all. */
-  async gather(on: readonly string[], signal: AbortSignal): Promise<{ grants: (SkillGrant & { node: string })[]; unreached: string[] }> {
+  async gather(
+    on: readonly string[],
+    signal: AbortSignal,
+  ): Promise<{ grants: (SkillGrant & { node: string })[]; unreached: string[] }> {
     const { members, rpc } = this.#platform;
     const nodes = on.length === 0 ? members.list() : on.map((name) => members.find(name));
     const found = await Promise.all(
-      nodes.map(async ({ aid, name }) => ({ name, grants: await rpc.call(aid, 'tasks.skill-grants', {}, { signal }).catch(notAnswered) })),
+      nodes.map(async ({ aid, name }) => ({
+        name,
+        grants: await rpc.call(aid, 'tasks.skill-grants', {}, { signal }).catch(notAnswered),
+      })),
     );
     return {
       grants: found.flatMap(({ name, grants }) => (grants ?? []).map((grant) => ({ ...grant, node: name }))),
@@ -97,10 +114,15 @@ export class Grants {
     // Resolved now, so that a change of settings cannot replace the command that was checked.
     const command = commandFor(order, this.#platform.settings.skills);
     const { activity, authority } = this.#platform;
-    activity.record(from, 'secrets', { ...accountedTo(authority.ofPeer(from, order.proof)), count: Object.keys(privileges.secrets).length });
+    activity.record(from, 'secrets', {
+      ...accountedTo(authority.ofPeer(from, order.proof)),
+      count: Object.keys(privileges.secrets).length,
+    });
     const secrets: Record<string, string> = {};
     for (const [variable, name] of Object.entries(privileges.secrets))
-      secrets[variable] = await (await this.#platform.use('secrets')).read(name, order.isSkill === true ? `skill ${order.command[0] ?? ''}` : 'task');
+      secrets[variable] = await (
+        await this.#platform.use('secrets')
+      ).read(name, order.isSkill === true ? `skill ${order.command[0] ?? ''}` : 'task');
     return { grant: privileges.grant, secrets, command, isSkill: false };
   }
 
@@ -109,11 +131,20 @@ export class Grants {
     const run = this.#runs.get(digest);
     const attempt = `${order.id}/${String(order.attempt)}`;
     if (run?.from !== from || run.command !== command || (run.usedBy ??= attempt) !== attempt)
-      throw new Fault('RN-TASK-003', 'this node has no unused grant for this command', { next: 'Run the command again to request a new one.' });
+      throw new Fault('RN-TASK-003', 'this node has no unused grant for this command', {
+        next: 'Run the command again to request a new one.',
+      });
     return run;
   }
 
-  #forSkill({ command: [name = ''], isSkill, environment, files = [], outputs = [], fromStore = [] }: TaskOrder): Privileges | undefined {
+  #forSkill({
+    command: [name = ''],
+    isSkill,
+    environment,
+    files = [],
+    outputs = [],
+    fromStore = [],
+  }: TaskOrder): Privileges | undefined {
     const granted = isSkill === true ? this.list().find(({ skill }) => skill === name) : undefined;
     if (granted === undefined) return undefined;
     if (!isDeepStrictEqual(granted.command, this.#commandOf(name)))
@@ -121,10 +152,17 @@ export class Grants {
         next: `Run \`robonet task grant ${name}\` again, or revoke it.`,
       });
     // Each would let a caller use the privileges for something other than the skill.
-    if (Object.keys(environment).length + files.length + fromStore.length > 0 || (outputs.length > 0 && granted.grant.workdir !== undefined))
-      throw new Fault('RN-TASK-003', `skill ${name} has a grant, so it accepts no --env or --file, and no --output from a granted working directory`, {
-        next: 'Use arguments, standard input and standard output.',
-      });
+    if (
+      Object.keys(environment).length + files.length + fromStore.length > 0 ||
+      (outputs.length > 0 && granted.grant.workdir !== undefined)
+    )
+      throw new Fault(
+        'RN-TASK-003',
+        `skill ${name} has a grant, so it accepts no --env or --file, and no --output from a granted working directory`,
+        {
+          next: 'Use arguments, standard input and standard output.',
+        },
+      );
     return granted;
   }
 

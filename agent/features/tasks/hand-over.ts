@@ -25,11 +25,17 @@ export class HandOver {
     const staying = this.#peers.online().filter(({ capabilities }) => capabilities?.drain === undefined);
     const isKept = ({ id }: TaskView): boolean => staying.some((node) => node.aid === this.#keepers.get(id));
     const alone = tasks.filter((task) => hasResult(task) && !isKept(task));
-    for (const known of [this.#keepers, this.#refusedAt]) for (const id of known.keys()) if (!tasks.some((task) => task.id === id)) known.delete(id);
-    const due = alone.filter(({ id }) => performance.now() - (this.#refusedAt.get(id) ?? -Infinity) > DRAIN_LIMITS.retryMs);
+    for (const known of [this.#keepers, this.#refusedAt])
+      for (const id of known.keys()) if (!tasks.some((task) => task.id === id)) known.delete(id);
+    const due = alone.filter(
+      ({ id }) => performance.now() - (this.#refusedAt.get(id) ?? -Infinity) > DRAIN_LIMITS.retryMs,
+    );
     for (let at = 0; at < due.length; at += DRAIN_LIMITS.copiesAtOnce)
       await Promise.all(due.slice(at, at + DRAIN_LIMITS.copiesAtOnce).map((task) => this.#place(task, staying)));
-    return { running: tasks.filter((task) => !isOver(task) && task.node.aid === aid), results: alone.filter((task) => !isKept(task)) };
+    return {
+      running: tasks.filter((task) => !isOver(task) && task.node.aid === aid),
+      results: alone.filter((task) => !isKept(task)),
+    };
   }
 
   /** The tasks whose result no reachable node holds. */
@@ -56,7 +62,9 @@ export class HandOver {
   }
 
   async #has(aid: string, id: string): Promise<boolean> {
-    const answer = await this.#peers.ask(aid, 'task.read?', { id, offset: 0, bytesMax: 0, waitMs: 0 }).catch(notAnswered);
+    const answer = await this.#peers
+      .ask(aid, 'task.read?', { id, offset: 0, bytesMax: 0, waitMs: 0 })
+      .catch(notAnswered);
     return answer !== null && answer.task !== null && hasResult(answer.task);
   }
 }

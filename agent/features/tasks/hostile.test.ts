@@ -39,8 +39,22 @@ const view: TaskView = {
   attempt: 1,
   position: null,
 };
-const order: TaskOrder = { id, command: ['echo', 'honest'], environment: {}, timeoutMs: 10_000, memoryBytes: null, input: false, attempt: 1 };
-const bare: Sandbox = ({ command }) => ({ argv: command, cwd: '/', environment: {}, stop: () => undefined, cleanUp: () => undefined });
+const order: TaskOrder = {
+  id,
+  command: ['echo', 'honest'],
+  environment: {},
+  timeoutMs: 10_000,
+  memoryBytes: null,
+  input: false,
+  attempt: 1,
+};
+const bare: Sandbox = ({ command }) => ({
+  argv: command,
+  cwd: '/',
+  environment: {},
+  stop: () => undefined,
+  cleanUp: () => undefined,
+});
 const launcherOf = (sandbox) => async () => (spec) => spawnConfined(sandbox(spec), spec.hasInput);
 
 let folder = '';
@@ -120,12 +134,16 @@ it('nor does a second command of the same number', async () => {
   await (
     await server.start(order, liar)
   ).over;
-  await expect(server.start({ ...order, command: ['echo', 'lie'] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
+  await expect(server.start({ ...order, command: ['echo', 'lie'] }, liar)).rejects.toMatchObject({
+    code: 'RN-TASK-003',
+  });
   expect(await textOf(id)).toContain('honest');
 });
 
 it('a result from the future is no younger than others, and goes in its time', async () => {
-  const server = serverOf(lying((request) => ({ task: { ...view, startedAt: 2 ** 50, tookMs: 2 ** 50 }, output: lie(request) })));
+  const server = serverOf(
+    lying((request) => ({ task: { ...view, startedAt: 2 ** 50, tookMs: 2 ** 50 }, output: lie(request) })),
+  );
   await server.answer('task.copy', encodeMessage({ id }), liar.aid);
   expect(results.list()).toHaveLength(1);
   results.sweep(Date.now() + 1);
@@ -157,7 +175,9 @@ it('a command that the system does not take leaves nothing in its sandbox', asyn
     isDraining,
     recall,
   });
-  await expect(server.start({ ...order, command: ['echo', '€'.repeat(LIMITS.commandBytesMax - 4)] }, liar)).rejects.toMatchObject({ code: 'RN-TASK-003' });
+  await expect(
+    server.start({ ...order, command: ['echo', '€'.repeat(LIMITS.commandBytesMax - 4)] }, liar),
+  ).rejects.toMatchObject({ code: 'RN-TASK-003' });
   expect([open, results.list()]).toEqual([0, []]);
 });
 
@@ -175,7 +195,10 @@ it('who is trusted with work is believed before others that claim to have a resu
       if (aid === 'rn1honest') await new Promise((resolve) => setTimeout(resolve, 20));
       const { offset, bytesMax } = decodeMessage(MESSAGES['task.read?'].request, body);
       const text = Buffer.from(aid);
-      return encodeMessage({ task: { ...view, outputBytes: text.length }, output: text.subarray(offset, offset + bytesMax) });
+      return encodeMessage({
+        task: { ...view, outputBytes: text.length },
+        output: text.subarray(offset, offset + bytesMax),
+      });
     },
     record: () => undefined,
   } as unknown as TaskMesh; // as much as tasks look at
@@ -191,7 +214,9 @@ it('who is trusted with work is believed before others that claim to have a resu
     log: () => undefined,
   });
   await tasks.read(id, 0, 0);
-  await expect.poll(async () => Buffer.from((await tasks.read(id, 0, 0)).output, 'base64').toString()).toBe('rn1honest');
+  await expect
+    .poll(async () => Buffer.from((await tasks.read(id, 0, 0)).output, 'base64').toString())
+    .toBe('rn1honest');
   await tasks.close();
 });
 

@@ -38,10 +38,20 @@ export function withImages(launch: Launch, platform: Platform): Launch {
       .catch((error: unknown) => (stderr.write(`robonet: ${messageOf(error)}\n`), NOT_STARTED))
       .then(async (code) => {
         stdin?.destroy();
-        await Promise.all([stdout, stderr].map((stream) => new Promise((resolve) => stream.once('close', resolve).end())));
+        await Promise.all(
+          [stdout, stderr].map((stream) => new Promise((resolve) => stream.once('close', resolve).end())),
+        );
         return code;
       });
     const stop = (): void => (child === undefined ? stopped.resolve(undefined) : child.stop());
-    return { pid: 0, stdin, stdout, stderr, exited, stop, describeExit: () => child?.describeExit() ?? 'was not started' };
+    return {
+      pid: 0,
+      stdin,
+      stdout,
+      stderr,
+      exited,
+      stop,
+      describeExit: () => child?.describeExit() ?? 'was not started',
+    };
   };
 }

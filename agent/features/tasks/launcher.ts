@@ -55,7 +55,9 @@ export class Launcher {
   async start({ aid, name, self }: NodeFacts, order: TaskOrder, task: Task): Promise<boolean> {
     const node: Party = { aid, name };
     if (order.outputs !== undefined && !self && !this.#peers.streams.isSupportedBy(aid))
-      throw new Fault('RN-TASK-002', `the agent on ${name} is too old for --output`, { next: 'Run `robonet update --everywhere`.' });
+      throw new Fault('RN-TASK-002', `the agent on ${name} is too old for --output`, {
+        next: 'Run `robonet update --everywhere`.',
+      });
     if (self) {
       try {
         await this.#server.start(order, node, task);
@@ -96,7 +98,12 @@ export class Launcher {
     } catch (error) {
       // An earlier release refuses the unknown fields.
       const { storedBytesMax, ...known } = withoutProof(order);
-      if ((order.proof ?? storedBytesMax) === undefined || !isFault(error) || !error.message.includes('a message that this one cannot read')) throw error;
+      if (
+        (order.proof ?? storedBytesMax) === undefined ||
+        !isFault(error) ||
+        !error.message.includes('a message that this one cannot read')
+      )
+        throw error;
       local.storedBytesMax = LIMITS.outputBytesMax;
       return this.#peers.ask(aid, 'task.start', known);
     }
@@ -106,7 +113,9 @@ export class Launcher {
   async #isKnownAt(aid: string, id: string): Promise<boolean | null> {
     const question = { id, offset: 0, bytesMax: 0, waitMs: 0 };
     for (let left = LIMITS.askAgainMax; left > 0; left -= 1) {
-      const known = await this.#peers.read(aid, question, LIMITS.askedMsMax).then(({ task }) => task !== null, notAnswered);
+      const known = await this.#peers
+        .read(aid, question, LIMITS.askedMsMax)
+        .then(({ task }) => task !== null, notAnswered);
       if (known !== null) return known;
       await new Promise((resolve) => setTimeout(resolve, LIMITS.askedMsMax));
     }
@@ -116,6 +125,7 @@ export class Launcher {
   /** A task that ran on its submitting node has only one copy of its result, so the most trusted peer gets another. */
   async #copyElsewhere(id: string): Promise<void> {
     const [keeper] = mostTrusted(this.#peers.online());
-    if (keeper !== undefined) await this.#peers.ask(keeper.aid, 'task.copy', { id }, LIMITS.waitMsMax).catch(notAnswered);
+    if (keeper !== undefined)
+      await this.#peers.ask(keeper.aid, 'task.copy', { id }, LIMITS.waitMsMax).catch(notAnswered);
   }
 }

@@ -46,7 +46,10 @@ export const MESSAGES = {
   /** Cancels a task. `unreached` lists the nodes that may still run it and will be notified later. */
   'task.cancel': {
     request: z.strictObject({ id }),
-    response: z.strictObject({ task: taskSchema.nullable(), unreached: z.array(party).max(LIMITS.unreachedMax).readonly().default([]) }),
+    response: z.strictObject({
+      task: taskSchema.nullable(),
+      unreached: z.array(party).max(LIMITS.unreachedMax).readonly().default([]),
+    }),
   },
   /** The submitter has abandoned this attempt and will ignore its result. With `ends`, the task must also stop. */
   'task.dismiss': { request: z.strictObject({ id, attempt, ends: z.boolean() }), response: z.strictObject({}) },

@@ -28,19 +28,33 @@ export const orderFields = {
   memoryBytes: z.int().min(LIMITS.memoryBytesMin).nullable(),
   input: z.boolean(),
   files: z
-    .array(z.strictObject({ name: plainText.regex(/^(?!\.\.?$)[^/]{1,200}$/), bytes: z.int().min(0).max(LIMITS.filesBytesMax), isExecutable: z.boolean() }))
+    .array(
+      z.strictObject({
+        name: plainText.regex(/^(?!\.\.?$)[^/]{1,200}$/),
+        bytes: z.int().min(0).max(LIMITS.filesBytesMax),
+        isExecutable: z.boolean(),
+      }),
+    )
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
   outputs: z
-    .array(z.string().regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$))\P{Cc}{1,200}$/u, { error: 'expected a path inside the working directory, such as out/result.csv' }))
+    .array(
+      z
+        .string()
+        .regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$))\P{Cc}{1,200}$/u, {
+          error: 'expected a path inside the working directory, such as out/result.csv',
+        }),
+    )
     .max(LIMITS.filesMax)
     .readonly()
     .optional(),
   fromStore: z
     .array(
       z.strictObject({
-        name: plainText.max(1_100).regex(/(?:^|\/)(?!\.\.?$)[^/]{1,200}$/, { error: 'expected the name of one object' }),
+        name: plainText
+          .max(1_100)
+          .regex(/(?:^|\/)(?!\.\.?$)[^/]{1,200}$/, { error: 'expected the name of one object' }),
         version: z.string().max(32).optional(),
       }),
     )
@@ -56,7 +70,10 @@ export const orderFields = {
 };
 
 /** `secrets` maps an environment variable to the name of a secret. */
-export const privileges = z.strictObject({ grant: grantSchema, secrets: z.record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), z.string().min(1).max(128)) });
+export const privileges = z.strictObject({
+  grant: grantSchema,
+  secrets: z.record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), z.string().min(1).max(128)),
+});
 export type Privileges = z.infer<typeof privileges>;
 
 /** A grant holds for the command that the skill had when it was given. */

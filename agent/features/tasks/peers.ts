@@ -53,7 +53,12 @@ export class Peers {
     return this.mesh.memberView(aid)?.name ?? aid.slice(0, 15);
   }
 
-  async ask<Name extends TaskMethod>(aid: string, method: Name, request: RequestOf<Name>, timeoutMs: Millis = LIMITS.answerMsMax): Promise<ResponseOf<Name>> {
+  async ask<Name extends TaskMethod>(
+    aid: string,
+    method: Name,
+    request: RequestOf<Name>,
+    timeoutMs: Millis = LIMITS.answerMsMax,
+  ): Promise<ResponseOf<Name>> {
     const answer = await this.mesh.request(aid, method, encodeMessage(request), timeoutMs);
     return decodeMessage(MESSAGES[method].response, answer) as ResponseOf<Name>; // the schema of this very method
   }
@@ -61,14 +66,22 @@ export class Peers {
   /** Reads a task's state from a node. Rejects a response that is about another task or too large. */
   async read(aid: string, request: RequestOf<'task.read?'>, timeoutMs?: Millis): Promise<ResponseOf<'task.read?'>> {
     const answer = await this.ask(aid, 'task.read?', request, timeoutMs);
-    if ((answer.task === null || answer.task.id === request.id) && answer.output.length <= request.bytesMax) return answer;
+    if ((answer.task === null || answer.task.id === request.id) && answer.output.length <= request.bytesMax)
+      return answer;
     throw new Fault('RN-TASK-003', `the response is not for task ${request.id}, or is longer than requested`);
   }
 
   /** A task's state and its output from `offset` on, as they change. A call gives one response of at most `bytesMax`. */
-  async *follow(aid: string, id: string, offset: number, bytesMax: number, mayStream: boolean): AsyncGenerator<ResponseOf<'task.read?'>> {
+  async *follow(
+    aid: string,
+    id: string,
+    offset: number,
+    bytesMax: number,
+    mayStream: boolean,
+  ): AsyncGenerator<ResponseOf<'task.read?'>> {
     const idleTimeoutMs = LIMITS.waitMsMax + LIMITS.answerMsMax;
-    if (mayStream && this.streams.isSupportedBy(aid)) yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
+    if (mayStream && this.streams.isSupportedBy(aid))
+      yield* this.streams.open(aid, 'tasks.follow', { id, offset }, { idleTimeoutMs });
     else yield await this.read(aid, { id, offset, bytesMax, waitMs: LIMITS.waitMsMax }, idleTimeoutMs);
   }
 

@@ -60,19 +60,34 @@ export function fitting(status: StatusView, constraints: PlacementConstraints, s
 }
 
 /** Ranks the fitting nodes by load. */
-export async function place(status: StatusView, constraints: PlacementConstraints, seed: string, askBusy: AskBusy): Promise<Choice> {
+export async function place(
+  status: StatusView,
+  constraints: PlacementConstraints,
+  seed: string,
+  askBusy: AskBusy,
+): Promise<Choice> {
   const first = fitting(status, constraints, seed);
   if (constraints.on !== null) return first;
   const best = first.ranked.slice(0, LIMITS.askedMax).map(({ node }) => node);
   // A preference outranks load, so the preferred node gets longer to respond.
-  const patience = (at: number): number => (at === 0 && first.deciding === DECIDED_BY_PREFERENCE ? LIMITS.preferredMsMax : LIMITS.askedMsMax);
-  const asked = await Promise.all(best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })));
+  const patience = (at: number): number =>
+    at === 0 && first.deciding === DECIDED_BY_PREFERENCE ? LIMITS.preferredMsMax : LIMITS.askedMsMax;
+  const asked = await Promise.all(
+    best.map(async (node, at) => ({ ...node, busyPercent: await askBusy(node, patience(at)) })),
+  );
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null);
-  if (willing.length === 0) throw new Fault('RN-TASK-002', `${asked.map(({ name }) => name).join(', ')}: not accepting work from this node now`);
+  if (willing.length === 0)
+    throw new Fault(
+      'RN-TASK-002',
+      `${asked.map(({ name }) => name).join(', ')}: not accepting work from this node now`,
+    );
   const choice = { ...choose(willing, requestOf(constraints, membersOf(status), seed)), fitting: first.fitting };
   const [favourite] = asked;
   return favourite?.busyPercent === null
-    ? { ...choice, deciding: `${favourite.name} is unresponsive or not accepting work; among the others: ${choice.deciding ?? ''}` }
+    ? {
+        ...choice,
+        deciding: `${favourite.name} is unresponsive or not accepting work; among the others: ${choice.deciding ?? ''}`,
+      }
     : choice;
 }
 
@@ -80,7 +95,11 @@ export async function place(status: StatusView, constraints: PlacementConstraint
  * Returns the requested number of nodes, or throws. Every fitting node is asked for its load, because each label value's best node may be anywhere in the
  * ranking.
  */
-export async function placeSet(status: StatusView, { command, size, spread, ...constraints }: SetConstraints, askBusy: AskBusy): Promise<Choice> {
+export async function placeSet(
+  status: StatusView,
+  { command, size, spread, ...constraints }: SetConstraints,
+  askBusy: AskBusy,
+): Promise<Choice> {
   const nodes = membersOf(status).map(taskFacts);
   const request = requestOf(constraints, membersOf(status), command.join('\0'));
   if (size.count === 0) throw new Fault('RN-TASK-003', 'the number of nodes must be at least 1');
@@ -95,20 +114,36 @@ export async function placeSet(status: StatusView, { command, size, spread, ...c
       request,
     );
     const lacks = misses.slice(0, LIMITS.askedMax).map(({ node, misses: all }) => `${node.name}: ${all.join(', ')}`);
-    throw new Fault('RN-TASK-001', [`${String(count)} nodes were requested, but only ${String(able.length)} meet the requirements`, ...lacks].join('; '));
+    throw new Fault(
+      'RN-TASK-001',
+      [`${String(count)} nodes were requested, but only ${String(able.length)} meet the requirements`, ...lacks].join(
+        '; ',
+      ),
+    );
   }
   const asked = await Promise.all(able.map(async (node) => ({ ...node, busyPercent: await askBusy(node) })));
   const willing = asked.filter(({ busyPercent }) => busyPercent !== null && busyPercent < LIMITS.fullPercent);
   if (willing.length < count)
-    throw new Fault('RN-TASK-002', `${String(count)} nodes were requested, but only ${String(willing.length)} accept work from this node now`);
+    throw new Fault(
+      'RN-TASK-002',
+      `${String(count)} nodes were requested, but only ${String(willing.length)} accept work from this node now`,
+    );
   return { ...chooseSet(willing, request, { count, spread }), fitting: able.length };
 }
 
-function requestOf({ needs, prefers, holders }: Omit<PlacementConstraints, 'on'>, members: readonly NodeView[], seed: string): Request {
+function requestOf(
+  { needs, prefers, holders }: Omit<PlacementConstraints, 'on'>,
+  members: readonly NodeView[],
+  seed: string,
+): Request {
   const nodes = members.map(taskFacts);
   const request = { needs: termsOf(needs, nodes), preferences: termsOf(prefers, nodes), seed };
   if (holders === undefined) return request;
-  const oneOf = (aids: readonly string[], miss: string): Term => ({ text: 'store', what: 'store', miss: ({ aid }) => (aids.includes(aid) ? null : miss) });
+  const oneOf = (aids: readonly string[], miss: string): Term => ({
+    text: 'store',
+    what: 'store',
+    miss: ({ aid }) => (aids.includes(aid) ? null : miss),
+  });
   const withKey = members.filter(({ self, access }) => self || access?.rights.work === true).map(({ aid }) => aid);
   return {
     needs: [...request.needs, oneOf(withKey, 'may not use the store until `robonet node verify`')],
@@ -128,13 +163,21 @@ function chosenByPerson(members: readonly NodeView[], on: string, request: Reque
   const misses = missesOf({ ...node, trusted: true, troubles: [] }, request.needs);
   if (misses.length > 0)
     throw new Fault('RN-TASK-001', `${node.name} cannot run it: ${misses.join(', ')}`, {
-      next: node.online ? 'Name another node with --on, or omit --on to let the mesh choose.' : 'Bring it online, or name another node with --on.',
+      next: node.online
+        ? 'Name another node with --on, or omit --on to let the mesh choose.'
+        : 'Bring it online, or name another node with --on.',
     });
   const { ranked } = choose([{ ...node, trusted: true, troubles: [] }], request);
   return { ranked, fitting: 1, deciding: 'selected by name', misses: [] };
 }
 
 export function placementView({ ranked, fitting, deciding }: Choice): PlacementView {
-  const candidates = ranked.map(({ node: { aid, name, busyPercent }, merits, score }) => ({ aid, name, score, merits: { ...merits }, busyPercent }));
+  const candidates = ranked.map(({ node: { aid, name, busyPercent }, merits, score }) => ({
+    aid,
+    name,
+    score,
+    merits: { ...merits },
+    busyPercent,
+  }));
   return { candidates, fitting, deciding: deciding ?? '' };
 }

@@ -24,8 +24,25 @@ const open = (): QueueFile => new QueueFile(path, storageIn(folder), (_level, te
 function kept(at: number, change: Partial<Entry> = {}, words = 'x'): KeptTask {
   const id = at.toString(16).padStart(16, '0');
   const job = { id, owner: 'ann', priority: 'normal', wish: '{}', repeatable: false, bytes: 10 } as const;
-  const entry: Entry = { job, number: at, turn: at, attempt: 1, phase: 'waiting', node: null, dismissals: [], ...change };
-  const order = { id, command: [words], environment: { A: 'b' }, timeoutMs: 1_000, memoryBytes: null, input: false, attempt: 1 };
+  const entry: Entry = {
+    job,
+    number: at,
+    turn: at,
+    attempt: 1,
+    phase: 'waiting',
+    node: null,
+    dismissals: [],
+    ...change,
+  };
+  const order = {
+    id,
+    command: [words],
+    environment: { A: 'b' },
+    timeoutMs: 1_000,
+    memoryBytes: null,
+    input: false,
+    attempt: 1,
+  };
   return { entry, order, wish: { needs: '', prefers: '', on: null } };
 }
 
@@ -68,6 +85,9 @@ it('goes on in memory where there is no disk, and says so once', async () => {
   await file.confirmed();
   file.write([kept(2)], []);
   file.close();
-  expect(said).toEqual([expect.stringContaining('kept in memory only'), expect.stringContaining('before the next start, or its tasks will run twice')]);
+  expect(said).toEqual([
+    expect.stringContaining('kept in memory only'),
+    expect.stringContaining('before the next start, or its tasks will run twice'),
+  ]);
   expect(file.has(kept(1).order.id)).toBe(false);
 });

@@ -39,7 +39,14 @@ const count = z.int().min(0);
 const id = z.string().regex(/^[0-9a-f]{16}$/);
 const keptTask = z.strictObject({
   entry: z.strictObject({
-    job: z.strictObject({ id, owner: z.string(), priority: z.enum(PRIORITIES), wish: z.string(), repeatable: z.boolean(), bytes: count }),
+    job: z.strictObject({
+      id,
+      owner: z.string(),
+      priority: z.enum(PRIORITIES),
+      wish: z.string(),
+      repeatable: z.boolean(),
+      bytes: count,
+    }),
     number: count,
     turn: count,
     attempt: count,
@@ -48,7 +55,12 @@ const keptTask = z.strictObject({
     dismissals: z.array(z.strictObject({ node: z.string(), attempt: count, ends: z.boolean() })),
   }),
   order: z.strictObject({ id, attempt: count, ...orderFields }),
-  wish: z.strictObject({ needs: z.string(), prefers: z.string(), on: z.string().nullable(), holders: z.array(z.string()).readonly().optional() }),
+  wish: z.strictObject({
+    needs: z.string(),
+    prefers: z.string(),
+    on: z.string().nullable(),
+    holders: z.array(z.string()).readonly().optional(),
+  }),
   operator: z.strictObject({ name: z.string(), key: z.string(), index: count }).optional(),
 });
 const record = z.strictObject({ kept: keptTask.optional(), dropped: id.optional() });
@@ -116,7 +128,8 @@ export class QueueFile {
       this.#forget(each);
       this.#news.set(each, encodeMessage({ dropped: each }));
     }
-    if (kept.length > 0) this.#confirmation ??= new Promise((resolve) => setImmediate(resolve)).then(() => this.#flush());
+    if (kept.length > 0)
+      this.#confirmation ??= new Promise((resolve) => setImmediate(resolve)).then(() => this.#flush());
   }
 
   /** Resolves when all changes so far are on disk. Changes from one event-loop turn share one sync, because SD cards are slow. */
@@ -132,7 +145,8 @@ export class QueueFile {
       this.#file.created();
       const news = [...this.#news.values()];
       this.#news.clear();
-      if (this.#journal.bytes > 2 * this.#keptBytes + LIMITS.queueWasteBytesMax) return this.#journal.rewrite([...this.#kept.values()]);
+      if (this.#journal.bytes > 2 * this.#keptBytes + LIMITS.queueWasteBytesMax)
+        return this.#journal.rewrite([...this.#kept.values()]);
       this.#journal.append(...news);
       this.#journal.sync();
     });

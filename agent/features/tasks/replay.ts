@@ -36,7 +36,9 @@ async function readAll(
   { onData, onMove, drained, files }: OutputListener,
 ): Promise<{ readonly task: TaskView; readonly truncated: boolean }> {
   const newReader = (): TranscriptReader =>
-    new TranscriptReader((stream, data) => onData(NAMES[stream], stream === 1 && files !== undefined ? files.push(data) : data));
+    new TranscriptReader((stream, data) =>
+      onData(NAMES[stream], stream === 1 && files !== undefined ? files.push(data) : data),
+    );
   let reader = newReader();
   let last = { task: first, truncated: false };
   try {
@@ -63,7 +65,11 @@ async function readAll(
 }
 
 /** Waits for the task and returns all its output. */
-export async function collect(source: AsyncIterable<TaskOutput>, first: TaskView, files?: ResultFiles): Promise<Collected> {
+export async function collect(
+  source: AsyncIterable<TaskOutput>,
+  first: TaskView,
+  files?: ResultFiles,
+): Promise<Collected> {
   const parts = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
   const onMove = (_task: TaskView, isAnew: boolean): void => {
     if (isAnew) for (const part of Object.values(parts)) part.length = 0;
@@ -105,7 +111,8 @@ export async function replay(
   const { task, truncated } = await readAll(source, first, { onData, onMove, drained, files });
   for (const path of files?.saved ?? []) output.note(output.notePalette.dim(printable(`saved ${path}`)));
   output.document('task', { ...task, ...extra, ...(live ? {} : written) });
-  if (truncated) output.complain(`the output is incomplete: only its first ${formatBytes(LIMITS.outputBytesMax)} are stored`);
+  if (truncated)
+    output.complain(`the output is incomplete: only its first ${formatBytes(LIMITS.outputBytesMax)} are stored`);
   const code = exitOf(task) || (truncated ? EXIT.failed : EXIT.ok);
   if (task.state === 'done' && task.reason === null) output.note(output.notePalette.dim(endWords(task)));
   else if (!output.json) output.complain(output.notePalette.bad(endWords(task)));
@@ -134,7 +141,8 @@ export function waitWords({ id, position }: TaskView): string {
 
 /** "attic, exit code 0, 0.4 s; again: `robonet task 3fa9…`". */
 function endWords({ id, node, state, exitCode, reason, tookMs }: TaskView): string {
-  const how = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : state === 'unknown' ? 'outcome unknown' : state;
+  const how =
+    state === 'done' ? `exit code ${String(exitCode ?? '?')}` : state === 'unknown' ? 'outcome unknown' : state;
   const parts = [
     ...(isInterrupted({ state, reason }) ? [] : [how]),
     ...(exitCode === KILLED && reason === null ? ['killed, as at its memory limit (see --memory)'] : []),

@@ -19,7 +19,10 @@ function run(script, outputs) {
 
 test('output and files arrive whole in chunks of any size', () => {
   const wanted = ['out/', '-e mpty'];
-  const { stdout, status } = run(String.raw`printf 'a\377'; mkdir out; printf 'x\0y' > out/é; : > '-e mpty'; exit 3`, wanted);
+  const { stdout, status } = run(
+    String.raw`printf 'a\377'; mkdir out; printf 'x\0y' > out/é; : > '-e mpty'; exit 3`,
+    wanted,
+  );
   expect(status).toBe(3);
   for (let size = 1; size <= stdout.length; size += 1) {
     const [folder, parts] = [fresh(), []];
@@ -32,9 +35,17 @@ test('output and files arrive whole in chunks of any size', () => {
 
 test('names that are not UTF-8 stay apart, and keep their bytes', () => {
   const folder = join(fresh(), '‛41');
-  const { stdout } = run(String.raw`mkdir out; for name in 'a\376' 'a\377' 'b\nc' '‛FE'; do echo 1 > "out/$(printf "$name")"; done`, ['out']);
+  const { stdout } = run(
+    String.raw`mkdir out; for name in 'a\376' 'a\377' 'b\nc' '‛FE'; do echo 1 > "out/$(printf "$name")"; done`,
+    ['out'],
+  );
   new ResultFiles('id', ['out'], folder).push(stdout);
-  expect(readdirSync(join(folder, 'out'), 'latin1').sort()).toEqual(['a\xfe', 'a\xff', 'b\nc', Buffer.from('‛FE').toString('latin1')]);
+  expect(readdirSync(join(folder, 'out'), 'latin1').sort()).toEqual([
+    'a\xfe',
+    'a\xff',
+    'b\nc',
+    Buffer.from('‛FE').toString('latin1'),
+  ]);
 });
 
 test('a missing file fails the task', () => {
@@ -51,7 +62,10 @@ test('neither an unwanted nor a cut-off file is saved', () => {
 
 test('a link is sent if it is named, and reported if it is in a folder', () => {
   const [folder, wanted] = [fresh(), ['out', 'named']];
-  const { stdout, stderr, status } = run('mkdir out; head -c 70000 /dev/zero > out/a; ln -s a out/link; ln -s out/a named', wanted);
+  const { stdout, stderr, status } = run(
+    'mkdir out; head -c 70000 /dev/zero > out/a; ln -s a out/link; ln -s out/a named',
+    wanted,
+  );
   new ResultFiles('id', wanted, folder).push(stdout);
   expect([status, String(stderr)]).toEqual([0, 'robonet: ./out/link is not a regular file, and was left out\n']);
   expect([readdirSync(join(folder, 'out')), readFileSync(join(folder, 'named')).length]).toEqual([['a'], 70_000]);
@@ -64,7 +78,11 @@ test.each([
 ])('masking %s reports %s, in chunks of any size', async (all, expected) => {
   for (let size = 1; size <= all.length; size += 1) {
     const places = [];
-    await text(Readable.from(all.match(new RegExp(`.{1,${size}}`, 'g'))).pipe(secretMask(['hunter2'], (where) => places.push(where), 'MARK')));
+    await text(
+      Readable.from(all.match(new RegExp(`.{1,${size}}`, 'g'))).pipe(
+        secretMask(['hunter2'], (where) => places.push(where), 'MARK'),
+      ),
+    );
     expect(places).toEqual(expected);
   }
 });
@@ -89,7 +107,9 @@ test.each([
   ['from a list of logins', ['kim:letmein\nlou:sesame'], 'lou:sesame', '**********'],
 ])('a secret is masked %s, in chunks of any size', async (_, secrets, written, shown) => {
   for (let size = 1; size <= written.length; size += 1)
-    expect(await text(Readable.from(written.match(new RegExp(`.{1,${size}}`, 'gs'))).pipe(secretMask(secrets)))).toBe(shown);
+    expect(await text(Readable.from(written.match(new RegExp(`.{1,${size}}`, 'gs'))).pipe(secretMask(secrets)))).toBe(
+      shown,
+    );
 });
 
 test('lines that a secret shares with unrelated files stay', async () => {

@@ -29,8 +29,13 @@ done; printf '\0'; exit $code`;
 
 export const markerOf = (id: string): string => createHash('sha256').update(`files ${id}`).digest('hex');
 
-export function withOutputs({ id, outputs }: Pick<TaskOrder, 'id' | 'outputs'>, command: readonly string[]): readonly string[] {
-  return outputs === undefined ? command : ['/bin/sh', '-c', SEND_FILES, 'sh', markerOf(id), outputs.join('\n'), ...command];
+export function withOutputs(
+  { id, outputs }: Pick<TaskOrder, 'id' | 'outputs'>,
+  command: readonly string[],
+): readonly string[] {
+  return outputs === undefined
+    ? command
+    : ['/bin/sh', '-c', SEND_FILES, 'sh', markerOf(id), outputs.join('\n'), ...command];
 }
 
 export interface ResultFile {
@@ -86,7 +91,9 @@ export class ResultFiles {
   push(data: Uint8Array): Uint8Array {
     // Within a file nothing is held back, so its bytes need no copy.
     this.#pending =
-      this.#pending.length === 0 && data.length <= this.#left ? Buffer.from(data.buffer, data.byteOffset, data.length) : Buffer.concat([this.#pending, data]);
+      this.#pending.length === 0 && data.length <= this.#left
+        ? Buffer.from(data.buffer, data.byteOffset, data.length)
+        : Buffer.concat([this.#pending, data]);
     const output = this.#phase === 'output' ? this.#takeOutput() : Buffer.alloc(0);
     try {
       while (this.#phase === 'files' && this.#takeFile());
@@ -104,7 +111,10 @@ export class ResultFiles {
   /** Removes an incomplete file and gets ready for another attempt. */
   end(): { readonly rest: Uint8Array; readonly isComplete: boolean } {
     const rest = this.#take(Infinity);
-    const result = { rest: this.#phase === 'output' ? rest : Buffer.alloc(0), isComplete: this.#phase === 'done' || this.#wanted.length === 0 };
+    const result = {
+      rest: this.#phase === 'output' ? rest : Buffer.alloc(0),
+      isComplete: this.#phase === 'done' || this.#wanted.length === 0,
+    };
     this.#file?.abort();
     [this.#phase, this.#left, this.#file] = ['output', 0, undefined];
     return result;
@@ -147,7 +157,10 @@ export class ResultFiles {
     this.#left = Number(size);
     if (!this.#wanted.some((prefix) => posix.join('/', name, '/').startsWith(prefix))) return;
     const permissions = Number.parseInt(mode, 8) & 0o777;
-    this.#file = typeof this.#target === 'string' ? openInFolder(this.#target, name, permissions) : this.#target.open(name, permissions);
+    this.#file =
+      typeof this.#target === 'string'
+        ? openInFolder(this.#target, name, permissions)
+        : this.#target.open(name, permissions);
   }
 
   #take(count: number): Buffer {

@@ -70,7 +70,9 @@ export class ResultStore {
       }
     }
     for (const [id, at] of times.sort((a, b) => a[1] - b[1])) this.#keptAt.set(id, at);
-    const recorded = names.filter((name) => name.endsWith(RUNNING_SUFFIX)).flatMap((name) => this.#running.load(name) ?? []);
+    const recorded = names
+      .filter((name) => name.endsWith(RUNNING_SUFFIX))
+      .flatMap((name) => this.#running.load(name) ?? []);
     for (const { id } of recorded) if (this.#kept.has(id)) this.#running.remove(id);
     this.unfinished = recorded.filter(({ id }) => !this.#kept.has(id));
   }
@@ -103,7 +105,11 @@ export class ResultStore {
   }
 
   /** Part of a result on disk. Several readers would otherwise load each other's whole results in turns. */
-  async read(id: string, offset: number, bytesMax: number): Promise<{ readonly task: TaskView; readonly output: Uint8Array } | undefined> {
+  async read(
+    id: string,
+    offset: number,
+    bytesMax: number,
+  ): Promise<{ readonly task: TaskView; readonly output: Uint8Array } | undefined> {
     const task = this.#kept.get(id);
     if (task === undefined) return undefined;
     const output = Buffer.alloc(Math.max(0, Math.min(bytesMax, task.outputBytes - offset)));
@@ -113,7 +119,10 @@ export class ResultStore {
       try {
         const start = (await file.stat()).size - task.outputBytes;
         if (start !== lineBytes(task)) throw new Error('its size has changed');
-        return { task, output: output.subarray(0, (await file.read(output, 0, output.length, start + offset)).bytesRead) };
+        return {
+          task,
+          output: output.subarray(0, (await file.read(output, 0, output.length, start + offset)).bytesRead),
+        };
       } finally {
         await file.close();
       }
@@ -140,7 +149,9 @@ export class ResultStore {
 
   /** All known tasks, the newest first. */
   list(): readonly TaskView[] {
-    return [...[...this.#fresh.values()].map(({ view }) => view), ...this.#kept.values()].sort((a, b) => b.startedAt - a.startedAt);
+    return [...[...this.#fresh.values()].map(({ view }) => view), ...this.#kept.values()].sort(
+      (a, b) => b.startedAt - a.startedAt,
+    );
   }
 
   /** Moves a finished task to disk. It stays in memory if the write fails. */
@@ -163,7 +174,8 @@ export class ResultStore {
     const path = this.#path(view.id);
     try {
       const parts = [utf8(lineOf(view)), task.transcript.read(0, view.outputBytes)];
-      if (view.outputBytes <= DIRECT_WRITE_BYTES_MAX) writeFileSync(`${path}.new`, Buffer.concat(parts), { mode: 0o600 });
+      if (view.outputBytes <= DIRECT_WRITE_BYTES_MAX)
+        writeFileSync(`${path}.new`, Buffer.concat(parts), { mode: 0o600 });
       else await writeFile(`${path}.new`, parts, { mode: 0o600 });
       renameSync(`${path}.new`, path);
       this.#kept.set(view.id, view);
@@ -250,7 +262,9 @@ export class ResultStore {
   #setAside(name: string, size: number): void {
     if (size === 0) return this.#remove(name);
     this.#file.reportDamage(`${name} cannot be read`);
-    rename(join(this.#folder, name), join(this.#folder, `${name}.damaged-1`)).catch((error: unknown) => this.#log('warning', messageOf(error)));
+    rename(join(this.#folder, name), join(this.#folder, `${name}.damaged-1`)).catch((error: unknown) =>
+      this.#log('warning', messageOf(error)),
+    );
   }
 
   #remove(name: string): void {

@@ -62,15 +62,31 @@ export async function runEverywhere(
 ): Promise<ExitCode> {
   const { signal } = context;
   const isCareful = care.canary !== null || care.batch !== null;
-  if (!isCareful && care.failedMax !== null) throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
+  if (!isCareful && care.failedMax !== null)
+    throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
   if (!isCareful && !dryRun)
-    return report(await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }), context, live);
+    return report(
+      await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }),
+      context,
+      live,
+    );
   const nodes = select(await client.call('status', {}, { signal }), request);
   // Offline nodes go last, because they are useless as canaries.
   const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
   const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
   if (!dryRun)
-    return report(await runWaves(client, request, context, { waves, care, files, live, outputFolder, input: stdin && spoolInput(stdin) }), context, live);
+    return report(
+      await runWaves(client, request, context, {
+        waves,
+        care,
+        files,
+        live,
+        outputFolder,
+        input: stdin && spoolInput(stdin),
+      }),
+      context,
+      live,
+    );
   const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
   sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
   return EXIT.ok;
@@ -86,14 +102,24 @@ async function runWaves(
   let progress: Progress = { results: [], refused: [], held: [] };
   const total = waves.flat().length;
   for (const [at, wave] of waves.entries()) {
-    const { results, refused } = await runWave(client, { ...request, among: wave.map(({ aid }) => aid) }, context, options);
+    const { results, refused } = await runWave(
+      client,
+      { ...request, among: wave.map(({ aid }) => aid) },
+      context,
+      options,
+    );
     progress = { results: [...progress.results, ...results], refused: [...progress.refused, ...refused], held: [] };
-    const failed = progress.results.filter(({ task }) => !isWell(task)).length + progress.refused.filter(({ isSilent }) => !isSilent).length;
+    const failed =
+      progress.results.filter(({ task }) => !isWell(task)).length +
+      progress.refused.filter(({ isSilent }) => !isSilent).length;
     output.note(
-      output.notePalette.dim(`batch ${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`),
+      output.notePalette.dim(
+        `batch ${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`,
+      ),
     );
     // A silent canary counts as failed.
-    const missed = care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
+    const missed =
+      care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
     if (signal.aborted || !mayGoOn(missed, at + 1, total, care)) {
       const held = waves.slice(at + 1).flat();
       return { ...progress, held: held.map(({ aid, name }) => ({ aid, name })) };
@@ -114,15 +140,22 @@ async function runWave(
   const results = tasks.map(async (task) => {
     const copy = input?.() ?? null;
     // A task that has stopped reading must not hold up the input of the others.
-    if (request.input) void sendInput(client, task.id, files, copy, (text) => output.complain(text)).then(() => copy?.destroy());
+    if (request.input)
+      void sendInput(client, task.id, files, copy, (text) => output.complain(text)).then(() => copy?.destroy());
     const resultFiles =
       request.outputs === undefined || request.toStore !== undefined
         ? undefined
-        : new (await import('./result-files.ts')).ResultFiles(task.id, request.outputs, join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')));
-    const result = await collect(outputOf(task.id), task, resultFiles).catch(async (error: unknown): Promise<Collected> => {
-      if (!signal.aborted) throw error;
-      return { task: await endNow(client, task), stdout: '', stderr: '' };
-    });
+        : new (await import('./result-files.ts')).ResultFiles(
+            task.id,
+            request.outputs,
+            join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')),
+          );
+    const result = await collect(outputOf(task.id), task, resultFiles).catch(
+      async (error: unknown): Promise<Collected> => {
+        if (!signal.aborted) throw error;
+        return { task: await endNow(client, task), stdout: '', stderr: '' };
+      },
+    );
     copy?.destroy();
     if (live) {
       output.document('task', { ...result.task, stdout: result.stdout, stderr: result.stderr });
@@ -147,21 +180,41 @@ function report({ results, refused, held }: Progress, { output }: VerbContext, a
   }
   const missing = refused.filter(({ isSilent }) => !isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
   const silent = refused.filter(({ isSilent }) => isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
-  output.document('task-results', { results: results.map(({ task, stdout, stderr }) => ({ ...task, stdout, stderr })), refused: missing, silent, held });
-  if (!areShown) for (const { names, result } of [...groups.values()].sort((a, b) => b.names.length - a.names.length)) show(names, result, output);
+  output.document('task-results', {
+    results: results.map(({ task, stdout, stderr }) => ({ ...task, stdout, stderr })),
+    refused: missing,
+    silent,
+    held,
+  });
+  if (!areShown)
+    for (const { names, result } of [...groups.values()].sort((a, b) => b.names.length - a.names.length))
+      show(names, result, output);
   const bad = results.filter(({ task }) => task.state !== 'unknown' && !isWell(task));
-  const failed: Missing[] = bad.map(({ task }) => ({ name: task.node.name, why: task.reason ?? `exit code ${String(task.exitCode ?? '?')}` }));
+  const failed: Missing[] = bad.map(({ task }) => ({
+    name: task.node.name,
+    why: task.reason ?? `exit code ${String(task.exitCode ?? '?')}`,
+  }));
   const lost: Missing[] = results.flatMap(({ task }) =>
     task.state === 'unknown' ? [{ name: task.node.name, why: task.reason ?? 'the outcome is unknown' }] : [],
   );
-  if (held.length > 0) output.complain(`stopped after too many failures; skipped ${someNames(held.map(({ name }) => name))}`);
-  return reportMissing(output, results.filter(({ task }) => isWell(task)).length, [...failed, ...missing], [...silent, ...lost]);
+  if (held.length > 0)
+    output.complain(`stopped after too many failures; skipped ${someNames(held.map(({ name }) => name))}`);
+  return reportMissing(
+    output,
+    results.filter(({ task }) => isWell(task)).length,
+    [...failed, ...missing],
+    [...silent, ...lost],
+  );
 }
 
 function show(names: readonly string[], result: Collected, output: VerbContext['output']): void {
   const { state, exitCode, reason, tookMs } = result.task;
   const end = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : `${state}: ${printable(reason ?? '')}`;
-  output.line(output.palette.dim(`--- ${someNames(names)}: ${end}${names.length === 1 && tookMs !== null ? `, ${formatDuration(tookMs)}` : ''}`));
+  output.line(
+    output.palette.dim(
+      `--- ${someNames(names)}: ${end}${names.length === 1 && tookMs !== null ? `, ${formatDuration(tookMs)}` : ''}`,
+    ),
+  );
   output.passOn('stdout', Buffer.from(result.stdout));
   output.passOn('stderr', Buffer.from(result.stderr));
 }

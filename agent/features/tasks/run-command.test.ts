@@ -7,7 +7,12 @@ import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 import { outputFrom } from '#test/kit/streams.ts';
 
-const written = Buffer.concat([Buffer.from([1, 0, 0, 0, 4]), Buffer.from('hé\n'), Buffer.from([2, 0, 0, 0, 4]), Buffer.from('oh!\n')]);
+const written = Buffer.concat([
+  Buffer.from([1, 0, 0, 0, 4]),
+  Buffer.from('hé\n'),
+  Buffer.from([2, 0, 0, 0, 4]),
+  Buffer.from('oh!\n'),
+]);
 const task: TaskView = {
   id: '0123456789abcdef',
   command: ['sh', '-c', 'exit 3'],
@@ -36,7 +41,10 @@ async function agentWith(end: Partial<TaskView> = {}): Promise<FakeAgent> {
   agent = await startFakeAgent({
     run: ({ dryRun }) => ({ placement, task: dryRun ? null : { ...task, state: 'running', exitCode: null } }),
     'task-read': () => ({ task, output: '' }),
-    'tasks.output': outputFrom(({ offset }) => ({ task: { ...task, ...end }, output: written.subarray(offset, offset + 1).toString('base64') })),
+    'tasks.output': outputFrom(({ offset }) => ({
+      task: { ...task, ...end },
+      output: written.subarray(offset, offset + 1).toString('base64'),
+    })),
     'task-cancel': () => ({ task: { ...task, state: 'cancelled' }, unreached: [] }),
     tasks: () => [task],
   });
@@ -52,18 +60,36 @@ describe('robonet run', () => {
       }),
     });
     const { code, err } = await agent.robonet(['run', '--no-input', '--', 'sleep', '60']);
-    expect([code, err]).toEqual([69, expect.stringMatching(/may still be running[^]*`robonet task 0123456789abcdef`[^]*RN-AGENT-001/)]);
+    expect([code, err]).toEqual([
+      69,
+      expect.stringMatching(/may still be running[^]*`robonet task 0123456789abcdef`[^]*RN-AGENT-001/),
+    ]);
   });
 
   it('lists a queued task without a node or a start time', async () => {
-    agent = await startFakeAgent({ tasks: () => [{ ...task, state: 'waiting', exitCode: null, tookMs: null, position: 2 }] });
+    agent = await startFakeAgent({
+      tasks: () => [{ ...task, state: 'waiting', exitCode: null, tookMs: null, position: 2 }],
+    });
     expect((await agent.robonet(['tasks'])).out).toMatch(/queued, position 2 +- +attic +- +- +sh/);
   });
 
   it('gives output, errors and exit code as if the command had run here, and says where it was', async () => {
     const { code, out, err } = await (
       await agentWith()
-    ).robonet(['run', '--no-input', '--needs', 'cores=2', '--needs', 'gpu', '--env', 'A=b=c', '--', 'sh', '-c', 'exit 3']);
+    ).robonet([
+      'run',
+      '--no-input',
+      '--needs',
+      'cores=2',
+      '--needs',
+      'gpu',
+      '--env',
+      'A=b=c',
+      '--',
+      'sh',
+      '-c',
+      'exit 3',
+    ]);
     expect([code, out]).toEqual([3, 'hé\n']);
     expect(err).toContain('oh!\ncellar: exit code 3, 400 ms (replay with `robonet task 0123456789abcdef`)');
     expect(agent.calls[0]).toEqual([
@@ -86,7 +112,9 @@ describe('robonet run', () => {
   });
 
   it('points `task list` to `tasks`', async () => {
-    expect((await (await agentWith()).robonet(['task', 'list'])).err).toMatch(/'list' is not a task ID[^]*`robonet tasks`/);
+    expect((await (await agentWith()).robonet(['task', 'list'])).err).toMatch(
+      /'list' is not a task ID[^]*`robonet tasks`/,
+    );
   });
 
   it('says why there, and with --dry-run nothing else', async () => {
@@ -97,7 +125,13 @@ describe('robonet run', () => {
 
   it('is one document for scripts, or one for each piece of output', async () => {
     const whole = await (await agentWith()).robonet(['run', '--no-input', '--json', '--', 'x']);
-    expect(JSON.parse(whole.out)).toMatchObject({ type: 'task', exitCode: 3, stdout: 'hé\n', stderr: 'oh!\n', placement });
+    expect(JSON.parse(whole.out)).toMatchObject({
+      type: 'task',
+      exitCode: 3,
+      stdout: 'hé\n',
+      stderr: 'oh!\n',
+      placement,
+    });
     const pieces = (await agent.robonet(['task', task.id, '--follow', '--json'])).out
       .trim()
       .split('\n')
@@ -116,7 +150,9 @@ describe('robonet run', () => {
     ['timeout', 'timed out after 1 s', 1],
     ['unknown', 'cellar has not responded for 30 s: the outcome is unknown', 69],
   ] as const)('of a task that ended by %s says so, and does not show its exit code', async (state, reason, exit) => {
-    const { code, err } = await (await agentWith({ state, reason, exitCode: 143 })).robonet(['run', '--no-input', '--', 'x']);
+    const { code, err } = await (
+      await agentWith({ state, reason, exitCode: 143 })
+    ).robonet(['run', '--no-input', '--', 'x']);
     expect([code, err]).toEqual([exit, expect.stringContaining(reason)]);
   });
 
@@ -133,7 +169,10 @@ describe('robonet run', () => {
       run: () => ({ placement, task: { ...task, state: 'waiting', position: 3, exitCode: null } }),
       'tasks.output': outputFrom(({ offset }) => {
         const { output = written, ...step } = steps[Math.min(at++, steps.length - 1)]!;
-        return { task: { ...task, ...step }, output: step.state === 'waiting' ? '' : output.subarray(offset).toString('base64') };
+        return {
+          task: { ...task, ...step },
+          output: step.state === 'waiting' ? '' : output.subarray(offset).toString('base64'),
+        };
       }),
     });
     const { code, out } = await agent.robonet(['run', '--repeatable', '--priority', 'urgent', '--json', '--', 'x']);
@@ -143,7 +182,10 @@ describe('robonet run', () => {
     expect([...err.matchAll(/position (\d)/g)].map(([, place]) => place)).toEqual(['3', '1', '2']);
     expect(err).toContain('its node went offline');
     expect(agent.calls[0]).toMatchObject(['run', { repeatable: true, priority: 'urgent', input: false }]);
-    expect(await agent.robonet(['run', '--priority', 'high', '--', 'x'])).toMatchObject({ code: 64, err: expect.stringContaining('urgent, normal, low') });
+    expect(await agent.robonet(['run', '--priority', 'high', '--', 'x'])).toMatchObject({
+      code: 64,
+      err: expect.stringContaining('urgent, normal, low'),
+    });
   });
 
   it('sends files from here before standard input, in order, and as many bytes as it has announced (K-22)', async () => {
@@ -153,9 +195,13 @@ describe('robonet run', () => {
       'tasks.input': async (_input, { body }) => void sent.push(...(await Array.fromAsync(body, String))),
     });
     const paths = ['model.bin', 'go.sh', 'none'].map((name) => join(agent.folder, name));
-    for (const [at, path] of paths.entries()) writeFileSync(path, ['model', 'run', ''][at]!, { mode: at === 1 ? 0o755 : 0o644 });
+    for (const [at, path] of paths.entries())
+      writeFileSync(path, ['model', 'run', ''][at]!, { mode: at === 1 ? 0o755 : 0o644 });
     const options = paths.flatMap((path) => ['--file', path]);
-    expect(await agent.robonet(['run', '--detach', ...options, '--', './go.sh'])).toMatchObject({ code: 0, out: `${task.id}\n` });
+    expect(await agent.robonet(['run', '--detach', ...options, '--', './go.sh'])).toMatchObject({
+      code: 0,
+      out: `${task.id}\n`,
+    });
     expect(sent.join('')).toBe('modelrun');
     const files = [
       { name: 'model.bin', bytes: 5, isExecutable: false },
@@ -196,9 +242,13 @@ describe('a script', () => {
 
 describe('tasks', () => {
   it('are listed with where they ran and how they ended, and can be ended', async () => {
-    expect((await (await agentWith()).robonet(['tasks'])).out).toMatch(/0123456789abcdef +exit 3 +cellar +attic .* 400 ms +sh -c exit 3/);
+    expect((await (await agentWith()).robonet(['tasks'])).out).toMatch(
+      /0123456789abcdef +exit 3 +cellar +attic .* 400 ms +sh -c exit 3/,
+    );
     expect((await agent.robonet(['task', 'cancel', '0123'])).out).toBe('cancelled: sh -c exit 3 on cellar\n');
-    expect((await agent.robonet(['task', 'cancel', '0123', '--dry-run'])).out).toContain('would stop sh -c exit 3 on cellar');
+    expect((await agent.robonet(['task', 'cancel', '0123', '--dry-run'])).out).toContain(
+      'would stop sh -c exit 3 on cellar',
+    );
     expect(agent.calls.filter(([method]) => method === 'task-cancel')).toHaveLength(1);
   });
 });

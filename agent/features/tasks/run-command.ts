@@ -33,7 +33,12 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread needs --nodes');
   const isMany = invocation.flag('all') || size !== undefined;
   // A terminal is not shared: commands on many nodes would all wait for typing.
-  const reads = invocation.flag('input') && !invocation.flag('detach') && !repeatable && !(isMany && process.stdin.isTTY) && !isNullDevice(process.stdin);
+  const reads =
+    invocation.flag('input') &&
+    !invocation.flag('detach') &&
+    !repeatable &&
+    !(isMany && process.stdin.isTTY) &&
+    !isNullDevice(process.stdin);
   const script = invocation.text('script');
   const skill = invocation.text('skill');
   if (script === undefined && skill === undefined && invocation.arguments.length === 0)
@@ -50,33 +55,55 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
     input: reads || files.length > 0,
     ...given(files),
     ...(invocation.texts('output').length === 0 ? {} : { outputs: invocation.texts('output') }),
-    ...(invocation.texts('fromStore').length === 0 ? {} : { fromStore: invocation.texts('fromStore').map((name) => ({ name })) }),
+    ...(invocation.texts('fromStore').length === 0
+      ? {}
+      : { fromStore: invocation.texts('fromStore').map((name) => ({ name })) }),
     ...(invocation.text('toStore') === undefined ? {} : { toStore: invocation.text('toStore')?.replace(/\/?$/, '/') }),
     needs: [...invocation.texts('needs'), ...imageNeeds, ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
   };
   const on = invocation.texts('on');
   const prefers = invocation.texts('prefer').join(',');
-  const granting = grantOf(invocation) === undefined && invocation.texts('secret').length === 0 ? undefined : await import('./grant-command.ts');
+  const granting =
+    grantOf(invocation) === undefined && invocation.texts('secret').length === 0
+      ? undefined
+      : await import('./grant-command.ts');
   if (isMany) {
     const wish = { command: order.command, needs: order.needs, prefers, spread };
-    const set = size === undefined ? null : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
-    if (set !== null && invocation.flag('why')) output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
-    const options = { files, stdin: reads ? process.stdin : undefined, dryRun: invocation.flag('dryRun'), live: invocation.flag('follow') };
+    const set =
+      size === undefined
+        ? null
+        : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
+    if (set !== null && invocation.flag('why'))
+      output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
+    const options = {
+      files,
+      stdin: reads ? process.stdin : undefined,
+      dryRun: invocation.flag('dryRun'),
+      live: invocation.flag('follow'),
+    };
     const { careOf, runEverywhere } = await import('#agent/features/tasks/run-all-command.ts');
     const nodes = set?.candidates.map(({ aid }) => aid) ?? on;
     const grantToken = await granting?.grantRun(invocation, context, order, nodes);
     if (grantToken === null) return EXIT.ok;
-    return runEverywhere(client, { ...order, ...(grantToken === undefined ? {} : { grantToken }), on: nodes, among: null }, context, {
-      ...options,
-      outputFolder: invocation.text('outputDir'),
-      care: careOf(invocation),
-    });
+    return runEverywhere(
+      client,
+      { ...order, ...(grantToken === undefined ? {} : { grantToken }), on: nodes, among: null },
+      context,
+      {
+        ...options,
+        outputFolder: invocation.text('outputDir'),
+        care: careOf(invocation),
+      },
+    );
   }
-  const [careful] = Object.entries({ '--canary': 'canary', '--batch': 'batch', '--max-failed': 'maxFailed' } as const).filter(
-    ([, name]) => invocation.value(name) !== undefined,
-  );
+  const [careful] = Object.entries({
+    '--canary': 'canary',
+    '--batch': 'batch',
+    '--max-failed': 'maxFailed',
+  } as const).filter(([, name]) => invocation.value(name) !== undefined);
   if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} needs --all`);
-  if (on.length > 1) throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
+  if (on.length > 1)
+    throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
   let request: RunRequest = {
     ...order,
     prefers,
@@ -101,7 +128,9 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
       context,
       `run ${printable(request.command.join(' '))} on ${printable(answer.placement.candidates[0]?.name ?? '-')}: ${answer.placement.deciding}`,
     );
-  const sending = order.input ? sendInput(client, task.id, files, reads ? process.stdin : null, (text) => output.complain(text)) : Promise.resolve();
+  const sending = order.input
+    ? sendInput(client, task.id, files, reads ? process.stdin : null, (text) => output.complain(text))
+    : Promise.resolve();
   if (invocation.flag('detach')) {
     await sending;
     output.document('task', { ...task, placement: answer.placement });
@@ -112,22 +141,41 @@ export async function runCommand(invocation: Invocation, context: VerbContext): 
   return watched(client, answer, task, context, invocation);
 }
 
-async function imageFields(client: AgentClient, invocation: Invocation, context: VerbContext): Promise<{ image?: string; needs?: readonly string[] }> {
+async function imageFields(
+  client: AgentClient,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<{ image?: string; needs?: readonly string[] }> {
   const image = invocation.text('image');
   if (image === undefined) return {};
   const { pullImage } = await import('#agent/features/images/pull-progress.ts');
   const { digest, architectures } = await pullImage(client, image, context, { dryRun: invocation.flag('dryRun') });
-  return { image: `${image.replace(/@.*/, '')}@${digest}`, needs: [CONTAINERS_SKILL, ...(architectures.length === 1 ? [`arch=${architectures.join()}`] : [])] };
+  return {
+    image: `${image.replace(/@.*/, '')}@${digest}`,
+    needs: [CONTAINERS_SKILL, ...(architectures.length === 1 ? [`arch=${architectures.join()}`] : [])],
+  };
 }
 
-async function watched(client: AgentClient, { placement }: RunAnswer, task: TaskView, context: VerbContext, invocation: Invocation): Promise<number> {
-  const files = invocation.texts('output').length === 0 || invocation.text('toStore') !== undefined ? undefined : await resultFilesOf(task, invocation);
+async function watched(
+  client: AgentClient,
+  { placement }: RunAnswer,
+  task: TaskView,
+  context: VerbContext,
+  invocation: Invocation,
+): Promise<number> {
+  const files =
+    invocation.texts('output').length === 0 || invocation.text('toStore') !== undefined
+      ? undefined
+      : await resultFilesOf(task, invocation);
   try {
     return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
   } catch (error) {
     if (!context.signal.aborted) throw isFault(error, 'RN-AGENT-001') ? agentLost(task, error) : error;
     const ended = await endNow(client, task);
-    if (!isOver(ended)) context.output.note(`${printable(task.node.name)} has not confirmed that the command stopped; check with \`robonet task ${task.id}\``);
+    if (!isOver(ended))
+      context.output.note(
+        `${printable(task.node.name)} has not confirmed that the command stopped; check with \`robonet task ${task.id}\``,
+      );
     return exitOf(ended);
   }
 }
@@ -142,7 +190,10 @@ function agentLost({ id }: TaskView, cause: Fault): Fault {
 
 function timeoutOf(invocation: Invocation): number {
   const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
-  if (timeoutMs > LIMITS.timeoutMsMax) throw new Fault('RN-AGENT-008', '--timeout is at most 24h', { next: 'For longer work, use `robonet service run`.' });
+  if (timeoutMs > LIMITS.timeoutMsMax)
+    throw new Fault('RN-AGENT-008', '--timeout is at most 24h', {
+      next: 'For longer work, use `robonet service run`.',
+    });
   return timeoutMs;
 }
 
@@ -152,7 +203,11 @@ async function resultFilesOf({ id }: TaskView, invocation: Invocation): Promise<
 }
 
 /** The candidates with their scores, the best first. */
-export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: (text: string) => string, chosenCount = 1): readonly string[] {
+export function whyLines(
+  { candidates, fitting, deciding }: PlacementView,
+  dim: (text: string) => string,
+  chosenCount = 1,
+): readonly string[] {
   const chosen = chosenCount === 1 ? `${printable(candidates[0]?.name ?? '-')} is` : `these ${String(chosenCount)} are`;
   const merits = Object.keys(candidates[0]?.merits ?? {});
   const rows = candidates.map(({ name, score, merits: points, busyPercent }) => [
@@ -161,24 +216,42 @@ export function whyLines({ candidates, fitting, deciding }: PlacementView, dim: 
     ...merits.map((merit) => String(points[merit] ?? 0)),
     busyPercent === null ? '-' : `${String(busyPercent)} %`,
   ]);
-  const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'].map((heading) => ({ heading }));
-  return [...renderTable(headings, rows, dim), `${String(fitting)} node${fitting === 1 ? ' matches' : 's match'}; ${chosen} chosen: ${printable(deciding)}`];
+  const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'].map((heading) => ({
+    heading,
+  }));
+  return [
+    ...renderTable(headings, rows, dim),
+    `${String(fitting)} node${fitting === 1 ? ' matches' : 's match'}; ${chosen} chosen: ${printable(deciding)}`,
+  ];
 }
 
 export async function showTask(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);
   const typed = invocation.argument(0) ?? '';
-  const { task } = await client.call('task-read', { task: typed, offset: 0, waitMs: 0 }, { signal: context.signal }).catch((error: unknown) => {
-    if (!isFault(error, 'RN-AGENT-008')) throw error;
-    throw new Fault('RN-AGENT-008', `'${typed}' is not a task ID`, { cause: error, next: '`robonet tasks` lists the tasks.' });
+  const { task } = await client
+    .call('task-read', { task: typed, offset: 0, waitMs: 0 }, { signal: context.signal })
+    .catch((error: unknown) => {
+      if (!isFault(error, 'RN-AGENT-008')) throw error;
+      throw new Fault('RN-AGENT-008', `'${typed}' is not a task ID`, {
+        cause: error,
+        next: '`robonet tasks` lists the tasks.',
+      });
+    });
+  return replay(client, task, context, {
+    live: invocation.flag('follow'),
+    extra: {},
+    files: await resultFilesOf(task, invocation),
   });
-  return replay(client, task, context, { live: invocation.flag('follow'), extra: {}, files: await resultFilesOf(task, invocation) });
 }
 
 export async function cancelTask(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
   const id = invocation.argument(0) ?? '';
-  const { task: before } = await client.call('task-read', { task: id, offset: 0, waitMs: 0 }, { signal: context.signal });
+  const { task: before } = await client.call(
+    'task-read',
+    { task: id, offset: 0, waitMs: 0 },
+    { signal: context.signal },
+  );
   const what = `${printable(before.command.join(' '))} on ${printable(before.node.name)}`;
   if (invocation.flag('dryRun')) {
     sayWould(context, `stop ${what} and its child processes`);
@@ -189,7 +262,9 @@ export async function cancelTask(invocation: Invocation, context: VerbContext): 
   context.output.line(task.state === 'cancelled' ? `cancelled: ${what}` : `already ended (${task.state}): ${what}`);
   if (unreached.length === 0) return EXIT.ok;
   const names = unreached.map(({ name }) => printable(name)).join(', ');
-  context.output.complain(`unreachable: ${names}; a task still running there is stopped on reconnect, and its result is discarded`);
+  context.output.complain(
+    `unreachable: ${names}; a task still running there is stopped on reconnect, and its result is discarded`,
+  );
   return EXIT.tryAgain;
 }
 

@@ -35,7 +35,12 @@ export class Runner {
   readonly slots = Math.max(2, LIMITS.tasksPerCore * availableParallelism());
 
   /** The sandbox is located on first use, and a failure goes to that caller. */
-  constructor(launcher: () => Promise<Launch>, skills: Skills = {}, provided: SkillProvider = () => undefined, attachStore?: StoreAttacher) {
+  constructor(
+    launcher: () => Promise<Launch>,
+    skills: Skills = {},
+    provided: SkillProvider = () => undefined,
+    attachStore?: StoreAttacher,
+  ) {
     this.#attachStore = attachStore;
     this.#provided = provided;
     this.#skills = skills;
@@ -56,8 +61,12 @@ export class Runner {
     const store = usesStore(order) ? await this.#attachStore?.(order) : undefined;
     const given = { ...order, ...store?.order };
     if (this.#running.has(order.id)) throw new Fault('RN-TASK-003', `task ${order.id} is already running on this node`);
-    if (this.#running.size >= this.slots) throw new Fault('RN-TASK-005', `${String(this.slots)} tasks are already running on this node`);
-    const provided = order.isSkill === true && !Object.hasOwn(this.#skills, order.command[0] ?? '') ? this.#provided(order) : undefined;
+    if (this.#running.size >= this.slots)
+      throw new Fault('RN-TASK-005', `${String(this.slots)} tasks are already running on this node`);
+    const provided =
+      order.isSkill === true && !Object.hasOwn(this.#skills, order.command[0] ?? '')
+        ? this.#provided(order)
+        : undefined;
     if (provided !== undefined && store !== undefined) {
       provided.stop();
       throw new Fault('RN-TASK-003', "a plugin's skill has no working directory for --from-store or --to-store");
@@ -78,8 +87,12 @@ export class Runner {
     const pipes: readonly [Readable, Readable] =
       secrets.length === 0
         ? [child.stdout, child.stderr]
-        : [child.stdout.pipe(secretMask(secrets, (where) => masked.add(where), markerOf(order.id))), child.stderr.pipe(secretMask(secrets))];
-    const flushed = secrets.length === 0 ? [] : pipes.map((pipe) => new Promise((resolve) => pipe.once('close', resolve)));
+        : [
+            child.stdout.pipe(secretMask(secrets, (where) => masked.add(where), markerOf(order.id))),
+            child.stderr.pipe(secretMask(secrets)),
+          ];
+    const flushed =
+      secrets.length === 0 ? [] : pipes.map((pipe) => new Promise((resolve) => pipe.once('close', resolve)));
     const live: LiveOutput = new LiveOutput({
       pause: () => pipes.forEach((pipe) => pipe.pause()),
       resume: () => pipes.forEach((pipe) => pipe.resume()),
@@ -176,7 +189,8 @@ export class Runner {
   /** Stops all tasks when the agent stops. */
   async close(): Promise<void> {
     const ended = [...this.#running.values()].map(({ finished }) => finished);
-    for (const id of this.#running.keys()) this.stop(id, 'unknown', interrupted("the node's agent was stopped while the task was running"));
+    for (const id of this.#running.keys())
+      this.stop(id, 'unknown', interrupted("the node's agent was stopped while the task was running"));
     await Promise.all(ended);
   }
 }

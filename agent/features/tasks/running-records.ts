@@ -75,6 +75,8 @@ export class RunningRecords {
   #enqueue(id: string, change: (path: string) => Promise<void>): void {
     this.#pending = this.#pending
       .then(() => change(join(this.#folder, id + RUNNING_SUFFIX)))
-      .catch((error: unknown) => this.#log('warning', `the record of running task ${id} cannot be updated: ${messageOf(error)}`));
+      .catch((error: unknown) =>
+        this.#log('warning', `the record of running task ${id} cannot be updated: ${messageOf(error)}`),
+      );
   }
 }

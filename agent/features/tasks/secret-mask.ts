@@ -8,9 +8,15 @@ export const MASKED = {
 } as const;
 
 /** Replaces secrets in a task's output, also where one spans two chunks. `onMasked` learns whether it was after `filesMarker`. */
-export function secretMask(secrets: readonly string[], onMasked?: (where: keyof typeof MASKED) => void, filesMarker?: string): Transform {
+export function secretMask(
+  secrets: readonly string[],
+  onMasked?: (where: keyof typeof MASKED) => void,
+  filesMarker?: string,
+): Transform {
   // Unlike a log, output may be data, which masking a common line would damage.
-  const forms = secrets.flatMap((secret) => formsOf(secret).filter((form) => form === secret.trim() || form === secret || !isCommonLine(form)));
+  const forms = secrets.flatMap((secret) =>
+    formsOf(secret).filter((form) => form === secret.trim() || form === secret || !isCommonLine(form)),
+  );
   const needles = [...new Set(forms)].map((form) => Buffer.from(form).toString('latin1'));
   /** The end of the output that may begin a secret, as it was written and as masked so far. */
   let held = { plain: '', masked: Buffer.alloc(0) };
@@ -23,7 +29,11 @@ export function secretMask(secrets: readonly string[], onMasked?: (where: keyof 
       const filesAt = isInFiles ? 0 : marker === -1 ? plain.length : Math.max(0, marker - passed.length);
       isInFiles ||= marker !== -1;
       for (const needle of needles)
-        for (let at = plain.indexOf(needle, held.plain.length - needle.length + 1); at !== -1; at = plain.indexOf(needle, at + needle.length)) {
+        for (
+          let at = plain.indexOf(needle, held.plain.length - needle.length + 1);
+          at !== -1;
+          at = plain.indexOf(needle, at + needle.length)
+        ) {
           // The length stays, because result files have announced their size.
           masked.fill('*', at, at + needle.length);
           onMasked?.(at < filesAt ? 'output' : 'files');

@@ -10,7 +10,8 @@ vi.setConfig({ testTimeout: 60_000 });
 const NODES = Array.from({ length: TASK_LIMITS.askedMax + 1 }, (_, index) => String.fromCharCode(97 + index));
 let mesh;
 const robonet = (...words) => mesh.agents[0].robonet(words);
-const run = (secret, ...options) => robonet('run', '--no-input', '--yes', '--secret', `PW=${secret}`, ...options, '--', 'sh', '-c', 'echo ${#PW}');
+const run = (secret, ...options) =>
+  robonet('run', '--no-input', '--yes', '--secret', `PW=${secret}`, ...options, '--', 'sh', '-c', 'echo ${#PW}');
 
 beforeAll(async () => {
   mesh = await startAgents(NODES);
@@ -24,11 +25,18 @@ beforeAll(async () => {
 afterAll(() => mesh.stop());
 
 test.each(NODES.slice(1))('--secret chooses the node that has the secret: %s', async (node) => {
-  expect(await run(`for-${node}`)).toMatchObject({ code: 0, out: '6\n', err: expect.stringContaining(`${node}: exit code 0`) });
+  expect(await run(`for-${node}`)).toMatchObject({
+    code: 0,
+    out: '6\n',
+    err: expect.stringContaining(`${node}: exit code 0`),
+  });
 });
 
 test('a node without the secret refuses, and the next step is not to wait', async () => {
-  expect(await run('for-b', '--on', 'a')).toMatchObject({ code: 75, err: expect.stringMatching(/not set for a[^]*robonet secret set[^]*RN-TASK-002/) });
+  expect(await run('for-b', '--on', 'a')).toMatchObject({
+    code: 75,
+    err: expect.stringMatching(/not set for a[^]*robonet secret set[^]*RN-TASK-002/),
+  });
   const { code, err } = await run('for-b', '--on', 'c');
   expect([code, err]).toEqual([75, expect.stringContaining('not set for c')]);
   expect(err).not.toMatch(/try again/i);

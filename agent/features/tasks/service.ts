@@ -13,7 +13,15 @@ import { hasRunningRecords } from './running-files.ts';
 import type { LocatedInputs, StoreOrder } from './store-files.ts';
 import type { Tasks } from './tasks.ts';
 
-const METHODS = ['task.busy?', 'task.start', 'task.read?', 'task.write', 'task.cancel', 'task.dismiss', 'task.copy'] as const satisfies readonly TaskMethod[];
+const METHODS = [
+  'task.busy?',
+  'task.start',
+  'task.read?',
+  'task.write',
+  'task.cancel',
+  'task.dismiss',
+  'task.copy',
+] as const satisfies readonly TaskMethod[];
 
 export function start(platform: Platform): Service<'tasks'> {
   const { node, streams, settings, stateDirectory, announce, log } = platform;
@@ -21,7 +29,8 @@ export function start(platform: Platform): Service<'tasks'> {
   let loaded: Promise<Tasks> | null = null;
   let providedSkills: SkillProvider | undefined;
   let grants: Promise<Grants> | undefined;
-  const loadGrants = (): Promise<Grants> => (grants ??= import('./grants.ts').then((module) => new module.Grants(platform)));
+  const loadGrants = (): Promise<Grants> =>
+    (grants ??= import('./grants.ts').then((module) => new module.Grants(platform)));
   const open = async (): Promise<Tasks> => {
     const module = await import('./tasks.ts');
     return new module.Tasks({
@@ -31,7 +40,8 @@ export function start(platform: Platform): Service<'tasks'> {
       folder,
       storage: platform,
       launcher: async () => (await import('./in-image.ts')).withImages(await platform.workloads.launcher(), platform),
-      onOrder: ({ proof }, from) => platform.activity.record(from, 'tasks', accountedTo(platform.authority.ofPeer(from, proof))),
+      onOrder: ({ proof }, from) =>
+        platform.activity.record(from, 'tasks', accountedTo(platform.authority.ofPeer(from, proof))),
       watchRights: ({ proof }, from, onEnd) => platform.authority.watch(platform.authority.ofPeer(from, proof), onEnd),
       revocationOf: (operator) => platform.authority.revocationOf(operator),
       accessFor: async (order, from) => (await loadGrants()).accessFor(order, from),
@@ -48,7 +58,8 @@ export function start(platform: Platform): Service<'tasks'> {
       log,
     });
   };
-  const locateInputs = async (order: StoreOrder): Promise<LocatedInputs> => (await import('./store-files.ts')).locateInputs(platform.api, order);
+  const locateInputs = async (order: StoreOrder): Promise<LocatedInputs> =>
+    (await import('./store-files.ts')).locateInputs(platform.api, order);
   let opened: Tasks | undefined;
   const load = (): Promise<Tasks> =>
     (loaded ??= open().then(
@@ -74,7 +85,9 @@ export function start(platform: Platform): Service<'tasks'> {
   const recover = (): void => {
     if (!platform.state.file({ name: 'results', path: folder }).isInUse) return;
     const next = 'Remove the cause, then restart the agent.';
-    void platform.health.loop('recovering earlier tasks', { graceMs: 0, next }).run(async () => (await load()).tidyUp());
+    void platform.health
+      .loop('recovering earlier tasks', { graceMs: 0, next })
+      .run(async () => (await load()).tidyUp());
   };
   const recovery = setTimeout(recover, hasQueue || hasRunningRecords(folder) ? SECOND : MINUTE).unref();
   return {
@@ -109,10 +122,17 @@ export function start(platform: Platform): Service<'tasks'> {
       ...drains.handlers,
       run: async (request, { principal: { proof, name, key } }) => {
         const operator = key === undefined ? undefined : { name, key, index: node.credentials.commitIndex() };
-        return (await load()).run({ ...request, owner: request.owner ?? name, proof, ...(usesStore(request) && (await locateInputs(request))) }, operator);
+        return (await load()).run(
+          { ...request, owner: request.owner ?? name, proof, ...(usesStore(request) && (await locateInputs(request))) },
+          operator,
+        );
       },
       'run-all': async (request, { principal: { proof } }) =>
-        (await load()).runAll({ ...request, proof, ...(usesStore(request) && { fromStore: (await locateInputs(request)).fromStore }) }),
+        (await load()).runAll({
+          ...request,
+          proof,
+          ...(usesStore(request) && { fromStore: (await locateInputs(request)).fromStore }),
+        }),
       'place-set': async (constraints) => (await load()).placeSet(constraints),
       'task-read': async ({ task, offset, waitMs }) => (await load()).read(task, offset, waitMs),
       'task-write': async ({ task, offset, data }) => ({
@@ -121,13 +141,23 @@ export function start(platform: Platform): Service<'tasks'> {
       'task-cancel': async ({ task }) => (await load()).cancel(task),
       tasks: async () => (await load()).list(),
     },
-    wire: { ...drains.wire, ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)) },
+    wire: {
+      ...drains.wire,
+      ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)),
+    },
     provides: {
       provideSkills: (provider) => void (providedSkills = provider),
       grantRun: async (run, from) => void (await loadGrants()).grantRun(run, from),
       runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
     },
-    metrics: () => [{ name: 'robonet_tasks_running', help: 'Tasks that run on this node.', type: 'gauge', value: opened?.runner.runningCount ?? 0 }],
+    metrics: () => [
+      {
+        name: 'robonet_tasks_running',
+        help: 'Tasks that run on this node.',
+        type: 'gauge',
+        value: opened?.runner.runningCount ?? 0,
+      },
+    ],
     stop: async () => {
       clearTimeout(recovery);
       await (await loaded)?.close();

@@ -5,7 +5,11 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import type { TaskOutput } from './attach.ts';
 
 /** Returns the stored output of each task, as it grows. Nothing slows the source, so start reading all of them at once. */
-export function shareOutput(client: AgentClient, ids: readonly string[], signal: AbortSignal): (id: string) => AsyncIterable<TaskOutput> {
+export function shareOutput(
+  client: AgentClient,
+  ids: readonly string[],
+  signal: AbortSignal,
+): (id: string) => AsyncIterable<TaskOutput> {
   const queues = new Map(ids.map((id) => [id, new Readable({ objectMode: true, read: () => undefined })]));
   const open = new Map(queues);
   let isSupported = false;

@@ -57,8 +57,20 @@ export function decodeSiteOutcome(body: Uint8Array): SiteOutcome | undefined {
 }
 
 /** Places and runs the command, and waits for it. */
-export async function runForSite(tasks: Tasks, { id, command, mayHaveBegun }: SiteRequest): Promise<SiteOutcome | 'failed' | 'unknown-outcome'> {
-  if (!mayHaveBegun) await tasks.runFor({ id, command, environment: {}, timeoutMs: LIMITS.siteTimeoutMs, memoryBytes: null, input: false, attempt: 1 });
+export async function runForSite(
+  tasks: Tasks,
+  { id, command, mayHaveBegun }: SiteRequest,
+): Promise<SiteOutcome | 'failed' | 'unknown-outcome'> {
+  if (!mayHaveBegun)
+    await tasks.runFor({
+      id,
+      command,
+      environment: {},
+      timeoutMs: LIMITS.siteTimeoutMs,
+      memoryBytes: null,
+      input: false,
+      attempt: 1,
+    });
   const written = { 1: [] as Uint8Array[], 2: [] as Uint8Array[] };
   let [room, moreBytes, offset] = [OUTPUT_BYTES_MAX, 0, 0];
   const reader = new TranscriptReader((stream, data) => {
@@ -76,7 +88,12 @@ export async function runForSite(tasks: Tasks, { id, command, mayHaveBegun }: Si
       if (!isOver(task) || offset < task.outputBytes) continue;
       if (task.state === 'unknown') return 'unknown-outcome';
       if (task.state !== 'done') return 'failed';
-      return { exitCode: task.exitCode ?? 255, stdout: Buffer.concat(written[1]), stderr: Buffer.concat(written[2]), moreBytes };
+      return {
+        exitCode: task.exitCode ?? 255,
+        stdout: Buffer.concat(written[1]),
+        stderr: Buffer.concat(written[2]),
+        moreBytes,
+      };
     }
   } catch (error) {
     // It may have started on a node that is now gone or unreachable.

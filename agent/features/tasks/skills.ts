@@ -6,7 +6,10 @@ import type { TaskOrder } from './task.ts';
 export type Skills = Readonly<Record<string, readonly string[]>>;
 
 /** The command to run for an order. An unregistered skill never falls back to a program of that name. */
-export function commandFor({ command, isSkill = false }: Pick<TaskOrder, 'command' | 'isSkill'>, skills: Skills): readonly string[] {
+export function commandFor(
+  { command, isSkill = false }: Pick<TaskOrder, 'command' | 'isSkill'>,
+  skills: Skills,
+): readonly string[] {
   if (!isSkill) return command;
   const [name = '', ...words] = command;
   const registered = Object.hasOwn(skills, name) ? skills[name] : undefined;

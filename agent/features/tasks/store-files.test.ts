@@ -17,7 +17,18 @@ const get = (name) => buffer(client.stream('objects.get', { name }));
 
 test('a task reads its input from the store and writes its results there', async () => {
   const script = 'mkdir out; cat data data > out/twice; : > out/empty; echo hello';
-  const { code, out, err } = await run('--from-store', 'in/data', '--output', 'out', '--to-store', 'results', '--', 'sh', '-c', script);
+  const { code, out, err } = await run(
+    '--from-store',
+    'in/data',
+    '--output',
+    'out',
+    '--to-store',
+    'results',
+    '--',
+    'sh',
+    '-c',
+    script,
+  );
   expect({ code, out }).toEqual({ code: 0, out: 'hello\n' });
   expect(err).toContain('stored results/out/twice, 3 copies');
   expect((await get('results/out/twice')).equals(Buffer.concat([content, content]))).toBe(true);
@@ -27,14 +38,19 @@ test('a task reads its input from the store and writes its results there', async
 test('the holders of the input are preferred', async () => {
   const { holders } = await client.call('objects.where', { name: 'in/data' });
   const outsider = mesh.agents.find((agent) => holders.every(({ name }) => name !== agent.name));
-  const { placement } = JSON.parse((await outsider.robonet(['run', '--no-input', '--from-store', 'in/data', '--json', '--', 'true'])).out);
+  const { placement } = JSON.parse(
+    (await outsider.robonet(['run', '--no-input', '--from-store', 'in/data', '--json', '--', 'true'])).out,
+  );
   expect(placement.candidates[0].merits.preferences).toBeGreaterThan(0);
   expect(holders.map(({ name }) => name)).toContain(placement.candidates[0].name);
 });
 
 test('on many nodes, each gets its own result folder', async () => {
   await run('--all', '--on', 'b', '--on', 'c', '--output', 'x', '--to-store', 'each/', '--', 'touch', 'x');
-  expect((await client.call('objects.list', { prefix: 'each/' })).objects.map(({ name }) => name)).toEqual(['each/b/x', 'each/c/x']);
+  expect((await client.call('objects.list', { prefix: 'each/' })).objects.map(({ name }) => name)).toEqual([
+    'each/b/x',
+    'each/c/x',
+  ]);
 });
 
 test('a missing input is refused before anything runs', async () => {

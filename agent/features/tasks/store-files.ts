@@ -21,13 +21,16 @@ const fileNameOf = (name: string): string => name.slice(name.lastIndexOf('/') + 
 /** Pins each input to its current version, and names the nodes that hold the most of them. */
 export async function locateInputs(api: ApiCaller, order: StoreOrder): Promise<LocatedInputs> {
   const { fromStore = [], toStore, outputs, files = [] } = order;
-  if (toStore !== undefined && outputs === undefined) throw new Fault('RN-TASK-003', '--to-store needs --output, which names the files to store');
+  if (toStore !== undefined && outputs === undefined)
+    throw new Fault('RN-TASK-003', '--to-store needs --output, which names the files to store');
   const names = [...files.map(({ name }) => name), ...fromStore.map(({ name }) => fileNameOf(name))];
   const twice = names.find((name, index) => names.indexOf(name) !== index);
-  if (twice !== undefined) throw new Fault('RN-TASK-003', `two inputs are called ${twice}, and both would be in the same folder`);
+  if (twice !== undefined)
+    throw new Fault('RN-TASK-003', `two inputs are called ${twice}, and both would be in the same folder`);
   const locations = await Promise.all(fromStore.map((input) => api.call('objects.where', input)));
   const bytes = new Map<string, number>();
-  for (const holder of locations.flatMap(({ holders }) => holders)) bytes.set(holder.aid, (bytes.get(holder.aid) ?? 0) + holder.bytes);
+  for (const holder of locations.flatMap(({ holders }) => holders))
+    bytes.set(holder.aid, (bytes.get(holder.aid) ?? 0) + holder.bytes);
   const most = Math.max(...bytes.values());
   return {
     fromStore: locations.map(({ object: { name, version } }) => ({ name, version })),
@@ -40,7 +43,9 @@ export async function attachStore(api: ApiCaller, order: TaskOrder): Promise<Sto
   if (order.toStore !== undefined) await api.call('objects.list', { prefix: order.toStore, limit: 1 });
   const inputs = await Promise.all(
     (order.fromStore ?? []).map(
-      async (input) => (await api.call('objects.stat', input)) ?? Promise.reject(new Fault('RN-TASK-003', `the store has no "${input.name}"`)),
+      async (input) =>
+        (await api.call('objects.stat', input)) ??
+        Promise.reject(new Fault('RN-TASK-003', `the store has no "${input.name}"`)),
     ),
   );
   const files = inputs.map(({ name, size, metadata }) => ({
@@ -48,7 +53,10 @@ export async function attachStore(api: ApiCaller, order: TaskOrder): Promise<Sto
     bytes: size,
     isExecutable: (Number.parseInt(metadata['mode'] ?? '0', 8) & 0o111) !== 0,
   }));
-  return { order: { ...order, input: true, files: [...files, ...(order.files ?? [])] }, connect: (child) => connect(api, order, inputs, child) };
+  return {
+    order: { ...order, input: true, files: [...files, ...(order.files ?? [])] },
+    connect: (child) => connect(api, order, inputs, child),
+  };
 }
 
 function connect(api: ApiCaller, order: TaskOrder, inputs: readonly ObjectInfo[], child: Execution): Execution {
@@ -59,9 +67,12 @@ function connect(api: ApiCaller, order: TaskOrder, inputs: readonly ObjectInfo[]
     hasFailed = true;
     say(`${what}: ${messageOf(error)}`);
   };
-  if (child.stdin !== null) feed(api, inputs, stdin, child.stdin, fail('an input cannot be read from the store')).catch(fail('standard input'));
-  const sink = order.toStore === undefined ? undefined : new StoreSink(api, order.toStore, say, fail('a result cannot be stored'));
-  const stdout = sink === undefined ? child.stdout : Readable.from(sink.extract(order, child.stdout), { objectMode: false });
+  if (child.stdin !== null)
+    feed(api, inputs, stdin, child.stdin, fail('an input cannot be read from the store')).catch(fail('standard input'));
+  const sink =
+    order.toStore === undefined ? undefined : new StoreSink(api, order.toStore, say, fail('a result cannot be stored'));
+  const stdout =
+    sink === undefined ? child.stdout : Readable.from(sink.extract(order, child.stdout), { objectMode: false });
   child.stderr.pipe(stderr, { end: false });
   const ended = Promise.all([child.exited, finished(stdout), finished(child.stderr)]).finally(() => {
     // Releases a client that is waiting to write more input.
@@ -76,7 +87,13 @@ function connect(api: ApiCaller, order: TaskOrder, inputs: readonly ObjectInfo[]
 }
 
 /** If an input is cut short, the sandbox does not start the command. */
-async function feed(api: ApiCaller, inputs: readonly ObjectInfo[], rest: Readable | null, target: Writable, fail: (error: unknown) => void): Promise<void> {
+async function feed(
+  api: ApiCaller,
+  inputs: readonly ObjectInfo[],
+  rest: Readable | null,
+  target: Writable,
+  fail: (error: unknown) => void,
+): Promise<void> {
   try {
     for (const { name, version } of inputs)
       for await (const piece of api.stream('objects.get', { name, version })) {
@@ -137,7 +154,8 @@ class StoreSink implements ResultSink {
     body.on('drain', () => resume()).on('close', () => resume());
     return {
       write: (bytes) => {
-        if (!body.destroyed && !body.write(bytes)) this.#pending.push(new Promise<void>((resolve) => (resume = resolve)));
+        if (!body.destroyed && !body.write(bytes))
+          this.#pending.push(new Promise<void>((resolve) => (resume = resolve)));
       },
       finish: () => {
         body.end();

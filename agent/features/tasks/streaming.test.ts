@@ -11,7 +11,13 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 vi.mock('#agent/platform/sandbox/this-machine.ts', () => ({
   openSandbox:
     async () =>
-    ({ command }) => ({ argv: command, cwd: '/', environment: { PATH: '/usr/bin:/bin' }, stop: (group) => process.kill(-group), cleanUp: () => undefined }),
+    ({ command }) => ({
+      argv: command,
+      cwd: '/',
+      environment: { PATH: '/usr/bin:/bin' },
+      stop: (group) => process.kill(-group),
+      cleanUp: () => undefined,
+    }),
 }));
 
 let mesh, attic, shed;
@@ -23,37 +29,60 @@ afterAll(() => mesh.stop());
 afterEach(() => void vi.restoreAllMocks());
 
 const sha256 = (data) => createHash('sha256').update(data).digest('hex');
-const pipeIn = (data) => vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([data.subarray(0, 100_000), data.subarray(100_000)]));
-const detach = async (...command) => (await attic.robonet(['run', '--on', 'shed', '--detach', '--', ...command])).out.trim();
+const pipeIn = (data) =>
+  vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([data.subarray(0, 100_000), data.subarray(100_000)]));
+const detach = async (...command) =>
+  (await attic.robonet(['run', '--on', 'shed', '--detach', '--', ...command])).out.trim();
 const recordOf = (agent, id) => join(agent.directory, 'state/tasks', `${id}.running`);
 const linked = () => eventually(() => attic.node.ping('shed'));
 
-it.each(['shed', 'attic'])('pipes more than the stored limit through %s; a later reader is told that the rest is missing', async (node) => {
-  const text = randomBytes(6_000_000).toString('hex');
-  pipeIn(Buffer.from(text));
-  const { code, out, err } = await attic.robonet(['run', '--on', node, '--', 'cat']);
-  expect([code, out.length, sha256(out)], err).toEqual([0, text.length, sha256(text)]);
-  const later = await attic.robonet(['task', /robonet task (\w+)/.exec(err)[1]]);
-  expect([later.code, text.startsWith(later.out), later.err]).toEqual([1, true, expect.stringContaining('the output is incomplete')]);
-});
+it.each(['shed', 'attic'])(
+  'pipes more than the stored limit through %s; a later reader is told that the rest is missing',
+  async (node) => {
+    const text = randomBytes(6_000_000).toString('hex');
+    pipeIn(Buffer.from(text));
+    const { code, out, err } = await attic.robonet(['run', '--on', node, '--', 'cat']);
+    expect([code, out.length, sha256(out)], err).toEqual([0, text.length, sha256(text)]);
+    const later = await attic.robonet(['task', /robonet task (\w+)/.exec(err)[1]]);
+    expect([later.code, text.startsWith(later.out), later.err]).toEqual([
+      1,
+      true,
+      expect.stringContaining('the output is incomplete'),
+    ]);
+  },
+);
 
 it('stops a command with endless output when its reader leaves', async () => {
   const task = await detach('yes');
   let bytes = 0;
-  for await (const { output } of attic.client.stream('tasks.output', { task })) if ((bytes += output.length) > 2 * TASK_LIMITS.outputBytesMax) break;
-  await eventually(async () => expect((await attic.client.call('tasks', {})).find(({ id }) => id === task).state).toBe('overflow'));
+  for await (const { output } of attic.client.stream('tasks.output', { task }))
+    if ((bytes += output.length) > 2 * TASK_LIMITS.outputBytesMax) break;
+  await eventually(async () =>
+    expect((await attic.client.call('tasks', {})).find(({ id }) => id === task).state).toBe('overflow'),
+  );
 });
 
 it.each([[[]], [['--batch', '1']]])('run --all %j passes standard input to every node', async (options) => {
   const data = randomBytes(1_000_000);
   pipeIn(data);
   const { code, out } = await attic.robonet(['run', '--all', ...options, '--json', '--', 'sha256sum']);
-  expect([code, JSON.parse(out).results.map(({ stdout }) => stdout.slice(0, 64))]).toEqual([0, [sha256(data), sha256(data)]]);
+  expect([code, JSON.parse(out).results.map(({ stdout }) => stdout.slice(0, 64))]).toEqual([
+    0,
+    [sha256(data), sha256(data)],
+  ]);
 });
 
 it('a node that ignores its input does not hold up the others', async () => {
   pipeIn(Buffer.alloc(5_000_000));
-  const { out } = await attic.robonet(['run', '--all', '--json', '--', 'sh', '-c', `mkdir ${mesh.folder}/first 2>/dev/null || wc -c`]);
+  const { out } = await attic.robonet([
+    'run',
+    '--all',
+    '--json',
+    '--',
+    'sh',
+    '-c',
+    `mkdir ${mesh.folder}/first 2>/dev/null || wc -c`,
+  ]);
   expect(
     JSON.parse(out)
       .results.map(({ stdout }) => stdout)
@@ -92,6 +121,9 @@ it('lists a task as interrupted on both nodes after both have lost power', async
     cpSync(before, folder, { recursive: true });
   }
   for (const agent of [attic, shed]) await agent.start();
-  for (const agent of [attic, shed]) await eventually(async () => expect((await agent.robonet(['tasks'])).out).toMatch(new RegExp(`${id} +interrupted +shed`)));
+  for (const agent of [attic, shed])
+    await eventually(async () =>
+      expect((await agent.robonet(['tasks'])).out).toMatch(new RegExp(`${id} +interrupted +shed`)),
+    );
   expect(await attic.robonet(['task', id])).toMatchObject({ code: 69, err: expect.stringContaining('interrupted') });
 });

@@ -18,10 +18,14 @@ export interface LocalFile extends GivenFile {
 export async function filesAt(paths: readonly string[]): Promise<readonly LocalFile[]> {
   const files = await Promise.all(paths.map(fileAt));
   const twice = files.find(({ name }, at) => files.findIndex((other) => other.name === name) !== at);
-  if (twice !== undefined) throw new Fault('RN-TASK-003', `two files are called ${twice.name}, and both would be in the same folder`);
+  if (twice !== undefined)
+    throw new Fault('RN-TASK-003', `two files are called ${twice.name}, and both would be in the same folder`);
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   if (bytes > LIMITS.filesBytesMax)
-    throw new Fault('RN-TASK-003', `the files total ${formatBytes(bytes)}; the limit for one command is ${formatBytes(LIMITS.filesBytesMax)}`);
+    throw new Fault(
+      'RN-TASK-003',
+      `the files total ${formatBytes(bytes)}; the limit for one command is ${formatBytes(LIMITS.filesBytesMax)}`,
+    );
   return files;
 }
 
@@ -59,7 +63,9 @@ export function interpreterOf(path: string): readonly string[] {
 
 /** The file list for the task order. */
 export function given(files: readonly LocalFile[]): { readonly files?: readonly GivenFile[] } {
-  return files.length === 0 ? {} : { files: files.map(({ name, bytes, isExecutable }) => ({ name, bytes, isExecutable })) };
+  return files.length === 0
+    ? {}
+    : { files: files.map(({ name, bytes, isExecutable }) => ({ name, bytes, isExecutable })) };
 }
 
 /** As under cron or systemd. Such input need not be forwarded, because a task without input reads the same. */
@@ -87,7 +93,10 @@ export async function sendInput(
 }
 
 /** Exactly the announced bytes of each file. If a file is gone or shorter, the input ends there and the command does not start. */
-async function* inputOf(files: readonly LocalFile[], rest: AsyncIterable<Uint8Array> | null): AsyncGenerator<Uint8Array> {
+async function* inputOf(
+  files: readonly LocalFile[],
+  rest: AsyncIterable<Uint8Array> | null,
+): AsyncGenerator<Uint8Array> {
   for (const { path, bytes } of files.filter((file) => file.bytes > 0)) {
     const source = createReadStream(path, { end: bytes - 1, highWaterMark: LIMITS.pieceBytesLocal });
     try {

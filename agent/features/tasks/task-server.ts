@@ -10,7 +10,17 @@ import { notAnswered, type Peers } from './peers.ts';
 import type { Runner } from './runner.ts';
 import type { ResultStore } from './result-store.ts';
 import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { type Cancelled, copyOf, isInterrupted, isOver, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
+import {
+  type Cancelled,
+  copyOf,
+  isInterrupted,
+  isOver,
+  newTask,
+  type Party,
+  type Task,
+  type TaskOrder,
+  type TaskView,
+} from './task.ts';
 
 const FOLLOW_BYTES = STREAM_LIMITS.chunkBytes;
 
@@ -36,7 +46,12 @@ interface Parts {
   readonly isDraining: () => boolean;
 }
 
-type Handlers = { readonly [Method in TaskMethod]: (request: RequestOf<Method>, from: string) => Promise<ResponseOf<Method>> | ResponseOf<Method> };
+type Handlers = {
+  readonly [Method in TaskMethod]: (
+    request: RequestOf<Method>,
+    from: string,
+  ) => Promise<ResponseOf<Method>> | ResponseOf<Method>;
+};
 
 export class TaskServer {
   readonly #parts: Parts;
@@ -71,14 +86,16 @@ export class TaskServer {
       'task.read?': async ({ id, offset, bytesMax, waitMs }) => {
         await this.#starting.get(id)?.catch(notAnswered);
         const task = results.inMemory(id);
-        if (task === undefined) return (await results.read(id, offset, bytesMax)) ?? { task: null, output: new Uint8Array(0) };
+        if (task === undefined)
+          return (await results.read(id, offset, bytesMax)) ?? { task: null, output: new Uint8Array(0) };
         if (bytesMax > 0) await task.beyond(offset, waitMs);
         return { task: task.view, output: task.transcript.read(offset, bytesMax) };
       },
       'task.write': async ({ id, offset, data }) => ({ taken: await runner.write(id, offset, data) }),
       'task.cancel': ({ id }, from) => this.cancel(id, this.#party(from).name),
       'task.copy': async ({ id }, from) => {
-        if (this.#copying.size >= LIMITS.copiesMax) throw new Fault('RN-TASK-005', `${String(LIMITS.copiesMax)} results are already being copied to this node`);
+        if (this.#copying.size >= LIMITS.copiesMax)
+          throw new Fault('RN-TASK-005', `${String(LIMITS.copiesMax)} results are already being copied to this node`);
         if (results.has(id) || this.#copying.has(id)) return {};
         this.#copying.add(id);
         try {
@@ -96,18 +113,24 @@ export class TaskServer {
   }
 
   async answer<Method extends TaskMethod>(method: Method, body: Uint8Array, from: string): Promise<Uint8Array> {
-    return encodeMessage(await this.#handlers[method](decodeMessage(MESSAGES[method].request, body) as RequestOf<Method>, from)); // the schema of this very method
+    return encodeMessage(
+      await this.#handlers[method](decodeMessage(MESSAGES[method].request, body) as RequestOf<Method>, from),
+    ); // the schema of this very method
   }
 
   /** Yields on every change, and at least every `waitMsMax`, until the task is over and all stored output is sent. */
   async *follow(id: string, start: number, from: string): AsyncGenerator<ResponseOf<'task.read?'>> {
     for (let offset = start; ;) {
-      const update = await this.#handlers['task.read?']({ id, offset, bytesMax: FOLLOW_BYTES, waitMs: LIMITS.waitMsMax }, from);
+      const update = await this.#handlers['task.read?'](
+        { id, offset, bytesMax: FOLLOW_BYTES, waitMs: LIMITS.waitMsMax },
+        from,
+      );
       offset += update.output.length;
       yield update;
       if (update.task === null || (isOver(update.task) && offset >= update.task.outputBytes)) return;
       // Otherwise each small write of the command becomes a message.
-      if (update.output.length > 0) await this.#parts.results.inMemory(id)?.beyond(offset + FOLLOW_BYTES - 1, LIMITS.coalesceMs);
+      if (update.output.length > 0)
+        await this.#parts.results.inMemory(id)?.beyond(offset + FOLLOW_BYTES - 1, LIMITS.coalesceMs);
     }
   }
 
@@ -116,7 +139,8 @@ export class TaskServer {
     const { task: view } = await peers.read(from, { id, offset: 0, bytesMax: 0, waitMs: 0 });
     if (view === null) return;
     const copy = copyOf(view, Date.now());
-    if ((await follow(peers, from, copy, { isCopy: true, msMax: LIMITS.copyMsMax })) !== null || results.has(id)) return;
+    if ((await follow(peers, from, copy, { isCopy: true, msMax: LIMITS.copyMsMax })) !== null || results.has(id))
+      return;
     results.add(copy);
     await results.keep(copy);
   }
@@ -128,7 +152,10 @@ export class TaskServer {
     const { id, command } = order;
     if (task === undefined) await this.#makeRoom(order, by);
     const own = task ?? newTask(order, by);
-    const access = order.isSkill === true || order.grantToken !== undefined ? await this.#parts.accessFor?.(order, by.aid) : undefined;
+    const access =
+      order.isSkill === true || order.grantToken !== undefined
+        ? await this.#parts.accessFor?.(order, by.aid)
+        : undefined;
     await runner.start({ ...order, ...access }, own);
     void own.over.then(this.#parts.watchRights?.(order, by.aid, (reason) => runner.stop(id, 'cancelled', reason)));
     own.move({ state: 'running', node: peers.self, startedAt: Date.now(), position: null });
@@ -146,7 +173,8 @@ export class TaskServer {
     const { runner, results } = this.#parts;
     const former = await results.get(id);
     if (former === undefined) return;
-    if (former.view.by.aid !== by.aid || former.view.attempt >= attempt) throw new Fault('RN-TASK-003', `task ID ${id} is already in use`);
+    if (former.view.by.aid !== by.aid || former.view.attempt >= attempt)
+      throw new Fault('RN-TASK-003', `task ID ${id} is already in use`);
     if (runner.stop(id, 'cancelled', 'superseded by a new attempt')) await former.over;
     results.forget(id);
   }
@@ -184,9 +212,13 @@ export class TaskServer {
 
   #refuseWhileDraining(): void {
     if (this.#parts.isDraining())
-      throw new Fault('RN-TASK-002', 'this node is out of service (`robonet node drain NODE --undo` returns it to service)', {
-        next: 'Name another node with --on.',
-      });
+      throw new Fault(
+        'RN-TASK-002',
+        'this node is out of service (`robonet node drain NODE --undo` returns it to service)',
+        {
+          next: 'Name another node with --on.',
+        },
+      );
   }
 
   #party(aid: string): Party {

@@ -12,7 +12,10 @@ export function traceTask(spans: Spans, task: Task, self: string): void {
     if (isOver(view)) return;
     const peer = view.node.aid === self ? null : view.node.aid;
     const name = view.state === 'waiting' ? 'schedule' : peer === null ? 'run' : 'wait for the result';
-    current = { view, end: spans.begin(view.id, view.attempt > 1 ? `${name} (attempt ${String(view.attempt)})` : name, peer) };
+    current = {
+      view,
+      end: spans.begin(view.id, view.attempt > 1 ? `${name} (attempt ${String(view.attempt)})` : name, peer),
+    };
   };
   update();
   void task.over.then(task.watch(update));

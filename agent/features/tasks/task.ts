@@ -104,7 +104,11 @@ export interface TaskView {
 
 /** An empty local copy of a remote task. Implausible values from that node, such as a future start time, are clamped. */
 export function copyOf(view: TaskView, now: Millis): Task {
-  return new Task({ ...view, state: view.state === 'waiting' ? 'waiting' : 'running', startedAt: Math.min(view.startedAt, now) });
+  return new Task({
+    ...view,
+    state: view.state === 'waiting' ? 'waiting' : 'running',
+    startedAt: Math.min(view.startedAt, now),
+  });
 }
 
 /** A task's state and transcript. Callers can wait for more output or for its end. */
@@ -163,7 +167,12 @@ export class Task {
   }
 
   /** Ends the task. Later calls are ignored. */
-  end(end: { readonly state: TaskEnd; readonly exitCode: number | null; readonly reason: string | null; readonly tookMs: Millis | null }): void {
+  end(end: {
+    readonly state: TaskEnd;
+    readonly exitCode: number | null;
+    readonly reason: string | null;
+    readonly tookMs: Millis | null;
+  }): void {
     if (this.isOver) return;
     this.#view = { ...this.#view, ...end, position: null };
     this.#wake();
@@ -198,9 +207,22 @@ export class Task {
 }
 
 /** A task that has not started. */
-export function newTask({ id, command, attempt, storedBytesMax = TASK_LIMITS.outputBytesMax }: TaskOrder, by: Party): Task {
+export function newTask(
+  { id, command, attempt, storedBytesMax = TASK_LIMITS.outputBytesMax }: TaskOrder,
+  by: Party,
+): Task {
   const ending = { exitCode: null, reason: null, tookMs: null };
-  const task = new Task({ id, command, state: 'waiting', node: by, by, ...ending, startedAt: Date.now(), attempt, position: null });
+  const task = new Task({
+    id,
+    command,
+    state: 'waiting',
+    node: by,
+    by,
+    ...ending,
+    startedAt: Date.now(),
+    attempt,
+    position: null,
+  });
   return Object.assign(task, { storedBytesMax });
 }
 

@@ -85,7 +85,8 @@ function meshOf(observer: Name): Pick<MeshNode, 'status' | 'ownStatus' | 'member
     record: ({ code }) => void events.push(`${observer} ${code}`),
     request: async (aid, verb, body) => {
       const to = aid.slice(3);
-      if (to === observer || away.has(to) || away.has(observer)) throw new Fault('RN-MESH-023', `there is no link to ${to}`);
+      if (to === observer || away.has(to) || away.has(observer))
+        throw new Fault('RN-MESH-023', `there is no link to ${to}`);
       if (verb === 'task.start' && losing.delete(to)) {
         away.add(to);
         setTimeout(() => away.delete(to), 700);
@@ -102,7 +103,9 @@ function meshOf(observer: Name): Pick<MeshNode, 'status' | 'ownStatus' | 'member
         if (away.has(to)) throw new Fault('RN-MESH-021', `${to} does not answer`);
         return answer;
       } catch (error) {
-        throw isFault(error) && error.code !== 'RN-MESH-021' ? new Fault('RN-MESH-022', `${to}: ${error.message}`) : error;
+        throw isFault(error) && error.code !== 'RN-MESH-021'
+          ? new Fault('RN-MESH-022', `${to}: ${error.message}`)
+          : error;
       }
     },
   };
@@ -166,7 +169,13 @@ const at = (name: Name): Tasks => tasks.get(name)!;
 async function outcome(
   reader: Tasks,
   id: string,
-): Promise<{ readonly state: string; readonly exitCode: number | null; readonly node: string; readonly out: string; readonly err: string }> {
+): Promise<{
+  readonly state: string;
+  readonly exitCode: number | null;
+  readonly node: string;
+  readonly out: string;
+  readonly err: string;
+}> {
   const out: Record<Stream, string> = { 1: '', 2: '' };
   const transcript = new TranscriptReader((stream, data) => (out[stream] += Buffer.from(data).toString()));
   for (let offset = 0; ;) {
@@ -174,7 +183,8 @@ async function outcome(
     const bytes = Buffer.from(output, 'base64');
     offset += bytes.length;
     transcript.push(bytes);
-    if (isOver(task) && offset === task.outputBytes) return { state: task.state, exitCode: task.exitCode, node: task.node.name, out: out[1], err: out[2] };
+    if (isOver(task) && offset === task.outputBytes)
+      return { state: task.state, exitCode: task.exitCode, node: task.node.name, out: out[1], err: out[2] };
   }
 }
 
@@ -222,7 +232,9 @@ describe('a command that runs elsewhere', () => {
     expect(task?.node.name).not.toBe('cellar');
     await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toMatchObject({ code: 'RN-TASK-002' });
     await expect(at('attic').run({ ...order, on: 'cellar' })).rejects.toThrow('does not run tasks for others');
-    await expect(at('attic').run({ ...order, on: 'cellar', needs: 'cores=999' })).rejects.toMatchObject({ next: expect.stringContaining('omit --on') });
+    await expect(at('attic').run({ ...order, on: 'cellar', needs: 'cores=999' })).rejects.toMatchObject({
+      next: expect.stringContaining('omit --on'),
+    });
   });
 
   it('begins later where the order was lost with the link: nobody calls its outcome unknown (K-10)', async () => {
@@ -233,7 +245,11 @@ describe('a command that runs elsewhere', () => {
   });
 
   it('can be ended from a third node; what it has written is kept (K-9)', async () => {
-    const { task } = await at('attic').run({ ...order, on: 'cellar', command: ['sh', '-c', 'echo began; exec sleep 60'] });
+    const { task } = await at('attic').run({
+      ...order,
+      on: 'cellar',
+      command: ['sh', '-c', 'echo began; exec sleep 60'],
+    });
     await expect.poll(async () => (await at('shed').read(task!.id, 0, 0)).task.outputBytes).toBeGreaterThan(0);
     expect(await at('shed').cancel(task!.id)).toMatchObject({ task: { state: 'cancelled' }, unreached: [] });
     expect(await outcome(at('attic'), task!.id)).toMatchObject({ state: 'cancelled', out: 'began\n' });
@@ -251,7 +267,8 @@ describe('a node that is taken out of service', () => {
     draining.add('cellar');
     expect((await at('attic').run({ ...order, prefers: 'cores=4' })).task?.node.name).not.toBe('cellar');
     await expect(at('attic').run({ ...order, needs: 'cores=4' })).rejects.toThrow('cellar: out of service');
-    for (const asker of ['attic', 'cellar'] as const) await expect(at(asker).run({ ...order, on: 'cellar' })).rejects.toThrow('is out of service');
+    for (const asker of ['attic', 'cellar'] as const)
+      await expect(at(asker).run({ ...order, on: 'cellar' })).rejects.toThrow('is out of service');
     expect((await at('cellar').run(order)).task?.node.name).not.toBe('cellar');
   });
 
@@ -285,7 +302,9 @@ describe('a request that cannot be met', () => {
     away.add('shed');
     await expect(at('attic').run({ ...order, needs: 'cores=4 memory=64G' })).rejects.toMatchObject({
       code: 'RN-TASK-001',
-      message: expect.stringContaining('cellar: memory 2 GiB < 64 GiB; attic: cores 2 < 4, memory 2 GiB < 64 GiB; shed: offline, cores 2 < 4'),
+      message: expect.stringContaining(
+        'cellar: memory 2 GiB < 64 GiB; attic: cores 2 < 4, memory 2 GiB < 64 GiB; shed: offline, cores 2 < 4',
+      ),
     });
   });
 
@@ -305,7 +324,9 @@ describe('a request that cannot be met', () => {
   });
 
   it('names a task that nobody has', async () => {
-    await expect(at('attic').read('0123456789abcdef', 0, 0)).rejects.toThrow('no node has task 0123456789abcdef (2 queried)');
+    await expect(at('attic').read('0123456789abcdef', 0, 0)).rejects.toThrow(
+      'no node has task 0123456789abcdef (2 queried)',
+    );
     await expect(at('attic').read('0123', 0, 0)).rejects.toThrow('give all 16 digits');
   });
 });
@@ -340,7 +361,10 @@ it('a command is ended at its deadline', async () => {
 it('one that writes too much with no client attached is ended, says so, and keeps what fits', async () => {
   const { task } = await at('attic').run({ ...order, on: 'cellar', command: ['yes'], timeoutMs: 60_000 });
   const { state, out } = await outcome(at('attic'), task!.id);
-  expect([state, (await at('attic').read(task!.id, 0, 0)).task.reason]).toEqual(['overflow', expect.stringContaining('it wrote more than 8')]);
+  expect([state, (await at('attic').read(task!.id, 0, 0)).task.reason]).toEqual([
+    'overflow',
+    expect.stringContaining('it wrote more than 8'),
+  ]);
   expect(out.length / TASK_LIMITS.outputBytesMax).toBeCloseTo(1, 1);
 }, 60_000);
 
@@ -387,7 +411,9 @@ describe('where there is no room', () => {
     const running = await fill();
     const marker = join(folder, 'ran');
     const { task } = await at('attic').run({ ...onCellar, command: ['touch', marker] });
-    expect(await at('shed').cancel(task!.id)).toMatchObject({ task: { state: 'cancelled', reason: 'cancelled by shed', position: null } });
+    expect(await at('shed').cancel(task!.id)).toMatchObject({
+      task: { state: 'cancelled', reason: 'cancelled by shed', position: null },
+    });
     const next = (await at('attic').run({ ...onCellar, input: true, command: ['cat'] })).task!.id;
     expect(await at('attic').write(next, 0, Buffer.from('next')), 'it does not read yet').toBe(false);
     await at('attic').cancel(running[0]!);
@@ -403,7 +429,12 @@ describe('a node that is lost while it runs something', () => {
     'has what may be repeated begun again where %s was stopped in order, and says of the rest that nobody knows (K-18)',
     async (name) => {
       const once = { ...order, on: name, command: ['sleep', '60'] };
-      const again = { ...order, on: name, repeatable: true, command: ['sh', '-c', `echo x >> ${folder}/t; [ $(wc -l < ${folder}/t) = 2 ] || exec sleep 60`] };
+      const again = {
+        ...order,
+        on: name,
+        repeatable: true,
+        command: ['sh', '-c', `echo x >> ${folder}/t; [ $(wc -l < ${folder}/t) = 2 ] || exec sleep 60`],
+      };
       const [first, second] = [(await at('attic').run(once)).task!, (await at('attic').run(again)).task!];
       await expect.poll(() => readFileSync(join(folder, 't'), 'utf8')).toBe('x\n');
       await at(name).close();
@@ -433,16 +464,23 @@ describe('a node that is lost while it runs something', () => {
       ...order,
       prefers: 'cores=4',
       repeatable: true,
-      command: ['sh', '-c', `echo began >> ${folder}/times; [ $(wc -l < ${folder}/times) = 2 ] && echo again && exit 0; echo lost; exec sleep 60`],
+      command: [
+        'sh',
+        '-c',
+        `echo began >> ${folder}/times; [ $(wc -l < ${folder}/times) = 2 ] && echo again && exit 0; echo lost; exec sleep 60`,
+      ],
     });
     expect(task!.node.name).toBe('cellar');
     await expect.poll(async () => (await at('attic').read(task!.id, 0, 0)).task.outputBytes).toBeGreaterThan(0);
     away.add('cellar');
-    await expect.poll(async () => (await at('attic').read(task!.id, 0, 0)).task.state, { timeout: 45_000 }).toBe('done');
+    await expect
+      .poll(async () => (await at('attic').read(task!.id, 0, 0)).task.state, { timeout: 45_000 })
+      .toBe('done');
     expect((await at('cellar').read(task!.id, 0, 0)).task.state).toBe('running');
     away.delete('cellar');
     await expect.poll(() => events, { timeout: 8_000 }).toContain('cellar TASK_REFUSED');
-    for (const name of NAMES) expect(await outcome(at(name), task!.id)).toMatchObject({ state: 'done', out: 'again\n' });
+    for (const name of NAMES)
+      expect(await outcome(at(name), task!.id)).toMatchObject({ state: 'done', out: 'again\n' });
     expect(events.filter((event) => event.endsWith('TASK_AGAIN'))).toEqual(['attic TASK_AGAIN']);
   });
 
@@ -457,7 +495,10 @@ describe('a node that is lost while it runs something', () => {
       });
       await expect.poll(async () => (await at('attic').read(task!.id, 0, 0)).task.outputBytes).toBeGreaterThan(0);
       away.add('cellar');
-      expect(await at(name).cancel(task!.id)).toMatchObject({ task: { state: 'cancelled' }, unreached: [{ name: 'cellar' }] });
+      expect(await at(name).cancel(task!.id)).toMatchObject({
+        task: { state: 'cancelled' },
+        unreached: [{ name: 'cellar' }],
+      });
       await at('attic').close();
       open('attic');
       expect(await outcome(at(name), task!.id)).toMatchObject({ state: 'cancelled', out: 'began\n' });
@@ -479,11 +520,23 @@ describe('a node that is lost while it runs something', () => {
   ] as const)(
     'dies %s it confirms the end to %s (repeatable: %s): it is cancelled, keeps its output, and begins nowhere again (K-23)',
     async (when, name, repeatable) => {
-      const { task } = await at('attic').run({ ...order, repeatable, prefers: 'room=cellar', command: ['sh', '-c', 'echo began; sleep 20'] });
+      const { task } = await at('attic').run({
+        ...order,
+        repeatable,
+        prefers: 'room=cellar',
+        command: ['sh', '-c', 'echo began; sleep 20'],
+      });
       await expect.poll(async () => (await at('attic').read(task!.id, 0, 0)).task.outputBytes).toBeGreaterThan(0);
       death = when;
-      expect(await at(name).cancel(task!.id)).toMatchObject({ task: { state: 'cancelled', attempt: 1 }, unreached: [{ name: 'cellar' }] });
-      expect(await outcome(at('attic'), task!.id)).toMatchObject({ state: 'cancelled', node: 'cellar', out: 'began\n' });
+      expect(await at(name).cancel(task!.id)).toMatchObject({
+        task: { state: 'cancelled', attempt: 1 },
+        unreached: [{ name: 'cellar' }],
+      });
+      expect(await outcome(at('attic'), task!.id)).toMatchObject({
+        state: 'cancelled',
+        node: 'cellar',
+        out: 'began\n',
+      });
       expect(events).not.toContain('attic TASK_AGAIN');
       away.delete('cellar');
       await expect.poll(() => events, { timeout: 8_000 }).toContain('cellar TASK_REFUSED');
@@ -492,7 +545,9 @@ describe('a node that is lost while it runs something', () => {
   );
 
   it('what may be repeated takes no input, for nobody could give it again', async () => {
-    await expect(at('attic').run({ ...order, repeatable: true, input: true })).rejects.toMatchObject({ code: 'RN-TASK-003' });
+    await expect(at('attic').run({ ...order, repeatable: true, input: true })).rejects.toMatchObject({
+      code: 'RN-TASK-003',
+    });
   });
 });
 
@@ -525,7 +580,10 @@ describe('a command of another mesh', () => {
     const marker = join(folder, 'times');
     const request = { id, command: ['sh', '-c', `echo once >> ${marker}; sleep 0.3; cat ${marker}`] };
     expect(await runForSite(at('cellar'), { ...request, mayHaveBegun: true })).toBe('unknown-outcome');
-    const [first, second] = [runForSite(at('attic'), { ...request, mayHaveBegun: false }), new Promise((resolve) => setTimeout(resolve, 150))];
+    const [first, second] = [
+      runForSite(at('attic'), { ...request, mayHaveBegun: false }),
+      new Promise((resolve) => setTimeout(resolve, 150)),
+    ];
     await second;
     const followed = await runForSite(at('cellar'), { ...request, mayHaveBegun: true });
     expect(followed).toEqual(await first);
@@ -540,7 +598,9 @@ describe('a registered skill (K-31)', () => {
   });
 
   it.each(['true', 'constructor'])('that nobody has registered runs nothing: %s', async (name) => {
-    await expect(at('attic').run({ ...order, on: 'shed', isSkill: true, command: [name] })).rejects.toThrow(`has no skill '${name}'`);
+    await expect(at('attic').run({ ...order, on: 'shed', isSkill: true, command: [name] })).rejects.toThrow(
+      `has no skill '${name}'`,
+    );
   });
 });
 
@@ -550,15 +610,23 @@ describe('several nodes for one command (K-30)', () => {
   it('are a share of those that fit, without those that take no work', async () => {
     await at('cellar').close();
     open('cellar', false);
-    const { candidates } = await at('attic').placeSet({ ...wish, prefers: 'room=shed,cores=8', size: { count: 50, isPercent: true } });
+    const { candidates } = await at('attic').placeSet({
+      ...wish,
+      prefers: 'room=shed,cores=8',
+      size: { count: 50, isPercent: true },
+    });
     expect(candidates.map(({ name }) => name)).toEqual(['shed', 'attic']);
     await expect(at('attic').placeSet(wish)).rejects.toThrow('only 2 accept work');
   });
 
   it('are as many as were wanted, or none', async () => {
     away.add('shed');
-    await expect(at('attic').placeSet(wish)).rejects.toThrow('3 nodes were requested, but only 2 meet the requirements; shed: offline');
+    await expect(at('attic').placeSet(wish)).rejects.toThrow(
+      '3 nodes were requested, but only 2 meet the requirements; shed: offline',
+    );
     await expect(at('attic').placeSet({ ...wish, spread: 'rack' })).rejects.toThrow("no node has a label 'rack'");
-    await expect(at('attic').placeSet({ ...wish, size: { count: 0, isPercent: true } })).rejects.toThrow('must be at least 1');
+    await expect(at('attic').placeSet({ ...wish, size: { count: 0, isPercent: true } })).rejects.toThrow(
+      'must be at least 1',
+    );
   });
 });

@@ -12,7 +12,15 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
-import { attachInput, attachOutput, awaitResult, mergeOutputs, type SharedOutput, type TaskOutput, type TaskResult } from './attach.ts';
+import {
+  attachInput,
+  attachOutput,
+  awaitResult,
+  mergeOutputs,
+  type SharedOutput,
+  type TaskOutput,
+  type TaskResult,
+} from './attach.ts';
 import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
 import type { SkillProvider, StoreAttacher } from './execution.ts';
 import type { Access } from './grants.ts';
@@ -29,7 +37,17 @@ import { Runner } from './runner.ts';
 import { ResultStore } from './result-store.ts';
 import type { Skills } from './skills.ts';
 import type { TaskStorage } from './storage.ts';
-import { type Cancelled, copyOf, interrupted, isInterrupted, newTask, type Party, type Task, type TaskOrder, type TaskView } from './task.ts';
+import {
+  type Cancelled,
+  copyOf,
+  interrupted,
+  isInterrupted,
+  newTask,
+  type Party,
+  type Task,
+  type TaskOrder,
+  type TaskView,
+} from './task.ts';
 import type { Launch } from '#agent/platform/workloads.ts';
 
 export interface TasksOptions {
@@ -58,7 +76,9 @@ export interface TasksOptions {
 }
 
 /** The user's request. */
-export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> & PlacementConstraints & SchedulingOptions & { readonly dryRun: boolean };
+export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> &
+  PlacementConstraints &
+  SchedulingOptions & { readonly dryRun: boolean };
 
 /** Where the task went, would go in a dry run, or can go once there is room. */
 export interface RunAnswer {
@@ -106,7 +126,12 @@ export class Tasks {
     const { accessFor, mesh, streams, spans, folder, launcher, skills, isDraining, log } = options;
     this.#peers = new Peers(mesh, streams);
     this.runner = new Runner(launcher, skills, options.providedSkills, options.attachStore);
-    this.#results = new ResultStore(folder, options.storage, log, (task) => spans && traceTask(spans, task, this.#peers.self.aid));
+    this.#results = new ResultStore(
+      folder,
+      options.storage,
+      log,
+      (task) => spans && traceTask(spans, task, this.#peers.self.aid),
+    );
     this.#log = log;
     this.#options = options;
     const [peers, runner, results] = [this.#peers, this.runner, this.#results];
@@ -146,11 +171,21 @@ export class Tasks {
     this.#results.sweep();
   }
 
-  async run({ needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest, operator?: Submitter): Promise<RunAnswer> {
+  async run(
+    { needs, prefers, on, holders, dryRun, owner, priority, repeatable, ...order }: RunRequest,
+    operator?: Submitter,
+  ): Promise<RunAnswer> {
     const wish = { needs, prefers, on, ...(holders && { holders }) };
     if (dryRun) return { placement: placementView(await this.#launcher.place(wish, order.command)), task: null };
-    if (repeatable && order.input) throw new Fault('RN-TASK-003', 'a --repeatable task cannot read standard input, because it could not be replayed');
-    const { choice, task } = await this.#dispatcher.submit({ order: { ...order, id: newId(), attempt: 1 }, wish, operator }, { owner, priority, repeatable });
+    if (repeatable && order.input)
+      throw new Fault(
+        'RN-TASK-003',
+        'a --repeatable task cannot read standard input, because it could not be replayed',
+      );
+    const { choice, task } = await this.#dispatcher.submit(
+      { order: { ...order, id: newId(), attempt: 1 }, wish, operator },
+      { owner, priority, repeatable },
+    );
     return { placement: placementView(choice), task: task.view };
   }
 
@@ -184,7 +219,11 @@ export class Tasks {
 
   /** Runs a task for a non-member, only on nodes that are trusted with work and accept remote commands. */
   async runFor(order: TaskOrder): Promise<void> {
-    const { ranked } = await this.#launcher.place({ needs: '', prefers: '', on: null }, order.command, this.#options.isOpen);
+    const { ranked } = await this.#launcher.place(
+      { needs: '', prefers: '', on: null },
+      order.command,
+      this.#options.isOpen,
+    );
     const refusals: string[] = [];
     for (const { node } of ranked) {
       try {
@@ -247,7 +286,10 @@ export class Tasks {
     const task = asker?.task ?? there?.task ?? null;
     if (task !== null) return { task, unreached: asker?.unreached ?? [] };
     if (there !== null) throw new Fault('RN-TASK-006', `${node.name} no longer has task ${id}`);
-    throw new Fault('RN-MESH-023', `neither ${node.name}, which runs it, nor ${by.name}, which submitted it, can be reached: task ${id} was not cancelled`);
+    throw new Fault(
+      'RN-MESH-023',
+      `neither ${node.name}, which runs it, nor ${by.name}, which submitted it, can be reached: task ${id} was not cancelled`,
+    );
   }
 
   async #cancelAt({ aid }: Party, id: string): Promise<Cancelled<TaskView | null> | null> {
@@ -275,7 +317,8 @@ export class Tasks {
   async #startOn(node: NodeFacts, order: TaskOrder): Promise<Task> {
     if (this.#results.has(order.id)) throw new Fault('RN-TASK-003', `task ID ${order.id} is already in use`);
     const task = newTask(order, this.#peers.self);
-    if (!(await this.#launcher.start(node, order, task))) throw new Fault('RN-TASK-005', `${node.name} has no free task slot`);
+    if (!(await this.#launcher.start(node, order, task)))
+      throw new Fault('RN-TASK-005', `${node.name} has no free task slot`);
     if (node.self) {
       this.#results.add(task);
       void task.over.then(() => this.#results.keep(task));
@@ -294,7 +337,9 @@ export class Tasks {
     };
     this.#results.add(task);
     const settled =
-      aid === this.#peers.self.aid ? settle(interrupted(`${name} lost power or restarted while running it`)) : follow(this.#peers, aid, task).then(settle);
+      aid === this.#peers.self.aid
+        ? settle(interrupted(`${name} lost power or restarted while running it`))
+        : follow(this.#peers, aid, task).then(settle);
     settled.catch((error: unknown) => this.#log('error', `task ${view.id} cannot be recovered: ${messageOf(error)}`));
     return task;
   }
@@ -341,16 +386,25 @@ export class Tasks {
         }
       }
     }
-    throw new Fault('RN-TASK-006', [`no node has task ${id} (${String(online.length)} queried)`, ...refusals.slice(0, 3)].join('; '));
+    throw new Fault(
+      'RN-TASK-006',
+      [`no node has task ${id} (${String(online.length)} queried)`, ...refusals.slice(0, 3)].join('; '),
+    );
   }
 
   /** Finds a task by its ID or by a locally known prefix; otherwise asks every member. */
   async #find(number: string): Promise<Task> {
     const known = number.length === 16 ? [] : this.#results.list().filter(({ id }) => id.startsWith(number));
-    if (known.length > 1) throw new Fault('RN-TASK-006', `${String(known.length)} task IDs start with ${number}; give more digits`);
+    if (known.length > 1)
+      throw new Fault('RN-TASK-006', `${String(known.length)} task IDs start with ${number}; give more digits`);
     const here = await this.#results.get(known[0]?.id ?? number);
-    if (here !== undefined) return this.#unconfirmed.has(here) && this.#peers.isOnline(here.view.node.aid) ? this.#recover(here.view) : here;
-    if (number.length !== 16) throw new Fault('RN-TASK-006', `no task ID on this node starts with ${number}; give all 16 digits to search other nodes`);
+    if (here !== undefined)
+      return this.#unconfirmed.has(here) && this.#peers.isOnline(here.view.node.aid) ? this.#recover(here.view) : here;
+    if (number.length !== 16)
+      throw new Fault(
+        'RN-TASK-006',
+        `no task ID on this node starts with ${number}; give all 16 digits to search other nodes`,
+      );
     const found = await this.#firstWith(number);
     const copy = copyOf(found.task, Date.now());
     this.#keepUp(found.aid, copy, true);

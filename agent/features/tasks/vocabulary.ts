@@ -7,13 +7,17 @@ const node = { type: 'node', isRequired: true } as const;
 
 function drainWords({ name, stage, account }: DrainView): string {
   if (stage === 'in-service') return `${name} is in service. Drain it before you unplug it.`;
-  if (stage === 'cut-short') return `${name} went offline before it was safe to unplug. Power it on again to resume the drain.`;
+  if (stage === 'cut-short')
+    return `${name} went offline before it was safe to unplug. Power it on again to resume the drain.`;
   if (stage !== 'done') return `${name} is draining: do not unplug it yet.`;
   const staying = (account?.held ?? []).map((held) => `${held.kind} ${held.name}`);
   return `${name} is safe to unplug.${staying.length === 0 ? '' : ` This has not moved to another node: ${listOf(staying)}.`}`;
 }
 
-const drain = (isOver: boolean, words: Pick<AnyFrame, 'examples' | 'nouns' | 'also'> & { readonly verbs: string }): AnyFrame =>
+const drain = (
+  isOver: boolean,
+  words: Pick<AnyFrame, 'examples' | 'nouns' | 'also'> & { readonly verbs: string },
+): AnyFrame =>
   frame({
     method: 'drain',
     commands: ['node drain'],
@@ -21,7 +25,9 @@ const drain = (isOver: boolean, words: Pick<AnyFrame, 'examples' | 'nouns' | 'al
     slots: { node },
     input: ({ node }) => ({ node, isOver }),
     answer: (_, { node }) => ({
-      text: isOver ? `The return of ${node} to service is requested.` : `The drain of ${node} is requested. Ask "is ${node} drained?" before you unplug it.`,
+      text: isOver
+        ? `The return of ${node} to service is requested.`
+        : `The drain of ${node} is requested. Ask "is ${node} drained?" before you unplug it.`,
     }),
   });
 
@@ -39,12 +45,21 @@ export const vocabulary: Vocabulary = {
       slots: { node: { type: 'node' }, range: { type: 'range' } },
       input: () => ({}),
       answer: (all, { node, range }) => {
-        const tasks = all.filter((task) => (node ?? task.node.name) === task.node.name && isWithin(task.startedAt, range));
+        const tasks = all.filter(
+          (task) => (node ?? task.node.name) === task.node.name && isWithin(task.startedAt, range),
+        );
         const failed = tasks.filter(({ exitCode }) => exitCode !== null && exitCode !== 0).length;
-        const states = [...Map.groupBy(tasks, ({ state }) => state)].map(([state, own]) => `${String(own.length)} ${state}`);
+        const states = [...Map.groupBy(tasks, ({ state }) => state)].map(
+          ([state, own]) => `${String(own.length)} ${state}`,
+        );
         return {
           text: `${String(tasks.filter(({ state }) => state === 'running').length)} of ${String(tasks.length)} recent tasks are running, and ${String(failed)} exited with an error.${states.length === 0 ? '' : ` By state: ${listOf(states)}.`}${range === undefined ? '' : ' Finished tasks are kept for at most a day.'}`,
-          rows: tasks.map(({ id, command, node, state }) => ({ task: id, command: command.join(' '), node: node.name, state })),
+          rows: tasks.map(({ id, command, node, state }) => ({
+            task: id,
+            command: command.join(' '),
+            node: node.name,
+            state,
+          })),
         };
       },
     }),
@@ -71,7 +86,11 @@ export const vocabulary: Vocabulary = {
       input: ({ node }) => ({ node }),
       answer: (view) => ({ text: drainWords(view) }),
     }),
-    drain(false, { examples: ['drain {node}'], verbs: 'drain, evacuate, cordon', also: 'node, maintenance, so i can unplug it, so that i can unplug it' }),
+    drain(false, {
+      examples: ['drain {node}'],
+      verbs: 'drain, evacuate, cordon',
+      also: 'node, maintenance, so i can unplug it, so that i can unplug it',
+    }),
     drain(false, {
       examples: ['take {node} out of service'],
       verbs: 'take, put, move, get, prepare, set',

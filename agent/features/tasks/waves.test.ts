@@ -12,7 +12,8 @@ const care = (canary: string | null, batch: string | null, failedMax: string | n
   batch: batch === null ? null : share(batch),
   failedMax: failedMax === null ? null : share(failedMax),
 });
-const sizes = (count: number, how: Care): readonly number[] => wavesOf(Array.from({ length: count }), how).map(({ length }) => length);
+const sizes = (count: number, how: Care): readonly number[] =>
+  wavesOf(Array.from({ length: count }), how).map(({ length }) => length);
 
 describe('waves (K-21)', () => {
   it.each([

@@ -23,7 +23,8 @@ const SHARE = /^(\d{1,6})(%?)$/;
 export function parseShare(text: string): Parsed<Share> {
   const [, digits = '', percent] = SHARE.exec(text) ?? [];
   const count = Number(digits);
-  if (digits === '' || (percent === '%' && count > 100)) return problem(`'${text}' is neither a number of nodes nor a share such as 25%`);
+  if (digits === '' || (percent === '%' && count > 100))
+    return problem(`'${text}' is neither a number of nodes nor a share such as 25%`);
   return parsed({ count, isPercent: percent === '%' });
 }
 

@@ -11,8 +11,12 @@ export const commands: readonly CommandGroup[] = [
       {
         name: 'shell',
         summary: 'open a terminal on a node',
-        description: 'It runs in the task sandbox. With --user it runs as that account, which needs approval. The exit code is that of the shell.',
-        arguments: [nodeArgument, { form: '[command...]', text: 'after --, a program to run instead of a shell', isForeign: true }],
+        description:
+          'It runs in the task sandbox. With --user it runs as that account, which needs approval. The exit code is that of the shell.',
+        arguments: [
+          nodeArgument,
+          { form: '[command...]', text: 'after --, a program to run instead of a shell', isForeign: true },
+        ],
         options: [{ flags: '--user <name>', text: 'an account on the node, such as pi or root' }, ...operationOptions],
         examples: [
           ['robonet shell attic-pi', 'look around, without rights'],

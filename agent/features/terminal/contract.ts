@@ -41,7 +41,8 @@ export const errors = defineErrors({
 export const contract = {
   api: {
     'terminal.open': {
-      summary: 'Run a shell on a node. The body is its input, as lines of JSON: `{data}` in base64, or `{rows, columns}`.',
+      summary:
+        'Run a shell on a node. The body is its input, as lines of JSON: `{data}` in base64, or `{rows, columns}`.',
       role: 'user',
       risk: 'write',
       upload: true,
@@ -67,7 +68,12 @@ export const contract = {
     },
   },
   rpc: {
-    'terminal.probe': { summary: 'Whether a local TCP port accepts a connection.', access: 'work', input: z.object({ port }), output: z.boolean() },
+    'terminal.probe': {
+      summary: 'Whether a local TCP port accepts a connection.',
+      access: 'work',
+      input: z.object({ port }),
+      output: z.boolean(),
+    },
   },
   streams: {
     'terminal.shell': {
@@ -78,7 +84,13 @@ export const contract = {
       upload: terminalInput,
       output: terminalOutput,
     },
-    'terminal.connect': { summary: 'Connect to a local TCP port.', access: 'work', input: z.object({ port }), upload: 'bytes', output: 'bytes' },
+    'terminal.connect': {
+      summary: 'Connect to a local TCP port.',
+      access: 'work',
+      input: z.object({ port }),
+      upload: 'bytes',
+      output: 'bytes',
+    },
   },
   operations: {
     'terminal.grant-shell': {

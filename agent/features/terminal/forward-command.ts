@@ -20,7 +20,9 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
   const { output, signal } = context;
   const [client, target] = [clientFor(invocation), invocation.argument(0) ?? ''];
   const members = membersOf(await client.call('status', {}, { signal }));
-  const services = members.some(({ name }) => name === target) ? [] : await client.call('services.list', {}, { signal });
+  const services = members.some(({ name }) => name === target)
+    ? []
+    : await client.call('services.list', {}, { signal });
   const service = services.find(({ name }) => name === target.replace(/^service\//, ''));
   const member = service === undefined ? findTarget(members, services, target) : undefined;
   const [wanted, port] = portsOf(invocation.argument(1), service);
@@ -32,12 +34,16 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
   };
   const isListening = await client.call('terminal.probe', { node: await nodeNow(), port }, { signal });
   if (!isListening) output.complain(printable(`Nothing listens on port ${String(port)} of ${target} yet.`));
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`forward 127.0.0.1:${String(wanted)} to port ${String(port)} of ${target}`));
+  if (invocation.flag('dryRun'))
+    return sayWould(context, printable(`forward 127.0.0.1:${String(wanted)} to port ${String(port)} of ${target}`));
 
   const carry = async (socket: Socket): Promise<void> => {
     const closed = new AbortController();
     socket.on('error', () => socket.destroy()).once('close', () => closed.abort());
-    const options = { signal: closed.signal, body: socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array> };
+    const options = {
+      signal: closed.signal,
+      body: socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>,
+    };
     // After an orderly close, the client would take a partial response for a complete one.
     const reset = (): void => void (socket.destroyed || socket.resetAndDestroy());
     const response = async function* (): AsyncGenerator<Uint8Array> {
@@ -61,7 +67,9 @@ export async function forward(invocation: Invocation, context: VerbContext): Pro
   });
   const localPort = (server.address() as AddressInfo).port;
   output.document('forward', { localPort, target, port });
-  output.line(printable(`127.0.0.1:${String(localPort)} leads to port ${String(port)} of ${target}. Stop with Ctrl-C.`));
+  output.line(
+    printable(`127.0.0.1:${String(localPort)} leads to port ${String(port)} of ${target}. Stop with Ctrl-C.`),
+  );
   if (!signal.aborted) await once(signal, 'abort');
   server.close();
   return undefined;
@@ -75,16 +83,20 @@ function findTarget(members: readonly NodeView[], services: readonly ServiceView
       target.replace(/^service\//, ''),
       [...members, ...services].map(({ name }) => name),
     );
-    const text = printable(`no node or service is called '${target}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+    const text = printable(
+      `no node or service is called '${target}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
+    );
     throw new Fault('RN-AGENT-019', text, { next: 'Run `robonet nodes` or `robonet service list`.', cause: error });
   }
 }
 
 function portsOf(text: string | undefined, service: ServiceView | undefined): readonly [local: number, remote: number] {
-  const known = service?.spec.port ?? publishedPorts(service?.spec.containers).find(({ protocol }) => protocol === 'tcp')?.port;
+  const known =
+    service?.spec.port ?? publishedPorts(service?.spec.containers).find(({ protocol }) => protocol === 'tcp')?.port;
   if (text === undefined && known !== undefined) return [known < 1_024 ? 0 : known, known];
   const [, first, second = first] = /^(\d{1,5})(?::(\d{1,5}))?$/.exec(text ?? '') ?? [];
   const [local, remote] = [Number(first), Number(second)];
-  if (!(local <= 65_535 && remote >= 1 && remote <= 65_535)) throw new Fault('RN-CLI-001', 'give a port from 1 to 65535, as in 8080 or 8080:80');
+  if (!(local <= 65_535 && remote >= 1 && remote <= 65_535))
+    throw new Fault('RN-CLI-001', 'give a port from 1 to 65535, as in 8080 or 8080:80');
   return [local, remote];
 }

@@ -31,7 +31,11 @@ const LOOPBACK = [
 
 function connectLocally(port: number, signal: AbortSignal): Socket {
   const options = { port, signal, allowHalfOpen: true, noDelay: true, autoSelectFamily: true };
-  return connect({ ...options, host: 'localhost', lookup: (_host, _options, found) => process.nextTick(found, null, LOOPBACK) });
+  return connect({
+    ...options,
+    host: 'localhost',
+    lookup: (_host, _options, found) => process.nextTick(found, null, LOOPBACK),
+  });
 }
 
 export function start(platform: Platform): Service<'terminal'> {
@@ -49,7 +53,8 @@ export function start(platform: Platform): Service<'terminal'> {
   const redeem = (token: string, from: string): string => {
     const digest = createHash('sha256').update(token).digest('hex');
     const grant = grants.get(digest);
-    if (grant?.from !== from || grant.until < clock.now().mono) throw refused('this shell is not approved, or its approval was used');
+    if (grant?.from !== from || grant.until < clock.now().mono)
+      throw refused('this shell is not approved, or its approval was used');
     grants.delete(digest);
     return grant.user;
   };
@@ -59,12 +64,14 @@ export function start(platform: Platform): Service<'terminal'> {
         platform.as(principal).streams.open(node, 'terminal.shell', shell, { signal, upload: readTerminalInput(body) }),
       'terminal.forward': ({ node, port }, { principal, signal, body }) =>
         platform.as(principal).streams.open(node, 'terminal.connect', { port }, { signal, upload: body }),
-      'terminal.probe': ({ node, port }, { principal, signal }) => platform.as(principal).rpc.call(node, 'terminal.probe', { port }, { signal }),
+      'terminal.probe': ({ node, port }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'terminal.probe', { port }, { signal }),
     },
     rpc: {
       'terminal.probe': async ({ port }) => {
         admit('connections', CONNECTIONS_MAX);
-        for (const { address: host } of LOOPBACK) if ((await probePort({ host, port }, { connectMs: PROBE_MS })).kind === 'open') return true;
+        for (const { address: host } of LOOPBACK)
+          if ((await probePort({ host, port }, { connectMs: PROBE_MS })).kind === 'open') return true;
         return false;
       },
     },
@@ -105,7 +112,11 @@ export function start(platform: Platform): Service<'terminal'> {
           const [key, { mono }] = [`${describePrincipal(principal)} ${String(port)}`, clock.now()];
           if (mono - (recordedAt.get(key) ?? -Infinity) > HOUR) {
             recordedAt.set(key, mono);
-            authority.record(principal, { code: 'PORT_FORWARDED', severity: 'info', text: `port ${String(port)} was forwarded` });
+            authority.record(principal, {
+              code: 'PORT_FORWARDED',
+              severity: 'info',
+              text: `port ${String(port)} was forwarded`,
+            });
           }
           // The pipeline destroys the socket with its error, which the loop below then throws.
           pipeline(upload, socket).catch(() => undefined);

@@ -2,9 +2,17 @@
 import { commandFrame, optionWords, type Vocabulary } from '#agent/platform/vocabulary.ts';
 
 const node = { type: 'node', isRequired: true, isSingle: true } as const;
-const slots = { node, user: { type: { choices: { root: 'root' } } }, account: { type: 'word', after: 'as, as user' } } as const;
+const slots = {
+  node,
+  user: { type: { choices: { root: 'root' } } },
+  account: { type: 'word', after: 'as, as user' },
+} as const;
 
-function shell(asked: { readonly node: string; readonly user: readonly string[] | undefined; readonly account: string | undefined }): readonly string[] {
+function shell(asked: {
+  readonly node: string;
+  readonly user: readonly string[] | undefined;
+  readonly account: string | undefined;
+}): readonly string[] {
   return ['shell', asked.node, ...optionWords('--user', asked.user?.[0] ?? asked.account)];
 }
 

@@ -15,7 +15,11 @@ import type { Session } from './session.ts';
 
 const POLL_MS = 200;
 
-export async function perform(session: Session, action: Action, values: Readonly<Record<string, string>>): Promise<Outcome> {
+export async function perform(
+  session: Session,
+  action: Action,
+  values: Readonly<Record<string, string>>,
+): Promise<Outcome> {
   const { client, context } = session;
   const typed = (action.fields ?? []).flatMap(({ name }) => (values[name] ? [[name, values[name]] as const] : []));
   const input: Readonly<Record<string, unknown>> = { ...action.input, ...Object.fromEntries(typed) };
@@ -25,12 +29,16 @@ export async function perform(session: Session, action: Action, values: Readonly
   if (action.method === 'answer') {
     // An admin signs, and a voter without a key votes; `robonet approve` decides which applies.
     const { request = '', approves = false } = action.input;
-    await session.runCommand([request], { reason: input['reason'] }, (invocation) => answerRequest(invocation, context, approves));
+    await session.runCommand([request], { reason: input['reason'] }, (invocation) =>
+      answerRequest(invocation, context, approves),
+    );
     return { message: `Request ${shortId({ id: request })} ${approves ? 'approved' : 'denied'}.` };
   }
   const result: unknown = await client.call(action.method, input as never);
   const request = (result as { readonly request?: unknown } | null)?.request;
-  return { message: typeof request === 'string' ? await signAndWait(client, request, context) : `${action.label}: done.` };
+  return {
+    message: typeof request === 'string' ? await signAndWait(client, request, context) : `${action.label}: done.`,
+  };
 }
 
 /** Unlike a command, this leaves a slow request pending when it stops waiting. */

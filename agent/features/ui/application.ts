@@ -49,12 +49,20 @@ const HEADERS = secureHeaders({
   xFrameOptions: 'DENY',
 });
 
-export async function createApplication(session: Session, features: readonly Feature[], token: string): Promise<HttpApplication> {
+export async function createApplication(
+  session: Session,
+  features: readonly Feature[],
+  token: string,
+): Promise<HttpApplication> {
   const [files, pages] = await Promise.all([pageFiles(), Pages.load(session, features)]);
   const app = new Hono<HttpEnv>().use(HEADERS);
   for (const [path, { type, body }] of Object.entries(files)) app.get(path, (c) => send(c, 200, type, body));
 
-  const post = <Input>(path: string, schema: z.ZodType<Input>, handle: (input: Input, signal: AbortSignal) => Promise<unknown>): void => {
+  const post = <Input>(
+    path: string,
+    schema: z.ZodType<Input>,
+    handle: (input: Input, signal: AbortSignal) => Promise<unknown>,
+  ): void => {
     app.post(path, async (c) => {
       const input = await c.req.json<unknown>().catch(() => {
         throw new Fault('RN-AGENT-008', 'the request is not JSON');
@@ -64,28 +72,42 @@ export async function createApplication(session: Session, features: readonly Fea
   };
   post('/api/page', route, (input, signal) => pages.render(input, signal));
   post('/api/action', click, (input, signal) =>
-    session.protect(pages.findAction(input.route, input.id, signal).then((action) => perform(session, action, input.values))),
+    session.protect(
+      pages.findAction(input.route, input.id, signal).then((action) => perform(session, action, input.values)),
+    ),
   );
   post('/api/plan', z.object({ sentence: text }), ({ sentence }) => session.protect(planSentence(session, sentence)));
-  post('/api/run', z.object({ sentence: text, plan: text }), ({ sentence, plan }) => session.protect(runSentence(session, sentence, plan)));
+  post('/api/run', z.object({ sentence: text, plan: text }), ({ sentence, plan }) =>
+    session.protect(runSentence(session, sentence, plan)),
+  );
   app.onError((error, c) => sendJson(c, isFault(error) ? 422 : 500, { error: errorReport(error) }));
 
   return {
     handler: app,
     bodyBytesMax: UI_LIMITS.bodyBytesMax,
     authenticate: ({ url = '', headers }) => Object.hasOwn(files, url.replace(/\?.*/, '')) || hasToken(headers, token),
-    formatError: ({ message }) => ({ type: 'application/json', body: JSON.stringify({ error: { message, next: '' } }) }),
+    formatError: ({ message }) => ({
+      type: 'application/json',
+      body: JSON.stringify({ error: { message, next: '' } }),
+    }),
   };
 }
 
 /** Direction overrides are replaced, because they could make a request read as something else. */
 function sendJson(c: Context, status: 200 | 422 | 500, value: unknown): Response {
-  return send(c, status, 'application/json', JSON.stringify(value, rounded).replace(/[\u202a-\u202e\u2066-\u2069]/g, '\ufffd'));
+  return send(
+    c,
+    status,
+    'application/json',
+    JSON.stringify(value, rounded).replace(/[\u202a-\u202e\u2066-\u2069]/g, '\ufffd'),
+  );
 }
 
 /** Unrounded measurements would double the size of a large table. */
 function rounded(_key: string, value: unknown): unknown {
-  return typeof value === 'number' && !Number.isInteger(value) && Math.abs(value) >= 1 ? Math.round(value * 100) / 100 : value;
+  return typeof value === 'number' && !Number.isInteger(value) && Math.abs(value) >= 1
+    ? Math.round(value * 100) / 100
+    : value;
 }
 
 function send(c: Context, status: 200 | 422 | 500, type: string, body: string): Response {

@@ -32,7 +32,17 @@ const example = {
       columns: ['Name', 'Size'],
       rows: Array.from({ length: 120 }, (_, index) => ({
         cells: [`file ${index}`, { value: index * 1024, unit: 'bytes' }],
-        actions: index > 0 ? [] : [{ label: 'Drill', method: 'drill', input: { nodes: ['cellar'] }, fields: [{ name: 'reason', label: 'Reason' }] }],
+        actions:
+          index > 0
+            ? []
+            : [
+                {
+                  label: 'Drill',
+                  method: 'drill',
+                  input: { nodes: ['cellar'] },
+                  fields: [{ name: 'reason', label: 'Reason' }],
+                },
+              ],
       })),
       empty: '',
     },
@@ -64,7 +74,8 @@ const visit = async (route, on = page) => {
   await on.locator('.blocks').waitFor();
 };
 // `SCREENSHOTS=FOLDER` saves the pages, to look at them.
-const screenshot = (name, on = page) => process.env.SCREENSHOTS && on.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
+const screenshot = (name, on = page) =>
+  process.env.SCREENSHOTS && on.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
 const unsignedRequest = async (admission) => (await attic.client.call('set-admission', { admission })).request;
 const phaseOf = async (request) => (await attic.client.call('request', { request })).phase;
 

@@ -9,10 +9,14 @@ export function commands(features: readonly Feature[]): readonly CommandGroup[] 
   const ui: VerbSpec = {
     name: 'ui',
     summary: 'serve a web page with the map, charts, tasks, alerts and approvals',
-    description: 'Prints an address that contains a token, and serves until Ctrl-C. Anyone with that address acts with your rights.',
+    description:
+      'Prints an address that contains a token, and serves until Ctrl-C. Anyone with that address acts with your rights.',
     options: [
       ...listenOptions(UI_PORT),
-      { flags: '--token-file <file>', text: 'keep the token in this file, so the address stays the same; a missing file is created' },
+      {
+        flags: '--token-file <file>',
+        text: 'keep the token in this file, so the address stays the same; a missing file is created',
+      },
     ],
     examples: [
       ['robonet ui', 'for a browser on this computer'],

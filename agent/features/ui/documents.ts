@@ -4,7 +4,9 @@ import { documentOf } from '#agent/platform/documents/shared.ts';
 import { listenerSchema } from '#agent/platform/http/settings.ts';
 
 export const documents = {
-  ui: documentOf('ui', { url: z.string().describe('to open in a browser; contains the token'), token: z.string(), ...listenerSchema.shape }).describe(
-    '`ui`, once it listens',
-  ),
+  ui: documentOf('ui', {
+    url: z.string().describe('to open in a browser; contains the token'),
+    token: z.string(),
+    ...listenerSchema.shape,
+  }).describe('`ui`, once it listens'),
 } as const;

@@ -7,7 +7,15 @@ import { build } from 'esbuild';
 export async function pageFiles(): Promise<Readonly<Record<string, { readonly type: string; readonly body: string }>>> {
   const folder = join(import.meta.dirname, 'page');
   const bundle = async (entry: string): Promise<string> => {
-    const result = await build({ absWorkingDir: folder, entryPoints: [entry], bundle: true, minify: true, write: false, format: 'esm', target: 'es2022' });
+    const result = await build({
+      absWorkingDir: folder,
+      entryPoints: [entry],
+      bundle: true,
+      minify: true,
+      write: false,
+      format: 'esm',
+      target: 'es2022',
+    });
     return result.outputFiles[0]?.text ?? '';
   };
   return {

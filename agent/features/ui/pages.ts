@@ -38,7 +38,9 @@ export class Pages {
 
   static async load(session: Session, features: readonly Feature[]): Promise<Pages> {
     const added = await Promise.all(features.map(async (feature) => (await feature.panels?.())?.panels ?? []));
-    const methods = await Promise.all(features.map(async (feature) => Object.entries((await feature.contract?.())?.contract.api ?? {})));
+    const methods = await Promise.all(
+      features.map(async (feature) => Object.entries((await feature.contract?.())?.contract.api ?? {})),
+    );
     return new Pages(session, [...CORE_PANELS, ...added.flat()], new Map(methods.flat()));
   }
 
@@ -47,13 +49,20 @@ export class Pages {
     // The agent keeps the members' answers, and the status that follows includes them.
     await this.#health();
     const snapshot = await this.#snapshot(await this.#session.status());
-    const blocks = await this.#session.whileReachable(this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]));
+    const blocks = await this.#session.whileReachable(
+      this.#load(route, snapshot, signal).catch((error: unknown) => [failureBlock(error)]),
+    );
     const { mesh, self } = snapshot.status;
     return {
       mesh: mesh?.name ?? 'No mesh',
       via: self.name,
       operator: this.#session.operatorText,
-      panels: this.#panels.map((panel) => ({ id: panel.id, title: panel.title, search: panel.search, badge: panel.badge?.(snapshot) ?? 0 })),
+      panels: this.#panels.map((panel) => ({
+        id: panel.id,
+        title: panel.title,
+        search: panel.search,
+        badge: panel.badge?.(snapshot) ?? 0,
+      })),
       blocks: blocks.map((block) => this.#withButtons(block)),
     };
   }
@@ -62,24 +71,45 @@ export class Pages {
   async findAction(route: Route, id: string, signal: AbortSignal): Promise<Action> {
     const blocks = await this.#load(route, await this.#snapshot(await this.#session.status()), signal);
     const action = blocks
-      .flatMap((block) => (block.kind === 'table' ? block.rows.flatMap(({ actions = [] }) => actions) : block.kind === 'details' ? (block.actions ?? []) : []))
+      .flatMap((block) =>
+        block.kind === 'table'
+          ? block.rows.flatMap(({ actions = [] }) => actions)
+          : block.kind === 'details'
+            ? (block.actions ?? [])
+            : [],
+      )
       .find((each) => idOf(each) === id);
     if (action === undefined) throw new Fault(errors['RN-UI-002'], 'this action is no longer available');
     return action;
   }
 
   async #snapshot(status: StatusAnswer): Promise<Snapshot> {
-    return { status, alerts: (await this.#alerts())?.alerts, metrics: async () => (await this.#metrics())?.nodes ?? [] };
+    return {
+      status,
+      alerts: (await this.#alerts())?.alerts,
+      metrics: async () => (await this.#metrics())?.nodes ?? [],
+    };
   }
 
-  async #load({ panel, item, query = '', sinceMs = HOUR }: Route, snapshot: Snapshot, signal: AbortSignal): Promise<readonly PageBlock<Action>[]> {
+  async #load(
+    { panel, item, query = '', sinceMs = HOUR }: Route,
+    snapshot: Snapshot,
+    signal: AbortSignal,
+  ): Promise<readonly PageBlock<Action>[]> {
     const found = this.#panels.find(({ id }) => id === panel);
-    if (found === undefined) throw new Fault(errors['RN-UI-002'], `there is no page "${panel}"`, { next: 'Choose one from the menu.' });
+    if (found === undefined)
+      throw new Fault(errors['RN-UI-002'], `there is no page "${panel}"`, { next: 'Choose one from the menu.' });
     const { client } = this.#session;
     // Cancelling a call closes an operator's connection, so only streams, which may not end, are cancelled.
-    const api: ApiCaller = { call: client.call, stream: (method, input, options) => client.stream(method, input, { signal, ...options }) };
+    const api: ApiCaller = {
+      call: client.call,
+      stream: (method, input, options) => client.stream(method, input, { signal, ...options }),
+    };
     // A failing tile leaves the overview intact; the feature's own page shows the error.
-    const tiles: Tiles = async () => (await Promise.all(this.#panels.map(async (each) => (await each.tile?.(api).catch(() => undefined)) ?? []))).flat();
+    const tiles: Tiles = async () =>
+      (
+        await Promise.all(this.#panels.map(async (each) => (await each.tile?.(api).catch(() => undefined)) ?? []))
+      ).flat();
     return found.load({ ...snapshot, api, item, query, sinceMs, tiles });
   }
 
@@ -87,8 +117,15 @@ export class Pages {
     const buttons = (actions: readonly Action[] = []): readonly Button[] =>
       actions
         .filter((action) => this.#mayRun(action))
-        .map((action) => ({ id: idOf(action), label: action.label, confirm: action.confirm, fields: action.fields, danger: action.danger }));
-    if (block.kind === 'table') return { ...block, rows: block.rows.map(({ cells, actions }) => ({ cells, actions: buttons(actions) })) };
+        .map((action) => ({
+          id: idOf(action),
+          label: action.label,
+          confirm: action.confirm,
+          fields: action.fields,
+          danger: action.danger,
+        }));
+    if (block.kind === 'table')
+      return { ...block, rows: block.rows.map(({ cells, actions }) => ({ cells, actions: buttons(actions) })) };
     return block.kind === 'details' ? { ...block, actions: buttons(block.actions) } : block;
   }
 

@@ -25,7 +25,12 @@ export class Session {
   #members = '';
   readonly #clicks = new Set<Promise<unknown>>();
 
-  private constructor(context: VerbContext, client: AgentClient, target: Readonly<Record<string, string | undefined>>, operator?: Caller) {
+  private constructor(
+    context: VerbContext,
+    client: AgentClient,
+    target: Readonly<Record<string, string | undefined>>,
+    operator?: Caller,
+  ) {
     this.context = context;
     this.operator = operator;
     this.#target = target;
@@ -38,9 +43,13 @@ export class Session {
     await client.call('status', {}, { signal: context.signal });
     const remote = await client.remote();
     if (remote === undefined) return new Session(context, client, { socket: client.path });
-    const name = invocation.text('context') || readContexts(context.env).contexts.find(({ meshId }) => meshId === remote.meshId)?.name;
+    const name =
+      invocation.text('context') ||
+      readContexts(context.env).contexts.find(({ meshId }) => meshId === remote.meshId)?.name;
     const own = loadOperatorKey(context.env)?.key.publicKey;
-    const operator = (await client.call('approvals.operators', {})).find(({ key }) => own !== undefined && key === formatPublicKey(own));
+    const operator = (await client.call('approvals.operators', {})).find(
+      ({ key }) => own !== undefined && key === formatPublicKey(own),
+    );
     return new Session(context, client, { context: name }, operator ?? { name: 'operator', role: 'viewer' });
   }
 
@@ -74,12 +83,17 @@ export class Session {
   /** Waits for slow work, but fails as soon as the member stops answering. */
   async whileReachable<Value>(work: Promise<Value>): Promise<Value> {
     const settled = Promise.allSettled([work]);
-    while ((await Promise.race([settled, setTimeout(PROBE_MS, 'slow', { ref: false })])) === 'slow') await this.status();
+    while ((await Promise.race([settled, setTimeout(PROBE_MS, 'slow', { ref: false })])) === 'slow')
+      await this.status();
     return work;
   }
 
   /** Runs a command's own code against this mesh. */
-  async runCommand(words: readonly string[], options: OptionValues, run: (invocation: Invocation) => Promise<unknown>): Promise<void> {
+  async runCommand(
+    words: readonly string[],
+    options: OptionValues,
+    run: (invocation: Invocation) => Promise<unknown>,
+  ): Promise<void> {
     const invocation = new Invocation(words, { ...options, ...this.#target }, this.context.env);
     try {
       await run(invocation);
@@ -113,8 +127,12 @@ export class Session {
 /** The client's own timeout does not cover the wait for a new connection. */
 async function readStatus(client: AgentClient): Promise<StatusAnswer> {
   const member = (await client.remote())?.member ?? 'the agent';
-  const status = await Promise.race([client.call('status', {}), setTimeout(UI_LIMITS.statusMsMax, undefined, { ref: false })]);
-  if (status === undefined) throw new Fault('RN-AGENT-002', `${member} does not answer`, { next: 'The page reconnects by itself.' });
+  const status = await Promise.race([
+    client.call('status', {}),
+    setTimeout(UI_LIMITS.statusMsMax, undefined, { ref: false }),
+  ]);
+  if (status === undefined)
+    throw new Fault('RN-AGENT-002', `${member} does not answer`, { next: 'The page reconnects by itself.' });
   return status;
 }
 

@@ -18,7 +18,11 @@ import { errors } from './errors.ts';
 import { UI_LIMITS, UI_PORT } from './limits.ts';
 import { Session } from './session.ts';
 
-export async function serveUi(invocation: Invocation, context: VerbContext, features: readonly Feature[]): Promise<undefined> {
+export async function serveUi(
+  invocation: Invocation,
+  context: VerbContext,
+  features: readonly Feature[],
+): Promise<undefined> {
   const { output, signal, env } = context;
   const listen = listenSettings(invocation, UI_PORT);
   const tokenFile = invocation.text('tokenFile');
@@ -37,10 +41,14 @@ export async function serveUi(invocation: Invocation, context: VerbContext, feat
     output.document('ui', { url: links[0], token, ...info });
     output.line(...links);
     output.note(
-      printable(`Open this in a browser. Anyone with the address acts as ${session.operatorText}. Ctrl-C stops the server.`),
+      printable(
+        `Open this in a browser. Anyone with the address acts as ${session.operatorText}. Ctrl-C stops the server.`,
+      ),
       ...securityNotes(info),
       ...(env['SSH_CONNECTION'] !== undefined && isLoopback(listen.host)
-        ? [`From your own computer, first run \`ssh -L ${port}:localhost:${port} THIS_NODE\`, or start this with --listen :${port}.`]
+        ? [
+            `From your own computer, first run \`ssh -L ${port}:localhost:${port} THIS_NODE\`, or start this with --listen :${port}.`,
+          ]
         : []),
     );
     if (!signal.aborted) await once(signal, 'abort');
@@ -67,7 +75,10 @@ function createToken(path: string): string {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     writeFileSync(path, `${token}\n`, { flag: 'wx', mode: 0o600 });
   } catch (error) {
-    throw new Fault(errors['RN-UI-001'], `cannot create ${path}: ${fileTrouble(error).replace('read it', 'write there')}`);
+    throw new Fault(
+      errors['RN-UI-001'],
+      `cannot create ${path}: ${fileTrouble(error).replace('read it', 'write there')}`,
+    );
   }
   return token;
 }
@@ -78,6 +89,9 @@ function loadToken(path: string): string {
   if (file.kind === 'problem') throw new Fault(errors['RN-UI-001'], `cannot read ${path}: ${file.why}`);
   const token = file.text.trim();
   if (token.length < UI_LIMITS.tokenCharactersMin || !/^[!-~]+$/.test(token))
-    throw new Fault(errors['RN-UI-001'], `${path} must hold one word of at least ${UI_LIMITS.tokenCharactersMin} ASCII characters`);
+    throw new Fault(
+      errors['RN-UI-001'],
+      `${path} must hold one word of at least ${UI_LIMITS.tokenCharactersMin} ASCII characters`,
+    );
   return token;
 }

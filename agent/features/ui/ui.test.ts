@@ -25,11 +25,14 @@ afterAll(async () => {
 const block = async (route, title) => (await ui.post('page', route)).blocks.find((each) => each.title === title);
 
 test('the files need no token and stay under 300 kB; data needs the token and the same origin', async () => {
-  const responses = await Promise.all(['/', '/page.js', '/page.css', '/icon.svg'].map((path) => fetch(ui.origin + path)));
+  const responses = await Promise.all(
+    ['/', '/page.js', '/page.css', '/icon.svg'].map((path) => fetch(ui.origin + path)),
+  );
   expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 200]);
   expect(responses[0].headers.get('content-security-policy')).toContain("default-src 'none'");
   expect(gzipSync((await Promise.all(responses.map((each) => each.text()))).join('')).length).toBeLessThan(300_000);
-  const post = async (headers, body = '{"panel":"nodes"}') => (await fetch(`${ui.origin}/api/page`, { method: 'POST', headers, body })).status;
+  const post = async (headers, body = '{"panel":"nodes"}') =>
+    (await fetch(`${ui.origin}/api/page`, { method: 'POST', headers, body })).status;
   const authorization = `Bearer ${ui.url.split('=')[1]}`;
   expect(await post({})).toBe(401);
   expect(await post({ authorization, origin: 'http://other.example' })).toBe(403);
@@ -43,7 +46,11 @@ test('every panel of every feature loads', async () => {
   const ids = panels.map(({ id }) => id);
   expect(ids).toEqual([...new Set(ids)]);
   expect(ids).toEqual(expect.arrayContaining(['nodes', 'services', 'config']));
-  for (const route of [...ids.map((panel) => ({ panel })), { panel: 'nodes', item: 'cellar' }, { panel: 'trust', item: 'cellar' }]) {
+  for (const route of [
+    ...ids.map((panel) => ({ panel })),
+    { panel: 'nodes', item: 'cellar' },
+    { panel: 'trust', item: 'cellar' },
+  ]) {
     const { blocks } = await ui.post('page', route);
     expect(blocks.length, route.panel).toBeGreaterThan(0);
     expect(
@@ -83,14 +90,21 @@ test('a high-risk button is signed and carried out, and works only while it is o
 test('a task shows the end of long output, without colour codes', async () => {
   await attic.robonet(['run', '--on', 'attic', '--', 'sh', '-c', 'seq 200000; printf "\\033[31mlast\\033[0m"']);
   const [{ cells }] = (await block({ panel: 'tasks' }, 'Recent tasks')).rows;
-  for (let refresh = 0; refresh < 2; refresh += 1) expect((await block(cells[0].link, 'End of the output')).text).toMatch(/^[\d\n]{60000,}200000\nlast$/);
+  for (let refresh = 0; refresh < 2; refresh += 1)
+    expect((await block(cells[0].link, 'End of the output')).text).toMatch(/^[\d\n]{60000,}200000\nlast$/);
 });
 
 test('a busy port, a bad token file and a missing agent are refused with a next step', async () => {
   const file = join(mesh.folder, 'token');
   writeFileSync(file, 'short\n');
-  expect(await attic.robonet(['ui', '--listen', new URL(ui.origin).port])).toMatchObject({ code: 69, err: expect.stringContaining('the port is in use') });
-  expect(await attic.robonet(['ui', '--token-file', file])).toMatchObject({ code: 65, err: expect.stringContaining('at least 16') });
+  expect(await attic.robonet(['ui', '--listen', new URL(ui.origin).port])).toMatchObject({
+    code: 69,
+    err: expect.stringContaining('the port is in use'),
+  });
+  expect(await attic.robonet(['ui', '--token-file', file])).toMatchObject({
+    code: 65,
+    err: expect.stringContaining('at least 16'),
+  });
   expect((await attic.robonet(['ui', '--listen', 'http://pi:80'])).code).toBe(64);
   await expect(startUi(['--socket', join(mesh.folder, 'none')], env)).rejects.toThrow('the agent is not running');
 });
@@ -138,7 +152,8 @@ test('any item and query survive the address bar, and any address parses', () =>
 });
 
 test('steps are placed after those they need, and a cycle does not hang', () => {
-  const places = (needs) => Object.fromEntries(layOutSteps(Object.entries(needs).map(([id, each]) => ({ id, label: id, needs: each }))));
+  const places = (needs) =>
+    Object.fromEntries(layOutSteps(Object.entries(needs).map(([id, each]) => ({ id, label: id, needs: each }))));
   expect(places({ d: ['b', 'c'], a: [], b: ['a'], c: ['a', 'gone'] })).toEqual({
     a: { column: 0, row: 0 },
     b: { column: 1, row: 0 },

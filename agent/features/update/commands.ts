@@ -15,26 +15,51 @@ export const commands: readonly CommandGroup[] = [
         options: [
           { flags: '--file <file>', text: 'the release executable, optionally gzipped (.gz)' },
           { flags: '--signature <file>', text: 'its minisign signature (default: the same name with .minisig)' },
-          { flags: '--key <file>', text: "the signer's public key; saved if none is trusted yet (default: /etc/robonet/release.pub)" },
+          {
+            flags: '--key <file>',
+            text: "the signer's public key; saved if none is trusted yet (default: /etc/robonet/release.pub)",
+          },
           { flags: '--downgrade', text: 'with --file: allow a release older than the current one' },
-          { flags: '--self', text: 'install the executable that runs this command; needs no signature', conflicts: ['file', 'rollback', 'everywhere'] },
+          {
+            flags: '--self',
+            text: 'install the executable that runs this command; needs no signature',
+            conflicts: ['file', 'rollback', 'everywhere'],
+          },
           { flags: '--rollback', text: 'roll back to the previous release' },
-          { flags: '--everywhere', text: 'update all nodes to the newest signed release that any of them runs, one at a time; stops at the first failure' },
-          { flags: '--finalize', text: 'once all nodes are updated: enable new features now instead of after 24 hours; no rollback afterwards' },
+          {
+            flags: '--everywhere',
+            text: 'update all nodes to the newest signed release that any of them runs, one at a time; stops at the first failure',
+          },
+          {
+            flags: '--finalize',
+            text: 'once all nodes are updated: enable new features now instead of after 24 hours; no rollback afterwards',
+          },
           dryRunOption,
         ],
         examples: [
           ['sudo robonet update --file robonet-linux-arm64', 'with robonet-linux-arm64.minisig beside it'],
-          ['sudo robonet update --file robonet-linux-arm64 --key release.pub', 'the first time, give the signing key to trust'],
-          ['sudo robonet update', 'on each other node: downloads from peers, needs no internet, and resumes if interrupted'],
+          [
+            'sudo robonet update --file robonet-linux-arm64 --key release.pub',
+            'the first time, give the signing key to trust',
+          ],
+          [
+            'sudo robonet update',
+            'on each other node: downloads from peers, needs no internet, and resumes if interrupted',
+          ],
           ['robonet update --everywhere', 'an admin, or a person on another voter, must approve it'],
           ['robonet update --finalize', 'end the rollback window'],
           ['sudo robonet update --rollback', 'return to the previous release'],
         ],
         exits: [
-          [EXIT.failed, 'the new release failed its health check and was rolled back; --everywhere: the remaining nodes were skipped'],
+          [
+            EXIT.failed,
+            'the new release failed its health check and was rolled back; --everywhere: the remaining nodes were skipped',
+          ],
           [EXIT.badInput, 'the signature is invalid, or the release is not for this machine'],
-          [EXIT.tryAgain, 'the peers with the release went offline (the partial download is kept); --finalize: a member is offline or not updated'],
+          [
+            EXIT.tryAgain,
+            'the peers with the release went offline (the partial download is kept); --finalize: a member is offline or not updated',
+          ],
           [EXIT.notPermitted, 'not root; --everywhere: denied, or not approved in time'],
         ],
         run: async (invocation, context) => (await import('./update-command.ts')).updateAgent(invocation, context),

@@ -10,7 +10,12 @@ const range = { digest: z.string().regex(/^[0-9a-f]{128}$/), offset: z.int().min
 
 export const contract = {
   streams: {
-    'update.download': { summary: 'The release that this node offers, from an offset.', access: 'read', input: z.object(range), output: 'bytes' },
+    'update.download': {
+      summary: 'The release that this node offers, from an offset.',
+      access: 'read',
+      input: z.object(range),
+      output: 'bytes',
+    },
   },
   api: {
     'update.download': {
@@ -49,7 +54,11 @@ export const contract = {
       summary: 'Read part of a release, as base64.',
       role: 'admin',
       risk: 'read',
-      input: z.strictObject({ node: nodeReference, digest: z.string().regex(/^[0-9a-f]{128}$/), offset: z.int().min(0) }),
+      input: z.strictObject({
+        node: nodeReference,
+        digest: z.string().regex(/^[0-9a-f]{128}$/),
+        offset: z.int().min(0),
+      }),
       output: z.custom<{ readonly data: string }>(),
     },
   },

@@ -15,7 +15,9 @@ export const documents = {
     signed: text.nullable().describe("the signature's trusted comment"),
     neighbours: z.array(name).describe('the peers it was downloaded from'),
   }).describe('`update`'),
-  'update-finalize': documentOf('update-finalize', { from: z.int(), to: z.int() }).describe('`update --finalize`: the mesh version before and after'),
+  'update-finalize': documentOf('update-finalize', { from: z.int(), to: z.int() }).describe(
+    '`update --finalize`: the mesh version before and after',
+  ),
   'update-everywhere': documentOf('update-everywhere', {
     release,
     nodes: z.array(name).describe('the updated nodes, in rollout order'),

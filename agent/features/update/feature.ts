@@ -14,5 +14,10 @@ export const update: Feature = {
   background: ({ stateDirectory }, wake) => {
     if (hasPendingUpdate(stateDirectory)) wake();
   },
-  wire: { 'release.offer?': 'read', 'release.read?': 'read', 'turn.agent-push': 'work', 'turn.agent-push.after': 'work' },
+  wire: {
+    'release.offer?': 'read',
+    'release.read?': 'read',
+    'turn.agent-push': 'work',
+    'turn.agent-push.after': 'work',
+  },
 };

@@ -44,12 +44,19 @@ export async function fetchFirst<Value>(
   for (const candidate of candidates) {
     const { offer, holders } = candidate;
     try {
-      const path = await fetchRelease({ ...fetching, offer, holders, read: (aid, offset) => read(aid, offer.digest, offset) });
+      const path = await fetchRelease({
+        ...fetching,
+        offer,
+        holders,
+        read: (aid, offset) => read(aid, offer.digest, offset),
+      });
       return await take(candidate, path);
     } catch (error) {
       if (!isFault(error) || fetching.signal.aborted) throw error;
       fault = error;
-      fetching.note(`release ${printable(offer.version)} from ${printable(holders.map(({ name }) => name).join(', '))}: ${messageOf(error)}`);
+      fetching.note(
+        `release ${printable(offer.version)} from ${printable(holders.map(({ name }) => name).join(', '))}: ${messageOf(error)}`,
+      );
     }
   }
   throw fault;
@@ -64,7 +71,10 @@ export async function fetchRelease(fetching: Fetching): Promise<string> {
       const path = await fetchFrom({ ...fetching, holders: some });
       if ((await digestOf(path)) === offer.digest) return path;
       removeFile(path);
-      fault = new Fault('RN-AGENT-028', `the download from ${printable(some.map(({ name }) => name).join(', '))} does not match its signature`);
+      fault = new Fault(
+        'RN-AGENT-028',
+        `the download from ${printable(some.map(({ name }) => name).join(', '))} does not match its signature`,
+      );
     } catch (error) {
       if (!isFault(error, 'RN-AGENT-028') || signal.aborted || some === holders) throw error;
       fault = error;
@@ -109,7 +119,11 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
         failures += 1;
         turn += 1;
         if (failures >= FETCH_FAILURES_MAX)
-          throw new Fault('RN-AGENT-028', `${formatBytes(offset)} of ${formatBytes(bytes)} downloaded: ${error.message}`, { cause: error });
+          throw new Fault(
+            'RN-AGENT-028',
+            `${formatBytes(offset)} of ${formatBytes(bytes)} downloaded: ${error.message}`,
+            { cause: error },
+          );
         await wait(SECOND, undefined, { signal });
       }
     }

@@ -11,8 +11,18 @@ export async function finalizeUpgrade(invocation: Invocation, context: VerbConte
   const dryRun = invocation.flag('dryRun');
   const { from, to } = await clientFor(invocation).call('update.finalize', { dryRun }, { signal: context.signal });
   const current = `the mesh is at version ${from} already`;
-  if (dryRun) return sayWould(context, from === to ? `do nothing: ${current}` : `raise the mesh from version ${from} to ${to}, which ends the rollback window`);
+  if (dryRun)
+    return sayWould(
+      context,
+      from === to
+        ? `do nothing: ${current}`
+        : `raise the mesh from version ${from} to ${to}, which ends the rollback window`,
+    );
   context.output.document('update-finalize', { from, to });
-  context.output.line(from === to ? `nothing to do: ${current}.` : `The mesh is at version ${to}; releases for version ${from} can no longer be installed.`);
+  context.output.line(
+    from === to
+      ? `nothing to do: ${current}.`
+      : `The mesh is at version ${to}; releases for version ${from} can no longer be installed.`,
+  );
   return undefined;
 }

@@ -23,7 +23,8 @@ export function incomingPath(stateDirectory: string, { digest }: Pick<Offer, 'di
   const folder = join(stateDirectory, FOLDER);
   ensureDirectory(folder);
   const wanted = `${INCOMING}${digest.slice(0, 16)}`;
-  for (const name of readdirSync(folder)) if (name.startsWith(INCOMING) && name !== wanted) removeFile(join(folder, name));
+  for (const name of readdirSync(folder))
+    if (name.startsWith(INCOMING) && name !== wanted) removeFile(join(folder, name));
   return join(folder, wanted);
 }
 
@@ -55,7 +56,9 @@ export function keptRelease(stateDirectory: string): Offer | undefined {
   if (bytes === undefined) return undefined;
   try {
     const offer = offerSchema.safeParse(JSON.parse(textOf(bytes) ?? '')).data;
-    return offer !== undefined && statSync(join(folder, FILE), { throwIfNoEntry: false })?.size === offer.bytes ? offer : undefined;
+    return offer !== undefined && statSync(join(folder, FILE), { throwIfNoEntry: false })?.size === offer.bytes
+      ? offer
+      : undefined;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
@@ -69,8 +72,12 @@ export function releaseInUse(stateDirectory: string): Dated {
 }
 
 export function streamKept(stateDirectory: string, digest: string, offset: number): AsyncIterable<Uint8Array> {
-  if (keptRelease(stateDirectory)?.digest !== digest) throw new Fault('RN-AGENT-028', 'this node now has a different release');
-  return createReadStream(join(stateDirectory, FOLDER, FILE), { start: offset, highWaterMark: STREAM_LIMITS.chunkBytes });
+  if (keptRelease(stateDirectory)?.digest !== digest)
+    throw new Fault('RN-AGENT-028', 'this node now has a different release');
+  return createReadStream(join(stateDirectory, FOLDER, FILE), {
+    start: offset,
+    highWaterMark: STREAM_LIMITS.chunkBytes,
+  });
 }
 
 /** Bytes of the kept release from `offset` on. */

@@ -41,21 +41,31 @@ export interface Candidate {
 /**
  * The offers that are signed by one of these keys and not older than the running release, the newest first. If one turns out to be false, the next is tried.
  */
-export function worthFetching(inUse: Dated, offers: readonly OfferBy[], keys: readonly ReleaseKey[]): readonly Candidate[] {
+export function worthFetching(
+  inUse: Dated,
+  offers: readonly OfferBy[],
+  keys: readonly ReleaseKey[],
+): readonly Candidate[] {
   const candidates: (Candidate & { readonly holders: OfferBy['node'][] })[] = [];
   for (const { node, offer } of offers) {
     if (offer.build === inUse.build || !isSigned(offer, keys) || compareReleases(dated(offer), inUse) < 0) continue;
-    const same = candidates.find(({ offer: other }) => (['digest', 'bytes', 'build', 'version'] as const).every((field) => other[field] === offer[field]));
+    const same = candidates.find(({ offer: other }) =>
+      (['digest', 'bytes', 'build', 'version'] as const).every((field) => other[field] === offer[field]),
+    );
     if (same === undefined) candidates.push({ offer, holders: [node] });
     else same.holders.push(node);
   }
-  return candidates.toSorted((a, b) => compareReleases(dated(b.offer), dated(a.offer)) || (a.offer.digest < b.offer.digest ? -1 : 1));
+  return candidates.toSorted(
+    (a, b) => compareReleases(dated(b.offer), dated(a.offer)) || (a.offer.digest < b.offer.digest ? -1 : 1),
+  );
 }
 
 /** Whether a trusted key signed this digest. */
 function isSigned({ signature: text, digest }: Offer, keys: readonly ReleaseKey[]): boolean {
   const signature = readSignature(text);
-  return typeof signature !== 'string' && signatureFault(keys, signature, fromHex(digest) ?? new Uint8Array(0)) === undefined;
+  return (
+    typeof signature !== 'string' && signatureFault(keys, signature, fromHex(digest) ?? new Uint8Array(0)) === undefined
+  );
 }
 
 function dated(offer: Offer): Dated {
@@ -71,13 +81,27 @@ export function signedAt(signatureText: string): number {
 /** An old signed release could bring back a fixed vulnerability, so a downgrade needs explicit consent on the machine. */
 export function refuseOlder(release: Dated, inUse: Dated): void {
   if (release.build === inUse.build || compareReleases(release, inUse) >= 0) return;
-  const how = release.version === inUse.version ? (release.signedAt === 0 ? 'its signature has no date' : 'it was signed earlier') : 'its version is lower';
-  throw new Fault('RN-AGENT-029', `release ${release.version} (${release.build}) is older than ${inUse.version} (${inUse.build}), which is in use: ${how}`);
+  const how =
+    release.version === inUse.version
+      ? release.signedAt === 0
+        ? 'its signature has no date'
+        : 'it was signed earlier'
+      : 'its version is lower';
+  throw new Fault(
+    'RN-AGENT-029',
+    `release ${release.version} (${release.build}) is older than ${inUse.version} (${inUse.build}), which is in use: ${how}`,
+  );
 }
 
 /** Orders by version, then by the time of signing. Positive if `a` is newer. */
-export function compareReleases(a: Pick<Dated, 'version' | 'signedAt'>, b: Pick<Dated, 'version' | 'signedAt'>): number {
-  const [left, right] = [a, b].map(({ version }) => version.split(/[.-]/).slice(0, 3).map(Number)) as [number[], number[]];
+export function compareReleases(
+  a: Pick<Dated, 'version' | 'signedAt'>,
+  b: Pick<Dated, 'version' | 'signedAt'>,
+): number {
+  const [left, right] = [a, b].map(({ version }) => version.split(/[.-]/).slice(0, 3).map(Number)) as [
+    number[],
+    number[],
+  ];
   for (let at = 0; at < 3; at += 1) {
     const difference = (left[at] || 0) - (right[at] || 0);
     if (difference !== 0) return difference;

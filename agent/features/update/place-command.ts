@@ -25,7 +25,8 @@ export async function placePushed(): Promise<undefined> {
   try {
     replaceFile(signatureFile, utf8(offer.signature));
     const { release } = await unpackRelease({ file, signatureFile, keyFile: RELEASE_KEY_PATH }, fresh);
-    if (release.build !== offer.build) throw new Fault('RN-AGENT-024', `${file} is release ${release.version} (${release.build}), not the approved one`);
+    if (release.build !== offer.build)
+      throw new Fault('RN-AGENT-024', `${file} is release ${release.version} (${release.build}), not the approved one`);
     refuseOlder({ ...release, signedAt: signedAt(offer.signature) }, releaseInUse(STATE_DIRECTORY));
     placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from: buildIdentity, to: release, expected });
   } finally {

@@ -34,7 +34,14 @@ const keys = [trusted.key];
 const bytes = randomBytes(1_700_000);
 const digest = blake(bytes);
 const signature = (comment: string, of = digest): string => trusted.sign(comment, of);
-const offer: Offer = { version: '0.2.0', build: 'bbbb', arch: 'x64', bytes: bytes.length, digest, signature: signature('timestamp:200\tfile:robonet') };
+const offer: Offer = {
+  version: '0.2.0',
+  build: 'bbbb',
+  arch: 'x64',
+  bytes: bytes.length,
+  digest,
+  signature: signature('timestamp:200\tfile:robonet'),
+};
 /** Another release, signed as well. */
 const other = (build: string, version: string, comment = 'timestamp:200'): Offer => {
   const of = blake(Buffer.from(build));
@@ -61,8 +68,14 @@ describe('which release is worth fetching', () => {
     ['an older version', { version: '0.1.9', signature: signature('timestamp:900') }],
     ['one that was signed earlier', { signature: signature('timestamp:99') }],
     ['one by a stranger', { signature: stranger.sign('timestamp:200', digest) }],
-    ['one that was never signed, under the signature of another', { version: '9.0.0', digest: blake(Buffer.from('junk')) }],
-    ['one with a later time than was signed', { signature: signature('timestamp:200').replace('timestamp:200', 'timestamp:900') }],
+    [
+      'one that was never signed, under the signature of another',
+      { version: '9.0.0', digest: blake(Buffer.from('junk')) },
+    ],
+    [
+      'one with a later time than was signed',
+      { signature: signature('timestamp:200').replace('timestamp:200', 'timestamp:900') },
+    ],
     ['one without a signature', { signature: 'none' }],
   ])('never %s', (_, one) => {
     expect(found(one)).toEqual([]);
@@ -108,7 +121,14 @@ describe('a release on its way', () => {
   });
 
   const nodes = ['one', 'two', 'three'].map(
-    (name) => ({ aid: `rn1${name}`, name, self: name === 'three', liveness: 'up', trust: { may: ['call-read-only'] } }) as unknown as NodeView,
+    (name) =>
+      ({
+        aid: `rn1${name}`,
+        name,
+        self: name === 'three',
+        liveness: 'up',
+        trust: { may: ['call-read-only'] },
+      }) as unknown as NodeView,
   );
   const releases = (name: string): ReleaseExchange =>
     new ReleaseExchange(
@@ -130,7 +150,14 @@ describe('a release on its way', () => {
   const notes: string[] = [];
   const fetching = async (signal = new AbortController().signal): Promise<string> => {
     const holders = (await releases('three').offers('x64')).map(({ node }) => node);
-    return fetchRelease({ read, stateDirectory: place('three'), offer, holders, note: (text) => notes.push(text), signal });
+    return fetchRelease({
+      read,
+      stateDirectory: place('three'),
+      offer,
+      holders,
+      note: (text) => notes.push(text),
+      signal,
+    });
   };
 
   test('is offered to the right processors, and arrives whole; who has it passes it on', async () => {

@@ -15,9 +15,16 @@ import { type OfferBy, offerSchema } from './offer.ts';
 const STALL_MS = 20 * SECOND;
 
 const MESSAGES = {
-  'release.offer?': { request: z.strictObject({ arch: z.string().max(16) }), response: z.strictObject({ offer: offerSchema.nullable() }) },
+  'release.offer?': {
+    request: z.strictObject({ arch: z.string().max(16) }),
+    response: z.strictObject({ offer: offerSchema.nullable() }),
+  },
   'release.read?': {
-    request: z.strictObject({ digest: z.string().max(128), offset: z.int().min(0), bytesMax: z.int().min(1).max(TASK_LIMITS.pieceBytes) }),
+    request: z.strictObject({
+      digest: z.string().max(128),
+      offset: z.int().min(0),
+      bytesMax: z.int().min(1).max(TASK_LIMITS.pieceBytes),
+    }),
     response: z.strictObject({ data: z.custom<Uint8Array>((value) => value instanceof Uint8Array) }),
   },
 } as const;
@@ -52,21 +59,24 @@ export class ReleaseExchange {
     const kept = keptRelease(this.#stateDirectory);
     const { aid: ownAid, name: ownName } = this.#node.ownStatus().self;
     const own = kept?.arch === arch ? [{ node: { aid: ownAid, name: ownName }, offer: kept }] : [];
-    const asked = new Peers(this.#node, this.#streams).online().map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
-      try {
-        const answer = await this.#node.request(aid, 'release.offer?', encodeMessage({ arch }), 5 * SECOND);
-        const { offer } = decodeMessage(MESSAGES['release.offer?'].response, answer);
-        return offer === null ? [] : [{ node: { aid, name }, offer }];
-      } catch (error) {
-        if (isFault(error)) return []; // offline, too old, or does not trust this node yet
-        throw error;
-      }
-    });
+    const asked = new Peers(this.#node, this.#streams)
+      .online()
+      .map(async ({ aid, name }): Promise<readonly OfferBy[]> => {
+        try {
+          const answer = await this.#node.request(aid, 'release.offer?', encodeMessage({ arch }), 5 * SECOND);
+          const { offer } = decodeMessage(MESSAGES['release.offer?'].response, answer);
+          return offer === null ? [] : [{ node: { aid, name }, offer }];
+        } catch (error) {
+          if (isFault(error)) return []; // offline, too old, or does not trust this node yet
+          throw error;
+        }
+      });
     return [...own, ...(await Promise.all(asked)).flat()];
   }
 
   async *download(aid: string, digest: string, start: number): AsyncGenerator<Uint8Array, void> {
-    if (this.#streams.isSupportedBy(aid)) return yield* this.#streams.open(aid, 'update.download', { digest, offset: start }, { idleTimeoutMs: STALL_MS });
+    if (this.#streams.isSupportedBy(aid))
+      return yield* this.#streams.open(aid, 'update.download', { digest, offset: start }, { idleTimeoutMs: STALL_MS });
     for (let offset = start; ;) {
       const chunk = await this.read(aid, digest, offset);
       if (chunk.length === 0) return;

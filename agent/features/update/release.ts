@@ -52,7 +52,9 @@ export interface VerifiedSignature {
 export async function unpackRelease(
   source: ReleaseSource,
   target: string,
-): Promise<VerifiedSignature & { readonly release: Release; /** The signed digest, in hexadecimal. */ readonly digest: string }> {
+): Promise<
+  VerifiedSignature & { readonly release: Release; /** The signed digest, in hexadecimal. */ readonly digest: string }
+> {
   const { digest, ...vouched } = await checkSignature(source);
   try {
     const written = await copy(source.file, target);
@@ -73,7 +75,11 @@ export async function unpackRelease(
 }
 
 /** Verifies the signature and returns the file's digest. */
-async function checkSignature({ file, signatureFile, keyFile }: ReleaseSource): Promise<VerifiedSignature & { readonly digest: Uint8Array }> {
+async function checkSignature({
+  file,
+  signatureFile,
+  keyFile,
+}: ReleaseSource): Promise<VerifiedSignature & { readonly digest: Uint8Array }> {
   const keyText = textFrom(keyFile, 'RN-AGENT-026');
   const keys = readPublicKeys(keyText);
   if (keys.length === 0) throw new Fault('RN-AGENT-026', `${keyFile} contains no minisign key`);
@@ -124,7 +130,13 @@ function limited(file: string): Transform {
   return new Transform({
     transform(chunk: Buffer, _encoding, done) {
       bytes += chunk.length;
-      if (bytes > RELEASE_BYTES_MAX) done(new Fault('RN-AGENT-024', `${file} is larger than ${formatBytes(RELEASE_BYTES_MAX)}, the limit for a release`));
+      if (bytes > RELEASE_BYTES_MAX)
+        done(
+          new Fault(
+            'RN-AGENT-024',
+            `${file} is larger than ${formatBytes(RELEASE_BYTES_MAX)}, the limit for a release`,
+          ),
+        );
       else done(null, chunk);
     },
   });
@@ -137,7 +149,8 @@ async function isGzip(file: string): Promise<boolean> {
 async function checkMachine(file: string, executable: string): Promise<void> {
   const machine = processorOf(await firstBytes(executable, ELF_HEAD_BYTES));
   if (machine === undefined) throw new Fault('RN-AGENT-024', `${file} is not a Linux executable`);
-  if (machine !== process.arch) throw new Fault('RN-AGENT-024', `${file} is for ${machine}, and this machine is ${process.arch}`);
+  if (machine !== process.arch)
+    throw new Fault('RN-AGENT-024', `${file} is for ${machine}, and this machine is ${process.arch}`);
 }
 
 async function firstBytes(path: string, count: number): Promise<Buffer> {
@@ -164,12 +177,20 @@ export async function meshVersionOf(executable: string): Promise<number> {
 async function askVersion(executable: string, file: string): Promise<z.infer<typeof versionSchema>> {
   let answer: unknown;
   try {
-    const { stdout } = await run(executable, ['version', '--json'], { timeout: SELF_TEST_MS_MAX, env: { PATH: '/usr/bin:/bin' }, cwd: '/' });
+    const { stdout } = await run(executable, ['version', '--json'], {
+      timeout: SELF_TEST_MS_MAX,
+      env: { PATH: '/usr/bin:/bin' },
+      cwd: '/',
+    });
     answer = JSON.parse(stdout);
   } catch (error) {
-    throw new Fault('RN-AGENT-024', `${file} does not run on this machine: ${error instanceof Error ? (error.message.split('\n')[1] ?? error.message) : ''}`, {
-      cause: error,
-    });
+    throw new Fault(
+      'RN-AGENT-024',
+      `${file} does not run on this machine: ${error instanceof Error ? (error.message.split('\n')[1] ?? error.message) : ''}`,
+      {
+        cause: error,
+      },
+    );
   }
   const read = versionSchema.safeParse(answer);
   if (!read.success) throw new Fault('RN-AGENT-024', `${file} is not a roboNet agent`);

@@ -15,7 +15,10 @@ export interface RolloutPlan {
 export function planRollout(own: Release, nodes: readonly NodeView[], offers: readonly OfferBy[]): RolloutPlan {
   // An older agent still offers a release after it was rolled back.
   const running = offers.filter(({ node: { aid }, offer }) =>
-    nodes.some((node) => node.aid === aid && (node.self ? own.build === offer.build : node.capabilities?.agentVersion === offer.version)),
+    nodes.some(
+      (node) =>
+        node.aid === aid && (node.self ? own.build === offer.build : node.capabilities?.agentVersion === offer.version),
+    ),
   );
   const newest = running
     .map(({ offer }): Dated => ({ ...offer, signedAt: signedAt(offer.signature) }))

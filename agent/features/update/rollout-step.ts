@@ -29,21 +29,33 @@ export interface RolloutOptions {
 }
 
 /** Returns only if there is nothing to do; otherwise the agent exits first. */
-export async function beginRolloutStep({ node, stateDirectory, releases, end, log }: RolloutOptions, args: Uint8Array): Promise<void> {
+export async function beginRolloutStep(
+  { node, stateDirectory, releases, end, log }: RolloutOptions,
+  args: Uint8Array,
+): Promise<void> {
   const wanted = readPushArgs(args);
   if (wanted === undefined) throw new Fault('RN-AGENT-028', 'the request names no release');
   if (wanted.build === buildIdentity.build) return;
   const [executable, ...words] = selfCommand();
   if (words.length > 0 || executable === packagedExecutablePath)
-    throw new Fault('RN-AGENT-027', words.length > 0 ? 'this agent runs from source' : 'this agent belongs to the Debian package robonet');
-  const offers = (await releases.offers(process.arch)).filter(({ offer }) => offer.build === wanted.build && offer.version === wanted.version);
+    throw new Fault(
+      'RN-AGENT-027',
+      words.length > 0 ? 'this agent runs from source' : 'this agent belongs to the Debian package robonet',
+    );
+  const offers = (await releases.offers(process.arch)).filter(
+    ({ offer }) => offer.build === wanted.build && offer.version === wanted.version,
+  );
   const [first] = offers;
-  if (first === undefined) throw new Fault('RN-AGENT-028', `no peer has release ${wanted.version} (${wanted.build}) for ${process.arch}`);
+  if (first === undefined)
+    throw new Fault('RN-AGENT-028', `no peer has release ${wanted.version} (${wanted.build}) for ${process.arch}`);
   const inUse = releaseInUse(stateDirectory);
   const candidates = worthFetching(inUse, offers, trustedKeys());
   if (candidates.length === 0) {
     refuseOlder({ ...first.offer, signedAt: signedAt(first.offer.signature) }, inUse);
-    throw new Fault('RN-AGENT-028', `the peers' copy of release ${wanted.version} (${wanted.build}) is not signed by a trusted key`);
+    throw new Fault(
+      'RN-AGENT-028',
+      `the peers' copy of release ${wanted.version} (${wanted.build}) is not signed by a trusted key`,
+    );
   }
   const note = (text: string): void => {
     log('info', `fetching release ${wanted.version}: ${text}`);
@@ -56,10 +68,16 @@ export async function beginRolloutStep({ node, stateDirectory, releases, end, lo
 }
 
 /** After the restart, waits for the trial's result. */
-export async function finishRolloutStep({ node, stateDirectory }: Pick<RolloutOptions, 'node' | 'stateDirectory'>, args: Uint8Array): Promise<void> {
+export async function finishRolloutStep(
+  { node, stateDirectory }: Pick<RolloutOptions, 'node' | 'stateDirectory'>,
+  args: Uint8Array,
+): Promise<void> {
   // Both files are removed once the trial has ended and been reported (trial.ts).
   while ([TRIAL_NAME, RETURNED_NAME].some((name) => existsSync(join(stateDirectory, name)))) await wait(SECOND / 2);
   if (readPushArgs(args)?.build === buildIdentity.build) return;
   const told = node.recentEvents(50).find(({ code }) => code === 'UPDATE_RETURNED');
-  throw new Fault('RN-AGENT-025', told?.text ?? 'the release was not installed; run `sudo robonet update` on that machine to see why');
+  throw new Fault(
+    'RN-AGENT-025',
+    told?.text ?? 'the release was not installed; run `sudo robonet update` on that machine to see why',
+  );
 }

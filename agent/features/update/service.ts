@@ -18,16 +18,20 @@ export function start({ node, streams, settings, stateDirectory, fatal, log }: P
       'update.download': ({ node: aid, digest, offset }) => releases.download(aid, digest, offset),
       'push-agent': ({ nodes, release }) => node.pushAgent(nodes, release),
       releases: ({ arch }) => releases.offers(arch),
-      'release-read': async ({ node: aid, digest, offset }) => ({ data: Buffer.from(await releases.read(aid, digest, offset)).toString('base64') }),
+      'release-read': async ({ node: aid, digest, offset }) => ({
+        data: Buffer.from(await releases.read(aid, digest, offset)).toString('base64'),
+      }),
       'update.finalize': ({ dryRun }) => node.finalizeUpgrade(dryRun),
     },
     wire: {
       ...wireHandlers(['release.offer?', 'release.read?'], (name, body) => releases.answer(name, body)),
-      'turn.agent-push': (args) => beginRolloutStep({ node, stateDirectory, releases, end, log }, args).then(() => DONE),
+      'turn.agent-push': (args) =>
+        beginRolloutStep({ node, stateDirectory, releases, end, log }, args).then(() => DONE),
       'turn.agent-push.after': (args) => finishRolloutStep({ node, stateDirectory }, args).then(() => DONE),
     },
     ready: () => {
-      if (hasPendingUpdate(stateDirectory)) stopTrial = settleUpdate({ node, stateDirectory, clockRate: settings.clock_rate, onFatal: fatal });
+      if (hasPendingUpdate(stateDirectory))
+        stopTrial = settleUpdate({ node, stateDirectory, clockRate: settings.clock_rate, onFatal: fatal });
     },
     stop: () => stopTrial?.(),
   };

@@ -1,12 +1,20 @@
 import { expect, test } from 'vitest';
 import { judgeTrial, readTrial, trialText } from './trial-file.ts';
 
-const trial = { from: { version: '1.0.0', build: 'aaaa' }, to: { version: '1.1.0', build: 'bbbb' }, expected: 'peers' } as const;
+const trial = {
+  from: { version: '1.0.0', build: 'aaaa' },
+  to: { version: '1.1.0', build: 'bbbb' },
+  expected: 'peers',
+} as const;
 const times = { minMs: 5, maxMs: 100 };
 
 test('the note is read as it was written, with what the gate and the agent added', () => {
   expect(readTrial(trialText(trial))).toEqual({ ...trial, starts: 0, bad: null });
-  expect(readTrial(`${trialText(trial)}start\nstart\nbad: no member answers\n`)).toEqual({ ...trial, starts: 2, bad: 'no member answers' });
+  expect(readTrial(`${trialText(trial)}start\nstart\nbad: no member answers\n`)).toEqual({
+    ...trial,
+    starts: 2,
+    bad: 'no member answers',
+  });
   expect(readTrial('')).toBeUndefined();
   expect(readTrial('from 1 a\nto 2 b\nexpects wonders\n')).toBeUndefined();
 });

@@ -30,7 +30,13 @@ export function readTrial(text: string): TrialNote | undefined {
   const [from, to] = [release('from'), release('to')];
   const expected = (['nothing', 'membership', 'peers'] as const).find((each) => text.includes(`\nexpects ${each}\n`));
   if (from === undefined || to === undefined || expected === undefined) return undefined;
-  return { from, to, expected, starts: text.match(/^start$/gm)?.length ?? 0, bad: /^bad: (.+)$/m.exec(text)?.[1] ?? null };
+  return {
+    from,
+    to,
+    expected,
+    starts: text.match(/^start$/gm)?.length ?? 0,
+    bad: /^bad: (.+)$/m.exec(text)?.[1] ?? null,
+  };
 }
 
 /** How far the new agent has come. */

@@ -24,7 +24,10 @@ const LOOK_MS = SECOND / 2;
 /** Reports a rollback and monitors a trial. Returns a function that stops monitoring. */
 export function settleUpdate(parts: TrialParts): () => void {
   const { node, stateDirectory, clockRate, onFatal } = parts;
-  const [trialPath, returnedPath] = [TRIAL_NAME, RETURNED_NAME].map((name) => join(stateDirectory, name)) as [string, string];
+  const [trialPath, returnedPath] = [TRIAL_NAME, RETURNED_NAME].map((name) => join(stateDirectory, name)) as [
+    string,
+    string,
+  ];
   const returned = noteAt(returnedPath);
   if (returned !== undefined) {
     const why = returned.bad ?? `it exited ${String(returned.starts - 1)} times`;
@@ -52,7 +55,11 @@ export function settleUpdate(parts: TrialParts): () => void {
     const { state, nodes } = node.status();
     const peersUp = nodes.filter(({ self, liveness }) => !self && liveness === 'up').length;
     const runsMs = (performance.now() - began) * clockRate;
-    const verdict = judgeTrial(trial.expected, { runsMs, isMember: state === 'member', peersUp }, { minMs: TRIAL_MS_MIN, maxMs: TRIAL_MS_MAX });
+    const verdict = judgeTrial(
+      trial.expected,
+      { runsMs, isMember: state === 'member', peersUp },
+      { minMs: TRIAL_MS_MIN, maxMs: TRIAL_MS_MAX },
+    );
     if (verdict === 'open') return;
     clearInterval(timer);
     if (verdict === 'good') {
@@ -68,7 +75,10 @@ export function settleUpdate(parts: TrialParts): () => void {
       });
       return;
     }
-    replaceFile(trialPath, utf8(`${textOf(readWholeFile(trialPath, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? ''}bad: ${verdict.bad}\n`));
+    replaceFile(
+      trialPath,
+      utf8(`${textOf(readWholeFile(trialPath, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? ''}bad: ${verdict.bad}\n`),
+    );
     onFatal(new Fault('RN-AGENT-025', `rolling back release ${named(trial.to)}: ${verdict.bad}`));
   }, LOOK_MS).unref();
   return () => {

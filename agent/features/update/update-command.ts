@@ -38,8 +38,10 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
   if (invocation.flag('self')) return upgradeAgent(invocation, context);
   const file = invocation.text('file');
   if (invocation.flag('finalize')) return (await import('./finalize-command.ts')).finalizeUpgrade(invocation, context);
-  if (invocation.flag('everywhere')) return (await import('#agent/features/update/update-everywhere-command.ts')).updateEverywhere(invocation, context);
-  if (file !== undefined && invocation.flag('rollback')) throw new Fault('RN-CLI-001', '--file and --rollback cannot be used together');
+  if (invocation.flag('everywhere'))
+    return (await import('#agent/features/update/update-everywhere-command.ts')).updateEverywhere(invocation, context);
+  if (file !== undefined && invocation.flag('rollback'))
+    throw new Fault('RN-CLI-001', '--file and --rollback cannot be used together');
   const executable = ownExecutable();
   const fresh = freshPath(executable);
   try {
@@ -80,7 +82,8 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
     );
     return undefined;
   } catch (error) {
-    if (isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024'].includes(error.code) && !invocation.flag('dryRun')) await tellMesh(error, context);
+    if (isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024'].includes(error.code) && !invocation.flag('dryRun'))
+      await tellMesh(error, context);
     throw error;
   } finally {
     await rm(fresh, { force: true });
@@ -90,19 +93,28 @@ export async function updateAgent(invocation: Invocation, context: VerbContext):
 /** Updates are often run by scripts, whose output nobody reads. */
 async function tellMesh({ message }: Fault, { output, signal }: VerbContext): Promise<void> {
   try {
-    await createClient(SOCKET_PATH).call('report', { about: 'update', text: `a release was refused: ${message}`.slice(0, REPORT_CHARACTERS_MAX) }, { signal });
+    await createClient(SOCKET_PATH).call(
+      'report',
+      { about: 'update', text: `a release was refused: ${message}`.slice(0, REPORT_CHARACTERS_MAX) },
+      { signal },
+    );
   } catch (error) {
     if (!isFault(error)) throw error;
     output.detail(`the mesh was not notified: ${error.message}`);
   }
 }
 
-async function checked({ file, signatureFile }: Pick<ReleaseSource, 'file' | 'signatureFile'>, fresh: string, invocation: Invocation): Promise<Found> {
+async function checked(
+  { file, signatureFile }: Pick<ReleaseSource, 'file' | 'signatureFile'>,
+  fresh: string,
+  invocation: Invocation,
+): Promise<Found> {
   const key = invocation.text('key');
   const keyFile = key ?? RELEASE_KEY_PATH;
   const { release, comment, digest, keys } = await unpackRelease({ file, signatureFile, keyFile }, fresh);
   const signature = readFileSync(signatureFile, 'utf8');
-  if (!invocation.flag('downgrade')) refuseOlder({ ...release, signedAt: signedAt(signature) }, releaseInUse(STATE_DIRECTORY));
+  if (!invocation.flag('downgrade'))
+    refuseOlder({ ...release, signedAt: signedAt(signature) }, releaseInUse(STATE_DIRECTORY));
   const offer = { ...release, arch: process.arch, bytes: statSync(file).size, digest, signature };
   if (key !== undefined && !existsSync(RELEASE_KEY_PATH) && !invocation.flag('dryRun')) {
     ensureDirectory(CONFIG_DIRECTORY, 0o755);
@@ -129,17 +141,32 @@ async function fromNeighbours(fresh: string, invocation: Invocation, context: Ve
   const { output, signal } = context;
   const keys = trustedKeys(invocation.text('key'));
   const client = createClient(SOCKET_PATH);
-  const candidates = worthFetching(releaseInUse(STATE_DIRECTORY), await client.call('releases', { arch: process.arch }, { signal }), keys);
+  const candidates = worthFetching(
+    releaseInUse(STATE_DIRECTORY),
+    await client.call('releases', { arch: process.arch }, { signal }),
+    keys,
+  );
   const [best] = candidates;
   if (best === undefined) {
     const { version, build } = buildIdentity;
-    output.document('update', { from: { version, build }, to: { version, build }, changed: false, signed: null, neighbours: [] });
+    output.document('update', {
+      from: { version, build },
+      to: { version, build },
+      changed: false,
+      signed: null,
+      neighbours: [],
+    });
     output.line(`nothing to do: no peer has a newer release than ${named(buildIdentity)}.`);
     return undefined;
   }
-  const wordsFor = ({ offer, holders }: Candidate): string => `${named(offer)}, ${formatBytes(offer.bytes)}, from ${namesOf(holders).join(', ')}`;
+  const wordsFor = ({ offer, holders }: Candidate): string =>
+    `${named(offer)}, ${formatBytes(offer.bytes)}, from ${namesOf(holders).join(', ')}`;
   if (invocation.flag('dryRun'))
-    return sayWould(context, `fetch ${wordsFor(best)}`, `replace ${named(buildIdentity)} with it, and roll back if it fails its health check`);
+    return sayWould(
+      context,
+      `fetch ${wordsFor(best)}`,
+      `replace ${named(buildIdentity)} with it, and roll back if it fails its health check`,
+    );
   output.note(`fetching ${wordsFor(best)}`);
   const read = (node: string, digest: string, offset: number): AsyncIterable<Uint8Array> =>
     client.stream('update.download', { node, digest, offset }, { signal });
@@ -168,7 +195,12 @@ async function previous(executable: string): Promise<Found> {
     throw new Fault('RN-AGENT-027', 'there is no previous release on this machine', {
       next: 'Install the release that you want with `sudo robonet update --file FILE`; add --downgrade if it is older.',
     });
-  return { release: await askRelease(freshPath(executable), 'the previous release'), comment: null, neighbours: [], source: null };
+  return {
+    release: await askRelease(freshPath(executable), 'the previous release'),
+    comment: null,
+    neighbours: [],
+    source: null,
+  };
 }
 
 /** The executable that the service runs, which is this one, if it may be replaced. */

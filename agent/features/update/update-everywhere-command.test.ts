@@ -20,8 +20,15 @@ async function meshWith(...peers: readonly (readonly [name: string, version: str
 
 test('succeeds when all nodes already run this version', async () => {
   const agent = await meshWith(['attic', '0.2.0'], ['shed', '0.2.0']);
-  expect(await agent.robonet(['update', '--everywhere'])).toMatchObject({ code: 0, out: 'nothing to do: all nodes already run version 0.2.0.\n', err: '' });
-  expect(JSON.parse((await agent.robonet(['update', '--everywhere', '--json'])).out)).toMatchObject({ nodes: [], skipped: [] });
+  expect(await agent.robonet(['update', '--everywhere'])).toMatchObject({
+    code: 0,
+    out: 'nothing to do: all nodes already run version 0.2.0.\n',
+    err: '',
+  });
+  expect(JSON.parse((await agent.robonet(['update', '--everywhere', '--json'])).out)).toMatchObject({
+    nodes: [],
+    skipped: [],
+  });
 });
 
 test('names only the outdated nodes when there is no signed release for them', async () => {
@@ -35,11 +42,24 @@ test('names only the outdated nodes when there is no signed release for them', a
 
 test('asks to wait when the outdated nodes are offline', async () => {
   const agent = await meshWith(['shed', '0.1.0', 'down']);
-  expect(await agent.robonet(['update', '--everywhere'])).toMatchObject({ code: 75, err: expect.stringContaining('when those nodes are online') });
+  expect(await agent.robonet(['update', '--everywhere'])).toMatchObject({
+    code: 75,
+    err: expect.stringContaining('when those nodes are online'),
+  });
 });
 
-const member = (name, agentVersion, more = {}) => ({ name, aid: name, self: false, liveness: 'up', capabilities: { arch: 'arm64', agentVersion }, ...more });
-const offerBy = (name, version, build) => ({ node: { aid: name, name }, offer: { version, build, arch: 'arm64', signature: '' } });
+const member = (name, agentVersion, more = {}) => ({
+  name,
+  aid: name,
+  self: false,
+  liveness: 'up',
+  capabilities: { arch: 'arm64', agentVersion },
+  ...more,
+});
+const offerBy = (name, version, build) => ({
+  node: { aid: name, name },
+  offer: { version, build, arch: 'arm64', signature: '' },
+});
 const here = member('here', '0.2.0', { self: true });
 
 function plan(nodes, offers) {
@@ -54,10 +74,18 @@ test('spreads the newest release of any node, and updates this node last', () =>
 
 test('leaves out nodes that run the signed release, and a sleeping node of that version is no failure', () => {
   const offers = [offerBy('here', '0.2.0', 'two'), offerBy('attic', '0.2.0', 'two')];
-  expect(plan([member('attic', '0.2.0'), member('laptop', '0.2.0', { liveness: 'down' })], offers)).toEqual(['two', [], [['laptop', true]]]);
+  expect(plan([member('attic', '0.2.0'), member('laptop', '0.2.0', { liveness: 'down' })], offers)).toEqual([
+    'two',
+    [],
+    [['laptop', true]],
+  ]);
 });
 
 test('does not spread a release that its holder rolled back, nor downgrade a node', () => {
   const offers = [offerBy('here', '0.2.0', 'two'), offerBy('attic', '0.3.0', 'three')];
-  expect(plan([member('attic', '0.1.0'), member('shed', '0.4.0')], offers)).toEqual(['two', ['attic'], [['shed', false]]]);
+  expect(plan([member('attic', '0.1.0'), member('shed', '0.4.0')], offers)).toEqual([
+    'two',
+    ['attic'],
+    [['shed', false]],
+  ]);
 });

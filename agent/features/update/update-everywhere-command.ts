@@ -18,7 +18,9 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
   const { output, signal } = context;
   const client = clientFor(invocation);
   const { nodes, agent } = await client.call('status', {}, { signal });
-  const offers = await Promise.all([...new Set(nodes.map(archOf))].map((arch) => client.call('releases', { arch }, { signal })));
+  const offers = await Promise.all(
+    [...new Set(nodes.map(archOf))].map((arch) => client.call('releases', { arch }, { signal })),
+  );
   const { release, targets, skipped: left } = planRollout(agent, nodes, offers.flat());
   const what = printable(`release ${release.version} (${release.build})`);
   const skipped = left.map(({ node, why }) => ({ name: node.name, why }));
@@ -42,7 +44,12 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
   const aids = targets.map(({ aid }) => aid);
   const names = targets.map(({ name }) => printable(name)).join(', ');
   if (invocation.flag('dryRun'))
-    return dryRun(client, { kind: 'act', operation: 'agent-push', targets: aids }, context, `update ${names} to ${what}, one at a time`);
+    return dryRun(
+      client,
+      { kind: 'act', operation: 'agent-push', targets: aids },
+      context,
+      `update ${names} to ${what}, one at a time`,
+    );
   const ordered = await client.call('push-agent', { nodes: aids, release });
   await approved(targets.some(({ self }) => self) ? acrossRestart(client, signal) : client, ordered, context);
   output.document('update-everywhere', { release, nodes: targets.map(({ name }) => name), skipped });

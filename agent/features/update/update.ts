@@ -33,10 +33,20 @@ export interface Installing {
 }
 
 /** Installs the staged release. Returns once it passes its trial, and throws after a rollback. */
-export async function installRelease({ executable, from = buildIdentity, to, client, signal, note }: Installing): Promise<void> {
+export async function installRelease({
+  executable,
+  from = buildIdentity,
+  to,
+  client,
+  signal,
+  note,
+}: Installing): Promise<void> {
   const trial = join(STATE_DIRECTORY, TRIAL_NAME);
   if (existsSync(trial))
-    throw new Fault('RN-AGENT-027', 'the previous update is still being checked', { next: 'Wait two minutes, then check `robonet events`.', retry: 'later' });
+    throw new Fault('RN-AGENT-027', 'the previous update is still being checked', {
+      next: 'Wait two minutes, then check `robonet events`.',
+      retry: 'later',
+    });
   const before = await statusOf(client, signal);
   if (before !== undefined && !(await isServiceRunning()))
     throw new Fault('RN-AGENT-027', 'the agent was started manually, so nothing would start the new one', {
@@ -67,13 +77,22 @@ export async function refuseIncompatible(executable: string, client: AgentClient
   const needed = (await statusOf(client, signal))?.mesh?.version ?? 1;
   const supported = await meshVersionOf(executable);
   if (supported < needed)
-    throw new Fault('RN-AGENT-027', `that release supports mesh version ${supported}, and this mesh is at version ${needed}`, {
-      next: 'Keep this release or install a newer one. A finalized upgrade cannot be rolled back.',
-    });
+    throw new Fault(
+      'RN-AGENT-027',
+      `that release supports mesh version ${supported}, and this mesh is at version ${needed}`,
+      {
+        next: 'Keep this release or install a newer one. A finalized upgrade cannot be rolled back.',
+      },
+    );
 }
 
 /** If several voters are updated at once, each waits until the others are back. */
-async function ownTurn(client: AgentClient, before: StatusAnswer, signal: AbortSignal, note: (text: string) => void): Promise<void> {
+async function ownTurn(
+  client: AgentClient,
+  before: StatusAnswer,
+  signal: AbortSignal,
+  note: (text: string) => void,
+): Promise<void> {
   const awayFrom = ({ nodes }: StatusAnswer): readonly string[] =>
     nodes.some(({ self, voter }) => self && voter)
       ? nodes.filter(({ self, voter, liveness }) => voter && !self && liveness !== 'up').map(({ name }) => name)

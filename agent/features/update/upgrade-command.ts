@@ -18,7 +18,8 @@ import { installRelease, refuseIncompatible, statusOf } from './update.ts';
 export async function upgradeAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const executable = replaceableExecutable();
-  if (!existsSync(executable)) throw new Fault('RN-AGENT-027', 'no agent is installed', { next: 'Run `sudo robonet agent install`.' });
+  if (!existsSync(executable))
+    throw new Fault('RN-AGENT-027', 'no agent is installed', { next: 'Run `sudo robonet agent install`.' });
   const client = createClient(SOCKET_PATH);
   const installed = await askRelease(executable, executable);
   // Release 0.1.0 ran its service from npm's folder, where npm replaces the file under the running agent.
@@ -29,7 +30,8 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
   refuseOlder({ ...to, signedAt: 0 }, { ...from, signedAt: 0 });
   const changed = from.build !== to.build;
   const change = `${from.version} (${from.build}) to ${to.version} (${to.build})`;
-  if (invocation.flag('dryRun')) return sayWould(context, changed ? `upgrade ${change}` : 'do nothing: this build is installed');
+  if (invocation.flag('dryRun'))
+    return sayWould(context, changed ? `upgrade ${change}` : 'do nothing: this build is installed');
   if (changed && isInPlace) {
     await refuseIncompatible(executable, client, signal);
     output.note('restarting the agent, whose executable was replaced; there is no previous release to roll back to');
@@ -51,10 +53,13 @@ export async function upgradeAgent(invocation: Invocation, context: VerbContext)
 
 /** The executable of the service, if this process may replace it. */
 export function replaceableExecutable(): string {
-  if (!buildIdentity.packaged) throw new Fault('RN-AGENT-027', 'this agent runs from source', { next: 'Build it with `npm run build`.' });
+  if (!buildIdentity.packaged)
+    throw new Fault('RN-AGENT-027', 'this agent runs from source', { next: 'Build it with `npm run build`.' });
   const executable = serviceExecutable();
   if (executable === packagedExecutablePath)
-    throw new Fault('RN-AGENT-027', 'this agent belongs to the Debian package robonet', { next: 'Install the new package: `apt install ./robonet_….deb`.' });
+    throw new Fault('RN-AGENT-027', 'this agent belongs to the Debian package robonet', {
+      next: 'Install the new package: `apt install ./robonet_….deb`.',
+    });
   requireRoot();
   return executable;
 }

@@ -11,7 +11,10 @@ export const vocabulary: Vocabulary = {
       method: 'releases',
       commands: ['update'],
       examples: ['is there a new release', 'is the agent up to date'],
-      nouns: [`${ROBONET}, release, version`, 'new, newer, newest, latest, up to date, up-to-date, out of date, outdated, update, upgrade, behind, old, older'],
+      nouns: [
+        `${ROBONET}, release, version`,
+        'new, newer, newest, latest, up to date, up-to-date, out of date, outdated, update, upgrade, behind, old, older',
+      ],
       also: `available, running, out, pending, waiting, offered, ready, software, installed, need, needed, current, install, on, ready to install, released,
         waiting to be installed, should`,
       precedes: true,
@@ -19,8 +22,15 @@ export const vocabulary: Vocabulary = {
       answer: async (offers, _, { api }) => {
         const outcomes = await api.call('ask', { question: 'inventory', needs: '', on: [], deadlineMs: 5_000 });
         const versions = (pairs: readonly (readonly [string, string])[]): string =>
-          [...Map.groupBy(pairs, ([version]) => version)].map(([version, group]) => `${version} on ${listOf(group.map(([, node]) => node))}`).join('; ');
-        const running = versions(outcomes.map((one) => [String((one.kind === 'answered' ? one.rows[0]?.['agent'] : null) ?? 'an unknown version'), one.name]));
+          [...Map.groupBy(pairs, ([version]) => version)]
+            .map(([version, group]) => `${version} on ${listOf(group.map(([, node]) => node))}`)
+            .join('; ');
+        const running = versions(
+          outcomes.map((one) => [
+            String((one.kind === 'answered' ? one.rows[0]?.['agent'] : null) ?? 'an unknown version'),
+            one.name,
+          ]),
+        );
         const offered = versions(offers.map(({ node, offer }) => [offer.version, node.name]));
         return {
           text: `The agent is at ${running}. ${offered === '' ? 'No member offers a release' : `Offered: ${offered}`}; the mesh does not look on the internet.`,
@@ -32,7 +42,10 @@ export const vocabulary: Vocabulary = {
       commands: ['update'],
       examples: ['update the agent on all nodes'],
       verbs: 'update, upgrade, roll out',
-      nouns: [`${ROBONET}, new release`, 'all nodes, every node, all machines, every machine, everywhere, whole mesh, across mesh'],
+      nouns: [
+        `${ROBONET}, new release`,
+        'all nodes, every node, all machines, every machine, everywhere, whole mesh, across mesh',
+      ],
       also: 'new, latest, version, release',
       command: () => ['update', '--everywhere'],
     }),

@@ -16,7 +16,9 @@ const STORE_WAIT_MS = 2 * SECOND;
 const NOTIFICATION_MS_MAX = 12 * HOUR;
 
 export function isQuietTime(range: string | undefined, now: Date): boolean {
-  const [from = 0, to = 0] = (range?.split('-') ?? []).map((time) => time.split(':').reduce((minutes, part) => minutes * 60 + Number(part), 0));
+  const [from = 0, to = 0] = (range?.split('-') ?? []).map((time) =>
+    time.split(':').reduce((minutes, part) => minutes * 60 + Number(part), 0),
+  );
   const minute = now.getHours() * 60 + now.getMinutes();
   return from <= to ? minute >= from && minute < to : minute >= from || minute < to;
 }
@@ -40,7 +42,10 @@ export class AlertClaims {
     const { name } = members.self();
     const now = clock.now().wall;
     const due = (await api.call('alerts.list', { all: true }, { signal })).alerts
-      .filter(({ state, startedAt }) => state === 'firing' || (state === 'notification' && now - startedAt < NOTIFICATION_MS_MAX))
+      .filter(
+        ({ state, startedAt }) =>
+          state === 'firing' || (state === 'notification' && now - startedAt < NOTIFICATION_MS_MAX),
+      )
       .filter(({ acknowledgedBy, silenced }) => acknowledgedBy === null && !silenced)
       .filter(({ severity }) => severity === 'critical' || !isQuietTime(quietHours, new Date(now)))
       .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'))
@@ -52,7 +57,9 @@ export class AlertClaims {
     this.#spoken = new Set(due.map(({ prefix }) => claimOf(prefix)).filter((claim) => this.#spoken.has(claim)));
     for (const { alert, prefix } of due) {
       const claim = claimOf(prefix);
-      const isTaken = this.#spoken.has(claim) || this.#claims.local.list(prefix).entries.some(({ key }) => !isChosen || key === claim);
+      const isTaken =
+        this.#spoken.has(claim) ||
+        this.#claims.local.list(prefix).entries.some(({ key }) => !isChosen || key === claim);
       const mustWait = !isChosen && alertNodes.length > 0 && now - (this.#dueSince.get(prefix) ?? now) < FAILOVER_MS;
       if (!isTaken && !mustWait && (await this.#write(claim, CLAIM_MS, true))) return { claim, alert };
     }

@@ -24,11 +24,16 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
   const [input = '', out] = [invocation.argument(0), invocation.text('out')];
   const isDryRun = invocation.flag('dryRun');
   const samples = await readAudio(input, signal);
-  if (out !== undefined) await access(dirname(out), constants.W_OK).catch((error: unknown) => Promise.reject(unwritable(out, error)));
+  if (out !== undefined)
+    await access(dirname(out), constants.W_OK).catch((error: unknown) => Promise.reject(unwritable(out, error)));
   const client = clientFor(invocation);
   const surroundings = await loadSurroundings(client, userOf(invocation), signal);
   const utterances = utterancesOf(samples, surroundings.settings.pauseMs);
-  if (utterances.length === 0) throw new Fault(errors['RN-VOICE-002'], `${input} holds no speech in its ${(durationMs(samples) / 1_000).toFixed(1)} seconds`);
+  if (utterances.length === 0)
+    throw new Fault(
+      errors['RN-VOICE-002'],
+      `${input} holds no speech in its ${(durationMs(samples) / 1_000).toFixed(1)} seconds`,
+    );
 
   const replies: Reply[] = [];
   const session = new Session(invocation, context, surroundings, { say: (reply) => void replies.push(reply) });
@@ -44,11 +49,17 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
 
   const audio = concatenate(out === undefined ? [] : await Promise.all(replies.map((reply) => session.audioOf(reply))));
   try {
-    if (!isDryRun) saveDialogue(env, name, { agent, state: session.state, expiresAt: Date.now() + durationMs(audio) + surroundings.settings.timeLimitMs });
+    if (!isDryRun)
+      saveDialogue(env, name, {
+        agent,
+        state: session.state,
+        expiresAt: Date.now() + durationMs(audio) + surroundings.settings.timeLimitMs,
+      });
   } catch (error) {
     output.note(`The next file cannot continue this dialogue: ${messageOf(error)}`);
   }
-  if (out !== undefined && !isDryRun) await writeFile(out, encodeWav(audio)).catch((error: unknown) => Promise.reject(unwritable(out, error)));
+  if (out !== undefined && !isDryRun)
+    await writeFile(out, encodeWav(audio)).catch((error: unknown) => Promise.reject(unwritable(out, error)));
   if (session.fault !== undefined) throw session.fault;
   return EXITS[replies.at(-1)?.kind ?? 'answer'] ?? EXIT.ok;
 }
@@ -57,17 +68,24 @@ async function readAudio(path: string, signal: AbortSignal): Promise<Int16Array>
   const unusable = (why: string): Fault => new Fault(errors['RN-VOICE-001'], `${path} cannot be used: ${why}`);
   let bytes: Buffer;
   try {
-    bytes = Buffer.concat((await createReadStream(path, { signal, end: VOICE_LIMITS.fileBytesMax }).toArray()) as Buffer[]);
+    bytes = Buffer.concat(
+      (await createReadStream(path, { signal, end: VOICE_LIMITS.fileBytesMax }).toArray()) as Buffer[],
+    );
   } catch (error) {
     signal.throwIfAborted();
-    throw new Fault(errors['RN-VOICE-001'], `${path} cannot be read: ${messageOf(error)}`, { next: 'Check the path and its permissions.' });
+    throw new Fault(errors['RN-VOICE-001'], `${path} cannot be read: ${messageOf(error)}`, {
+      next: 'Check the path and its permissions.',
+    });
   }
-  if (bytes.length > VOICE_LIMITS.fileBytesMax) throw unusable(`it is larger than ${VOICE_LIMITS.fileBytesMax / 2 ** 20} MiB`);
+  if (bytes.length > VOICE_LIMITS.fileBytesMax)
+    throw unusable(`it is larger than ${VOICE_LIMITS.fileBytesMax / 2 ** 20} MiB`);
   const audio = decodeWav(bytes);
   if (audio.kind === 'problem') throw unusable(audio.problem);
   return audio.value;
 }
 
 function unwritable(path: string, error: unknown): Fault {
-  return new Fault('RN-CLI-001', `${path} cannot be written: ${messageOf(error)}`, { next: 'Give --out a file in a folder that you may write to.' });
+  return new Fault('RN-CLI-001', `${path} cannot be written: ${messageOf(error)}`, {
+    next: 'Give --out a file in a folder that you may write to.',
+  });
 }

@@ -6,11 +6,18 @@ import { formatDuration, parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { RANGES } from './common/ranges.ts';
 
-function durationOption(flag: string, text: string, [min, max]: readonly [number, number], standard: string): OptionSpec {
+function durationOption(
+  flag: string,
+  text: string,
+  [min, max]: readonly [number, number],
+  standard: string,
+): OptionSpec {
   const range = `${formatDuration(min)} to ${formatDuration(max)}`;
   const parse = (typed: string): Parsed<number> => {
     const duration = parseDuration(typed);
-    return duration.kind === 'value' && (duration.value < min || duration.value > max) ? problem(`'${typed}' is outside ${range}`) : duration;
+    return duration.kind === 'value' && (duration.value < min || duration.value > max)
+      ? problem(`'${typed}' is outside ${range}`)
+      : duration;
   };
   return { flags: `${flag} <duration>`, text: `${text} (${range}; at first ${standard})`, parse };
 }
@@ -23,15 +30,22 @@ function parseRate(typed: string): Parsed<number> {
 
 const user: OptionSpec = { flags: '--user <name>', text: 'whose settings to use (default: your login name)' };
 const guest: OptionSpec = { flags: '--guest', text: 'allow questions but no changes, for a shared room' };
-const microphone: OptionSpec = { flags: '--microphone <device>', text: 'an ALSA device from `arecord -L`, such as plughw:1' };
+const microphone: OptionSpec = {
+  flags: '--microphone <device>',
+  text: 'an ALSA device from `arecord -L`, such as plughw:1',
+};
 const speaker: OptionSpec = { flags: '--speaker <device>', text: 'an ALSA device from `aplay -L`' };
-const button: OptionSpec = { flags: '--button <path>', text: 'also take presses from this input device, such as /dev/input/event0' };
+const button: OptionSpec = {
+  flags: '--button <path>',
+  text: 'also take presses from this input device, such as /dev/input/event0',
+};
 const unavailable = [EXIT.unavailable, 'no engine, no audio device, or the agent is not running'] as const;
 
 const voiceCommand: VerbSpec = {
   name: 'voice',
   summary: 'run the mesh by speech or with one switch',
-  description: 'Works offline. Every change is read back, must be confirmed with two random words, and still needs its quorum.',
+  description:
+    'Works offline. Every change is read back, must be confirmed with two random words, and still needs its quorum.',
   examples: [
     ['sudo robonet voice setup', 'install and check the speech engines'],
     ['robonet voice listen', 'then say "okay robo net, status"'],
@@ -41,8 +55,14 @@ const voiceCommand: VerbSpec = {
     {
       name: 'setup',
       summary: 'install and check the speech engines, and offer them to the mesh',
-      description: 'Installs pocketsphinx, espeak-ng, flite and alsa-utils with apt if they are missing. Installing needs root.',
-      options: [{ flags: '--microphone-only', text: 'install no engines; use those of another node' }, microphone, speaker, dryRunOption],
+      description:
+        'Installs pocketsphinx, espeak-ng, flite and alsa-utils with apt if they are missing. Installing needs root.',
+      options: [
+        { flags: '--microphone-only', text: 'install no engines; use those of another node' },
+        microphone,
+        speaker,
+        dryRunOption,
+      ],
       examples: [['sudo robonet voice setup --microphone-only', 'on a small board']],
       exits: [[EXIT.unavailable, 'installing or a check failed']],
       run: async (invocation, context) => (await import('./setup-command.ts')).setup(invocation, context),
@@ -52,7 +72,14 @@ const voiceCommand: VerbSpec = {
       summary: 'listen at the microphone, and speak answers and alerts',
       description:
         'Say "okay robo net" or press any key, then speak. A second press ends your turn without the pause. "Mute" closes the microphone until a key is pressed.',
-      options: [user, guest, { flags: '--push-to-talk', text: 'keep the microphone closed until a key is pressed' }, microphone, speaker, button],
+      options: [
+        user,
+        guest,
+        { flags: '--push-to-talk', text: 'keep the microphone closed until a key is pressed' },
+        microphone,
+        speaker,
+        button,
+      ],
       examples: [
         ['robonet voice listen --microphone plughw:1', 'with a USB microphone'],
         ['robonet voice listen --guest', 'questions and alerts only'],
@@ -73,13 +100,18 @@ const voiceCommand: VerbSpec = {
         { ...dryRunOption, text: 'answer, but change and write nothing' },
       ],
       examples: [['robonet voice ask question.wav --out answer.wav', 'the same path as `voice listen`']],
-      exits: [[EXIT.badInput, 'the file is unusable or silent, or the speech was not understood'], [EXIT.notPermitted, 'cancelled or refused'], unavailable],
+      exits: [
+        [EXIT.badInput, 'the file is unusable or silent, or the speech was not understood'],
+        [EXIT.notPermitted, 'cancelled or refused'],
+        unavailable,
+      ],
       run: async (invocation, context) => (await import('./ask-command.ts')).ask(invocation, context),
     },
     {
       name: 'switch',
       summary: 'reach every voice function with one key or button',
-      description: 'Menu items are shown and spoken one after another. Any key selects the current one. It needs no microphone and no engine.',
+      description:
+        'Menu items are shown and spoken one after another. Any key selects the current one. It needs no microphone and no engine.',
       options: [user, guest, { flags: '--silent', text: 'captions only' }, speaker, button],
       examples: [['robonet voice switch --button /dev/input/event0', 'with a USB switch or a GPIO button']],
       exits: [agentSilent],
@@ -92,7 +124,11 @@ const voiceCommand: VerbSpec = {
       options: [
         user,
         durationOption('--pause', 'the silence that ends a turn', RANGES.pauseMs, '2s'),
-        { flags: '--strictness <level>', text: 'how clear speech must be (at first normal)', choices: ['lenient', 'normal', 'strict'] },
+        {
+          flags: '--strictness <level>',
+          text: 'how clear speech must be (at first normal)',
+          choices: ['lenient', 'normal', 'strict'],
+        },
         { flags: '--rate <percent>', text: 'the speed of answers (50 to 200; at first 100)', parse: parseRate },
         durationOption('--time-limit', 'the time to begin an answer', RANGES.timeLimitMs, '30s'),
         durationOption('--scan-time', 'how long the switch offers each item', RANGES.scanMs, '2s'),

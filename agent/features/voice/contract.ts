@@ -8,12 +8,22 @@ import { VOICE_LIMITS } from './common/limits.ts';
 import { language, meshSettings, userName, userSettings } from './common/settings.ts';
 import { transcript } from './common/transcript.ts';
 
-const speech = z.object({ text: z.string().min(1).max(VOICE_LIMITS.spokenCharactersMax), language, rate: userSettings.shape.rate });
+const speech = z.object({
+  text: z.string().min(1).max(VOICE_LIMITS.spokenCharactersMax),
+  language,
+  rate: userSettings.shape.rate,
+});
 
-export const auditRecord = attempt.extend({ at: z.number(), node: z.string(), operator: z.string().nullable().describe('who connected from another machine') });
+export const auditRecord = attempt.extend({
+  at: z.number(),
+  node: z.string(),
+  operator: z.string().nullable().describe('who connected from another machine'),
+});
 
 export const privacy = z.object({
-  recognizers: z.array(z.string()).describe('the nodes that may receive audio from this one, in the order that they are tried'),
+  recognizers: z
+    .array(z.string())
+    .describe('the nodes that may receive audio from this one, in the order that they are tried'),
   server: z.string().nullable().describe("this node's Wyoming speech-to-text server"),
   records: z.array(auditRecord).describe('newest first'),
 });
@@ -21,7 +31,8 @@ export const privacy = z.object({
 export const contract = {
   api: {
     'voice.recognize': {
-      summary: 'Recognise an utterance on a node that may receive audio. The body is a grammar as one line of JSON, then 16 kHz 16-bit mono PCM.',
+      summary:
+        'Recognise an utterance on a node that may receive audio. The body is a grammar as one line of JSON, then 16 kHz 16-bit mono PCM.',
       role: 'viewer',
       risk: 'read',
       upload: true,
@@ -43,7 +54,13 @@ export const contract = {
       input: nothing,
       output: z.array(z.string()),
     },
-    'voice.settings': { summary: "A user's settings.", role: 'viewer', risk: 'read', input: z.strictObject({ user: userName }), output: userSettings },
+    'voice.settings': {
+      summary: "A user's settings.",
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ user: userName }),
+      output: userSettings,
+    },
     'voice.configure': {
       summary: "Change some of a user's settings.",
       role: 'user',
@@ -51,7 +68,13 @@ export const contract = {
       input: z.strictObject({ user: userName, changes: userSettings.partial(), dryRun: z.boolean().default(false) }),
       output: userSettings,
     },
-    'voice.record': { summary: 'Add an attempted change to the voice audit.', role: 'user', risk: 'write', input: attempt, output: z.null() },
+    'voice.record': {
+      summary: 'Add an attempted change to the voice audit.',
+      role: 'user',
+      risk: 'write',
+      input: attempt,
+      output: z.null(),
+    },
     'voice.audit': {
       summary: 'Where audio goes, and the changes attempted by voice or switch.',
       role: 'viewer',
@@ -91,7 +114,10 @@ export const contract = {
   },
   settings: meshSettings,
   errors,
-  events: { VOICE_SERVER_FAILED: 'the last request to a Wyoming server failed; the built-in engine is used where it is installed' },
+  events: {
+    VOICE_SERVER_FAILED:
+      'the last request to a Wyoming server failed; the built-in engine is used where it is installed',
+  },
 } as const satisfies Contract;
 
 declare module '#agent/platform/contract.ts' {

@@ -11,7 +11,9 @@ export const documents = {
     transcript: text.nullable().describe('empty if the speech was unclear; null if nothing was spoken'),
     confidence: z.number().nullable().describe('from 0 to 1'),
     recognizedBy: text.nullable(),
-    kind: z.enum(['answer', 'question', 'not-understood', 'refusal', 'error', 'notice', 'warning', 'critical']).nullable(),
+    kind: z
+      .enum(['answer', 'question', 'not-understood', 'refusal', 'error', 'notice', 'warning', 'critical'])
+      .nullable(),
     answer: text.nullable(),
     plan: text.nullable().describe('the id that `robonet do` gives the same request'),
     choices: z.array(text).describe('the open question offers these'),
@@ -21,7 +23,9 @@ export const documents = {
     state: z.enum(['microphone-on', 'microphone-off', 'listening', 'speaking', 'silent', 'paused', 'offering']),
     item: text.nullable().describe('the menu item that is offered'),
   }).describe('`voice listen` and `switch`, one line for each change'),
-  'voice-settings': documentOf('voice-settings', { user: text, ...userSettings.shape }).describe('`voice settings`, `voice phrase`'),
+  'voice-settings': documentOf('voice-settings', { user: text, ...userSettings.shape }).describe(
+    '`voice settings`, `voice phrase`',
+  ),
   'voice-audit': documentOf('voice-audit', privacy.shape).describe('`voice audit`'),
   'voice-setup': documentOf('voice-setup', {
     installed: z.array(text).describe('packages'),
@@ -29,4 +33,6 @@ export const documents = {
   }).describe('`voice setup`'),
 } as const;
 
-export const outputs = defineOutputs({ 'voice.claim-alert': z.strictObject({ claim: text, alert: alerts.api['alerts.watch'].output }).nullable() });
+export const outputs = defineOutputs({
+  'voice.claim-alert': z.strictObject({ claim: text, alert: alerts.api['alerts.watch'].output }).nullable(),
+});

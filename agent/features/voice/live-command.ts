@@ -16,7 +16,9 @@ export async function listen(invocation: Invocation, context: VerbContext): Prom
   const { phrasebook, settings } = surroundings;
   // Reports a missing engine now, and fills the engine's dictionary before the first request.
   await recognizeSpeech(client, new Int16Array(SAMPLE_RATE / 2), phrasebook.wakeGrammar(), settings.language, signal);
-  const wake = invocation.flag('pushToTalk') ? 'Press any key' : `Say "${WORDS[settings.language].wake}" or press any key`;
+  const wake = invocation.flag('pushToTalk')
+    ? 'Press any key'
+    : `Say "${WORDS[settings.language].wake}" or press any key`;
   output.note(`${wake}, then speak. Ctrl-C ends.`);
   await new Listener(invocation, context, surroundings).run();
 }

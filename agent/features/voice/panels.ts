@@ -20,7 +20,13 @@ export const panels: readonly Panel[] = [
           title: 'Changes attempted by voice or switch',
           columns: ['Change', 'Outcome', 'User', 'Node', 'Time'],
           rows: records.map(({ change, outcome, user, node, at }) => ({
-            cells: [change, { text: outcome, tone: outcome === 'confirmed' ? 'good' : 'muted' }, user, node, { value: at, unit: 'time' }],
+            cells: [
+              change,
+              { text: outcome, tone: outcome === 'confirmed' ? 'good' : 'muted' },
+              user,
+              node,
+              { value: at, unit: 'time' },
+            ],
           })),
           empty: 'None yet. Start with `robonet voice listen` or `robonet voice switch`.',
         },

@@ -51,10 +51,18 @@ export function start(platform: Platform): Service<'voice'> {
       },
       'voice.record': async (attempt, { principal }) => {
         log('info', `voice audit: ${JSON.stringify(attempt)}`);
-        const value = { ...attempt, at: clock.now().wall, node: members.self().name, operator: principal.kind === 'operator' ? principal.name : null };
+        const value = {
+          ...attempt,
+          at: clock.now().wall,
+          node: members.self().name,
+          operator: principal.kind === 'operator' ? principal.name : null,
+        };
         const expired = audit.local.list('').entries.slice(0, 1 - VOICE_LIMITS.auditRecordsMax);
         await audit.transact({
-          writes: [...expired.map(({ key }) => ({ kind: 'delete', key }) as const), { kind: 'put', key: `${Math.round(value.at)}-${randomUUID()}`, value }],
+          writes: [
+            ...expired.map(({ key }) => ({ kind: 'delete', key }) as const),
+            { kind: 'put', key: `${Math.round(value.at)}-${randomUUID()}`, value },
+          ],
         });
         return null;
       },
@@ -78,8 +86,18 @@ export function start(platform: Platform): Service<'voice'> {
     },
     problems: () => router.problems(),
     metrics: () => [
-      { name: 'robonet_voice_recognitions_total', help: 'Utterances that this node sent for recognition.', type: 'counter', value: counts.recognitions },
-      { name: 'robonet_voice_recognition_failures_total', help: 'Utterances that no engine could process.', type: 'counter', value: counts.failures },
+      {
+        name: 'robonet_voice_recognitions_total',
+        help: 'Utterances that this node sent for recognition.',
+        type: 'counter',
+        value: counts.recognitions,
+      },
+      {
+        name: 'robonet_voice_recognition_failures_total',
+        help: 'Utterances that no engine could process.',
+        type: 'counter',
+        value: counts.failures,
+      },
     ],
   };
 }

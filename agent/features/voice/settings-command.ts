@@ -16,11 +16,21 @@ import { COMMAND_NAMES, phrasesOf, WORDS } from './dialogue/command-table.ts';
 import { MESSAGES } from './dialogue/messages.ts';
 import { cleaned } from './dialogue/phrasebook.ts';
 
-const OPTIONS = { language: 'language', pauseMs: 'pause', strictness: 'strictness', rate: 'rate', timeLimitMs: 'timeLimit', scanMs: 'scanTime' } as const;
+const OPTIONS = {
+  language: 'language',
+  pauseMs: 'pause',
+  strictness: 'strictness',
+  rate: 'rate',
+  timeLimitMs: 'timeLimit',
+  scanMs: 'scanTime',
+} as const;
 
 export async function settings(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const given = Object.entries(OPTIONS).flatMap(([name, option]) => (invocation.value(option) === undefined ? [] : [[name, invocation.value(option)]]));
-  if (given.length > 0) return configure(invocation, context, Object.fromEntries(given) as Partial<UserSettings>, 'change these settings');
+  const given = Object.entries(OPTIONS).flatMap(([name, option]) =>
+    invocation.value(option) === undefined ? [] : [[name, invocation.value(option)]],
+  );
+  if (given.length > 0)
+    return configure(invocation, context, Object.fromEntries(given) as Partial<UserSettings>, 'change these settings');
   const user = userOf(invocation);
   show(user, await clientFor(invocation).call('voice.settings', { user }, { signal: context.signal }), context);
 }
@@ -31,27 +41,44 @@ export async function addPhrase(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   const { settings: current, phrasebook } = await loadSurroundings(client, userOf(invocation), context.signal);
   const { yes, no, numbers, challenge } = WORDS[current.language];
-  const reserved = [...yes, ...no, ...numbers, ...challenge, ...COMMAND_NAMES.flatMap((name) => phrasesOf(name, current.language)).map(cleaned)];
+  const reserved = [
+    ...yes,
+    ...no,
+    ...numbers,
+    ...challenge,
+    ...COMMAND_NAMES.flatMap((name) => phrasesOf(name, current.language)).map(cleaned),
+  ];
   const invalid = (why: string, next: string): Fault => new Fault(errors['RN-VOICE-006'], why, { next });
-  if (cleaned(phrase) === '') throw invalid(`"${phrase}" has no word that can be recognised`, 'Spell the phrase as it sounds, in Latin letters.');
+  if (cleaned(phrase) === '')
+    throw invalid(`"${phrase}" has no word that can be recognised`, 'Spell the phrase as it sounds, in Latin letters.');
   if (reserved.includes(cleaned(phrase))) throw invalid(`"${phrase}" already has a meaning`, 'Choose another phrase.');
   const [request = { command: 'sentence', text: meaning }] = phrasebook.requestsIn(meaning);
   const sentence = sentenceOf(request);
-  const plan = sentence === undefined ? undefined : await client.call('language.plan', { sentence }, { signal: context.signal });
+  const plan =
+    sentence === undefined ? undefined : await client.call('language.plan', { sentence }, { signal: context.signal });
   if (plan !== undefined && plan.kind !== 'plan')
     throw invalid(`"${meaning}" is not understood: ${plan.message}`, 'Try the meaning with `robonet do --plan` first.');
   const phrases = [...current.phrases.filter((each) => cleaned(each.phrase) !== cleaned(phrase)), { phrase, meaning }];
   if (phrases.length > VOICE_LIMITS.phrasesMax)
-    throw invalid(`a user can have ${VOICE_LIMITS.phrasesMax} phrases`, 'Remove one with `robonet voice phrase remove`.');
+    throw invalid(
+      `a user can have ${VOICE_LIMITS.phrasesMax} phrases`,
+      'Remove one with `robonet voice phrase remove`.',
+    );
   return configure(invocation, context, { phrases }, `make "${phrase}" mean "${meaning}"`);
 }
 
 export async function removePhrase(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const phrase = invocation.arguments.join(' ');
-  const current = await clientFor(invocation).call('voice.settings', { user: userOf(invocation) }, { signal: context.signal });
+  const current = await clientFor(invocation).call(
+    'voice.settings',
+    { user: userOf(invocation) },
+    { signal: context.signal },
+  );
   const phrases = current.phrases.filter((each) => cleaned(each.phrase) !== cleaned(phrase));
   if (phrases.length === current.phrases.length)
-    throw new Fault(errors['RN-VOICE-006'], `there is no phrase "${phrase}"`, { next: '`robonet voice settings` lists them.' });
+    throw new Fault(errors['RN-VOICE-006'], `there is no phrase "${phrase}"`, {
+      next: '`robonet voice settings` lists them.',
+    });
   return configure(invocation, context, { phrases }, `remove the phrase "${phrase}"`);
 }
 
@@ -59,14 +86,25 @@ export async function audit(invocation: Invocation, { output, signal }: VerbCont
   const result = await clientFor(invocation).call('voice.audit', {}, { signal });
   output.document('voice-audit', result);
   output.line(printable(MESSAGES.en.privacy(result.recognizers, result.server, VOICE_LIMITS.auditRecordsMax)));
-  const rows = result.records.map(({ at, node, user, outcome, change }) => [formatTimestamp(at), node, user, outcome, change].map(printable));
+  const rows = result.records.map(({ at, node, user, outcome, change }) =>
+    [formatTimestamp(at), node, user, outcome, change].map(printable),
+  );
   const columns = ['TIME', 'NODE', 'USER', 'OUTCOME', 'CHANGE'].map((heading) => ({ heading }));
   if (rows.length > 0) output.line('', ...renderTable(columns, rows, output.palette.dim));
 }
 
-async function configure(invocation: Invocation, context: VerbContext, changes: Partial<UserSettings>, what: string): Promise<undefined> {
+async function configure(
+  invocation: Invocation,
+  context: VerbContext,
+  changes: Partial<UserSettings>,
+  what: string,
+): Promise<undefined> {
   const [user, dryRun] = [userOf(invocation), invocation.flag('dryRun')];
-  const changed = await clientFor(invocation).call('voice.configure', { user, changes, dryRun }, { signal: context.signal });
+  const changed = await clientFor(invocation).call(
+    'voice.configure',
+    { user, changes, dryRun },
+    { signal: context.signal },
+  );
   if (dryRun) return sayWould(context, `${what} for ${user}`);
   show(user, changed, context);
 }

@@ -38,17 +38,30 @@ export async function setup(invocation: Invocation, context: VerbContext): Promi
     'espeak-ng': hasProgram('espeak-ng'),
     flite: hasProgram('flite'),
   };
-  const missing = Object.entries({ 'alsa-utils': hasProgram('arecord'), ...(hasEngines ? engines : {}) }).flatMap(([name, isThere]) => (isThere ? [] : name));
+  const missing = Object.entries({ 'alsa-utils': hasProgram('arecord'), ...(hasEngines ? engines : {}) }).flatMap(
+    ([name, isThere]) => (isThere ? [] : name),
+  );
   if (invocation.flag('dryRun')) {
     const offer = hasEngines ? ['offer its engines to the mesh'] : [];
-    return sayWould(context, ...(missing.length > 0 ? [`install ${missing.join(', ')}`] : []), 'check this machine', ...offer);
+    return sayWould(
+      context,
+      ...(missing.length > 0 ? [`install ${missing.join(', ')}`] : []),
+      'check this machine',
+      ...offer,
+    );
   }
   if (missing.length > 0) await install(missing, context);
 
   const speech = await check('speech', () => checkSpeech(client, hasEngines, signal));
-  const microphone = await check('microphone', () => checkMicrophone(invocation.text('microphone') ?? 'default', signal));
+  const microphone = await check('microphone', () =>
+    checkMicrophone(invocation.text('microphone') ?? 'default', signal),
+  );
   const speaker = await check('speaker', async () => {
-    await play(invocation.text('speaker') ?? 'default', tone('notice'), AbortSignal.any([signal, AbortSignal.timeout(DEVICE_MS_MAX)]));
+    await play(
+      invocation.text('speaker') ?? 'default',
+      tone('notice'),
+      AbortSignal.any([signal, AbortSignal.timeout(DEVICE_MS_MAX)]),
+    );
     return 'played a tone';
   });
   const checks = [speech, microphone, speaker];
@@ -67,8 +80,10 @@ export async function setup(invocation: Invocation, context: VerbContext): Promi
 }
 
 async function install(packages: readonly string[], { output, signal }: VerbContext): Promise<void> {
-  const failure = (why: string, next: string): Fault => new Fault(errors['RN-VOICE-003'], `${packages.join(', ')} must be installed, and ${why}`, { next });
-  if (!hasProgram('apt-get')) throw failure('this system has no apt', 'Install them with your package manager, or attach a Wyoming server.');
+  const failure = (why: string, next: string): Fault =>
+    new Fault(errors['RN-VOICE-003'], `${packages.join(', ')} must be installed, and ${why}`, { next });
+  if (!hasProgram('apt-get'))
+    throw failure('this system has no apt', 'Install them with your package manager, or attach a Wyoming server.');
   if (process.getuid?.() !== 0) throw failure('that needs root', 'Run this command again with sudo.');
   output.note(`Installing ${packages.join(', ')}...`);
   for (const args of [['update'], ['install', '-y', '--no-install-recommends', ...packages]]) {
@@ -82,7 +97,10 @@ async function install(packages: readonly string[], { output, signal }: VerbCont
     const [code] = (await once(child, 'close', { signal })) as [number | null];
     // Old package lists may still be enough.
     if (code !== 0 && args[0] === 'install')
-      throw failure(`apt failed: ${log.trim().split('\n').at(-1)}`, 'Check the connection to the package mirror, then run this again.');
+      throw failure(
+        `apt failed: ${log.trim().split('\n').at(-1)}`,
+        'Check the connection to the package mirror, then run this again.',
+      );
   }
 }
 
@@ -93,14 +111,22 @@ async function checkSpeech(client: AgentClient, hasEngines: boolean, signal: Abo
   );
   const heard = hasAgent
     ? await recognizeSpeech(client, await synthesizeSpeech(client, SAMPLE, signal), GRAMMAR, 'en', signal)
-    : { ...(await recognize(await synthesize(SAMPLE, signal), GRAMMAR, 'en', signal)), node: 'this machine, which runs no agent' };
-  if (plainWords(heard.text) !== SAMPLE.text) throw new Fault(errors['RN-VOICE-004'], `"${SAMPLE.text}" was recognised as "${heard.text}"`);
+    : {
+        ...(await recognize(await synthesize(SAMPLE, signal), GRAMMAR, 'en', signal)),
+        node: 'this machine, which runs no agent',
+      };
+  if (plainWords(heard.text) !== SAMPLE.text)
+    throw new Fault(errors['RN-VOICE-004'], `"${SAMPLE.text}" was recognised as "${heard.text}"`);
   return `a spoken sentence was recognised on ${heard.node}`;
 }
 
 async function checkMicrophone(device: string, signal: AbortSignal): Promise<string> {
   const heard = new AbortController();
-  await record(device, () => heard.abort(), AbortSignal.any([signal, heard.signal, AbortSignal.timeout(DEVICE_MS_MAX)]));
+  await record(
+    device,
+    () => heard.abort(),
+    AbortSignal.any([signal, heard.signal, AbortSignal.timeout(DEVICE_MS_MAX)]),
+  );
   if (!heard.signal.aborted) throw new Fault(errors['RN-VOICE-005'], `the microphone "${device}" sends no audio`);
   return 'it records';
 }

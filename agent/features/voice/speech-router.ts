@@ -32,11 +32,19 @@ export class SpeechRouter {
     this.#platform = platform;
   }
 
-  async recognize(input: { language: Language }, body: Chunks, signal: AbortSignal): Promise<Transcript & { node: string }> {
+  async recognize(
+    input: { language: Language },
+    body: Chunks,
+    signal: AbortSignal,
+  ): Promise<Transcript & { node: string }> {
     // Kept whole, so that the next node can take over.
     const upload = [await readBody(body)];
     return this.#route('speech-recognition', signal, async (node, idleTimeoutMs) => {
-      const messages = this.#platform.streams.open(node.aid, 'voice.recognition', input, { signal, upload, idleTimeoutMs });
+      const messages = this.#platform.streams.open(node.aid, 'voice.recognition', input, {
+        signal,
+        upload,
+        idleTimeoutMs,
+      });
       for await (const message of node.self ? this.serveRecognition(input, upload, signal) : messages)
         if (message !== null) return { ...message, node: node.name };
       throw new Fault(errors['RN-VOICE-004'], `${node.name} sent no transcript`);
@@ -47,26 +55,45 @@ export class SpeechRouter {
     return this.#route('speech-synthesis', signal, async (node, idleTimeoutMs) => {
       const messages = this.#platform.streams.open(node.aid, 'voice.synthesis', speech, { signal, idleTimeoutMs });
       const chunks: Uint8Array[] = [];
-      for await (const chunk of node.self ? this.serveSynthesis(speech, signal) : messages) if (chunk !== null) chunks.push(chunk);
+      for await (const chunk of node.self ? this.serveSynthesis(speech, signal) : messages)
+        if (chunk !== null) chunks.push(chunk);
       return Buffer.concat(chunks);
     });
   }
 
-  async *serveRecognition({ language }: { language: Language }, body: Chunks, signal: AbortSignal): AsyncGenerator<Transcript | null> {
+  async *serveRecognition(
+    { language }: { language: Language },
+    body: Chunks,
+    signal: AbortSignal,
+  ): AsyncGenerator<Transcript | null> {
     const { grammar, samples } = parseBody(await readBody(body));
     yield yield* this.#run(
       this.#platform.config.read(meshSettings).sttServer,
-      async (server) => ({ text: await transcribe(server, samples, language, signal), confidence: 1, prefixConfidence: 1 }),
-      hasPocketsphinx() ? () => this.#track('speech recognition', recognize(samples, grammar, language, signal)) : undefined,
+      async (server) => ({
+        text: await transcribe(server, samples, language, signal),
+        confidence: 1,
+        prefixConfidence: 1,
+      }),
+      hasPocketsphinx()
+        ? () => this.#track('speech recognition', recognize(samples, grammar, language, signal))
+        : undefined,
     );
   }
 
   async *serveSynthesis(speech: Speech, signal: AbortSignal): AsyncGenerator<Uint8Array | null> {
     const { ttsServer, language } = this.#platform.config.read(meshSettings);
-    const builtIn = hasProgram('espeak-ng') ? () => this.#track('speech synthesis', synthesize(speech, signal)) : undefined;
+    const builtIn = hasProgram('espeak-ng')
+      ? () => this.#track('speech synthesis', synthesize(speech, signal))
+      : undefined;
     // A Wyoming server has one default voice and no speech rate.
     const needsBuiltIn = builtIn !== undefined && (speech.rate !== 100 || speech.language !== language);
-    const bytes = toBytes(yield* this.#run(needsBuiltIn ? undefined : ttsServer, (server) => synthesizeRemotely(server, speech.text, signal), builtIn));
+    const bytes = toBytes(
+      yield* this.#run(
+        needsBuiltIn ? undefined : ttsServer,
+        (server) => synthesizeRemotely(server, speech.text, signal),
+        builtIn,
+      ),
+    );
     for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES);
   }
 
@@ -91,7 +118,10 @@ export class SpeechRouter {
     const nodes = nodesFor(skill, members.list(), localSkills(this.#platform));
     for (const node of nodes) {
       try {
-        return await use(node, node === nodes.at(-1) ? VOICE_LIMITS.lastNodeSilenceMsMax : VOICE_LIMITS.nodeSilenceMsMax);
+        return await use(
+          node,
+          node === nodes.at(-1) ? VOICE_LIMITS.lastNodeSilenceMsMax : VOICE_LIMITS.nodeSilenceMsMax,
+        );
       } catch (error) {
         if (signal.aborted || !isFault(error)) throw error;
         log('warning', `${skill} on ${node.name} failed: ${error.message}`);
@@ -102,7 +132,11 @@ export class SpeechRouter {
   }
 
   /** Tries the Wyoming server, then the built-in engine. Yields heartbeats meanwhile, so that the caller can tell a slow node from a dead one. */
-  async *#run<Result>(server: string | undefined, remote: (server: string) => Promise<Result>, builtIn?: () => Promise<Result>): AsyncGenerator<null, Result> {
+  async *#run<Result>(
+    server: string | undefined,
+    remote: (server: string) => Promise<Result>,
+    builtIn?: () => Promise<Result>,
+  ): AsyncGenerator<null, Result> {
     const { name } = this.#platform.members.self();
     if (this.#running >= VOICE_LIMITS.concurrentRunsMax)
       throw new Fault(errors['RN-VOICE-004'], `the speech engines of ${name} are busy`, { next: 'Try again.' });
@@ -132,7 +166,8 @@ async function readBody(body: Chunks): Promise<Buffer> {
   let bytes = Buffer.alloc(0);
   for await (const chunk of body) {
     bytes = Buffer.concat([bytes, chunk]);
-    if (bytes.length > BODY_BYTES_MAX) throw new Fault(errors['RN-VOICE-001'], `the grammar and the audio exceed ${BODY_BYTES_MAX} bytes`);
+    if (bytes.length > BODY_BYTES_MAX)
+      throw new Fault(errors['RN-VOICE-001'], `the grammar and the audio exceed ${BODY_BYTES_MAX} bytes`);
   }
   return bytes;
 }
@@ -143,7 +178,10 @@ function parseBody(body: Buffer): { grammar: Grammar; samples: Int16Array } {
   try {
     grammar = JSON.parse(body.toString('utf8', 0, audioAt));
   } catch (error) {
-    throw new Fault(errors['RN-VOICE-001'], 'the body does not begin with a grammar', { cause: error, next: 'Send the grammar as one line of JSON first.' });
+    throw new Fault(errors['RN-VOICE-001'], 'the body does not begin with a grammar', {
+      cause: error,
+      next: 'Send the grammar as one line of JSON first.',
+    });
   }
   return { grammar: validate(grammarSchema, grammar), samples: fromBytes(body.subarray(audioAt)) };
 }

@@ -34,13 +34,27 @@ describe('with pocketsphinx', () => {
   test('halting speech in a 44.1 kHz stereo file gets the plan of the typed sentence, and a spoken answer', async () => {
     const samples = speak('attic memory', { voice: 'flite:rms', gapMs: 1_200 });
     const out = join(mesh.folder, 'out.wav');
-    const turn = await json(laptop, 'voice', 'ask', fileOf(sox([...RAW, '-', '-t', 'wav', '-r', '44100', '-c', '2', '-'], toBytes(samples))), '--out', out);
-    expect(turn).toMatchObject({ code: 0, transcript: 'attic memory', plan: (await json(laptop, 'do', '--plan', 'memory of pi-attic')).id });
+    const turn = await json(
+      laptop,
+      'voice',
+      'ask',
+      fileOf(sox([...RAW, '-', '-t', 'wav', '-r', '44100', '-c', '2', '-'], toBytes(samples))),
+      '--out',
+      out,
+    );
+    expect(turn).toMatchObject({
+      code: 0,
+      transcript: 'attic memory',
+      plan: (await json(laptop, 'do', '--plan', 'memory of pi-attic')).id,
+    });
     expect(decodeWav(readFileSync(out)).value.length).toBeGreaterThan(16_000);
   });
 
   test('unrelated speech is not understood', async () => {
-    expect(await json(laptop, 'voice', 'ask', fileOf(encodeWav(speak('what a lovely day'))))).toMatchObject({ code: 65, transcript: '' });
+    expect(await json(laptop, 'voice', 'ask', fileOf(encodeWav(speak('what a lovely day'))))).toMatchObject({
+      code: 65,
+      transcript: '',
+    });
   });
 });
 
@@ -56,7 +70,13 @@ test('settings and phrases belong to one user, on every node', async () => {
   await laptop.robonet(['voice', 'settings', '--user', 'ana', '--pause', '9s', '--dry-run']);
   await laptop.robonet(['voice', 'phrase', 'add', '--user', 'ana', 'bedtime', 'shut down attic']);
   const phrases = [{ phrase: 'bedtime', meaning: 'shut down attic' }];
-  await eventually(async () => expect(await json(attic, 'voice', 'settings', '--user', 'ana')).toMatchObject({ pauseMs: 4_000, rate: 80, phrases }));
+  await eventually(async () =>
+    expect(await json(attic, 'voice', 'settings', '--user', 'ana')).toMatchObject({
+      pauseMs: 4_000,
+      rate: 80,
+      phrases,
+    }),
+  );
   expect(await json(attic, 'voice', 'settings', '--user', 'ben')).toMatchObject({ pauseMs: 2_000, phrases: [] });
   expect((await laptop.robonet(['voice', 'settings', '--pause', '1h'])).err).toContain('outside 300 ms to 15 s');
   expect((await laptop.robonet(['voice', 'phrase', 'add', 'no', 'status'])).err).toContain('already has a meaning');
@@ -66,7 +86,10 @@ test('settings and phrases belong to one user, on every node', async () => {
 
 test('an alert is claimed by one node only', async () => {
   await laptop.client.call('alerts.notify', { source: 'test', summary: 'The backup failed.', severity: 'critical' });
-  const claimBoth = async () => (await Promise.all(mesh.agents.map(({ client }) => client.call('voice.claim-alert', {})))).filter((claim) => claim !== null);
+  const claimBoth = async () =>
+    (await Promise.all(mesh.agents.map(({ client }) => client.call('voice.claim-alert', {})))).filter(
+      (claim) => claim !== null,
+    );
   const claims = [];
   await eventually(async () => {
     claims.push(...(await claimBoth()));
@@ -106,7 +129,11 @@ test('audio goes only to reachable nodes that may receive it, the most trusted f
 });
 
 test('Wyoming events survive any split of the stream', async () => {
-  const event = fc.record({ type: fc.string(), data: fc.record({ text: fc.string({ unit: 'grapheme' }) }), payload: fc.uint8Array() });
+  const event = fc.record({
+    type: fc.string(),
+    data: fc.record({ text: fc.string({ unit: 'grapheme' }) }),
+    payload: fc.uint8Array(),
+  });
   const property = fc.asyncProperty(fc.array(event), fc.nat(), async (events, cut) => {
     const bytes = Buffer.concat(events.map(encodeEvent));
     const at = cut % (bytes.length + 1);
@@ -117,7 +144,12 @@ test('Wyoming events survive any split of the stream', async () => {
 });
 
 describe('with a Wyoming server on another node', () => {
-  const sound = withNoise([silence(9_000).map((_, at) => (at % 8_000 < 6_000 ? 8_000 * Math.sin(at / 5) : 0))], 0, 30, 'seed');
+  const sound = withNoise(
+    [silence(9_000).map((_, at) => (at % 8_000 < 6_000 ? 8_000 * Math.sin(at / 5) : 0))],
+    0,
+    30,
+    'seed',
+  );
   const received = [];
   let transcript = '';
   // Sends its data after the header, as the reference implementation does.
@@ -125,7 +157,13 @@ describe('with a Wyoming server on another node', () => {
   async function serve(socket) {
     const send = (type, fields, payload = Buffer.alloc(0)) => {
       const data = Buffer.from(JSON.stringify(fields));
-      socket.write(Buffer.concat([Buffer.from(`${JSON.stringify({ type, data_length: data.length, payload_length: payload.length })}\n`), data, payload]));
+      socket.write(
+        Buffer.concat([
+          Buffer.from(`${JSON.stringify({ type, data_length: data.length, payload_length: payload.length })}\n`),
+          data,
+          payload,
+        ]),
+      );
     };
     for await (const { type, data } of decodeEvents(socket)) {
       received.push({ type, ...data });
@@ -143,18 +181,27 @@ describe('with a Wyoming server on another node', () => {
   beforeAll(async () => {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     for (const key of ['voice.sttServer', 'voice.ttsServer'])
-      expect((await laptop.robonet(['config', 'set', key, `127.0.0.1:${server.address().port}`, '--node', 'pi-attic'])).code).toBe(0);
-    await eventually(() => expect(laptop.node.status().nodes.find(({ self }) => !self).capabilities.skills).toContain('wyoming-tts'));
+      expect(
+        (await laptop.robonet(['config', 'set', key, `127.0.0.1:${server.address().port}`, '--node', 'pi-attic'])).code,
+      ).toBe(0);
+    await eventually(() =>
+      expect(laptop.node.status().nodes.find(({ self }) => !self).capabilities.skills).toContain('wyoming-tts'),
+    );
   });
   afterAll(() => server.close());
 
   test('it gets audio only once its node is allowed to', async () => {
     expect((await json(laptop, 'voice', 'audit')).recognizers).toEqual(['laptop']);
     await laptop.robonet(['node', 'allow', 'pi-attic', 'audio']);
-    await eventually(async () => expect((await json(laptop, 'voice', 'audit')).recognizers).toEqual(['pi-attic', 'laptop']));
+    await eventually(async () =>
+      expect((await json(laptop, 'voice', 'audit')).recognizers).toEqual(['pi-attic', 'laptop']),
+    );
     const out = join(mesh.folder, 'out.wav');
     const turn = await say(' How long has pi-attic been up?', '--out', out);
-    expect(turn).toMatchObject({ recognizedBy: 'pi-attic', plan: (await json(laptop, 'do', '--plan', 'how long has pi-attic been up?')).id });
+    expect(turn).toMatchObject({
+      recognizedBy: 'pi-attic',
+      plan: (await json(laptop, 'do', '--plan', 'how long has pi-attic been up?')).id,
+    });
     expect(received.slice(0, 2)).toEqual([
       { type: 'transcribe', language: 'en' },
       { type: 'audio-start', rate: 16_000, width: 2, channels: 1 },
@@ -172,21 +219,29 @@ describe('with a Wyoming server on another node', () => {
     expect(await say(challenge.join(', '))).toMatchObject({ code: 0, answer: 'You approved it.' });
     const { request } = await asked;
     await eventually(async () => expect((await attic.client.call('request', { request })).phase).toBe('done'));
-    expect((await json(laptop, 'voice', 'audit')).records.map(({ outcome }) => outcome)).toEqual(['confirmed', 'challenge-failed']);
+    expect((await json(laptop, 'voice', 'audit')).records.map(({ outcome }) => outcome)).toEqual([
+      'confirmed',
+      'challenge-failed',
+    ]);
   });
 
   test('a workflow step can be approved', async () => {
     const path = join(mesh.folder, 'release.yaml');
     writeFileSync(path, 'name: release\nsteps:\n  ask: { approval: Ship it? }\n');
     const running = laptop.robonet(['workflow', 'run', path]);
-    await eventually(async () => expect((await say('requests')).answer).toBe('1 request is waiting. release: Ship it?'));
+    await eventually(async () =>
+      expect((await say('requests')).answer).toBe('1 request is waiting. release: Ship it?'),
+    );
     expect((await say((await say('approve')).challenge.join(' '))).answer).toBe('You approved it.');
     expect((await running).code).toBe(0);
   });
 
   test('if the server stops, pocketsphinx takes over and status says so', async () => {
     server.close();
-    expect(await json(laptop, 'voice', 'ask', fileOf(encodeWav(speak('mesh status'))))).toMatchObject({ transcript: 'mesh status', recognizedBy: 'pi-attic' });
+    expect(await json(laptop, 'voice', 'ask', fileOf(encodeWav(speak('mesh status'))))).toMatchObject({
+      transcript: 'mesh status',
+      recognizedBy: 'pi-attic',
+    });
     expect((await attic.client.call('status', {})).problems.map(({ code }) => code)).toContain('VOICE_SERVER_FAILED');
   });
 });

@@ -26,17 +26,30 @@ export async function importVolume(invocation: Invocation, context: VerbContext)
     });
   const input = { volume, on: invocation.text('on') };
   const { service, name, node } = await client.call('volumes.import', { ...input, dryRun: true }, { signal });
-  if (invocation.flag('dryRun')) return sayWould(context, printable(`fill ${service}/${name} on ${node} from ${source}, while ${service} is stopped`));
-  const archive = source === '-' ? process.stdin : statSync(source).isDirectory() ? archiveOf(source) : createReadStream(source);
-  const result = await client.call('volumes.import', input, { signal, body: withProgress(archive, context, { bytes: 0 }) });
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      printable(`fill ${service}/${name} on ${node} from ${source}, while ${service} is stopped`),
+    );
+  const archive =
+    source === '-' ? process.stdin : statSync(source).isDirectory() ? archiveOf(source) : createReadStream(source);
+  const result = await client.call('volumes.import', input, {
+    signal,
+    body: withProgress(archive, context, { bytes: 0 }),
+  });
   output.document('volume-import', result);
   output.line(printable(`Imported ${source} into ${service}/${name} on ${result.node}.`));
   const [view] = await client
     .call('volumes.list', { volume: `${service}/${name}` }, { signal })
     .catch((error: unknown) => (isFault(error) ? [] : Promise.reject(error)));
   if (view?.pinned != null) output.note(printable(`${result.node} has the only copy: ${view.pinned}.`));
-  output.note('A container keeps the owners and modes. A program becomes the owner of the files when it starts, which clears their set-ID bits.');
-  if (result.undo !== null) output.line(printable(`The earlier contents are in ${result.undo.startsWith('/') ? '' : 'snapshot '}${result.undo}.`));
+  output.note(
+    'A container keeps the owners and modes. A program becomes the owner of the files when it starts, which clears their set-ID bits.',
+  );
+  if (result.undo !== null)
+    output.line(
+      printable(`The earlier contents are in ${result.undo.startsWith('/') ? '' : 'snapshot '}${result.undo}.`),
+    );
   return undefined;
 }
 
@@ -45,17 +58,28 @@ export async function exportVolume(invocation: Invocation, context: VerbContext)
   const client = clientFor(invocation);
   const [volume = '', file = ''] = invocation.arguments;
   if (file === '-' ? output.json : existsSync(file))
-    throw new Fault('RN-CLI-001', file === '-' ? 'standard output takes the archive, so --json needs a file' : printable(`${file} exists`), {
-      next: 'Name a new file.',
-    });
+    throw new Fault(
+      'RN-CLI-001',
+      file === '-' ? 'standard output takes the archive, so --json needs a file' : printable(`${file} exists`),
+      {
+        next: 'Name a new file.',
+      },
+    );
   const [view] = await client.call('volumes.list', { volume }, { signal });
   if (invocation.flag('dryRun')) {
-    await Array.fromAsync(client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot'), dryRun: true }, { signal }));
+    await Array.fromAsync(
+      client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot'), dryRun: true }, { signal }),
+    );
     return sayWould(context, printable(`write ${volume} to ${file}`));
   }
-  if (view?.kind === 'local') output.note('A local volume has no snapshots. The archive is consistent only if the service is stopped.');
+  if (view?.kind === 'local')
+    output.note('A local volume has no snapshots. The archive is consistent only if the service is stopped.');
   const total = { bytes: 0 };
-  const archive = withProgress(client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot') }, { signal }), context, total);
+  const archive = withProgress(
+    client.stream('volumes.export', { volume, snapshot: invocation.text('snapshot') }, { signal }),
+    context,
+    total,
+  );
   if (file === '-') {
     for await (const piece of archive) {
       output.passOn('stdout', piece);
@@ -69,7 +93,9 @@ export async function exportVolume(invocation: Invocation, context: VerbContext)
     await rename(partial, file);
   } catch (error) {
     await rm(partial, { force: true });
-    throw isFault(error) ? error : refused(printable(`${file} cannot be written: ${messageOf(error)}`), 'Name another file.');
+    throw isFault(error)
+      ? error
+      : refused(printable(`${file} cannot be written: ${messageOf(error)}`), 'Name another file.');
   }
   output.document('volume-export', { file, ...total });
   output.line(printable(`Wrote ${formatBytes(total.bytes)} to ${file}.`));
@@ -78,18 +104,27 @@ export async function exportVolume(invocation: Invocation, context: VerbContext)
 
 /** Throws if tar could not read everything, or a file changed meanwhile, so that the import is cancelled. */
 export async function* archiveOf(folder: string): AsyncGenerator<Uint8Array> {
-  const tar = spawn('tar', [...TAR_OPTIONS, '-c', '-f', '-', '-C', folder, '.'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const tar = spawn('tar', [...TAR_OPTIONS, '-c', '-f', '-', '-C', folder, '.'], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const closed = once(tar, 'close').then(([code]: unknown[]) => code, messageOf);
   try {
     yield* tar.stdout as AsyncIterable<Uint8Array>;
     if ((await closed) !== 0)
-      throw refused(printable(`GNU tar could not read all of ${folder}`), 'Stop the program that uses the folder, and run this command as root.');
+      throw refused(
+        printable(`GNU tar could not read all of ${folder}`),
+        'Stop the program that uses the folder, and run this command as root.',
+      );
   } finally {
     tar.kill();
   }
 }
 
-export async function* withProgress(source: AsyncIterable<Uint8Array>, { output }: VerbContext, total: { bytes: number }): AsyncGenerator<Uint8Array> {
+export async function* withProgress(
+  source: AsyncIterable<Uint8Array>,
+  { output }: VerbContext,
+  total: { bytes: number },
+): AsyncGenerator<Uint8Array> {
   const timer = setInterval(() => output.note(`${formatBytes(total.bytes)} copied`), PROGRESS_MS).unref();
   try {
     for await (const piece of source) {

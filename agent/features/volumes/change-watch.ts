@@ -30,20 +30,30 @@ export class ChangeWatch {
       // Read before the sync, which ends that transaction. Any later change then shows as pending data or as another transaction.
       const [at, transaction, last] = [sinceBoot(), this.#transaction(), this.#last];
       if (last !== undefined && askedAt - last.at < LIMITS.roundMs / 2) return last;
-      if (transaction !== undefined && transaction === last?.transaction && at - last.at < LIMITS.quietCheckMs) return { ...last, at };
-      const lines = (await runAsRoot({ script: LIST, words: [] })).matchAll(/ gen (\d+) .* path (?:.*\/)?([^/\n]+\/live-\d+)$/gm);
-      return (this.#last = { at, transaction, generations: new Map([...lines].map(([, generation, path = '']) => [`${POOL}/${path}`, Number(generation)])) });
+      if (transaction !== undefined && transaction === last?.transaction && at - last.at < LIMITS.quietCheckMs)
+        return { ...last, at };
+      const lines = (await runAsRoot({ script: LIST, words: [] })).matchAll(
+        / gen (\d+) .* path (?:.*\/)?([^/\n]+\/live-\d+)$/gm,
+      );
+      return (this.#last = {
+        at,
+        transaction,
+        generations: new Map([...lines].map(([, generation, path = '']) => [`${POOL}/${path}`, Number(generation)])),
+      });
     });
   }
 
   /** The newest transaction. Undefined if written data has not joined one yet, or if the kernel does not tell (before Linux 5.11). */
   #transaction(): string | undefined {
     const { sysfs, mounts } = this.#pool;
-    if (sysfs === undefined || !['generation', 'allocation/data'].every((name) => existsSync(`${sysfs}/${name}`))) return undefined;
+    if (sysfs === undefined || !['generation', 'allocation/data'].every((name) => existsSync(`${sysfs}/${name}`)))
+      return undefined;
     // In the order in which a write passes through them.
-    const [delayed, reserved, generation] = ['allocation/data/bytes_may_use', 'allocation/data/bytes_reserved', 'generation'].map((name) =>
-      Number(readFileSync(`${sysfs}/${name}`, 'utf8')),
-    );
+    const [delayed, reserved, generation] = [
+      'allocation/data/bytes_may_use',
+      'allocation/data/bytes_reserved',
+      'generation',
+    ].map((name) => Number(readFileSync(`${sysfs}/${name}`, 'utf8')));
     return delayed === 0 && reserved === 0 ? `${String(mounts)} ${String(generation)}` : undefined;
   }
 }

@@ -30,7 +30,9 @@ export interface StandbyCopy {
 export function chooseSuccessor(set: VolumeSet, copies: readonly StandbyCopy[]): string | undefined {
   if (set.isPinned || set.isPaused) return undefined;
   const recent = copies.flatMap(({ node, newest, ageMs }) =>
-    newest !== undefined && ageMs !== null && ageMs <= LIMITS.takeoverAgeMsMax && set.standbys.includes(node) ? [{ node, newest }] : [],
+    newest !== undefined && ageMs !== null && ageMs <= LIMITS.takeoverAgeMsMax && set.standbys.includes(node)
+      ? [{ node, newest }]
+      : [],
   );
   return recent.sort((a, b) => compareSnapshots(b.newest, a.newest) || (a.node < b.node ? -1 : 1))[0]?.node;
 }

@@ -39,11 +39,17 @@ const verbs: readonly VerbSpec[] = [
     summary: "return a service's volumes to a snapshot; this can be undone",
     arguments: [volume],
     options: [
-      { flags: '--at <time>', text: 'the last snapshot at or before this time, such as 2h or "2026-03-01 03:12"', parse: (text) => parseMoment(text) },
+      {
+        flags: '--at <time>',
+        text: 'the last snapshot at or before this time, such as 2h or "2026-03-01 03:12"',
+        parse: (text) => parseMoment(text),
+      },
       { flags: '--snapshot <id>', text: 'this snapshot', conflicts: ['at'] },
       dryRunOption,
     ],
-    examples: [['robonet volume restore db --at 2h', 'stops the service, and starts it with the data of two hours ago']],
+    examples: [
+      ['robonet volume restore db --at 2h', 'stops the service, and starts it with the data of two hours ago'],
+    ],
     exits,
     run: async (invocation, context) => (await import('./volume-command.ts')).restoreVolume(invocation, context),
   },
@@ -64,9 +70,21 @@ const verbs: readonly VerbSpec[] = [
     name: 'import',
     summary: 'create a volume from a folder or a tar file, or replace its contents',
     description: 'The service is stopped meanwhile, and need not exist yet. The earlier contents are kept.',
-    arguments: [volume, { form: '<source>', text: 'a folder or an uncompressed tar file on this computer, or - for standard input' }],
-    options: [{ flags: '--on <node>', text: "the holder of a service's first volume (default: this node)", complete: nodeNames }, dryRunOption],
-    examples: [['robonet volume import db/data /var/lib/docker/volumes/db/_data', 'as root, after stopping the container']],
+    arguments: [
+      volume,
+      { form: '<source>', text: 'a folder or an uncompressed tar file on this computer, or - for standard input' },
+    ],
+    options: [
+      {
+        flags: '--on <node>',
+        text: "the holder of a service's first volume (default: this node)",
+        complete: nodeNames,
+      },
+      dryRunOption,
+    ],
+    examples: [
+      ['robonet volume import db/data /var/lib/docker/volumes/db/_data', 'as root, after stopping the container'],
+    ],
     exits,
     run: async (invocation, context) => (await import('./archive-command.ts')).importVolume(invocation, context),
   },
@@ -100,5 +118,8 @@ const verbs: readonly VerbSpec[] = [
 ];
 
 export const commands: readonly CommandGroup[] = [
-  { topic: 'Data and configuration', commands: [{ name: 'volume', summary: 'manage the data that follows a service', verbs }] },
+  {
+    topic: 'Data and configuration',
+    commands: [{ name: 'volume', summary: 'manage the data that follows a service', verbs }],
+  },
 ];

@@ -9,7 +9,10 @@ import { type VolumeKind, volumesOfKind } from './records.ts';
 import { missingSupport } from './support.ts';
 
 export function pathOf(set: LocalSet, name: string, kind: VolumeKind): string {
-  return join(kind === 'local' ? localFolderOf(set.parts, set.service, set.id) : set.copy.livePath(set.record.epoch), name);
+  return join(
+    kind === 'local' ? localFolderOf(set.parts, set.service, set.id) : set.copy.livePath(set.record.epoch),
+    name,
+  );
 }
 
 /** Makes this epoch's subvolume from its base. It is made empty only while the service has no replicated volume. */
@@ -18,7 +21,8 @@ export async function openLive(set: LocalSet, mayBeEmpty = false): Promise<void>
   await copy.load();
   await set.retireLives();
   const { record } = set;
-  if (record.holder !== self || record.waitMs > 0) throw refused(`the volumes of ${service} are changing their holder`, 'Try again.');
+  if (record.holder !== self || record.waitMs > 0)
+    throw refused(`the volumes of ${service} are changing their holder`, 'Try again.');
   if (copy.lives.includes(record.epoch)) return;
   if (!mayBeEmpty && isLiveLost(set)) throw missing(service, 'its volumes');
   await copy.createLive(record.epoch, usableBase(set));
@@ -26,12 +30,18 @@ export async function openLive(set: LocalSet, mayBeEmpty = false): Promise<void>
 
 /** The copy must be loaded. */
 export function isLiveLost(set: LocalSet): boolean {
-  return volumesOfKind(set.record, 'replicated').length > 0 && !set.copy.lives.includes(set.record.epoch) && usableBase(set) === null;
+  return (
+    volumesOfKind(set.record, 'replicated').length > 0 &&
+    !set.copy.lives.includes(set.record.epoch) &&
+    usableBase(set) === null
+  );
 }
 
 /** Snapshots of this epoch show that its subvolume existed, and had more than the base. */
 function usableBase({ copy: { snapshots }, record: { base, epoch } }: LocalSet): string | null {
-  return base !== null && snapshots.includes(base) && !snapshots.some((id) => Number.parseInt(id, 10) === epoch) ? base : null;
+  return base !== null && snapshots.includes(base) && !snapshots.some((id) => Number.parseInt(id, 10) === epoch)
+    ? base
+    : null;
 }
 
 /** A volume that is replicated stays so if btrfs fails, and the service then does not start. */
@@ -42,7 +52,10 @@ export async function kindFor(set: LocalSet, name: string, copies: number | unde
   return set.parts.pool.open().then(
     () => 'replicated',
     (error: unknown) => {
-      set.parts.platform.log('warning', `volume ${set.service}/${name} is local, because btrfs cannot be mounted: ${messageOf(error)}`);
+      set.parts.platform.log(
+        'warning',
+        `volume ${set.service}/${name} is local, because btrfs cannot be mounted: ${messageOf(error)}`,
+      );
       return 'local';
     },
   );
@@ -53,16 +66,25 @@ export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise
   const { parts, service } = set;
   const paths: Record<string, string> = {};
   for (const [name, { copies }] of Object.entries(wanted)) {
-    const [before, kind] = [Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined, await kindFor(set, name, copies)];
+    const [before, kind] = [
+      Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined,
+      await kindFor(set, name, copies),
+    ];
     if (kind === 'replicated' || before === 'replicated') await openLive(set);
     const path = (paths[name] = pathOf(set, name, kind));
     // The mount would hide a folder of the same name that the service already has in its home.
-    const source = before === undefined ? join(parts.platform.workloads.services.homeOf(service), name) : pathOf(set, name, before);
-    if (before !== undefined && (await missingFolders([source])).length > 0) throw missing(service, `its volume ${name}`);
+    const source =
+      before === undefined ? join(parts.platform.workloads.services.homeOf(service), name) : pathOf(set, name, before);
+    if (before !== undefined && (await missingFolders([source])).length > 0)
+      throw missing(service, `its volume ${name}`);
     if (before === kind) continue;
     if (before !== undefined) await setAside(path, asidePathOf(set, path));
     const isCopied = await createFolder(path, source);
-    await set.write((record) => ({ ...record, volumes: { ...record.volumes, [name]: kind }, isPinned: record.isPinned || kind === 'local' }));
+    await set.write((record) => ({
+      ...record,
+      volumes: { ...record.volumes, [name]: kind },
+      isPinned: record.isPinned || kind === 'local',
+    }));
     if (isCopied) await deleteFolders([source]);
   }
   return paths;

@@ -22,17 +22,35 @@ export const volumeView = z.object({
   detail: z.string().nullable(),
   pinned: z.string().nullable().describe('why the service cannot fail over'),
   copies: z
-    .array(z.object({ node: z.string(), isOnline: z.boolean(), ageMs, snapshotAt: z.number().nullable(), isDamaged: z.boolean().optional() }))
+    .array(
+      z.object({
+        node: z.string(),
+        isOnline: z.boolean(),
+        ageMs,
+        snapshotAt: z.number().nullable(),
+        isDamaged: z.boolean().optional(),
+      }),
+    )
     .describe('the standbys'),
   loss: loss.nullable().describe('changes that the last failover lost'),
   earlierLosses: z.array(loss).describe('the same for earlier failovers that were not dismissed, oldest first'),
 });
 export type VolumeView = z.infer<typeof volumeView>;
 
-export const snapshotView = z.object({ id: snapshotId, at: z.number(), label: z.enum(['undo', 'unreplicated']).nullable(), nodes: z.array(z.string()) });
+export const snapshotView = z.object({
+  id: snapshotId,
+  at: z.number(),
+  label: z.enum(['undo', 'unreplicated']).nullable(),
+  nodes: z.array(z.string()),
+});
 export type SnapshotView = z.infer<typeof snapshotView>;
 
-export const moved = z.object({ service: serviceName, from: z.string(), to: z.string(), lostSince: z.number().nullable().describe('null if nothing is lost') });
+export const moved = z.object({
+  service: serviceName,
+  from: z.string(),
+  to: z.string(),
+  lostSince: z.number().nullable().describe('null if nothing is lost'),
+});
 export const restored = z.object({
   service: serviceName,
   snapshot: snapshotId,
@@ -66,7 +84,10 @@ export type Report = z.infer<typeof report>;
 
 const ofService = z.object({ service: serviceName });
 const ofVolume = ofService.extend({ name: volumeName });
-const inventory = z.object({ volumes: z.array(ofVolume.extend({ kind: volumeKind, isInUse: z.boolean() })), removed: z.array(ofVolume) });
+const inventory = z.object({
+  volumes: z.array(ofVolume.extend({ kind: volumeKind, isInUse: z.boolean() })),
+  removed: z.array(ofVolume),
+});
 export type Inventory = z.infer<typeof inventory>;
 const progress = z.object({ text: z.string() });
 
@@ -107,25 +128,33 @@ export const contract = {
       output: z.array(snapshotView),
     },
     'volumes.move': {
-      summary: 'Move a service with its volumes. With `acceptLoss`, use the copy on that node if the holder cannot hand over.',
+      summary:
+        'Move a service with its volumes. With `acceptLoss`, use the copy on that node if the holder cannot hand over.',
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ volume: reference, to: nodeReference, acceptLoss: z.boolean().default(false), dryRun }),
       output: moved,
     },
     'volumes.restore': {
-      summary: "Return a service's volumes to a snapshot, or to the last one before a time. The present contents become a snapshot.",
+      summary:
+        "Return a service's volumes to a snapshot, or to the last one before a time. The present contents become a snapshot.",
       role: 'admin',
       risk: 'write',
       input: z.strictObject({ volume: reference, at: z.number().optional(), snapshot: snapshotId.optional(), dryRun }),
       output: restored,
     },
     'volumes.import': {
-      summary: 'Create a volume from the tar archive in the body, or replace its contents. The earlier contents are kept.',
+      summary:
+        'Create a volume from the tar archive in the body, or replace its contents. The earlier contents are kept.',
       role: 'admin',
       risk: 'write',
       upload: true,
-      input: z.strictObject({ volume: reference, on: nodeReference.optional(), isLocal: isLocal.default(false), dryRun }),
+      input: z.strictObject({
+        volume: reference,
+        on: nodeReference.optional(),
+        isLocal: isLocal.default(false),
+        dryRun,
+      }),
       output: imported,
     },
     'volumes.export': {
@@ -144,7 +173,8 @@ export const contract = {
       output: inventory,
     },
     'volumes.checkpoint': {
-      summary: "A snapshot of a service's replicated volumes as they are now. It is kept for a minute, and as long as it is exported.",
+      summary:
+        "A snapshot of a service's replicated volumes as they are now. It is kept for a minute, and as long as it is exported.",
       role: 'admin',
       risk: 'read',
       input: z.strictObject({ volume: reference }),
@@ -166,20 +196,44 @@ export const contract = {
     },
   },
   rpc: {
-    'volumes.report': { summary: "This node's copy of a service's volumes.", access: 'read', input: ofService, output: report },
+    'volumes.report': {
+      summary: "This node's copy of a service's volumes.",
+      access: 'read',
+      input: ofService,
+      output: report,
+    },
     'volumes.renew': {
-      summary: "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
+      summary:
+        "The holder asks a standby to promise that it has not taken over, and tells it the newest snapshot's age.",
       access: 'member',
-      input: ofService.extend({ revision: z.int(), epoch: z.int(), newest: snapshotId.nullable(), ageMs, wall, isBroken: z.boolean() }),
-      output: z.object({ isPromised: z.boolean(), snapshots: snapshots.nullable(), failure: z.string().nullable(), wall: z.number().optional() }),
+      input: ofService.extend({
+        revision: z.int(),
+        epoch: z.int(),
+        newest: snapshotId.nullable(),
+        ageMs,
+        wall,
+        isBroken: z.boolean(),
+      }),
+      output: z.object({
+        isPromised: z.boolean(),
+        snapshots: snapshots.nullable(),
+        failure: z.string().nullable(),
+        wall: z.number().optional(),
+      }),
     },
     'volumes.swap': {
-      summary: "Check and write a service's record for a member that may not write it. Returns the new revision, or null if the record has changed.",
+      summary:
+        "Check and write a service's record for a member that may not write it. Returns the new revision, or null if the record has changed.",
       access: 'member',
       input: ofService.extend({ revision: z.int(), value: volumeSet }),
       output: z.int().nullable(),
     },
-    'volumes.snapshot': { summary: 'Take a snapshot of the volumes that this node holds.', access: 'work', input: ofService, output: snapshotId },
+    'volumes.snapshot': {
+      summary: 'Take a snapshot of the volumes that this node holds.',
+      access: 'work',
+      input: ofService,
+      output: snapshotId,
+    },
     'volumes.take-over': {
       summary: 'Become the holder with the copy on this node.',
       access: 'work',
@@ -195,7 +249,12 @@ export const contract = {
       upload: 'bytes',
       output: progress,
     },
-    'volumes.hand-over': { summary: 'Move the volumes that this node holds.', access: 'work', input: ofService.extend({ to: z.string() }), output: progress },
+    'volumes.hand-over': {
+      summary: 'Move the volumes that this node holds.',
+      access: 'work',
+      input: ofService.extend({ to: z.string() }),
+      output: progress,
+    },
     'volumes.roll-back': {
       summary: 'Restore a snapshot on the holder. Yields the snapshot that undoes it, if any.',
       access: 'work',
@@ -224,7 +283,8 @@ export const contract = {
     VOLUME_MOVED: "a service's volumes have a new holder, or were restored, imported or removed",
     VOLUME_CHANGES_LOST: 'a standby took over, and lacks the last changes of the former holder',
     VOLUME_CHANGES_KEPT: 'a former holder has kept its unreplicated changes as a snapshot',
-    VOLUME_LEASE_ENDED: 'a service was killed, because its node was cut off or too slow to renew the lease of its volumes',
+    VOLUME_LEASE_ENDED:
+      'a service was killed, because its node was cut off or too slow to renew the lease of its volumes',
     VOLUME_WAITING: 'the holder of a volume is unreachable, and no standby may take over by itself',
     VOLUME_UNAVAILABLE: 'the disk of the holder is missing or has failed, or has lost data of a volume',
     VOLUME_DAMAGED: "files in a node's copy of a volume fail their checksums",

@@ -7,7 +7,15 @@ import { type RootScript, runAsRoot, streamAsRoot } from '#agent/platform/worklo
 import { STAGING } from './folders.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { POOL, type Pool } from './pool.ts';
-import { historyOf, type Label, newestOf, nextSnapshotId, parseSnapshot, SNAPSHOT_ID, surplusSnapshots } from './snapshots.ts';
+import {
+  historyOf,
+  type Label,
+  newestOf,
+  nextSnapshotId,
+  parseSnapshot,
+  SNAPSHOT_ID,
+  surplusSnapshots,
+} from './snapshots.ts';
 
 /** A received stream chooses its own names, and may have left a link to another subvolume. `keep` deletes all snapshots but its arguments. */
 const PRELUDE = `mountpoint -q ${POOL} || { echo 'the file system of volumes is not mounted' >&2; exit 1; }
@@ -99,7 +107,10 @@ export class Copy {
   /** From a snapshot, or empty. A snapshot from during an import also has the unpacked archive. */
   async createLive(epoch: number, base: string | null): Promise<void> {
     const create = base === null ? 'btrfs subvolume create "$1"' : 'btrfs subvolume snapshot "snapshots/$2" "$1"';
-    await this.#change(`${create} >/dev/null; rm -rf "$1/${STAGING}"; btrfs filesystem sync .`, [this.livePath(epoch), base ?? '']);
+    await this.#change(`${create} >/dev/null; rm -rf "$1/${STAGING}"; btrfs filesystem sync .`, [
+      this.livePath(epoch),
+      base ?? '',
+    ]);
     this.lives = [...this.lives, epoch];
   }
 
@@ -109,7 +120,9 @@ export class Copy {
     const id = nextSnapshotId(this.snapshots, epoch, wall, label);
     const surplus = surplusSnapshots([...this.snapshots, id], [...needed, id]);
     this.quietGeneration = undefined;
-    const outcome = (await this.#change(SNAPSHOT, [this.livePath(epoch), volumes.join(' '), last ?? '', id, ...surplus])).trim();
+    const outcome = (
+      await this.#change(SNAPSHOT, [this.livePath(epoch), volumes.join(' '), last ?? '', id, ...surplus])
+    ).trim();
     if (outcome === 'lost') return undefined;
     if (outcome !== 'taken') {
       this.quietGeneration = Number(outcome);
@@ -122,8 +135,19 @@ export class Copy {
   /** Deletes the subvolume of a past epoch. Unless it equals the snapshot `passedOn`, it is kept as a snapshot with the date of its last one, which is returned. */
   async retire(epoch: number, passedOn: readonly (string | null)[], wall: number): Promise<string | undefined> {
     const last = this.#lastOf(epoch);
-    const id = nextSnapshotId(this.snapshots, epoch, last === undefined ? wall : parseSnapshot(last).at, 'unreplicated');
-    const isKept = (await this.#change(SNAPSHOT, [this.livePath(epoch), '', last !== undefined && passedOn.includes(last) ? last : '', id])) === 'taken\n';
+    const id = nextSnapshotId(
+      this.snapshots,
+      epoch,
+      last === undefined ? wall : parseSnapshot(last).at,
+      'unreplicated',
+    );
+    const isKept =
+      (await this.#change(SNAPSHOT, [
+        this.livePath(epoch),
+        '',
+        last !== undefined && passedOn.includes(last) ? last : '',
+        id,
+      ])) === 'taken\n';
     if (isKept) this.snapshots = [...this.snapshots, id];
     await this.#change('drop "$1"', [this.livePath(epoch)]);
     this.lives = this.lives.filter((other) => other !== epoch);
@@ -142,11 +166,18 @@ export class Copy {
   }
 
   send(id: string, parent: string | undefined): AsyncIterable<Uint8Array> {
-    return streamAsRoot(this.#script('cd snapshots; exec btrfs send -q "$@"', parent === undefined ? [id] : ['-p', parent, id]));
+    return streamAsRoot(
+      this.#script('cd snapshots; exec btrfs send -q "$@"', parent === undefined ? [id] : ['-p', parent, id]),
+    );
   }
 
   /** The snapshot counts, and replaces one with the same ID, only if the stream has ended in order and `confirm` does not throw. */
-  async receive(id: string, input: AsyncIterable<Uint8Array>, confirm: () => void, needed: readonly (string | null)[]): Promise<void> {
+  async receive(
+    id: string,
+    input: AsyncIterable<Uint8Array>,
+    confirm: () => void,
+    needed: readonly (string | null)[],
+  ): Promise<void> {
     const earlier = this.snapshots.filter((other) => other !== id);
     const kept = [...earlier, id];
     const surplus = surplusSnapshots(kept, [...needed, id]);

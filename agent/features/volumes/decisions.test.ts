@@ -4,7 +4,16 @@ import { chooseStandbys, chooseSuccessor } from './choices.ts';
 import { lossesOf } from './describe.ts';
 import { handedOver, takenOver, withLoss } from './lease.ts';
 import { changeBy } from './record-writes.ts';
-import { contradictionOf, isAhead, newestOf, nextSnapshotId, parseSnapshot, snapshotAsOf, snapshotToRestore, surplusSnapshots } from './snapshots.ts';
+import {
+  contradictionOf,
+  isAhead,
+  newestOf,
+  nextSnapshotId,
+  parseSnapshot,
+  snapshotAsOf,
+  snapshotToRestore,
+  surplusSnapshots,
+} from './snapshots.ts';
 
 function thinned(times, first = []) {
   return times.reduce((ids, at) => {
@@ -16,7 +25,9 @@ function thinned(times, first = []) {
 
 test('a month of changes is thinned to minutes, hours and days', () => {
   const end = 30 * 24 * HOUR;
-  const kept = thinned(Array.from({ length: end / (20 * MINUTE) + 1 }, (_, index) => index * 20 * MINUTE)).map((id) => end - parseSnapshot(id).at);
+  const kept = thinned(Array.from({ length: end / (20 * MINUTE) + 1 }, (_, index) => index * 20 * MINUTE)).map(
+    (id) => end - parseSnapshot(id).at,
+  );
   expect(kept).toEqual(expect.arrayContaining([0, 20 * MINUTE, 23 * HOUR, 13 * 24 * HOUR]));
   expect(kept.length).toBeLessThan(50);
 });
@@ -50,7 +61,8 @@ test('the standby with the newest recent copy takes over, unless the holder is p
   const copies = [copy('b', '1-4-0', 9_000), copy('c', '1-5-0', 7_000), copy('d', '1-6-0', 0)];
   expect(chooseSuccessor(set, copies)).toBe('c');
   expect(chooseSuccessor(set, [copy('b', '1-4-0', null), copy('c', '1-5-0', 61_000)])).toBeUndefined();
-  for (const flag of ['isPinned', 'isPaused']) expect(chooseSuccessor({ ...set, [flag]: true }, copies)).toBeUndefined();
+  for (const flag of ['isPinned', 'isPaused'])
+    expect(chooseSuccessor({ ...set, [flag]: true }, copies)).toBeUndefined();
 });
 
 test('a restore by time skips a later snapshot that a wrong clock has dated too early', () => {
@@ -58,19 +70,38 @@ test('a restore by time skips a later snapshot that a wrong clock has dated too 
 });
 
 test('a standby is ahead if it has a snapshot of this epoch that the holder has lost', () => {
-  expect([isAhead('2-5-0', '2-4-0', 2), isAhead('2-5-0', '2-5-9', 2), isAhead('2-1-0', '1-9-0', 2), isAhead('2-1-0', undefined, 2)]).not.toContain(false);
-  expect([isAhead('2-5-0', '2-5-0', 2), isAhead('2-4-0', '2-5-0', 2), isAhead('1-9-0', '1-8-0', 2), isAhead(undefined, '2-1-0', 2)]).not.toContain(true);
+  expect([
+    isAhead('2-5-0', '2-4-0', 2),
+    isAhead('2-5-0', '2-5-9', 2),
+    isAhead('2-1-0', '1-9-0', 2),
+    isAhead('2-1-0', undefined, 2),
+  ]).not.toContain(false);
+  expect([
+    isAhead('2-5-0', '2-5-0', 2),
+    isAhead('2-4-0', '2-5-0', 2),
+    isAhead('1-9-0', '1-8-0', 2),
+    isAhead(undefined, '2-1-0', 2),
+  ]).not.toContain(true);
 });
 
 test('only the holder changes a record, and only a standby takes it over, with the whole wait and a stated loss', () => {
-  const set = { id: '1', epoch: 1, holder: 'a', standbys: ['b'], waitMs: 0, isPaused: false, volumes: { data: 'replicated' }, loss: null };
+  const set = {
+    id: '1',
+    epoch: 1,
+    holder: 'a',
+    standbys: ['b'],
+    waitMs: 0,
+    isPaused: false,
+    volumes: { data: 'replicated' },
+    loss: null,
+  };
   const takenBy = (node) => ({ ...takenOver(set, node, '1-1-0'), loss: { node: 'a', since: 0, maxMs: 1 } });
   const empty = { ...set, holder: 'c', volumes: {} };
-  expect([changeBy('a', set, handedOver(set, 'b', '1-1-0')), changeBy('b', set, takenBy('b')), changeBy('c', undefined, empty)]).toEqual([
-    'update',
-    'takeover',
-    'creation',
-  ]);
+  expect([
+    changeBy('a', set, handedOver(set, 'b', '1-1-0')),
+    changeBy('b', set, takenBy('b')),
+    changeBy('c', undefined, empty),
+  ]).toEqual(['update', 'takeover', 'creation']);
   for (const [node, after] of [
     ['c', takenBy('c')],
     ['c', { ...set, standbys: ['b', 'c'] }],
@@ -86,10 +117,22 @@ test('only the holder changes a record, and only a standby takes it over, with t
 test('a takeover keeps the losses that were not dismissed', () => {
   const first = { node: 'c', since: 1, maxMs: 1 };
   const second = { ...first, node: 'a', since: 2 };
-  const set = { id: '1', epoch: 2, holder: 'a', standbys: ['b'], waitMs: 0, isPaused: false, volumes: { data: 'replicated' }, loss: first };
+  const set = {
+    id: '1',
+    epoch: 2,
+    holder: 'a',
+    standbys: ['b'],
+    waitMs: 0,
+    isPaused: false,
+    volumes: { data: 'replicated' },
+    loss: first,
+  };
   const after = withLoss(takenOver(set, 'b', '2-1-0'), second);
   expect(lossesOf(after)).toEqual([first, second]);
-  expect([changeBy('b', set, after), changeBy('b', set, { ...after, earlierLosses: [] })]).toEqual(['takeover', undefined]);
+  expect([changeBy('b', set, after), changeBy('b', set, { ...after, earlierLosses: [] })]).toEqual([
+    'takeover',
+    undefined,
+  ]);
   const many = Array.from({ length: 30 }, (_, since) => ({ ...first, since }));
   expect(lossesOf(many.reduce(withLoss, set))).toEqual(many.slice(-10));
 });

@@ -9,7 +9,8 @@ export const TAR_OPTIONS = ['--sparse', '--numeric-owner', '--acls', '--xattrs',
 export function describeCopies({ copies }: VolumeView): string {
   const describe = ({ node, isOnline, ageMs, snapshotAt, isDamaged }: VolumeView['copies'][number]): string => {
     if (isDamaged === true) return `${node} (damaged, being replaced)`;
-    const known = snapshotAt === null ? (isOnline ? 'no copy yet' : 'age unknown') : `from ${formatTimestamp(snapshotAt)}`;
+    const known =
+      snapshotAt === null ? (isOnline ? 'no copy yet' : 'age unknown') : `from ${formatTimestamp(snapshotAt)}`;
     return `${node} (${ageMs === null ? known : `${formatDuration(Math.ceil(ageMs / 1_000) * 1_000)} old`}${isOnline ? '' : ', offline'})`;
   };
   return copies.map(describe).join(', ') || 'none';

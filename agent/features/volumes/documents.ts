@@ -5,11 +5,15 @@ import { imported, moved, restored, snapshotView, volumeView } from './contract.
 
 export const documents = {
   'volume-list': documentOf('volume-list', { volumes: z.array(volumeView) }).describe('`volume list`, `volume show`'),
-  'volume-snapshots': documentOf('volume-snapshots', { snapshots: z.array(snapshotView) }).describe('`volume snapshots`'),
+  'volume-snapshots': documentOf('volume-snapshots', { snapshots: z.array(snapshotView) }).describe(
+    '`volume snapshots`',
+  ),
   'volume-move': documentOf('volume-move', moved.shape).describe('`volume move`'),
   'volume-restore': documentOf('volume-restore', restored.shape).describe('`volume restore`'),
   'volume-import': documentOf('volume-import', imported.shape).describe('`volume import`'),
   'volume-export': documentOf('volume-export', { file: z.string(), bytes: z.int() }).describe('`volume export`'),
-  'volume-remove': documentOf('volume-remove', { service: z.string(), volumes: z.array(z.string()) }).describe('`volume remove`'),
+  'volume-remove': documentOf('volume-remove', { service: z.string(), volumes: z.array(z.string()) }).describe(
+    '`volume remove`',
+  ),
   'volume-dismiss': documentOf('volume-dismiss', { service: z.string() }).describe('`volume dismiss`'),
 } as const;

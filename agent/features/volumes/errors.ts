@@ -30,5 +30,7 @@ export const errors = defineErrors({
 });
 
 export const unavailable = (text: string, next: string): Fault => new Fault(errors['RN-VOLUME-003'], text, { next });
-export const refused = (text: string, next?: string): Fault => new Fault(errors['RN-VOLUME-002'], text, next === undefined ? {} : { next });
-export const notFound = (text: string, next?: string): Fault => new Fault(errors['RN-VOLUME-001'], text, next === undefined ? {} : { next });
+export const refused = (text: string, next?: string): Fault =>
+  new Fault(errors['RN-VOLUME-002'], text, next === undefined ? {} : { next });
+export const notFound = (text: string, next?: string): Fault =>
+  new Fault(errors['RN-VOLUME-001'], text, next === undefined ? {} : { next });

@@ -18,9 +18,16 @@ export const volumes: Feature = {
   service: () => import('./service.ts'),
   background: (platform, wake) => {
     const { store, health, state, workloads } = platform;
-    const announce = (): void => platform.announce({ skills: missingSupport() === null && workloads.refusal() === null ? [REPLICATION_SKILL] : [] });
+    const announce = (): void =>
+      platform.announce({
+        skills: missingSupport() === null && workloads.refusal() === null ? [REPLICATION_SKILL] : [],
+      });
     const check = (): void => {
-      if (store.local.list(SETS, { limit: 1 }).entries.length > 0 || state.file({ name: 'location.json', isCache: true }).isInUse) wake();
+      if (
+        store.local.list(SETS, { limit: 1 }).entries.length > 0 ||
+        state.file({ name: 'location.json', isCache: true }).isInUse
+      )
+        wake();
     };
     announce();
     health.every('looking for btrfs', SUPPORT_CHECK_MS, announce);

@@ -7,7 +7,11 @@ import { unpackBeside } from './folders.ts';
 
 vi.mock('#agent/platform/workloads/root-script.ts', () => ({
   runAsRoot: async ({ script, words, input = [] }) =>
-    execFileSync('sh', ['-euc', script, 'sh', ...words], { input: Buffer.concat(input), stdio: 'pipe', encoding: 'utf8' }),
+    execFileSync('sh', ['-euc', script, 'sh', ...words], {
+      input: Buffer.concat(input),
+      stdio: 'pipe',
+      encoding: 'utf8',
+    }),
 }));
 
 test.each(['gnu', 'posix', 'ustar'])('only a complete %s archive is unpacked', async (format) => {
@@ -24,6 +28,7 @@ test.each(['gnu', 'posix', 'ustar'])('only a complete %s archive is unpacked', a
   const betweenFiles = format === 'posix' ? 2560 : 1536;
   for (const length of [betweenFiles, betweenFiles + 100, archive.indexOf('last') + 512])
     await expect(unpack(archive.subarray(0, length))).rejects.toThrow(/^it is incomplete/m);
-  for (const bytes of [Buffer.alloc(0), Buffer.alloc(10_240), archive.subarray(0, 700)]) await expect(unpack(bytes)).rejects.toThrow('cannot be unpacked');
+  for (const bytes of [Buffer.alloc(0), Buffer.alloc(10_240), archive.subarray(0, 700)])
+    await expect(unpack(bytes)).rejects.toThrow('cannot be unpacked');
   expect(existsSync(join(root, '.incoming'))).toBe(false);
 });

@@ -26,7 +26,8 @@ esac`;
 export const STAGING = '.incoming';
 const stagingOf = (path: string): string => join(dirname(path), STAGING);
 
-const run = (script: string, ...words: readonly string[]): Promise<string> => runAsRoot({ script: IS_FOLDER + script, words });
+const run = (script: string, ...words: readonly string[]): Promise<string> =>
+  runAsRoot({ script: IS_FOLDER + script, words });
 
 export async function missingFolders(paths: readonly string[]): Promise<readonly string[]> {
   return (await run('for path; do folder "$path" || echo "$path"; done', ...paths)).split('\n').filter(Boolean);
@@ -60,7 +61,10 @@ export async function unpackBeside(path: string, input: AsyncIterable<Uint8Array
     await deleteFolders([staging]);
     throw isFault(error)
       ? error
-      : refused(`the archive cannot be unpacked: ${messageOf(error)}`, 'Give a folder or a complete, uncompressed tar file, and check the free space.');
+      : refused(
+          `the archive cannot be unpacked: ${messageOf(error)}`,
+          'Give a folder or a complete, uncompressed tar file, and check the free space.',
+        );
   }
   return staging;
 }

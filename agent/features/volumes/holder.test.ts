@@ -2,7 +2,12 @@ import { expect, test, vi } from 'vitest';
 import { deleteFolders, replaceFolder, unpackBeside } from './folders.ts';
 import { Holder } from './holder.ts';
 
-vi.mock('./folders.ts', () => ({ deleteFolders: vi.fn(), missingFolders: async () => [], replaceFolder: vi.fn(), unpackBeside: vi.fn() }));
+vi.mock('./folders.ts', () => ({
+  deleteFolders: vi.fn(),
+  missingFolders: async () => [],
+  replaceFolder: vi.fn(),
+  unpackBeside: vi.fn(),
+}));
 
 /** The holder `a` after a restart in epoch 2, with a valid lease. Its standby `b` has not been asked yet. */
 function restarted(own, standby, pool = {}) {
@@ -37,7 +42,10 @@ test('a holder whose disk has gone back in time neither starts the service nor o
   const { holder, open, start } = restarted(['2-3-30'], ['2-3-30', '2-5-50']);
   expect(await holder.attach({})).toBe('comparing its volumes with their copies');
   await holder.askStandbys();
-  const refusal = { message: 'the holder of db has lost changes that the copy on attic has', next: expect.stringContaining('--to attic --accept-loss') };
+  const refusal = {
+    message: 'the holder of db has lost changes that the copy on attic has',
+    next: expect.stringContaining('--to attic --accept-loss'),
+  };
   await expect(holder.attach({})).rejects.toMatchObject(refusal);
   // Its own new snapshot has a higher number, and must not hide the loss.
   await expect(holder.replicate()).rejects.toMatchObject(refusal);

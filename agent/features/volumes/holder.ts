@@ -48,7 +48,8 @@ export class Holder {
   async askStandbys(): Promise<void> {
     const { entry, lease, parts } = this.#set;
     const askedAt = sinceBoot();
-    const ask = async (node: string): Promise<boolean> => isOnline(parts, node) && this.replicator.renew(node, entry.revision).catch(() => false);
+    const ask = async (node: string): Promise<boolean> =>
+      isOnline(parts, node) && this.replicator.renew(node, entry.revision).catch(() => false);
     if ((await Promise.all(entry.value.standbys.map(ask))).every(Boolean)) {
       lease.onPromised(entry, askedAt);
       this.#promisedAt = askedAt;
@@ -76,7 +77,8 @@ export class Holder {
         this.replicator.sendAll();
         this.#requireNewest();
         // After the transfer, so that the standby that takes over has all that could be written.
-        if (this.#set.parts.pool.isDiskFull) throw unavailable('the disk that holds volumes is full', 'Free space on it.');
+        if (this.#set.parts.pool.isDiskFull)
+          throw unavailable('the disk that holds volumes is full', 'Free space on it.');
       });
       this.failure = this.replicator.brokenSince = undefined;
     } catch (error) {
@@ -92,8 +94,12 @@ export class Holder {
     if ((parts.demandOf === undefined && !fence.isStopping) || this.activity !== null || record.waitMs > 0) return;
     const demand = parts.demandOf?.(service);
     const { isStopping } = fence;
-    const lagOf = (node: string): number => (record.standbys.includes(node) ? this.replicator.statusOf(node).lagMs : Number.MAX_SAFE_INTEGER);
-    const others = demand?.candidates.filter((node) => node !== self && canReplicate(parts, node) && (!isStopping || record.standbys.includes(node))) ?? [];
+    const lagOf = (node: string): number =>
+      record.standbys.includes(node) ? this.replicator.statusOf(node).lagMs : Number.MAX_SAFE_INTEGER;
+    const others =
+      demand?.candidates.filter(
+        (node) => node !== self && canReplicate(parts, node) && (!isStopping || record.standbys.includes(node)),
+      ) ?? [];
     const [to] = canMove(record) && isReplicated(record) ? others.sort((a, b) => lagOf(a) - lagOf(b)) : [];
     const isUnfit = demand?.candidates.includes(self) === false && parts.platform.members.self().capabilities !== null;
     const mustLeave = isStopping || (isUnfit && sinceBoot() - this.#moveFailedAt >= LIMITS.retryMs);
@@ -105,13 +111,18 @@ export class Holder {
     } finally {
       // A failed file system can be mounted again only when no service uses it.
       const isIdle =
-        (demand?.isRunning !== true || parts.pool.hasFailed) && this.#mayHaveFence && isReplicated(record) && (this.#mayHaveFence = await fence.isActive());
-      if (fence.isStopping || isIdle) await this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
+        (demand?.isRunning !== true || parts.pool.hasFailed) &&
+        this.#mayHaveFence &&
+        isReplicated(record) &&
+        (this.#mayHaveFence = await fence.isActive());
+      if (fence.isStopping || isIdle)
+        await this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
     }
   }
 
   async attach(volumes: Demand['volumes']): Promise<AttachedVolumes | string> {
-    if (!this.#set.lease.hasWritten(this.#set.entry.revision) && !this.#set.lease.isPinned) await this.askQuorum().catch(() => undefined); // reported below
+    if (!this.#set.lease.hasWritten(this.#set.entry.revision) && !this.#set.lease.isPinned)
+      await this.askQuorum().catch(() => undefined); // reported below
     return (
       this.#obstacle() ??
       this.#set.disk.run(async () => {
@@ -120,7 +131,8 @@ export class Holder {
         if (!isReplicated(this.#set.record)) return { paths };
         this.#requireNewest();
         const isResumed = this.replicator.isResumed && !this.#set.lease.isPinned;
-        if (isResumed && !this.replicator.hasCompared && sinceBoot() - this.#createdAt < LIMITS.compareMs) return 'comparing its volumes with their copies';
+        if (isResumed && !this.replicator.hasCompared && sinceBoot() - this.#createdAt < LIMITS.compareMs)
+          return 'comparing its volumes with their copies';
         this.#set.applyLease();
         this.#mayHaveFence = true;
         await this.#set.fence.start(POOL);
@@ -138,13 +150,18 @@ export class Holder {
       this.#target = to;
       if (!this.#set.record.standbys.includes(to)) await this.#set.write((record) => this.#wanted(record));
       // The second pass sends what was written during a long first one.
-      for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1) await disk.run(() => this.#snapshot()).then(() => this.#flushPatiently(to));
+      for (let pass = 0; pass < 2 && !this.#set.fence.isStopping; pass += 1)
+        await disk.run(() => this.#snapshot()).then(() => this.#flushPatiently(to));
       await this.#whileStopped(async () => {
         const base = await this.#snapshot();
         await this.replicator.flush(to);
         await this.#set.write((record) => handedOver(record, to, base));
       }, this.#set.fence.isStopping);
-      parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'info', text: `the volumes of ${service} moved to ${name}` });
+      parts.platform.node.record({
+        code: 'VOLUME_MOVED',
+        severity: 'info',
+        text: `the volumes of ${service} moved to ${name}`,
+      });
     }).finally(() => (this.#target = undefined));
   }
 
@@ -156,7 +173,11 @@ export class Holder {
       if (!copy.snapshots.includes(snapshot)) throw notFound(`the holder of ${service} has no snapshot ${snapshot}`);
       const present = await copy.volumesIn(snapshot);
       const absent = volumesOfKind(this.#set.record, 'replicated').filter((name) => !present.includes(name));
-      if (absent.length > 0) throw refused(`that snapshot is older than the volume ${absent.join(', ')}`, 'Export from it, and import the archive.');
+      if (absent.length > 0)
+        throw refused(
+          `that snapshot is older than the volume ${absent.join(', ')}`,
+          'Export from it, and import the archive.',
+        );
       return this.#whileStopped(async () => {
         const undo = isLiveLost(this.#set) ? null : await this.#snapshot('undo');
         await this.#set.write((record) => handedOver(record, self, snapshot));
@@ -172,7 +193,8 @@ export class Holder {
     if (!isReplicated(set.record)) return;
     await set.disk.run(async () => {
       await set.copy.load();
-      if (set.record.epoch === this.epoch && isLiveLost(set)) await set.write((record) => handedOver(record, set.self, null));
+      if (set.record.epoch === this.epoch && isLiveLost(set))
+        await set.write((record) => handedOver(record, set.self, null));
     });
   }
 
@@ -191,7 +213,8 @@ export class Holder {
         // The quorum may have been lost during a long upload.
         await set.read();
         // Only now, or refused imports would push out the snapshots that undo earlier ones.
-        if (before === 'replicated' && (await missingFolders([path])).length === 0) snapshot = await this.#snapshot('undo');
+        if (before === 'replicated' && (await missingFolders([path])).length === 0)
+          snapshot = await this.#snapshot('undo');
       } catch (error) {
         await deleteFolders([unpacked]);
         throw error;
@@ -248,18 +271,27 @@ export class Holder {
     const { parts, service, self } = this.#set;
     const demand = parts.demandOf?.(service);
     const copies = volumesOfKind(record, 'replicated').map((name) => demand?.volumes[name]?.copies ?? LIMITS.copies);
-    const current = record.standbys.filter((node) => memberOf(parts, node) !== undefined && demand?.allows(node) !== false);
+    const current = record.standbys.filter(
+      (node) => memberOf(parts, node) !== undefined && demand?.allows(node) !== false,
+    );
     const standbys = chooseStandbys({
       count: Math.max(1, ...copies) - 1,
       current,
-      absent: current.filter((node) => !isOnline(parts, node) && this.replicator.statusOf(node).lagMs >= LIMITS.replaceMs),
-      candidates: demand?.candidates.filter((node) => node !== self && canReplicate(parts, node) && memberOf(parts, node)?.capabilities?.sleeps !== true) ?? [],
+      absent: current.filter(
+        (node) => !isOnline(parts, node) && this.replicator.statusOf(node).lagMs >= LIMITS.replaceMs,
+      ),
+      candidates:
+        demand?.candidates.filter(
+          (node) => node !== self && canReplicate(parts, node) && memberOf(parts, node)?.capabilities?.sleeps !== true,
+        ) ?? [],
       target: this.#target,
     });
     const isPinned = standbys.length === 0 || !canMove(record);
     const now = sinceBoot();
-    if (now - this.#promisedAt > LIMITS.promiseMsMax || standbys.some((node) => !isOnline(parts, node))) this.#overdueAt = now;
-    const isDegraded = !isPinned && (this.#overdueAt === now || (record.isDegraded && now - this.#overdueAt < LIMITS.steadyMs));
+    if (now - this.#promisedAt > LIMITS.promiseMsMax || standbys.some((node) => !isOnline(parts, node)))
+      this.#overdueAt = now;
+    const isDegraded =
+      !isPinned && (this.#overdueAt === now || (record.isDegraded && now - this.#overdueAt < LIMITS.steadyMs));
     return { ...record, standbys, waitMs: 0, isPinned, isDegraded, isPaused: parts.platform.signal.aborted };
   }
 
@@ -276,7 +308,8 @@ export class Holder {
 
   async #snapshot(label?: 'undo'): Promise<string> {
     const { epoch, waitMs } = this.#set.record;
-    if (epoch !== this.epoch || waitMs > 0) throw refused(`the volumes of ${this.#set.service} are changing their holder`, 'Try again.');
+    if (epoch !== this.epoch || waitMs > 0)
+      throw refused(`the volumes of ${this.#set.service} are changing their holder`, 'Try again.');
     await openLive(this.#set);
     return this.replicator.snapshot(label);
   }
@@ -286,13 +319,18 @@ export class Holder {
     const startedAt = sinceBoot();
     for (let attempt = 1; ; attempt += 1) {
       const error: unknown = await this.replicator.flush(to).catch((reason: unknown) => reason);
-      if (error === undefined || (this.replicator.statusOf(to).ageMs ?? Infinity) <= sinceBoot() - startedAt + LIMITS.roundMs) return;
+      if (
+        error === undefined ||
+        (this.replicator.statusOf(to).ageMs ?? Infinity) <= sinceBoot() - startedAt + LIMITS.roundMs
+      )
+        return;
       if (attempt === 3) throw refused(`${nameOf(this.#set.parts, to)} did not get a copy: ${messageOf(error)}`);
     }
   }
 
   async #exclusive<Result>(activity: string, work: () => Promise<Result>): Promise<Result> {
-    if (this.activity !== null) throw refused(`the volumes of ${this.#set.service} are busy: ${this.activity}`, 'Try again when that has ended.');
+    if (this.activity !== null)
+      throw refused(`the volumes of ${this.#set.service} are busy: ${this.activity}`, 'Try again when that has ended.');
     this.activity = activity;
     return work().finally(() => (this.activity = null));
   }

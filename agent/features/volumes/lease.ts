@@ -15,7 +15,17 @@ const isRenewedByReads = ({ isDegraded, isPaused, isPinned }: VolumeSet): boolea
 /** The record after a holder has stopped writing and `to` has all its changes. `to` may be the holder, for a restore. */
 export function handedOver(set: VolumeSet, to: string, base: string | null): VolumeSet {
   const standbys = to === set.holder ? set.standbys : [set.holder, ...set.standbys.filter((node) => node !== to)];
-  return { ...set, epoch: set.epoch + 1, holder: to, base, standbys, waitMs: 0, isPinned: false, isPaused: false, isDegraded: false };
+  return {
+    ...set,
+    epoch: set.epoch + 1,
+    holder: to,
+    base,
+    standbys,
+    waitMs: 0,
+    isPinned: false,
+    isPaused: false,
+    isDegraded: false,
+  };
 }
 
 /** The record after a standby has taken over without the holder's help. */
@@ -25,7 +35,9 @@ export function takenOver(set: VolumeSet, to: string, base: string | null): Volu
 
 /** An undismissed loss stays beside the new one, for as many takeovers as there are snapshots of unreplicated changes. */
 export function withLoss(set: VolumeSet, loss: Loss): VolumeSet {
-  return set.loss === null ? { ...set, loss } : { ...set, loss, earlierLosses: [...(set.earlierLosses ?? []), set.loss].slice(1 - LIMITS.labelledSnapshots) };
+  return set.loss === null
+    ? { ...set, loss }
+    : { ...set, loss, earlierLosses: [...(set.earlierLosses ?? []), set.loss].slice(1 - LIMITS.labelledSnapshots) };
 }
 
 /** One node's state for one service, in memory. Only `isPinned` must survive the agent. */
@@ -68,7 +80,8 @@ export class Lease {
     if (set.holder !== this.#self) {
       this.#release();
       if (this.#contact?.revision !== revision) this.#contact = { revision, at: now };
-    } else if (this.#seen?.epoch !== set.epoch) this.#seen = { epoch: set.epoch, at: this.#takenEpoch === set.epoch ? (this.#contact?.at ?? now) : now };
+    } else if (this.#seen?.epoch !== set.epoch)
+      this.#seen = { epoch: set.epoch, at: this.#takenEpoch === set.epoch ? (this.#contact?.at ?? now) : now };
   }
 
   /** Call with the record that a takeover replaces, before sending it. Returns how much of the wait has already passed. */
@@ -120,7 +133,8 @@ export class Lease {
     if (next.epoch !== set.epoch) return this.#release();
     if (!next.isPaused && this.deadline !== undefined) this.#until = Math.min(this.#until ?? 0, now + LIMITS.leaseMs);
     if (!next.isPinned) this.#isPinned = false;
-    if (this.#written !== undefined && next.standbys.some((node) => !set.standbys.includes(node))) this.#written = { ...this.#written, revision: undefined };
+    if (this.#written !== undefined && next.standbys.some((node) => !set.standbys.includes(node)))
+      this.#written = { ...this.#written, revision: undefined };
   }
 
   onWritten({ value, revision }: Versioned, askedAt: number): void {

@@ -12,7 +12,11 @@ vi.mock('#agent/platform/workloads/fence.ts', () => ({
 
 test('a lease that runs out is recorded once, and one that is renewed or handed over is not', () => {
   const [self, record] = [{ aid: 'a', name: 'attic' }, vi.fn()];
-  const platform = { members: { self: () => self, list: () => [self] }, state: { file: () => ({ isInUse: false }) }, node: { record } };
+  const platform = {
+    members: { self: () => self, list: () => [self] },
+    state: { file: () => ({ isInUse: false }) },
+    node: { record },
+  };
   const set = new LocalSet({ platform, demandOf: () => ({ isRunning: true }) }, 'db', '1');
   const value = { holder: 'a', epoch: 1, waitMs: 0, isPinned: false };
   const applyAt = (now, change = () => undefined) => {
@@ -28,7 +32,15 @@ test('a lease that runs out is recorded once, and one that is renewed or handed 
   expect(record).not.toHaveBeenCalled();
   applyAt(20_000);
   applyAt(22_000);
-  expect(record.mock.calls).toEqual([[{ code: 'VOLUME_LEASE_ENDED', severity: 'warning', text: expect.stringContaining('service db was killed on attic') }]]);
+  expect(record.mock.calls).toEqual([
+    [
+      {
+        code: 'VOLUME_LEASE_ENDED',
+        severity: 'warning',
+        text: expect.stringContaining('service db was killed on attic'),
+      },
+    ],
+  ]);
   applyAt(24_000, renew);
   applyAt(25_000, () => set.lease.observe({ value: { ...value, holder: 'b' }, revision: 2 }, clock.now));
   applyAt(60_000);

@@ -19,7 +19,9 @@ export const folderNameOf = (service: string, id: string): string => `${service}
 
 /** Without systemd nothing is mounted into a service's home, so local volumes are in it. */
 export function localFolderOf({ platform, pool }: Parts, service: string, id: string): string {
-  return hasSystemd() ? join(pool.folder(), 'local', folderNameOf(service, id)) : platform.workloads.services.homeOf(service);
+  return hasSystemd()
+    ? join(pool.folder(), 'local', folderNameOf(service, id))
+    : platform.workloads.services.homeOf(service);
 }
 
 export class LocalSet {
@@ -91,7 +93,8 @@ export class LocalSet {
       const { platform } = this.parts;
       const found = await this.copy.unreadable(files);
       const text = `${describeDamage(found)} in the copy of ${this.service}'s volumes on ${platform.members.self().name}`;
-      if (found.length > 0 && this.damage.length === 0) platform.node.record({ code: 'VOLUME_DAMAGED', severity: 'warning', text });
+      if (found.length > 0 && this.damage.length === 0)
+        platform.node.record({ code: 'VOLUME_DAMAGED', severity: 'warning', text });
       this.damage = found.slice(0, LIMITS.damagedFilesMax);
     });
   }
@@ -114,7 +117,8 @@ export class LocalSet {
   write(change: (record: VolumeSet) => VolumeSet): Promise<void> {
     return this.#writes.run(async () => {
       const { value, revision } = await this.read();
-      if (value.holder !== this.self || !this.lease.hasWaited(value, sinceBoot())) throw refused(`this node does not hold the volumes of ${this.service}`);
+      if (value.holder !== this.self || !this.lease.hasWaited(value, sinceBoot()))
+        throw refused(`this node does not hold the volumes of ${this.service}`);
       const next = { ...change(value), waitMs: 0 };
       const askedAt = sinceBoot();
       this.lease.beforeWrite(value, next, askedAt);
@@ -135,7 +139,9 @@ export class LocalSet {
     const { deadline, isPinned } = this.lease;
     // A fence that is stopping has no service left. It only holds up the shutdown, until the holder closes it.
     if (deadline !== undefined && hasSystemd())
-      this.#setDeadline(this.isClosed || this.#isRetiring ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline);
+      this.#setDeadline(
+        this.isClosed || this.#isRetiring ? 0 : this.fence.isStopping ? sinceBoot() + LIMITS.leaseMs : deadline,
+      );
     if (isPinned === this.#isPinSaved) return;
     if (isPinned) this.#pin.writeJson(this.self);
     else this.#pin.remove();
@@ -162,7 +168,9 @@ export class LocalSet {
     if (pool.space?.isCrowded !== true || sinceBoot() - this.#roomMadeAt < 2 * LIMITS.spaceCheckMs) return;
     this.#roomMadeAt = sinceBoot();
     const { holder, epoch, base } = this.record;
-    const count = await this.copy.dropOlderHalf(holder === this.self && !this.copy.lives.includes(epoch) ? [...needed, base] : needed);
+    const count = await this.copy.dropOlderHalf(
+      holder === this.self && !this.copy.lives.includes(epoch) ? [...needed, base] : needed,
+    );
     const text = `the oldest snapshots of ${this.service} (${String(count)}) were deleted on ${platform.members.self().name}, because volumes have filled its disk`;
     if (count > 0) platform.node.record({ code: 'VOLUME_DISK_LOW', severity: 'warning', text });
   }

@@ -57,20 +57,22 @@ export class LocalVolumes {
 
   get(service: string): Sides {
     const sides = this.find(service);
-    if (sides === undefined) throw notFound(`${this.#parts.platform.members.self().name} knows no volumes of ${service}`);
+    if (sides === undefined)
+      throw notFound(`${this.#parts.platform.members.self().name} knows no volumes of ${service}`);
     return sides;
   }
 
   holder(service: string): Holder {
     const { holder, set } = this.get(service);
-    if (holder === undefined) throw refused(`the volumes of ${service} are on ${nameOf(this.#parts, set.record.holder)}`, 'Try again.');
+    if (holder === undefined)
+      throw refused(`the volumes of ${service} are on ${nameOf(this.#parts, set.record.holder)}`, 'Try again.');
     return holder;
   }
 
   all(): readonly Sides[] {
-    return [...new Set([...this.#sides.keys(), ...this.#parts.sets.local.list('').entries.map(({ key }) => key)])].flatMap(
-      (service) => this.find(service) ?? [],
-    );
+    return [
+      ...new Set([...this.#sides.keys(), ...this.#parts.sets.local.list('').entries.map(({ key }) => key)]),
+    ].flatMap((service) => this.find(service) ?? []);
   }
 
   /** Starts each step that is not still running. A step that waits for a quorum or a disk thus delays no other. */
@@ -87,7 +89,10 @@ export class LocalVolumes {
 
   report(service: string): Report {
     const { set, standby, holder } = this.get(service);
-    const ages = holder === undefined ? [] : set.record.standbys.map((node) => [node, holder.replicator.statusOf(node).ageMs] as const);
+    const ages =
+      holder === undefined
+        ? []
+        : set.record.standbys.map((node) => [node, holder.replicator.statusOf(node).ageMs] as const);
     return {
       snapshots: set.copy.snapshots,
       ageMs: standby.ageMs,
@@ -105,7 +110,8 @@ export class LocalVolumes {
   async create(service: string): Promise<void> {
     const { sets, platform } = this.#parts;
     const holder = platform.members.self().aid;
-    const isTaken = (entry?: Versioned): boolean => entry !== undefined && (entry.value.holder === holder || !isEmpty(entry.value));
+    const isTaken = (entry?: Versioned): boolean =>
+      entry !== undefined && (entry.value.holder === holder || !isEmpty(entry.value));
     if (isTaken(sets.local.get(service))) return;
     const stored = await sets.get(service);
     if (isTaken(stored)) return;
@@ -156,7 +162,8 @@ export class LocalVolumes {
     const { pool } = this.#parts;
     const local = join(pool.folder(), 'local');
     if (pool.exists) await pool.open();
-    const script = 'for path in "$1/$3".*/* "$2/$3".*/live-*/* "$2/$3".*/snapshots/*; do [ ! -e "$path" ] || echo "$path"; done';
+    const script =
+      'for path in "$1/$3".*/* "$2/$3".*/live-*/* "$2/$3".*/snapshots/*; do [ ! -e "$path" ] || echo "$path"; done';
     return (await runAsRoot({ script, words: [local, POOL, service] })).split('\n').filter(Boolean);
   }
 
@@ -172,10 +179,16 @@ export class LocalVolumes {
 
 function activitiesOf(service: string): Readonly<Record<'copy' | 'lease' | 'move' | 'record', string>> {
   const volumes = `the volumes of ${service}`;
-  return { lease: `renewing the lease of ${volumes}`, record: `updating the record of ${volumes}`, copy: `replicating ${volumes}`, move: `moving ${volumes}` };
+  return {
+    lease: `renewing the lease of ${volumes}`,
+    record: `updating the record of ${volumes}`,
+    copy: `replicating ${volumes}`,
+    move: `moving ${volumes}`,
+  };
 }
 
 /** A lost quorum is already in the list of problems. */
 export function ignoreLostQuorum(error: unknown): void {
-  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome)) throw error;
+  if (!isFault(error) || (error.code !== STORE_ERRORS.unavailable && error.code !== STORE_ERRORS.unknownOutcome))
+    throw error;
 }

@@ -21,7 +21,15 @@ export const panels: readonly Panel[] = [
         return { cells };
       });
       const empty = 'No volumes yet. See `robonet volume --help`.';
-      return [{ kind: 'table', title: 'All volumes', columns: ['Volume', 'Holder', 'Copies', 'State', 'Failovers'], rows, empty }];
+      return [
+        {
+          kind: 'table',
+          title: 'All volumes',
+          columns: ['Volume', 'Holder', 'Copies', 'State', 'Failovers'],
+          rows,
+          empty,
+        },
+      ];
     },
   },
 ];

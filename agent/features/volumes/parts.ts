@@ -26,15 +26,19 @@ export function memberOf({ platform }: Parts, node: string): NodeView | undefine
 export const nameOf = (parts: Parts, node: string): string =>
   (memberOf(parts, node) ?? parts.platform.node.credentials.findRemoved(node))?.name ?? node.slice(0, 15);
 
-export const isOnline = ({ platform }: Parts, node: string): boolean => platform.members.online().some(({ aid }) => aid === node);
+export const isOnline = ({ platform }: Parts, node: string): boolean =>
+  platform.members.online().some(({ aid }) => aid === node);
 
-export const canReplicate = (parts: Parts, node: string): boolean => memberOf(parts, node)?.capabilities?.skills.includes(REPLICATION_SKILL) === true;
+export const canReplicate = (parts: Parts, node: string): boolean =>
+  memberOf(parts, node)?.capabilities?.skills.includes(REPLICATION_SKILL) === true;
 
 /** Undefined if the node does not respond. */
 export async function reportOf(parts: Parts, node: string, service: string): Promise<Report | undefined> {
   if (!isOnline(parts, node)) return undefined;
-  return parts.platform.rpc.call(node, 'volumes.report', { service }, { timeoutMs: LIMITS.responseMsMax }).catch((error: unknown) => {
-    if (isFault(error)) return undefined;
-    throw error;
-  });
+  return parts.platform.rpc
+    .call(node, 'volumes.report', { service }, { timeoutMs: LIMITS.responseMsMax })
+    .catch((error: unknown) => {
+      if (isFault(error)) return undefined;
+      throw error;
+    });
 }

@@ -86,7 +86,10 @@ export class Pool {
 
   /** Whether it has a btrfs file system for volumes, mounted or not. */
   get exists(): boolean {
-    return this.#opened !== undefined || (this.isUsed && [IMAGE, 'pool'].some((name) => existsSync(join(this.folder(), name))));
+    return (
+      this.#opened !== undefined ||
+      (this.isUsed && [IMAGE, 'pool'].some((name) => existsSync(join(this.folder(), name))))
+    );
   }
 
   /** btrfs turns read-only when its disk refuses a write. */
@@ -102,8 +105,13 @@ export class Pool {
   /** Failed reads and checksums since the file system was made. Linux before 5.14 does not tell. */
   get errorCount(): number {
     const folder = this.sysfs === undefined ? undefined : join(this.sysfs, 'devinfo');
-    const files = folder === undefined || !existsSync(folder) ? [] : readdirSync(folder).map((device) => join(folder, device, 'error_stats'));
-    const counts = files.filter((file) => existsSync(file)).flatMap((file) => [...readFileSync(file, 'latin1').matchAll(/^(?:read|corruption)_errs (\d+)/gm)]);
+    const files =
+      folder === undefined || !existsSync(folder)
+        ? []
+        : readdirSync(folder).map((device) => join(folder, device, 'error_stats'));
+    const counts = files
+      .filter((file) => existsSync(file))
+      .flatMap((file) => [...readFileSync(file, 'latin1').matchAll(/^(?:read|corruption)_errs (\d+)/gm)]);
     return counts.reduce((sum, [, count]) => sum + Number(count), 0);
   }
 
@@ -122,9 +130,13 @@ export class Pool {
 
   /** Throws unless the file system is mounted and writable. */
   async open(): Promise<void> {
-    if (this.#opened === undefined) await this.#queue.run(async () => this.#opened ?? this.#mountAndGrow(this.folder()));
+    if (this.#opened === undefined)
+      await this.#queue.run(async () => this.#opened ?? this.#mountAndGrow(this.folder()));
     if (this.hasFailed)
-      throw unavailable('the disk that holds volumes is full or has failed', 'Free space on it or replace it. If it stays read-only, reboot the node.');
+      throw unavailable(
+        'the disk that holds volumes is full or has failed',
+        'Free space on it or replace it. If it stays read-only, reboot the node.',
+      );
   }
 
   /** Mounts a failed file system again, and gives the image whatever its disk has gained. It starts no process if there is nothing to do. */
@@ -145,7 +157,10 @@ export class Pool {
 
   async measure(): Promise<Space> {
     const { freeBytes: onDisk, totalBytes, reserveBytes, allocatedBytes } = await diskOf(this.#opened ?? this.folder());
-    const inPool = this.#opened !== undefined && mountState() === 'rw' ? await statfs(POOL).then(({ bavail, bsize }) => bavail * bsize) : Infinity;
+    const inPool =
+      this.#opened !== undefined && mountState() === 'rw'
+        ? await statfs(POOL).then(({ bavail, bsize }) => bavail * bsize)
+        : Infinity;
     const isCrowded = inPool < reserveBytes || (onDisk < reserveBytes && allocatedBytes > totalBytes / 2);
     return (this.space = { freeBytes: Math.min(onDisk, inPool), totalBytes, reserveBytes, isCrowded });
   }
@@ -154,7 +169,8 @@ export class Pool {
     const missing = missingSupport();
     if (missing !== null) throw new Error(missing);
     const { backedBytes, reserveBytes } = await diskOf(folder);
-    this.sysfs = (await runAsRoot({ script: OPEN, words: [folder, String(backedBytes), String(2 * reserveBytes)] })) || undefined;
+    this.sysfs =
+      (await runAsRoot({ script: OPEN, words: [folder, String(backedBytes), String(2 * reserveBytes)] })) || undefined;
     this.#opened = folder;
   }
 }
@@ -171,7 +187,9 @@ interface Disk extends Omit<Space, 'isCrowded'> {
 
 async function diskOf(folder: string): Promise<Disk> {
   const { bavail, blocks, bsize } = await statfs(folder);
-  const image = await stat(join(folder, IMAGE)).catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)));
+  const image = await stat(join(folder, IMAGE)).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? undefined : Promise.reject(error),
+  );
   const [freeBytes, totalBytes, allocatedBytes] = [bavail * bsize, blocks * bsize, 512 * (image?.blocks ?? 0)];
   const reserveBytes = Math.min(LIMITS.reserveBytes, Math.floor(totalBytes / 10));
   const backedBytes = Math.max(0, Math.min(IMAGE_BYTES_MAX, allocatedBytes + freeBytes - reserveBytes));

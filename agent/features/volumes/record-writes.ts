@@ -18,32 +18,55 @@ export async function swapRecord(parts: Parts, service: string, replacement: Ver
   });
 }
 
-export async function swapFor(parts: Parts, from: string, service: string, replacement: Versioned): Promise<number | null> {
+export async function swapFor(
+  parts: Parts,
+  from: string,
+  service: string,
+  replacement: Versioned,
+): Promise<number | null> {
   const stored = await parts.sets.get(service);
   if ((stored?.revision ?? 0) !== replacement.revision) return null;
   const [before, name] = [stored?.value, nameOf(parts, from)];
   const change = changeBy(from, before, replacement.value);
-  const mayHold = memberOf(parts, from)?.access?.rights.host !== false && (change === 'update' || parts.demandOf?.(service)?.allows(from) !== false);
+  const mayHold =
+    memberOf(parts, from)?.access?.rights.host !== false &&
+    (change === 'update' || parts.demandOf?.(service)?.allows(from) !== false);
   if (change === undefined || !mayHold) throw refused(`${name} may not make this change to the volumes of ${service}`);
   if (change === 'takeover' && before !== undefined) {
-    const isWorking = before.isPinned ? memberOf(parts, before.holder) !== undefined : (await reportOf(parts, before.holder, service))?.failure === null;
-    if (isWorking) throw refused(`${name} may not take over the volumes of ${service}, because ${nameOf(parts, before.holder)} still holds them`);
+    const isWorking = before.isPinned
+      ? memberOf(parts, before.holder) !== undefined
+      : (await reportOf(parts, before.holder, service))?.failure === null;
+    if (isWorking)
+      throw refused(
+        `${name} may not take over the volumes of ${service}, because ${nameOf(parts, before.holder)} still holds them`,
+      );
   }
   return swapHere(parts, service, replacement);
 }
 
 /** Undefined for a change that this node may never make. */
-export function changeBy(node: string, before: VolumeSet | undefined, after: VolumeSet): 'creation' | 'takeover' | 'update' | undefined {
+export function changeBy(
+  node: string,
+  before: VolumeSet | undefined,
+  after: VolumeSet,
+): 'creation' | 'takeover' | 'update' | undefined {
   if (before?.holder === node) {
-    const keepsVolumes = after.id === before.id && Object.keys(before.volumes).every((name) => Object.hasOwn(after.volumes, name));
-    return keepsVolumes && after.epoch >= before.epoch && [node, ...before.standbys].includes(after.holder) ? 'update' : undefined;
+    const keepsVolumes =
+      after.id === before.id && Object.keys(before.volumes).every((name) => Object.hasOwn(after.volumes, name));
+    return keepsVolumes && after.epoch >= before.epoch && [node, ...before.standbys].includes(after.holder)
+      ? 'update'
+      : undefined;
   }
   if (before === undefined || isEmpty(before)) return after.holder === node && isEmpty(after) ? 'creation' : undefined;
-  const isTakeover = after.loss !== null && isDeepStrictEqual(after, withLoss(takenOver(before, node, after.base), after.loss));
+  const isTakeover =
+    after.loss !== null && isDeepStrictEqual(after, withLoss(takenOver(before, node, after.base), after.loss));
   return isTakeover && before.standbys.includes(node) ? 'takeover' : undefined;
 }
 
 async function swapHere({ sets }: Parts, key: string, { revision, value }: Versioned): Promise<number | null> {
-  const result = await sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes: [{ kind: 'put', key, value }] });
+  const result = await sets.transact({
+    checks: [{ kind: 'revision', key, equals: revision }],
+    writes: [{ kind: 'put', key, value }],
+  });
   return result.succeeded ? result.revision : null;
 }

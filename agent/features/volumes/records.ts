@@ -8,7 +8,10 @@ export const KEYS = { sets: 'trusted/sets/', removed: 'approved/removed/' } as c
 /** These three become parts of paths. */
 export const serviceName = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected the name of a service' });
 export const volumeName = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,63}$/, { error: 'expected the name of a volume' });
-export const snapshotId = z.string().max(60).regex(SNAPSHOT_ID, { error: 'expected a snapshot as `robonet volume snapshots` lists it' });
+export const snapshotId = z
+  .string()
+  .max(60)
+  .regex(SNAPSHOT_ID, { error: 'expected a snapshot as `robonet volume snapshots` lists it' });
 
 export const volumeKind = z.enum(['replicated', 'local']);
 export type VolumeKind = z.infer<typeof volumeKind>;

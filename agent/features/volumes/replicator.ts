@@ -37,7 +37,10 @@ const INCREMENTAL_FAILURES_MAX = 3;
 
 /** A long transfer that keeps failing, as to a disk that is too small, would wear out the standby's card. */
 function retryDelayMs(earlierFailures: number, tookMs: number): number {
-  return Math.max(Math.min((earlierFailures + 1) * LIMITS.roundMs, LIMITS.retryMs), Math.min(earlierFailures * tookMs, LIMITS.retryMsMax));
+  return Math.max(
+    Math.min((earlierFailures + 1) * LIMITS.roundMs, LIMITS.retryMs),
+    Math.min(earlierFailures * tookMs, LIMITS.retryMsMax),
+  );
 }
 
 export class Replicator {
@@ -58,7 +61,11 @@ export class Replicator {
   }
 
   /** `lagMs` stands in for an age that is unknown. */
-  statusOf(node: string): { readonly ageMs: number | null; readonly lagMs: number; readonly failure: string | undefined } {
+  statusOf(node: string): {
+    readonly ageMs: number | null;
+    readonly lagMs: number;
+    readonly failure: string | undefined;
+  } {
     const { matchedAt, knownSince, failure, diskFailure } = this.#peer(node);
     const lagMs = Math.max(0, sinceBoot() - (matchedAt ?? knownSince));
     return { ageMs: matchedAt === undefined ? null : lagMs, lagMs, failure: diskFailure ?? failure?.text };
@@ -68,7 +75,9 @@ export class Replicator {
   async snapshot(label?: Label): Promise<string> {
     const { copy, parts, record } = this.#set;
     const at = sinceBoot();
-    const clocks = record.standbys.map((node) => this.#peer(node).clockBase).flatMap((base) => (base === undefined ? [] : [{ wall: base + at }]));
+    const clocks = record.standbys
+      .map((node) => this.#peer(node).clockBase)
+      .flatMap((base) => (base === undefined ? [] : [{ wall: base + at }]));
     const wall = majorityWall(parts.platform.clock.now(), clocks, CLOCK_TOLERANCE_MS);
     this.#note(this.#set.self, copy.snapshots);
     const [volumes, needed] = [volumesOfKind(record, 'replicated'), [record.base, ...this.#needed()]];
@@ -86,7 +95,8 @@ export class Replicator {
     if (newest !== undefined && record.standbys.length === 0 && sinceBoot() - newest.at < LIMITS.quietCheckMs) return;
     if (newest !== undefined && copy.quietGeneration !== undefined) {
       const { at, generations } = await parts.changes.read();
-      if (generations.get(copy.livePath(this.#epoch)) === copy.quietGeneration) return void (this.#newest = { id: newest.id, at: Math.max(at, newest.at) });
+      if (generations.get(copy.livePath(this.#epoch)) === copy.quietGeneration)
+        return void (this.#newest = { id: newest.id, at: Math.max(at, newest.at) });
     }
     await this.snapshot();
   }
@@ -113,15 +123,26 @@ export class Replicator {
     const [newest, peer] = [this.#newest, this.#peer(node)];
     const isBroken = sinceBoot() - (this.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
     const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
-    const request = { service, revision, epoch: this.#epoch, newest: newest?.id ?? null, ageMs, wall: parts.platform.clock.now().wall, isBroken };
+    const request = {
+      service,
+      revision,
+      epoch: this.#epoch,
+      newest: newest?.id ?? null,
+      ageMs,
+      wall: parts.platform.clock.now().wall,
+      isBroken,
+    };
     const before = peer.snapshots;
-    const { isPromised, snapshots, failure, wall } = await parts.platform.rpc.call(node, 'volumes.renew', request, { timeoutMs: LIMITS.responseMsMax });
+    const { isPromised, snapshots, failure, wall } = await parts.platform.rpc.call(node, 'volumes.renew', request, {
+      timeoutMs: LIMITS.responseMsMax,
+    });
     peer.diskFailure = failure;
     peer.clockBase = wall === undefined ? undefined : wall - sinceBoot();
     if (snapshots !== null) this.#note(node, snapshots);
     // A transfer that has ended meanwhile knows better.
     if (snapshots !== null && peer.snapshots === before) peer.snapshots = snapshots;
-    if (newest !== undefined && snapshots?.includes(newest.id) === true) peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
+    if (newest !== undefined && snapshots?.includes(newest.id) === true)
+      peer.matchedAt = Math.max(peer.matchedAt ?? 0, newest.at);
     return isPromised;
   }
 
@@ -129,11 +150,13 @@ export class Replicator {
   sendAll(): void {
     const demand = this.#set.parts.demandOf?.(this.#set.service);
     const { standbys } = this.#set.record;
-    for (const [node, { transfer }] of this.#peers) if (!standbys.includes(node) && transfer === undefined) this.#peers.delete(node);
+    for (const [node, { transfer }] of this.#peers)
+      if (!standbys.includes(node) && transfer === undefined) this.#peers.delete(node);
     for (const node of standbys.filter((each) => demand?.allows(each) !== false)) {
       const { transfer, failure, snapshots, diskFailure = null } = this.#peer(node);
       const isDue = diskFailure === null && sinceBoot() >= (failure?.retryAt ?? 0);
-      if (transfer === undefined && snapshots !== null && isDue && isOnline(this.#set.parts, node)) void this.#start(node);
+      if (transfer === undefined && snapshots !== null && isDue && isOnline(this.#set.parts, node))
+        void this.#start(node);
     }
   }
 
@@ -143,20 +166,32 @@ export class Replicator {
     await peer.transfer?.done;
     await this.renew(node, this.#set.entry.revision);
     await (peer.transfer?.done ?? this.#start(node));
-    if (peer.snapshots?.includes(this.#newest?.id ?? '') !== true) throw new Error(peer.failure?.text ?? 'the standby lacks the newest snapshot');
+    if (peer.snapshots?.includes(this.#newest?.id ?? '') !== true)
+      throw new Error(peer.failure?.text ?? 'the standby lacks the newest snapshot');
   }
 
   #start(node: string): Promise<void> {
     const [newest, peer] = [this.#newest, this.#peer(node)];
-    if (newest === undefined || peer.snapshots?.includes(newest.id) === true || this.#isAhead(node)) return Promise.resolve();
+    if (newest === undefined || peer.snapshots?.includes(newest.id) === true || this.#isAhead(node))
+      return Promise.resolve();
     this.#note(node, []);
     const [failures, startedAt] = [peer.failure?.count ?? 0, sinceBoot()];
-    const parent = failures % (INCREMENTAL_FAILURES_MAX + 1) === INCREMENTAL_FAILURES_MAX ? undefined : this.#parentFor(peer);
+    const parent =
+      failures % (INCREMENTAL_FAILURES_MAX + 1) === INCREMENTAL_FAILURES_MAX ? undefined : this.#parentFor(peer);
     const done = this.#send(node, newest, parent)
       .then(
-        () => void Object.assign(peer, { snapshots: [...(peer.snapshots ?? []), newest.id], matchedAt: newest.at, failure: undefined }),
+        () =>
+          void Object.assign(peer, {
+            snapshots: [...(peer.snapshots ?? []), newest.id],
+            matchedAt: newest.at,
+            failure: undefined,
+          }),
         (error: unknown) =>
-          void (peer.failure = { text: messageOf(error), retryAt: sinceBoot() + retryDelayMs(failures, sinceBoot() - startedAt), count: failures + 1 }),
+          void (peer.failure = {
+            text: messageOf(error),
+            retryAt: sinceBoot() + retryDelayMs(failures, sinceBoot() - startedAt),
+            count: failures + 1,
+          }),
       )
       .finally(() => (peer.transfer = undefined));
     peer.transfer = { done, needs: [newest.id, parent] };
@@ -182,9 +217,17 @@ export class Replicator {
       }
       yield Buffer.concat(held);
     }
-    const request = { service, epoch: this.#epoch, snapshot: id, ageMs: sinceBoot() - at, wall: parts.platform.clock.now().wall };
+    const request = {
+      service,
+      epoch: this.#epoch,
+      snapshot: id,
+      ageMs: sinceBoot() - at,
+      wall: parts.platform.clock.now().wall,
+    };
     const signal = AbortSignal.any([stalled.signal, parts.platform.signal]);
-    await Array.fromAsync(parts.platform.streams.open(node, 'volumes.receive', request, { upload: upload(), signal })).finally(() => clearTimeout(timer));
+    await Array.fromAsync(
+      parts.platform.streams.open(node, 'volumes.receive', request, { upload: upload(), signal }),
+    ).finally(() => clearTimeout(timer));
   }
 
   #note(node: string, snapshots: readonly string[]): void {
@@ -198,12 +241,16 @@ export class Replicator {
   /** Until a standby has told what it has, the newest snapshot that this agent found is its likeliest parent. */
   #needed(): readonly (string | undefined)[] {
     const peers = this.#set.record.standbys.map((node) => this.#peer(node));
-    const parents = peers.map((peer) => (peer.snapshots === null ? this.#found.get(this.#set.self) : this.#parentFor(peer)));
+    const parents = peers.map((peer) =>
+      peer.snapshots === null ? this.#found.get(this.#set.self) : this.#parentFor(peer),
+    );
     return [...parents, ...peers.flatMap(({ transfer }) => transfer?.needs ?? []), ...this.reading];
   }
 
   #parentFor({ snapshots }: Peer): string | undefined {
-    return newestOf(historyOf(this.#set.copy.snapshots).flatMap(({ id }) => (snapshots?.includes(id) === true ? [id] : [])))?.id;
+    return newestOf(
+      historyOf(this.#set.copy.snapshots).flatMap(({ id }) => (snapshots?.includes(id) === true ? [id] : [])),
+    )?.id;
   }
 
   #peer(node: string): Peer {

@@ -9,7 +9,15 @@ import { canMove } from './holder.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
 import { KEYS, serviceName, volumeName, type VolumeSet, volumesOfKind } from './records.ts';
-import { compareSnapshots, contradictionOf, newestOf, parseSnapshot, type Snapshot, snapshotAsOf, snapshotToRestore } from './snapshots.ts';
+import {
+  compareSnapshots,
+  contradictionOf,
+  newestOf,
+  parseSnapshot,
+  type Snapshot,
+  snapshotAsOf,
+  snapshotToRestore,
+} from './snapshots.ts';
 import { find, type Found, listSnapshots, lookUp, whyPinned } from './views.ts';
 
 type Method = Extract<keyof Api, `volumes.${string}`>;
@@ -36,19 +44,26 @@ export class Requests {
     const result = { service, from: nameOf(parts, record.holder), to: name, lostSince: null };
     if (to === record.holder) return result;
     if (!isOnline(parts, to)) throw refused(`${name} is offline`);
-    if (!canReplicate(parts, to)) throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
+    if (!canReplicate(parts, to))
+      throw refused(`${name} lacks btrfs-progs or systemd`, `Install btrfs-progs on ${name}.`);
     if (parts.demandOf?.(service)?.candidates.includes(to) === false)
       throw refused(`${name} cannot run ${service}`, `See \`robonet service list ${service}\`.`);
     if ((await reportOf(parts, record.holder, service))?.failure === null) {
       if (!canMove(record))
-        throw refused(`${service} is pinned: ${whyPinned(parts, service, record) ?? ''}`, 'Give every volume copies, or export and import it.');
+        throw refused(
+          `${service} is pinned: ${whyPinned(parts, service, record) ?? ''}`,
+          'Give every volume copies, or export and import it.',
+        );
       if (dryRun) return result;
-      await Array.fromAsync(this.#peers.streams.open(record.holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }));
+      await Array.fromAsync(
+        this.#peers.streams.open(record.holder, 'volumes.hand-over', { service, to }, { signal: this.#signal }),
+      );
       this.#record(`the volumes of ${service} were moved to ${name}`);
       return result;
     }
     const newest = newestOf((await reportOf(parts, to, service))?.snapshots ?? []);
-    if (newest === undefined || !record.standbys.includes(to)) throw refused(`${result.from} cannot hand over, and ${name} has no copy`);
+    if (newest === undefined || !record.standbys.includes(to))
+      throw refused(`${result.from} cannot hand over, and ${name} has no copy`);
     await this.#requireNewestCopy(service, record, newest);
     if (!acceptLoss)
       throw refused(
@@ -62,11 +77,13 @@ export class Requests {
   }
 
   async restore({ volume, at, snapshot: given, dryRun }: Input<'volumes.restore'>): Output<'volumes.restore'> {
-    if ((at === undefined) === (given === undefined)) throw notFound('name a time or a snapshot', 'Add either --at TIME or --snapshot ID.');
+    if ((at === undefined) === (given === undefined))
+      throw notFound('name a time or a snapshot', 'Add either --at TIME or --snapshot ID.');
     const found = await this.#current(volume);
     const { service, record } = found;
     const replicated = volumesOfKind(record, 'replicated');
-    if (!found.names.some((name) => replicated.includes(name))) throw refused(`${volume} is local, and has no snapshots`);
+    if (!found.names.some((name) => replicated.includes(name)))
+      throw refused(`${volume} is local, and has no snapshots`);
     if (replicated.some((name) => !found.names.includes(name)))
       throw refused(
         `the volumes of ${service} are restored together`,
@@ -74,10 +91,18 @@ export class Requests {
       );
     const holder = this.#holderOf(found);
     const { snapshots: own, wall: holderWall } = (await reportOf(this.#parts, holder, service)) ?? {};
-    if (own === undefined) throw refused(`${nameOf(this.#parts, holder)} holds the volumes of ${service}, and does not respond`, 'Try again.');
+    if (own === undefined)
+      throw refused(
+        `${nameOf(this.#parts, holder)} holds the volumes of ${service}, and does not respond`,
+        'Try again.',
+      );
     const all = given === undefined ? (await listSnapshots(this.#parts, found)).map(({ id }) => id) : [];
     const snapshot = given ?? snapshotToRestore(own, all, at ?? 0)?.id;
-    if (snapshot === undefined) throw notFound(`no reachable node has a snapshot of ${service} that old`, `Run \`robonet volume snapshots ${service}\`.`);
+    if (snapshot === undefined)
+      throw notFound(
+        `no reachable node has a snapshot of ${service} that old`,
+        `Run \`robonet volume snapshots ${service}\`.`,
+      );
     const { wall } = this.#parts.platform.clock.now();
     if (given === undefined && Math.abs((holderWall ?? wall) - wall) > MINUTE)
       throw refused(
@@ -92,53 +117,80 @@ export class Requests {
       );
     if (!own.includes(snapshot)) {
       const node = await this.#nodeWith(found, snapshot);
-      throw refused(`snapshot ${snapshot} is only on ${node}`, `Run \`robonet volume move ${service} --to ${node}\` first, or choose another with --snapshot.`);
+      throw refused(
+        `snapshot ${snapshot} is only on ${node}`,
+        `Run \`robonet volume move ${service} --to ${node}\` first, or choose another with --snapshot.`,
+      );
     }
     const { at: takenAt } = parseSnapshot(snapshot);
     const best = snapshotAsOf(all, at ?? 0);
-    const closer = best === undefined || own.includes(best.id) ? undefined : { snapshot: best.id, at: best.at, node: await this.#nodeWith(found, best.id) };
+    const closer =
+      best === undefined || own.includes(best.id)
+        ? undefined
+        : { snapshot: best.id, at: best.at, node: await this.#nodeWith(found, best.id) };
     const result = { service, snapshot, at: takenAt, undo: null, closer };
     if (dryRun) return result;
-    const [undo = null] = await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.roll-back', { service, snapshot }, { signal: this.#signal }));
+    const [undo = null] = await Array.fromAsync(
+      this.#peers.streams.open(holder, 'volumes.roll-back', { service, snapshot }, { signal: this.#signal }),
+    );
     this.#record(`the volumes of ${service} were restored to snapshot ${snapshot}`);
     return { ...result, undo };
   }
 
-  async import({ volume, on, isLocal, dryRun }: Input<'volumes.import'>, upload: AsyncIterable<Uint8Array>): Output<'volumes.import'> {
+  async import(
+    { volume, on, isLocal, dryRun }: Input<'volumes.import'>,
+    upload: AsyncIterable<Uint8Array>,
+  ): Output<'volumes.import'> {
     const parts = this.#parts;
     await parts.sets.list('', { limit: 1 });
-    const [service = '', name = ''] = volume.includes('/') ? volume.split(/\/(.*)/s) : this.#single(find(parts, volume));
+    const [service = '', name = ''] = volume.includes('/')
+      ? volume.split(/\/(.*)/s)
+      : this.#single(find(parts, volume));
     const input = { service: validate(serviceName, service), name: validate(volumeName, name) };
     const existing = parts.sets.local.get(service) === undefined ? undefined : lookUp(parts, service);
     const chosen = on === undefined ? undefined : parts.platform.members.find(on).aid;
     const holder = existing === undefined ? (chosen ?? parts.platform.members.self().aid) : this.#holderOf(existing);
     const result = { ...input, node: nameOf(parts, holder), undo: null };
-    if (chosen !== undefined && chosen !== holder) throw refused(`the volumes of ${service} are on ${result.node}`, 'Leave out --on.');
+    if (chosen !== undefined && chosen !== holder)
+      throw refused(`the volumes of ${service} are on ${result.node}`, 'Leave out --on.');
     if (dryRun) return result;
-    const [outcome] = await Array.fromAsync(this.#peers.streams.open(holder, 'volumes.unpack', { ...input, isLocal }, { upload, signal: this.#signal }));
+    const [outcome] = await Array.fromAsync(
+      this.#peers.streams.open(holder, 'volumes.unpack', { ...input, isLocal }, { upload, signal: this.#signal }),
+    );
     this.#record(`the volume ${service}/${name} was imported`);
     return { ...result, undo: outcome?.undo ?? null };
   }
 
   async checkpoint({ volume }: Input<'volumes.checkpoint'>): Output<'volumes.checkpoint'> {
     const found = find(this.#parts, volume);
-    if (volumesOfKind(found.record, 'replicated').length === 0) throw refused(`${volume} is local, and has no snapshots`);
-    return this.#peers.rpc.call(this.#holderOf(found), 'volumes.snapshot', { service: found.service }, { signal: this.#signal, timeoutMs: LIMITS.stallMsMax });
+    if (volumesOfKind(found.record, 'replicated').length === 0)
+      throw refused(`${volume} is local, and has no snapshots`);
+    return this.#peers.rpc.call(
+      this.#holderOf(found),
+      'volumes.snapshot',
+      { service: found.service },
+      { signal: this.#signal, timeoutMs: LIMITS.stallMsMax },
+    );
   }
 
   async *export({ volume, snapshot, dryRun }: Input<'volumes.export'>): AsyncGenerator<Uint8Array> {
     const found = find(this.#parts, volume);
     const [service, name] = this.#single(found);
     const node = snapshot === undefined ? this.#holderOf(found) : await this.#nodeWith(found, snapshot);
-    if (!dryRun) yield* this.#peers.streams.open(node, 'volumes.pack', { service, name, snapshot }, { signal: this.#signal });
+    if (!dryRun)
+      yield* this.#peers.streams.open(node, 'volumes.pack', { service, name, snapshot }, { signal: this.#signal });
   }
 
   async remove({ volume, reason, dryRun }: Input<'volumes.remove'>): Output<'volumes.remove'> {
     const { service, record, names } = await this.#current(volume);
     const volumes = Object.keys(record.volumes);
     if (names.length < volumes.length)
-      throw refused(`the volumes of ${service} are removed together`, `To delete them all, run \`robonet volume remove ${service}\`.`);
-    if (this.#parts.demandOf?.(service) !== undefined) throw refused(`service ${service} uses them`, `Run \`robonet service stop ${service}\` first.`);
+      throw refused(
+        `the volumes of ${service} are removed together`,
+        `To delete them all, run \`robonet volume remove ${service}\`.`,
+      );
+    if (this.#parts.demandOf?.(service) !== undefined)
+      throw refused(`service ${service} uses them`, `Run \`robonet service stop ${service}\` first.`);
     if (dryRun) return { service, volumes, request: null };
     const { revision } = await this.#current(volume);
     const { request } = await this.#parts.platform.store.requestApproval(
@@ -159,7 +211,11 @@ export class Requests {
       const { service: key, record, revision } = await this.#current(volume);
       if (record.loss === null) throw notFound(`no loss is reported for ${key}`);
       const writes = [{ kind: 'put', key, value: { ...record, loss: null, earlierLosses: [] } }] as const;
-      if ((await this.#parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes, dryRun })).succeeded) return { service: key };
+      if (
+        (await this.#parts.sets.transact({ checks: [{ kind: 'revision', key, equals: revision }], writes, dryRun }))
+          .succeeded
+      )
+        return { service: key };
     }
   }
 
@@ -184,18 +240,24 @@ export class Requests {
 
   #single({ service, names }: Found): readonly [service: string, name: string] {
     const [name, ...more] = names;
-    if (name === undefined || more.length > 0) throw notFound(`name one volume of ${service}`, `Write ${service}/${name ?? 'NAME'}.`);
+    if (name === undefined || more.length > 0)
+      throw notFound(`name one volume of ${service}`, `Write ${service}/${name ?? 'NAME'}.`);
     return [service, name];
   }
 
   #holderOf({ service, record }: Found): string {
-    if (!isOnline(this.#parts, record.holder)) throw refused(`${nameOf(this.#parts, record.holder)} holds the volumes of ${service}, and is offline`);
+    if (!isOnline(this.#parts, record.holder))
+      throw refused(`${nameOf(this.#parts, record.holder)} holds the volumes of ${service}, and is offline`);
     return record.holder;
   }
 
   async #nodeWith(found: Found, snapshot: string): Promise<string> {
     const node = (await listSnapshots(this.#parts, found)).find(({ id }) => id === snapshot)?.nodes[0];
-    if (node === undefined) throw notFound(`no reachable node has the snapshot ${snapshot}`, `Run \`robonet volume snapshots ${found.service}\`.`);
+    if (node === undefined)
+      throw notFound(
+        `no reachable node has the snapshot ${snapshot}`,
+        `Run \`robonet volume snapshots ${found.service}\`.`,
+      );
     return node;
   }
 

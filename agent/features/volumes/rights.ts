@@ -5,10 +5,16 @@ import type { Parts } from './parts.ts';
 import { serviceName } from './records.ts';
 import { find } from './views.ts';
 
-const serviceOf = (parts: Parts, reference: string): string => (reference.includes('/') ? (reference.split('/')[0] ?? '') : find(parts, reference).service);
+const serviceOf = (parts: Parts, reference: string): string =>
+  reference.includes('/') ? (reference.split('/')[0] ?? '') : find(parts, reference).service;
 
 /** A scheduled backup acts as the agent. */
-export function checkRights(parts: Parts, reference: string, principal: Principal, action: 'export' | 'replace' | 'move'): void {
+export function checkRights(
+  parts: Parts,
+  reference: string,
+  principal: Principal,
+  action: 'export' | 'replace' | 'move',
+): void {
   if (principal.kind === 'agent' || parts.platform.authority.actsAsAdmin(principal)) return;
   const service = serviceOf(parts, reference);
   if (isProtected(parts.platform, service)) throw onlyAdmins(service, `${action} its volumes`, principal);

@@ -31,7 +31,9 @@ export function start(platform: Platform): Service<'volumes'> {
   health.every('measuring the space for volumes', LIMITS.spaceCheckMs, () => pool.maintain());
   health.every('deleting removed volumes', LIMITS.roundMs, () => local.deleteRemoved());
   const integrity = new Integrity(parts);
-  health.every('reading volumes to find damage', LIMITS.spaceCheckMs, () => integrity.round(local.all().map(({ set }) => set)));
+  health.every('reading volumes to find damage', LIMITS.spaceCheckMs, () =>
+    integrity.round(local.all().map(({ set }) => set)),
+  );
   round();
   const permitted = (action: Parameters<typeof checkRights>[3], volume: string, context: ApiContext): Requests => {
     checkRights(parts, volume, context.principal, action);
@@ -122,9 +124,20 @@ function samples(parts: Parts, local: LocalVolumes): readonly Sample[] {
       ? []
       : record.standbys.map((node): Sample => {
           const value = holder.replicator.statusOf(node).lagMs / 1_000;
-          return { name: 'robonet_volume_copy_age_seconds', help, type: 'gauge', value, labels: { service, standby: nameOf(parts, node) } };
+          return {
+            name: 'robonet_volume_copy_age_seconds',
+            help,
+            type: 'gauge',
+            value,
+            labels: { service, standby: nameOf(parts, node) },
+          };
         }),
   );
   const free = parts.pool.space?.freeBytes;
-  return free === undefined ? ages : [...ages, { name: 'robonet_volume_free_bytes', help: 'Space left for volumes on this node.', type: 'gauge', value: free }];
+  return free === undefined
+    ? ages
+    : [
+        ...ages,
+        { name: 'robonet_volume_free_bytes', help: 'Space left for volumes on this node.', type: 'gauge', value: free },
+      ];
 }

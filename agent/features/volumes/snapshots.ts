@@ -18,7 +18,13 @@ export interface Snapshot {
 
 export function parseSnapshot(id: string): Snapshot {
   const [, epoch, sequence, seconds, label] = SNAPSHOT_ID.exec(id) ?? [];
-  return { id, epoch: Number(epoch), sequence: Number(sequence), at: 1_000 * Number(seconds), label: (label as Label | undefined) ?? null };
+  return {
+    id,
+    epoch: Number(epoch),
+    sequence: Number(sequence),
+    at: 1_000 * Number(seconds),
+    label: (label as Label | undefined) ?? null,
+  };
 }
 
 export const compareSnapshots = (a: Snapshot, b: Snapshot): number => a.epoch - b.epoch || a.sequence - b.sequence;
@@ -60,7 +66,12 @@ export function snapshotToRestore(own: readonly string[], all: readonly string[]
  * A snapshot whose date and order disagree with the chosen one's, so that either could be the right one for `time`: an earlier one that is dated
  * after `time`, or a later one that is dated before the chosen one and precedes all that are dated after `time`. Dates after `now` are certainly wrong.
  */
-export function contradictionOf(chosen: Snapshot, ids: readonly string[], time: number, now: number): Snapshot | undefined {
+export function contradictionOf(
+  chosen: Snapshot,
+  ids: readonly string[],
+  time: number,
+  now: number,
+): Snapshot | undefined {
   const history = historyOf(ids);
   const later = history.filter((other) => compareSnapshots(other, chosen) > 0);
   const end = later.findIndex(({ at }) => at > time && at <= now);
@@ -72,20 +83,31 @@ export function contradictionOf(chosen: Snapshot, ids: readonly string[], time: 
 
 export function nextSnapshotId(ids: readonly string[], epoch: number, wall: number, label?: Label): string {
   const sequences = ids.map(parseSnapshot).map((each) => (each.epoch === epoch ? each.sequence : 0));
-  return [epoch, Math.max(0, ...sequences) + 1, Math.max(0, Math.floor(wall / 1_000)), ...(label === undefined ? [] : [label])].join('-');
+  return [
+    epoch,
+    Math.max(0, ...sequences) + 1,
+    Math.max(0, Math.floor(wall / 1_000)),
+    ...(label === undefined ? [] : [label]),
+  ].join('-');
 }
 
 /** It counts periods that have a snapshot and never reads the clock, so an idle volume and a wrong date delete nothing. */
-export function surplusSnapshots(ids: readonly string[], needed: readonly (string | null | undefined)[]): readonly string[] {
+export function surplusSnapshots(
+  ids: readonly string[],
+  needed: readonly (string | null | undefined)[],
+): readonly string[] {
   const history = historyOf(ids);
   const firstOfEach = (periodMs: number): readonly Snapshot[] =>
-    history.filter(({ at }, index) => Math.floor(at / periodMs) !== Math.floor((history[index - 1]?.at ?? -Infinity) / periodMs));
+    history.filter(
+      ({ at }, index) => Math.floor(at / periodMs) !== Math.floor((history[index - 1]?.at ?? -Infinity) / periodMs),
+    );
   const labelled = (label: Label): readonly Snapshot[] =>
     ids
       .map(parseSnapshot)
       .filter((each) => each.label === label)
       .sort(compareSnapshots);
-  const unchangedFor = (ms: number): readonly Snapshot[] => history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= ms);
+  const unchangedFor = (ms: number): readonly Snapshot[] =>
+    history.filter(({ at }, index) => (history[index + 1]?.at ?? at) - at >= ms);
   const kept = [
     history.slice(-LIMITS.latestSnapshots),
     firstOfEach(MINUTE).slice(-LIMITS.minutelySnapshots),

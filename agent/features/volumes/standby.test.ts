@@ -4,9 +4,21 @@ import { Standby } from './standby.ts';
 
 /** Whether the standby `b` takes over from `a`, which its own failure detector still finds up. */
 async function takesOver({ silenceMs = 10_000, isDegraded = false, responds = false, isMissedByOther = false }) {
-  const record = { epoch: 1, holder: 'a', standbys: ['b', 'c'], waitMs: 0, isPinned: false, isPaused: false, isDegraded };
+  const record = {
+    epoch: 1,
+    holder: 'a',
+    standbys: ['b', 'c'],
+    waitMs: 0,
+    isPinned: false,
+    isPaused: false,
+    isDegraded,
+  };
   const entry = { value: record, revision: 1 };
-  const members = ['a', 'b', 'c'].map((aid) => ({ aid, liveness: 'up', capabilities: { skills: { includes: () => true } } }));
+  const members = ['a', 'b', 'c'].map((aid) => ({
+    aid,
+    liveness: 'up',
+    capabilities: { skills: { includes: () => true } },
+  }));
   const call = async (node) => {
     if (node === 'a' && !responds) throw new Fault('RN-AGENT-002', 'no response');
     return { snapshots: ['1-1-0'], ageMs: 12_000, missesHolder: node === 'c' && isMissedByOther };
@@ -33,19 +45,35 @@ async function takesOver({ silenceMs = 10_000, isDegraded = false, responds = fa
 }
 
 test('a standby with a slow failure detector takes over from a silent holder', async () => {
-  expect(await Promise.all([{}, { isDegraded: true, silenceMs: 5_000, isMissedByOther: true }].map(takesOver))).toEqual([true, true]);
+  expect(await Promise.all([{}, { isDegraded: true, silenceMs: 5_000, isMissedByOther: true }].map(takesOver))).toEqual(
+    [true, true],
+  );
 });
 
 test('it leaves a holder that responds, or that may still have its lease', async () => {
   expect(
     await Promise.all(
-      [{ responds: true }, { silenceMs: 9_000 }, { isDegraded: true }, { isDegraded: true, silenceMs: 2_000, isMissedByOther: true }].map(takesOver),
+      [
+        { responds: true },
+        { silenceMs: 9_000 },
+        { isDegraded: true },
+        { isDegraded: true, silenceMs: 2_000, isMissedByOther: true },
+      ].map(takesOver),
     ),
   ).toEqual([false, false, false, false]);
 });
 
 test("a loss is dated by the former holder's clock", async () => {
-  const record = { epoch: 1, holder: 'a', standbys: ['b'], waitMs: 0, isPinned: false, isPaused: false, isDegraded: false, loss: null };
+  const record = {
+    epoch: 1,
+    holder: 'a',
+    standbys: ['b'],
+    waitMs: 0,
+    isPinned: false,
+    isPaused: false,
+    isDegraded: false,
+    loss: null,
+  };
   const [entry, swap] = [{ value: record, revision: 1 }, vi.fn()];
   const members = ['a', 'b'].map((aid) => ({ aid, name: aid }));
   const standby = new Standby({
@@ -56,7 +84,9 @@ test("a loss is dated by the former holder's clock", async () => {
     entry,
     read: async () => entry,
     swap,
-    parts: { platform: { members: { list: () => members }, clock: { now: () => ({ wall: 9e9 }) }, node: { record: vi.fn() } } },
+    parts: {
+      platform: { members: { list: () => members }, clock: { now: () => ({ wall: 9e9 }) }, node: { record: vi.fn() } },
+    },
     lease: { promise: () => true, beforeTakeover: () => 0 },
     copy: { snapshots: ['1-1-0'], load: vi.fn() },
     disk: { run: (work) => work() },

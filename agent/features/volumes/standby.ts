@@ -55,17 +55,33 @@ export class Standby {
     if (isFromHolder) this.#brokenEpoch = request.isBroken ? request.epoch : undefined;
     if (isFromHolder && request.newest === newestOf(copy.snapshots)?.id) this.#match(request, sinceBoot());
     // A damaged copy offers no parent, and so gets a whole snapshot.
-    const snapshots = isFromHolder && copy.isLoaded && this.#failure === null ? (damage.length === 0 ? copy.snapshots : []) : null;
-    return { isPromised: lease.promise(entry, from, request.revision, sinceBoot()), snapshots, failure: this.#failure, wall: parts.platform.clock.now().wall };
+    const snapshots =
+      isFromHolder && copy.isLoaded && this.#failure === null ? (damage.length === 0 ? copy.snapshots : []) : null;
+    return {
+      isPromised: lease.promise(entry, from, request.revision, sinceBoot()),
+      snapshots,
+      failure: this.#failure,
+      wall: parts.platform.clock.now().wall,
+    };
   }
 
-  async receive(from: string, request: Announced & { readonly snapshot: string }, upload: AsyncIterable<Uint8Array>): Promise<void> {
+  async receive(
+    from: string,
+    request: Announced & { readonly snapshot: string },
+    upload: AsyncIterable<Uint8Array>,
+  ): Promise<void> {
     const { parts, copy, disk, service, self } = this.#set;
     const startedAt = sinceBoot();
     const confirm = (): void => {
       const { holder, epoch, standbys } = this.#set.record;
       const snapshot = parseSnapshot(request.snapshot);
-      if (holder !== from || epoch !== request.epoch || !standbys.includes(self) || snapshot.epoch !== epoch || snapshot.label === 'unreplicated')
+      if (
+        holder !== from ||
+        epoch !== request.epoch ||
+        !standbys.includes(self) ||
+        snapshot.epoch !== epoch ||
+        snapshot.label === 'unreplicated'
+      )
         throw refused(`${nameOf(parts, self)} takes no snapshots of ${service} from ${nameOf(parts, from)}`);
     };
     confirm();
@@ -119,7 +135,8 @@ export class Standby {
       const { value, revision } = await this.#set.read();
       const [newest, name, holder] = [newestOf(copy.snapshots), nameOf(parts, self), nameOf(parts, value.holder)];
       if (value.epoch !== epoch) throw refused(`the volumes of ${service} have just moved to ${holder}`);
-      if (newest === undefined || !value.standbys.includes(self)) throw refused(`${name} has no copy of the volumes of ${service}`);
+      if (newest === undefined || !value.standbys.includes(self))
+        throw refused(`${name} has no copy of the volumes of ${service}`);
       if (value.isPinned && memberOf(parts, value.holder) !== undefined)
         throw refused(
           `${service} is pinned to ${holder}, and may still be running there`,
@@ -132,7 +149,11 @@ export class Standby {
       // The former holder may write until its lease ends.
       const maxMs = Math.max(next.waitMs, ageMs + next.waitMs - this.#set.lease.beforeTakeover(value, sinceBoot()));
       await this.#set.swap(revision, withLoss(next, { node: value.holder, since, maxMs }));
-      parts.platform.node.record({ code: 'VOLUME_MOVED', severity: 'warning', text: `${name} takes over the volumes of ${service} from ${holder}` });
+      parts.platform.node.record({
+        code: 'VOLUME_MOVED',
+        severity: 'warning',
+        text: `${name} takes over the volumes of ${service} from ${holder}`,
+      });
       return since;
     });
   }
@@ -157,10 +178,15 @@ export class Standby {
     const isSilentFor = (ms: number): boolean => lease.silenceMs(sinceBoot()) >= ms;
     if (isPinned || isPaused || !isSilentFor(LIMITS.roundMs + LIMITS.promiseMsMax)) return undefined;
     if (isDegraded) {
-      const reports = await Promise.all(standbys.filter((node) => node !== self).map((node) => reportOf(parts, node, service)));
-      return reports.some((report) => report?.missesHolder === true) && isSilentFor(LIMITS.roundMs) ? entry.revision : undefined;
+      const reports = await Promise.all(
+        standbys.filter((node) => node !== self).map((node) => reportOf(parts, node, service)),
+      );
+      return reports.some((report) => report?.missesHolder === true) && isSilentFor(LIMITS.roundMs)
+        ? entry.revision
+        : undefined;
     }
-    if (!isSilentFor(LIMITS.leaseMs - LIMITS.responseMsMax) || (await reportOf(parts, holder, service)) !== undefined) return undefined;
+    if (!isSilentFor(LIMITS.leaseMs - LIMITS.responseMsMax) || (await reportOf(parts, holder, service)) !== undefined)
+      return undefined;
     // A holder that still has a quorum would have marked the record as degraded, which ends the silence.
     await this.#set.read();
     return isSilentFor(LIMITS.leaseMs) ? entry.revision : undefined;
@@ -188,11 +214,17 @@ export class Standby {
     if (demand?.isRunning !== true) return undefined;
     const copyOn = async (node: string): Promise<StandbyCopy> => {
       const report = await reportOf(parts, node, service);
-      return { node, newest: newestOf(report?.snapshots ?? []), ageMs: report?.isDiskFull === true ? null : (report?.ageMs ?? null) };
+      return {
+        node,
+        newest: newestOf(report?.snapshots ?? []),
+        ageMs: report?.isDiskFull === true ? null : (report?.ageMs ?? null),
+      };
     };
     return chooseSuccessor(
       record,
-      await Promise.all(record.standbys.filter((node) => demand.candidates.includes(node) && canReplicate(parts, node)).map(copyOn)),
+      await Promise.all(
+        record.standbys.filter((node) => demand.candidates.includes(node) && canReplicate(parts, node)).map(copyOn),
+      ),
     );
   }
 

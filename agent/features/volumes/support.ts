@@ -7,5 +7,7 @@ export const REPLICATION_SKILL = 'btrfs';
 /** What it lacks, or null. */
 export function missingSupport(): string | null {
   if (!existsSync('/run/systemd/system')) return 'it has no systemd';
-  return ['/usr/bin', '/usr/sbin', '/bin', '/sbin'].some((folder) => existsSync(`${folder}/btrfs`)) ? null : 'the package btrfs-progs is not installed';
+  return ['/usr/bin', '/usr/sbin', '/bin', '/sbin'].some((folder) => existsSync(`${folder}/btrfs`))
+    ? null
+    : 'the package btrfs-progs is not installed';
 }

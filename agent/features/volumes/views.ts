@@ -28,10 +28,15 @@ export function lookUp(parts: Parts, reference: string): Found | undefined {
   const whole = all.find(({ service }) => service === reference);
   if (whole !== undefined) return whole;
   const matches = all.flatMap((found) =>
-    found.names.filter((name) => [name, `${found.service}/${name}`].includes(reference)).map((name) => ({ ...found, names: [name] })),
+    found.names
+      .filter((name) => [name, `${found.service}/${name}`].includes(reference))
+      .map((name) => ({ ...found, names: [name] })),
   );
   if (matches.length > 1)
-    throw notFound(`several services have a volume '${reference}'`, `Name one: ${matches.map(({ service }) => `${service}/${reference}`).join(', ')}.`);
+    throw notFound(
+      `several services have a volume '${reference}'`,
+      `Name one: ${matches.map(({ service }) => `${service}/${reference}`).join(', ')}.`,
+    );
   return matches[0];
 }
 
@@ -62,18 +67,27 @@ export async function listVolumes(parts: Parts, reference: string | undefined): 
 
 export async function inventoryOf(parts: Parts): Promise<Inventory> {
   // A backup must also work without a quorum.
-  await parts.sets.list('', { limit: 1 }).catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
+  await parts.sets
+    .list('', { limit: 1 })
+    .catch((error: unknown) => (isFault(error) ? undefined : Promise.reject(error)));
   const { entries } = parts.platform.store.at(KEYS.removed, removal).local.list('');
   return {
     volumes: allOf(parts).flatMap(({ service, record }) =>
-      Object.entries(record.volumes).map(([name, kind]) => ({ service, name, kind, isInUse: parts.demandOf?.(service)?.isRunning === true })),
+      Object.entries(record.volumes).map(([name, kind]) => ({
+        service,
+        name,
+        kind,
+        isInUse: parts.demandOf?.(service)?.isRunning === true,
+      })),
     ),
     removed: entries.flatMap(({ value: { service, volumes } }) => volumes.map((name) => ({ service, name }))),
   };
 }
 
 async function viewsOf(parts: Parts, { service, record, names }: Found): Promise<VolumeView[]> {
-  const [own, ...reports] = await Promise.all([record.holder, ...record.standbys].map((node) => reportOf(parts, node, service)));
+  const [own, ...reports] = await Promise.all(
+    [record.holder, ...record.standbys].map((node) => reportOf(parts, node, service)),
+  );
   const copies = record.standbys.map((node, index) => ({
     node: nameOf(parts, node),
     isOnline: isOnline(parts, node),
@@ -90,7 +104,8 @@ async function viewsOf(parts: Parts, { service, record, names }: Found): Promise
     name,
     kind: record.volumes[name] ?? 'local',
     holder,
-    state: trouble !== null ? 'waiting' : activity !== null ? 'moving' : own?.damage === undefined ? 'ready' : 'damaged',
+    state:
+      trouble !== null ? 'waiting' : activity !== null ? 'moving' : own?.damage === undefined ? 'ready' : 'damaged',
     detail: trouble ?? activity ?? own?.damage ?? null,
     pinned: canMove(record) && record.standbys.length > 0 ? null : whyPinned(parts, service, record),
     copies: record.volumes[name] === 'local' ? [] : copies.toSorted((a, b) => a.node.localeCompare(b.node)),

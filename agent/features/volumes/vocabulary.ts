@@ -1,14 +1,24 @@
 /** Sentences about volumes. */
 import { counted, isWithin, listing, listOf, momentWords, rangeWords } from '#agent/platform/answers.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
-import { ABOUT_STATE, type Answer, commandFrame, frame, LATEST_WORDS, type NameType, type Vocabulary } from '#agent/platform/vocabulary.ts';
+import {
+  ABOUT_STATE,
+  type Answer,
+  commandFrame,
+  frame,
+  LATEST_WORDS,
+  type NameType,
+  type Vocabulary,
+} from '#agent/platform/vocabulary.ts';
 import type { VolumeView } from './contract.ts';
 import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
 
 /** A service's name stands for all its volumes. */
 const VOLUME: NameType = {
   nouns: 'volume, data, service, app, database, storage, persistent volume, data volume',
-  list: async (api) => [...new Set((await api.call('volumes.list', {})).flatMap(({ service, name }) => [service, `${service}/${name}`]))],
+  list: async (api) => [
+    ...new Set((await api.call('volumes.list', {})).flatMap(({ service, name }) => [service, `${service}/${name}`])),
+  ],
   sharedNouns: 'volume',
   aliases: (reference) => reference.split('/').slice(1),
 };
@@ -25,27 +35,46 @@ function stateOf(volume: VolumeView): string {
   return `${volume.service}/${volume.name} on ${volume.holder} (${describeState(volume)}; standbys: ${describeCopies(volume)})`;
 }
 
-function overview(all: readonly VolumeView[], { node }: { readonly node?: string | undefined; readonly volume?: string | undefined }): Answer {
+function overview(
+  all: readonly VolumeView[],
+  { node }: { readonly node?: string | undefined; readonly volume?: string | undefined },
+): Answer {
   const standbys = ({ copies }: VolumeView): number => copies.filter(({ isOnline }) => isOnline).length;
   // A long list is cut, so the volumes that need attention come first.
   const volumes = all
     .filter(({ holder, copies }) => node === undefined || holder === node || copies.some((copy) => copy.node === node))
     .toSorted((a, b) => Number(a.detail === null) - Number(b.detail === null) || standbys(a) - standbys(b));
-  const losses = new Set(volumes.flatMap((volume) => lossesOf(volume).map((loss) => `${volume.service} ${describeLoss(loss)}.`)));
+  const losses = new Set(
+    volumes.flatMap((volume) => lossesOf(volume).map((loss) => `${volume.service} ${describeLoss(loss)}.`)),
+  );
   return {
-    text: volumes.length === 0 && node !== undefined ? `${node} has no volume.` : [listing('volume', volumes.map(stateOf)), ...losses].join(' '),
-    rows: volumes.map((one) => ({ volume: `${one.service}/${one.name}`, holder: one.holder, state: describeState(one), standbys: describeCopies(one) })),
+    text:
+      volumes.length === 0 && node !== undefined
+        ? `${node} has no volume.`
+        : [listing('volume', volumes.map(stateOf)), ...losses].join(' '),
+    rows: volumes.map((one) => ({
+      volume: `${one.service}/${one.name}`,
+      holder: one.holder,
+      state: describeState(one),
+      standbys: describeCopies(one),
+    })),
   };
 }
 
 function sizeAnswer(volumes: readonly VolumeView[]): Answer {
   const { text, rows = [] } = overview(volumes, {});
-  return { text: `The size of a volume is unknown; \`robonet status\` warns when their disk is nearly full. ${text}`, rows };
+  return {
+    text: `The size of a volume is unknown; \`robonet status\` warns when their disk is nearly full. ${text}`,
+    rows,
+  };
 }
 
 function restored({ service, at, undo, closer }: OutputOf<Api['volumes.restore']>): Answer {
-  const nearer = closer === undefined ? '' : ` Only ${closer.node} has a snapshot nearer to that time, ${closer.snapshot}.`;
-  return { text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.${nearer}` };
+  const nearer =
+    closer === undefined ? '' : ` Only ${closer.node} has a snapshot nearer to that time, ${closer.snapshot}.`;
+  return {
+    text: `${service} has its data of ${momentWords(at)}${undo === null ? '' : `; the snapshot ${undo} holds what it had before`}.${nearer}`,
+  };
 }
 
 export const vocabulary: Vocabulary = {
@@ -54,7 +83,10 @@ export const vocabulary: Vocabulary = {
     frame({
       method: 'volumes.list',
       commands: ['volume list', 'volume show'],
-      examples: ['(list|show [me]) the volumes [of {volume}] [on {node}]', 'are [all] (the|my) volumes (okay|healthy|replicated|in sync)'],
+      examples: [
+        '(list|show [me]) the volumes [of {volume}] [on {node}]',
+        'are [all] (the|my) volumes (okay|healthy|replicated|in sync)',
+      ],
       nouns: ['volume, standby, replication lag, failover, replication'],
       coversNegation: true,
       also: ABOUT_VOLUMES,
@@ -112,7 +144,10 @@ export const vocabulary: Vocabulary = {
           .map(({ id, at, nodes }) => ({ snapshot: id, time: momentWords(at), on: nodes.join(', ') }));
         const ends = [`the latest is from ${rows[0]?.time ?? ''}`, `the oldest is from ${rows.at(-1)?.time ?? ''}`];
         const span = rows.length === 0 ? '' : `; ${listOf(oldest === undefined ? ends : ends.toReversed())}`;
-        return { text: `${volume} has ${counted(rows.length, 'reachable snapshot')}${rangeWords(range)}${span}.`, rows };
+        return {
+          text: `${volume} has ${counted(rows.length, 'reachable snapshot')}${rangeWords(range)}${span}.`,
+          rows,
+        };
       },
     }),
     frame({
@@ -164,7 +199,10 @@ export const vocabulary: Vocabulary = {
       also: 'as, into, file',
       slots: {
         volume: { ...volume, isSingle: true },
-        file: { type: { nouns: 'tar file', list: () => Promise.resolve([]), unlisted: /^[^-].*\.tar$/ }, isRequired: true },
+        file: {
+          type: { nouns: 'tar file', list: () => Promise.resolve([]), unlisted: /^[^-].*\.tar$/ },
+          isRequired: true,
+        },
       },
       command: ({ volume, file }) => ['volume', 'export', volume, file],
     }),

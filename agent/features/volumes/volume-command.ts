@@ -13,9 +13,15 @@ import { describeCopies, describeLoss, describeState, lossesOf } from './describ
 
 type Exit = Promise<number | undefined>;
 
-const NOTES = { undo: 'before a restore or an import', unreplicated: 'unreplicated changes of a former holder' } as const;
+const NOTES = {
+  undo: 'before a restore or an import',
+  unreplicated: 'unreplicated changes of a former holder',
+} as const;
 
-const inputOf = (invocation: Invocation): { volume: string; dryRun: boolean } => ({ volume: invocation.argument(0) ?? '', dryRun: invocation.flag('dryRun') });
+const inputOf = (invocation: Invocation): { volume: string; dryRun: boolean } => ({
+  volume: invocation.argument(0) ?? '',
+  dryRun: invocation.flag('dryRun'),
+});
 
 function printTable({ output }: VerbContext, headings: readonly string[], rows: readonly (readonly string[])[]): void {
   const columns = headings.map((heading) => ({ heading }));
@@ -27,15 +33,29 @@ export async function listVolumes(invocation: Invocation, context: VerbContext):
   const { output, signal } = context;
   const volumes = await clientFor(invocation).call('volumes.list', {}, { signal });
   output.document('volume-list', { volumes });
-  const rows = volumes.map((each) => [`${each.service}/${each.name}`, each.holder, describeCopies(each), describeState(each)]);
-  if (rows.length === 0) output.note('No volumes. Give a service one with `robonet service run NAME --volume data -- COMMAND`.');
+  const rows = volumes.map((each) => [
+    `${each.service}/${each.name}`,
+    each.holder,
+    describeCopies(each),
+    describeState(each),
+  ]);
+  if (rows.length === 0)
+    output.note('No volumes. Give a service one with `robonet service run NAME --volume data -- COMMAND`.');
   else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'STATE'], rows);
-  output.line(...new Set(volumes.flatMap((each) => lossesOf(each).map((loss) => printable(`${each.service} ${describeLoss(loss)}`)))));
+  output.line(
+    ...new Set(
+      volumes.flatMap((each) => lossesOf(each).map((loss) => printable(`${each.service} ${describeLoss(loss)}`))),
+    ),
+  );
   return undefined;
 }
 
 export async function showVolume(invocation: Invocation, { output, signal }: VerbContext): Exit {
-  const volumes = await clientFor(invocation).call('volumes.list', { volume: invocation.argument(0) ?? '' }, { signal });
+  const volumes = await clientFor(invocation).call(
+    'volumes.list',
+    { volume: invocation.argument(0) ?? '' },
+    { signal },
+  );
   output.document('volume-list', { volumes });
   for (const each of volumes) {
     const pairs: [string, string][] = [
@@ -51,9 +71,18 @@ export async function showVolume(invocation: Invocation, { output, signal }: Ver
 }
 
 export async function listSnapshots(invocation: Invocation, context: VerbContext): Exit {
-  const snapshots = await clientFor(invocation).call('volumes.snapshots', { volume: invocation.argument(0) ?? '' }, { signal: context.signal });
+  const snapshots = await clientFor(invocation).call(
+    'volumes.snapshots',
+    { volume: invocation.argument(0) ?? '' },
+    { signal: context.signal },
+  );
   context.output.document('volume-snapshots', { snapshots });
-  const rows = snapshots.map(({ id, at, nodes, label }) => [id, formatTimestamp(at), nodes.join(', '), label === null ? '' : NOTES[label]]);
+  const rows = snapshots.map(({ id, at, nodes, label }) => [
+    id,
+    formatTimestamp(at),
+    nodes.join(', '),
+    label === null ? '' : NOTES[label],
+  ]);
   if (rows.length === 0) context.output.note('No reachable node has a snapshot. A local volume has none.');
   else printTable(context, ['SNAPSHOT', 'TAKEN', 'NODES', 'NOTE'], rows);
   return undefined;
@@ -74,7 +103,8 @@ export async function restoreVolume(invocation: Invocation, context: VerbContext
   if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`);
   output.document('volume-restore', result);
   output.line(`Restored ${what}.`);
-  if (result.undo !== null) output.line(`To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo}\`.`);
+  if (result.undo !== null)
+    output.line(`To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo}\`.`);
   return undefined;
 }
 
@@ -83,14 +113,18 @@ export async function moveVolume(invocation: Invocation, context: VerbContext): 
   const to = invocation.text('to') ?? invocation.argument(1);
   if (to === undefined) throw new Fault('RN-CLI-001', 'name the new holder: `robonet volume move VOLUME --to NODE`');
   const input = { ...inputOf(invocation), to, acceptLoss: invocation.flag('acceptLoss') };
-  const progress = setTimeout(() => output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`)), SECOND);
+  const progress = setTimeout(
+    () => output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`)),
+    SECOND,
+  );
   const result = await clientFor(invocation)
     .call('volumes.move', input, { signal, timeoutMs: 0 })
     .finally(() => clearTimeout(progress));
   const loss = result.lostSince === null ? '' : `, without the changes after ${formatTimestamp(result.lostSince)}`;
   const what = printable(`${result.service} and its volumes from ${result.from} to ${result.to}${loss}`);
   const isThere = result.from === result.to;
-  if (input.dryRun) return sayWould(context, isThere ? printable(`leave ${result.service} on ${result.to}`) : `move ${what}`);
+  if (input.dryRun)
+    return sayWould(context, isThere ? printable(`leave ${result.service} on ${result.to}`) : `move ${what}`);
   output.document('volume-move', result);
   output.line(isThere ? printable(`The volumes of ${result.service} are already on ${result.to}.`) : `Moved ${what}.`);
   return undefined;

@@ -23,9 +23,13 @@ export const commands: readonly CommandGroup[] = [
           {
             name: 'add',
             summary: 'make a member a voter',
-            description: 'Three voters tolerate one failure, and five tolerate two. An even number tolerates no more than the odd number below it.',
+            description:
+              'Three voters tolerate one failure, and five tolerate two. An even number tolerates no more than the odd number below it.',
             arguments: [nodeArgument],
-            options: [{ flags: '--witness', text: 'vote, but lead only if no other voter can; suits a laptop' }, dryRunOption],
+            options: [
+              { flags: '--witness', text: 'vote, but lead only if no other voter can; suits a laptop' },
+              dryRunOption,
+            ],
             examples: [
               ['robonet voters add attic-pi', 'it copies the log and starts voting about ten seconds later'],
               ['robonet voters add laptop --witness', 'with two machines and a laptop, any one may fail'],
@@ -65,7 +69,10 @@ export const commands: readonly CommandGroup[] = [
             description:
               'Run this on each node; none follows a repair automatically. It fetches and verifies the log, shows what will change and asks for confirmation.',
             arguments: [nodeArgument],
-            options: [{ flags: '--confirm <plan>', text: 'skip the prompt by giving the plan ID from --dry-run' }, dryRunOption],
+            options: [
+              { flags: '--confirm <plan>', text: 'skip the prompt by giving the plan ID from --dry-run' },
+              dryRunOption,
+            ],
             examples: [['robonet voters follow attic-pi', 'on every other node, including a lost voter that returns']],
             exits: [agentSilent, [EXIT.badInput, 'no such node']],
             run: async (invocation, context) => (await import('./repair-command.ts')).followLog(invocation, context),

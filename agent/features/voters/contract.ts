@@ -7,7 +7,12 @@ import type { NamedIdentity } from '#mesh/driver/mesh-node.ts';
 import type { FollowPlan, RepairPlan } from '#mesh/node/state/repair-views.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 
-const plan = z.string().max(8).nullable().default(null).describe('the ID of the plan to perform; null only returns the plan');
+const plan = z
+  .string()
+  .max(8)
+  .nullable()
+  .default(null)
+  .describe('the ID of the plan to perform; null only returns the plan');
 
 export const contract = {
   api: {

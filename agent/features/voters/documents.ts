@@ -9,14 +9,18 @@ export const documents = {
     term: count,
     leader: name.nullable(),
     margin: z.int().describe('how many more voters may fail; negative without a quorum'),
-    voters: z.array(z.strictObject({ aid, fingerprint, name, leader: z.boolean(), witness: z.boolean(), liveness: z.string() })),
+    voters: z.array(
+      z.strictObject({ aid, fingerprint, name, leader: z.boolean(), witness: z.boolean(), liveness: z.string() }),
+    ),
   }).describe('`voters`'),
   'quorum-repair': documentOf('quorum-repair', {
     id: text.describe('plan ID, for `--confirm`'),
     why: text,
     heir: name.describe('this node: the only voter afterwards'),
     lost: z.array(name).describe('voters that cannot be reached'),
-    survivors: z.array(z.strictObject({ name, voter: z.boolean(), entries: count, term: count })).describe('newest log first'),
+    survivors: z
+      .array(z.strictObject({ name, voter: z.boolean(), entries: count, term: count }))
+      .describe('newest log first'),
     silent: z.array(name).describe('other members that did not answer'),
     entries: count.describe('log entries that are kept'),
     undecided: count.describe('kept entries not known to be committed'),
@@ -26,15 +30,22 @@ export const documents = {
   'log-followed': documentOf('log-followed', {
     id: text.describe('plan ID, for `--confirm`'),
     from: name,
-    repair: z.strictObject({ id: text, heir: text, at: wall, reason: text }).nullable().describe('the latest repair in that log'),
+    repair: z
+      .strictObject({ id: text, heir: text, at: wall, reason: text })
+      .nullable()
+      .describe('the latest repair in that log'),
     voters: z.array(text),
     entries: count,
     differences: z.array(text),
     hasQuorum: z.boolean().describe('the previous voters are still reachable'),
     done: z.boolean().describe('false with `--dry-run`'),
   }).describe('`voters follow`'),
-  'voter-added': documentOf('voter-added', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`voters add`'),
-  'voter-removed': documentOf('voter-removed', { node: z.strictObject({ aid, fingerprint, name }) }).describe('`voters remove`'),
+  'voter-added': documentOf('voter-added', { node: z.strictObject({ aid, fingerprint, name }) }).describe(
+    '`voters add`',
+  ),
+  'voter-removed': documentOf('voter-removed', { node: z.strictObject({ aid, fingerprint, name }) }).describe(
+    '`voters remove`',
+  ),
 } as const;
 
 export const outputs = defineOutputs({

@@ -15,7 +15,8 @@ const ANSWER_MS = 5 * MINUTE;
 export async function repairQuorum(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const reason = invocation.text('reason') ?? '';
-  const call = (plan: string | null): Promise<RepairPlan> => clientFor(invocation).call('repair-quorum', { reason, plan }, { signal, timeoutMs: ANSWER_MS });
+  const call = (plan: string | null): Promise<RepairPlan> =>
+    clientFor(invocation).call('repair-quorum', { reason, plan }, { signal, timeoutMs: ANSWER_MS });
   const plan = await call(null);
   const heir = printable(plan.heir);
   output.line(`plan ${plan.id}: make ${heir} the only voter`, ...repairLines(plan));
@@ -26,17 +27,36 @@ export async function repairQuorum(invocation: Invocation, context: VerbContext)
   await confirmed('repair', plan.id, invocation, context);
   const done = await call(plan.id);
   output.document('quorum-repair', done);
-  output.line(`Repair ${done.repair?.slice(0, 8) ?? ''} is committed: ${heir} is the only voter, and the mesh is writable again.`);
-  output.note(`Next, run \`robonet voters follow ${heir}\` on every other node. Remove each lost node here with \`robonet node forget NODE\`.`);
+  output.line(
+    `Repair ${done.repair?.slice(0, 8) ?? ''} is committed: ${heir} is the only voter, and the mesh is writable again.`,
+  );
+  output.note(
+    `Next, run \`robonet voters follow ${heir}\` on every other node. Remove each lost node here with \`robonet node forget NODE\`.`,
+  );
   return undefined;
 }
 
-function repairLines({ why, heir, lost, survivors, silent, entries, undecided, stopped }: RepairPlan): readonly string[] {
+function repairLines({
+  why,
+  heir,
+  lost,
+  survivors,
+  silent,
+  entries,
+  undecided,
+  stopped,
+}: RepairPlan): readonly string[] {
   const newest = survivors[0]?.name ?? heir;
   return pairs([
     ['why', why],
     ['lost', lost.join(', ')],
-    ...survivors.map((one) => ['survivor', `${one.name}${one.voter ? ' (voter)' : ''}: ${String(one.entries)} entries, term ${String(one.term)}`] as const),
+    ...survivors.map(
+      (one) =>
+        [
+          'survivor',
+          `${one.name}${one.voter ? ' (voter)' : ''}: ${String(one.entries)} entries, term ${String(one.term)}`,
+        ] as const,
+    ),
     ['no answer', silent.join(', ')],
     [
       'newest log',
@@ -50,14 +70,20 @@ function repairLines({ why, heir, lost, survivors, silent, entries, undecided, s
     ],
     ['may be lost', `anything committed after entry ${String(entries)}: admissions, bans, settings`],
     ...stopped.map((what) => ['stopped', what] as const),
-    ['warning', lost.length === 0 ? '' : 'if the other voters are only partitioned, they keep committing, and one side must later discard its changes'],
+    [
+      'warning',
+      lost.length === 0
+        ? ''
+        : 'if the other voters are only partitioned, they keep committing, and one side must later discard its changes',
+    ],
   ]);
 }
 
 export async function followLog(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const node = findNode(await clientFor(invocation).call('status', {}, { signal }), invocation.argument(0) ?? '').aid;
-  const call = (plan: string | null): Promise<FollowPlan> => clientFor(invocation).call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
+  const call = (plan: string | null): Promise<FollowPlan> =>
+    clientFor(invocation).call('follow-log', { node, plan }, { signal, timeoutMs: ANSWER_MS });
   const plan = await call(null);
   output.line(`plan ${plan.id}: replace this node's log with that of ${printable(plan.from)}`, ...followLines(plan));
   if (invocation.flag('dryRun')) {
@@ -72,12 +98,18 @@ export async function followLog(invocation: Invocation, context: VerbContext): P
 
 function followLines({ repair, voters, entries, differences, hasQuorum }: FollowPlan): readonly string[] {
   return pairs([
-    ['repair', repair === null ? 'none' : `${repair.id.slice(0, 8)}, signed by ${repair.heir}, ${formatTimestamp(repair.at)}`],
+    [
+      'repair',
+      repair === null ? 'none' : `${repair.id.slice(0, 8)}, signed by ${repair.heir}, ${formatTimestamp(repair.at)}`,
+    ],
     ['reason', repair?.reason ?? ''],
     ['verified', `${String(entries)} entries`],
     ['voters', `${voters.join(', ')}: these voters will control this machine`],
     ['changes', differences.join(', ') || 'no change to members, invitations or admission'],
-    ['warning', hasQuorum ? "this node's current voters are still reachable: follow only a repair that you made yourself" : ''],
+    [
+      'warning',
+      hasQuorum ? "this node's current voters are still reachable: follow only a repair that you made yourself" : '',
+    ],
   ]);
 }
 

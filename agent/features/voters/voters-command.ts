@@ -26,9 +26,26 @@ export async function showVoters(invocation: Invocation, { output, signal }: Ver
   if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
   const voters = status.nodes
     .filter((node) => node.voter)
-    .map(({ aid, fingerprint, name, leader, witness, liveness }) => ({ aid, fingerprint, name, leader, witness, liveness }));
-  output.document('voters', { quorum: mesh.quorum, term: mesh.term, leader: mesh.leader, margin: quorumMargin(status) ?? 0, voters });
-  output.line(mesh.voters === 1 ? quorumWords(status) : `${quorumWords(status)}; ${String(mesh.quorum)} must agree; term ${String(mesh.term)}`);
+    .map(({ aid, fingerprint, name, leader, witness, liveness }) => ({
+      aid,
+      fingerprint,
+      name,
+      leader,
+      witness,
+      liveness,
+    }));
+  output.document('voters', {
+    quorum: mesh.quorum,
+    term: mesh.term,
+    leader: mesh.leader,
+    margin: quorumMargin(status) ?? 0,
+    voters,
+  });
+  output.line(
+    mesh.voters === 1
+      ? quorumWords(status)
+      : `${quorumWords(status)}; ${String(mesh.quorum)} must agree; term ${String(mesh.term)}`,
+  );
   for (const { name, fingerprint, leader, witness, liveness } of voters)
     output.line(`  ${printable(name)} (${fingerprint}) ${leader ? 'leader' : liveness}${witness ? ', witness' : ''}`);
   const next = advice(status);
@@ -69,9 +86,16 @@ export async function removeVoter(invocation: Invocation, context: VerbContext):
   const client = clientFor(invocation);
   const node = findNode(await client.call('status', {}, { signal: context.signal }), invocation.argument(0) ?? '');
   if (invocation.flag('dryRun'))
-    return dryRun(client, { kind: 'remove-voter', who: node.aid }, context, `remove the vote of ${node.name} (${node.fingerprint}); it stays a member`);
+    return dryRun(
+      client,
+      { kind: 'remove-voter', who: node.aid },
+      context,
+      `remove the vote of ${node.name} (${node.fingerprint}); it stays a member`,
+    );
   const voter = await approved(client, await client.call('remove-voter', { node: node.aid }), context);
   context.output.document('voter-removed', { node: voter });
-  context.output.line(`${printable(voter.name)} (${voter.fingerprint}) is no longer a voter. It stays a member and will not be promoted automatically.`);
+  context.output.line(
+    `${printable(voter.name)} (${voter.fingerprint}) is no longer a voter. It stays a member and will not be promoted automatically.`,
+  );
   return undefined;
 }

@@ -45,7 +45,13 @@ export class Attempts {
   readonly #running = new Map<string, Running>();
   #started = 0;
 
-  constructor(platform: Platform, database: DatabaseSync, authorizations: Authorizations, repositories: readonly Repository[], claimGrant: ClaimGrant) {
+  constructor(
+    platform: Platform,
+    database: DatabaseSync,
+    authorizations: Authorizations,
+    repositories: readonly Repository[],
+    claimGrant: ClaimGrant,
+  ) {
     this.#claimGrant = claimGrant;
     this.#platform = platform;
     this.#database = database;
@@ -60,7 +66,10 @@ export class Attempts {
     if (!this.#running.has(id)) {
       if (known === undefined) this.#insert(request, null);
       const stop = new AbortController();
-      const work = (): Promise<Outcome> => (known === undefined ? this.#start(request, from, stop.signal) : this.#resume(request, known.handle, stop.signal));
+      const work = (): Promise<Outcome> =>
+        known === undefined
+          ? this.#start(request, from, stop.signal)
+          : this.#resume(request, known.handle, stop.signal);
       this.#running.set(id, { stop, ended: this.#supervise(request, stop, work) });
     }
     return this.#report(id, waitMs);
@@ -99,13 +108,19 @@ export class Attempts {
     const { features, members, settings, authority } = platform;
     const { aid, name } = members.self();
     const kind = kindOf(request.activity);
-    const admin = (await needsAdmin(features, request.activity)) ? await this.#authorizations.adminOf(request) : undefined;
+    const admin = (await needsAdmin(features, request.activity))
+      ? await this.#authorizations.adminOf(request)
+      : undefined;
     const isAuthorized = admin !== undefined;
-    const principal = admin ?? authority.ofAuthor(request.author, subjectOf(request.version), `workflow ${request.workflow ?? request.run}`);
-    if (!isAuthorized && from !== aid && !settings.tasks) return { error: `${name} does not run tasks for others (\`tasks: false\` in its configuration)` };
+    const principal =
+      admin ??
+      authority.ofAuthor(request.author, subjectOf(request.version), `workflow ${request.workflow ?? request.run}`);
+    if (!isAuthorized && from !== aid && !settings.tasks)
+      return { error: `${name} does not run tasks for others (\`tasks: false\` in its configuration)` };
     stop.throwIfAborted();
     if (kind === 'run' || kind === 'skill') {
-      if (isGranted(request.activity) && !isAuthorized) return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
+      if (isGranted(request.activity) && !isAuthorized)
+        return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
       const { id, input } = await startTask(platform.as(principal), request, stop, this.#claimGrant);
       this.#setHandle(request, id);
       const outcome = await finishTask(platform.as(principal), id, request, stop);
@@ -122,7 +137,8 @@ export class Attempts {
 
   async #resume(request: AttemptRequest, handle: string | null, stop: AbortSignal): Promise<Outcome> {
     if (handle === null) return this.#interrupted();
-    if ((request.activity.run ?? request.activity.skill) === undefined) return followRequest(this.#platform, { request: handle, skipped: [] }, stop);
+    if ((request.activity.run ?? request.activity.skill) === undefined)
+      return followRequest(this.#platform, { request: handle, skipped: [] }, stop);
     return finishTask(this.#platform, handle, request, stop).catch((error: unknown) => {
       if (isFault(error, 'RN-TASK-006')) return this.#interrupted();
       throw error;
@@ -137,15 +153,22 @@ export class Attempts {
       signal: AbortSignal.any([stop, this.#platform.signal]),
     };
     let output: unknown;
-    if (call === 'objects.list' && !Object.hasOwn(input ?? {}, 'limit')) output = await listAll(api, input ?? {}, options);
-    else if ((await callable(this.#platform.features, call)).streams === undefined) output = await api.call(call, input, options);
+    if (call === 'objects.list' && !Object.hasOwn(input ?? {}, 'limit'))
+      output = await listAll(api, input ?? {}, options);
+    else if ((await callable(this.#platform.features, call)).streams === undefined)
+      output = await api.call(call, input, options);
     else {
       for await (const item of api.stream(call, input, options)) output = item;
       stop.throwIfAborted();
     }
     // Such a change, as that of a service with a grant, is made only once it is approved.
-    const request = call.startsWith('services.') ? (output as { readonly request?: unknown } | null | undefined)?.request : undefined;
-    const { error } = typeof request === 'string' ? await followRequest(this.#platform, { request, skipped: [] }, stop) : { error: undefined };
+    const request = call.startsWith('services.')
+      ? (output as { readonly request?: unknown } | null | undefined)?.request
+      : undefined;
+    const { error } =
+      typeof request === 'string'
+        ? await followRequest(this.#platform, { request, skipped: [] }, stop)
+        : { error: undefined };
     return error === undefined ? outcomeOf(this.#platform.api, output, isOutputUsed) : { error };
   }
 
@@ -164,18 +187,24 @@ export class Attempts {
 
   #read(id: string): AttemptReport | undefined {
     const row = this.#database.prepare('SELECT handle, outcome FROM attempts WHERE id = ?').get(id);
-    return row && { handle: row['handle'] as string | null, outcome: JSON.parse(String(row['outcome'])) as Outcome | null };
+    return (
+      row && { handle: row['handle'] as string | null, outcome: JSON.parse(String(row['outcome'])) as Outcome | null }
+    );
   }
 
   #insert(attempt: AttemptId, outcome: Outcome | null): void {
     if (this.#started % NEWEST_KEPT === 0) {
       const active = JSON.stringify(this.#repositories.flatMap((repository) => repository.active.keys()));
       this.#database
-        .prepare('DELETE FROM attempts WHERE rowid <= (SELECT max(rowid) FROM attempts) - ? AND run NOT IN (SELECT value FROM json_each(?))')
+        .prepare(
+          'DELETE FROM attempts WHERE rowid <= (SELECT max(rowid) FROM attempts) - ? AND run NOT IN (SELECT value FROM json_each(?))',
+        )
         .run(NEWEST_KEPT, active);
     }
     this.#started += 1;
-    this.#database.prepare('INSERT INTO attempts VALUES (?, ?, NULL, ?)').run(keyOf(attempt), attempt.run, JSON.stringify(outcome));
+    this.#database
+      .prepare('INSERT INTO attempts VALUES (?, ?, NULL, ?)')
+      .run(keyOf(attempt), attempt.run, JSON.stringify(outcome));
   }
 
   #setHandle(attempt: AttemptId, handle: string): void {
@@ -193,7 +222,11 @@ async function listAll(api: UntypedApi, input: object, options: CallOptions): Pr
   while (all.next !== null) {
     if (all.objects.length + all.folders.length > LIMITS.batchedItemsMax)
       throw new Error(`the folder has more than ${String(LIMITS.batchedItemsMax)} files; give a longer prefix`);
-    const { objects, folders, next } = (await api.call('objects.list', { ...input, after: all.next }, options)) as Listing;
+    const { objects, folders, next } = (await api.call(
+      'objects.list',
+      { ...input, after: all.next },
+      options,
+    )) as Listing;
     Object.assign(all, { objects: [...all.objects, ...objects], folders: [...all.folders, ...folders], next });
   }
   return { ...all, objects: all.objects.filter((object) => !isFolderMarker(object)) };

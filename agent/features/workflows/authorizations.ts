@@ -67,9 +67,13 @@ export class Authorizations {
         if (run?.origin !== this.#platform.members.self().aid || this.#get(`run ${id}`) !== undefined) continue;
         const permit = this.#get(run.version) ?? this.#legacy(run.version);
         if (permit === undefined) continue;
-        const isTriggered = run.trigger.kind !== 'manual' && permit.workflow.triggers !== undefined && saved.get(run.workflow)?.version === run.version;
+        const isTriggered =
+          run.trigger.kind !== 'manual' &&
+          permit.workflow.triggers !== undefined &&
+          saved.get(run.workflow)?.version === run.version;
         if (isTriggered) this.allowRun(id, permit);
-        else if (permit.author === undefined && run.author === undefined) this.allowRun(id, { ...permit, inputs: run.inputs });
+        else if (permit.author === undefined && run.author === undefined)
+          this.allowRun(id, { ...permit, inputs: run.inputs });
       }
   }
 
@@ -86,7 +90,8 @@ export class Authorizations {
     const principal = authority.ofAuthor(author, subjectOf(version), `workflow ${workflow.name}`);
     if (author !== undefined && authority.rightsOf(author, subjectOf(version)).role !== 'admin')
       throw new Fault('RN-MESH-131', `this step needs the role admin, which ${author.name} no longer has`);
-    const isApproved = (): boolean => canStart(workflow, step, role === 'compensate', (gate) => this.#isApproved(run, gate, permit));
+    const isApproved = (): boolean =>
+      canStart(workflow, step, role === 'compensate', (gate) => this.#isApproved(run, gate, permit));
     // This node's copy of the store may not have the answer yet.
     if (!isApproved() && !(await this.#platform.store.get('trusted/decisions').then(isApproved)))
       throw new Fault('RN-MESH-131', 'this step needs the role admin, and no admin has signed the approval before it');
@@ -99,7 +104,8 @@ export class Authorizations {
     const { authority, members } = this.#platform;
     return this.#repositories.some(({ decisions }) => {
       const author = decisions.get(`${run}/${gate}`)?.author;
-      if (author === undefined || (author.node !== members.self().aid && author.at < permitted.at - SESSION_MS)) return false;
+      if (author === undefined || (author.node !== members.self().aid && author.at < permitted.at - SESSION_MS))
+        return false;
       const { role, isVerified } = authority.rightsOf(author, approvalSubject(run, gate));
       return role === 'admin' && isVerified;
     });
@@ -124,7 +130,11 @@ export class Authorizations {
         .all(NEWEST_KEPT)
         .map((row) => String(row['id']));
     for (const old of [...older('permits', 'id'), ...older('authorizations', 'version')])
-      if (!this.#repositories.some(({ definitions, active }) => (definitions.get(old) ?? active.get(old.slice('run '.length))) !== undefined))
+      if (
+        !this.#repositories.some(
+          ({ definitions, active }) => (definitions.get(old) ?? active.get(old.slice('run '.length))) !== undefined,
+        )
+      )
         this.withdrawTriggers(old);
     database.prepare('REPLACE INTO permits VALUES (?, ?)').run(id, JSON.stringify(permit));
   }
@@ -142,23 +152,39 @@ export function isAsWritten(written: Activity, actual: Activity, scope: Scope): 
 
 function hasSameKeys(written: Activity, actual: Activity, scope: Scope): boolean {
   return (Object.keys({ ...written, ...actual }) as (keyof Activity)[]).every((key) => {
-    if (!isOpen(written[key])) return isDeepStrictEqual(renderActivity({ [key]: written[key] }, scope)[key], actual[key]);
-    if (isGranted(written) && key !== 'on' && key !== 'stdin') return hasClosedParts(written[key], actual[key], scope, (text) => toText(render(text, scope)));
+    if (!isOpen(written[key]))
+      return isDeepStrictEqual(renderActivity({ [key]: written[key] }, scope)[key], actual[key]);
+    if (isGranted(written) && key !== 'on' && key !== 'stdin')
+      return hasClosedParts(written[key], actual[key], scope, (text) => toText(render(text, scope)));
     return (key !== 'with' && key !== 'args') || hasClosedParts(written[key], actual[key], scope);
   });
 }
 
-function hasClosedParts(written: unknown, actual: unknown, scope: Scope, renderText?: (text: string) => string): boolean {
+function hasClosedParts(
+  written: unknown,
+  actual: unknown,
+  scope: Scope,
+  renderText?: (text: string) => string,
+): boolean {
   if (typeof written === 'string' && renderText !== undefined) return isOpen(written) || renderText(written) === actual;
   if (!isOpen(written) && renderText === undefined) return isDeepStrictEqual(renderDeep(written, scope), actual);
   if (typeof written !== 'object' || written === null) return true;
-  if (typeof actual !== 'object' || actual === null || !isDeepStrictEqual(Object.keys(written).sort(), Object.keys(actual).sort())) return false;
-  return Object.entries(written).every(([key, value]) => hasClosedParts(value, (actual as Scope)[key], scope, renderText));
+  if (
+    typeof actual !== 'object' ||
+    actual === null ||
+    !isDeepStrictEqual(Object.keys(written).sort(), Object.keys(actual).sort())
+  )
+    return false;
+  return Object.entries(written).every(([key, value]) =>
+    hasClosedParts(value, (actual as Scope)[key], scope, renderText),
+  );
 }
 
 /** Whether it takes a value from a step, an item or the trigger. */
 export function isOpen(value: unknown): boolean {
   if (typeof value === 'object' && value !== null) return Object.values(value).some(isOpen);
   if (typeof value !== 'string') return false;
-  return splitTemplate(value).some((part, index) => index % 2 === 1 && referencesOf(part).some(([root]) => root !== 'inputs'));
+  return splitTemplate(value).some(
+    (part, index) => index % 2 === 1 && referencesOf(part).some(([root]) => root !== 'inputs'),
+  );
 }

@@ -16,7 +16,11 @@ import { selectedBy } from './selection.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 
-export async function checkAgainstMesh({ node, features, api }: Platform, workflow: Workflow, inputs: Inputs): Promise<readonly WorkflowProblem[]> {
+export async function checkAgainstMesh(
+  { node, features, api }: Platform,
+  workflow: Workflow,
+  inputs: Inputs,
+): Promise<readonly WorkflowProblem[]> {
   const problems: WorkflowProblem[] = [];
   const status = node.status();
   for (const [path, written] of activitiesOf(workflow)) {
@@ -33,9 +37,13 @@ export async function checkAgainstMesh({ node, features, api }: Platform, workfl
     const { call, operation, skill, pool } = activity;
     const literal = (texts: Activity['on']): string[] => listOf(texts).filter((text) => !hasTemplate(text));
     const selection = { on: hasTemplate(activity.on) ? [] : literal(activity.on), needs: literal(activity.needs) };
-    if ((await check('on', () => selectedBy(status, { on: selection.on }))) && (await check('needs', () => selectedBy(status, selection))))
+    if (
+      (await check('on', () => selectedBy(status, { on: selection.on }))) &&
+      (await check('needs', () => selectedBy(status, selection)))
+    )
       await check('skill', () => selectedBy(status, { ...selection, skill }));
-    for (const other of ['except', 'without', 'any_of'] as const) await check(other, () => selectedBy(status, { [other]: activity[other] }));
+    for (const other of ['except', 'without', 'any_of'] as const)
+      await check(other, () => selectedBy(status, { [other]: activity[other] }));
     await check('pool', async () => validate((await declared(features, 'api', 'pools.cancel')).input, { pool }));
     await check('query', async () => {
       const plan = planOfQuery(activity);
@@ -49,16 +57,24 @@ export async function checkAgainstMesh({ node, features, api }: Platform, workfl
     });
     const key = call === undefined ? 'operation' : 'call';
     await check(key, async () => {
-      const { input } = await (call === undefined ? declared(features, 'operations', operation ?? '') : callable(features, call));
+      const { input } = await (call === undefined
+        ? declared(features, 'operations', operation ?? '')
+        : callable(features, call));
       if (!hasTemplate(activity.with)) validate(input, activity.with ?? {});
       if (call !== undefined && (activity.on ?? activity.needs) !== undefined && (await needsAdmin(features, activity)))
-        throw new Error(`${call} needs an admin, so it runs on the node that the workflow was submitted to; remove \`on\` and \`needs\``);
+        throw new Error(
+          `${call} needs an admin, so it runs on the node that the workflow was submitted to; remove \`on\` and \`needs\``,
+        );
     });
   }
   for (const [index, { alert = 'any' }] of (workflow.triggers ?? []).entries()) {
     if (alert === 'any') continue;
     const rules = (await api.call('alerts.rules', {})).rules.map(({ name }) => name);
-    if (!rules.includes(alert)) problems.push({ path: ['triggers', index, 'alert'], text: `there is no alert rule '${alert}'${suggest(alert, rules)}` });
+    if (!rules.includes(alert))
+      problems.push({
+        path: ['triggers', index, 'alert'],
+        text: `there is no alert rule '${alert}'${suggest(alert, rules)}`,
+      });
   }
   return problems;
 }
@@ -70,7 +86,9 @@ function withInputs(activity: Activity, inputs: Inputs): Activity {
     const part: Activity = { [key]: activity[key] };
     const references = templatesOf(part).flatMap(([path, text]) => referencesIn(path, text));
     try {
-      return references.every(([root, name = '']) => root === 'inputs' && Object.hasOwn(inputs, name)) ? renderActivity(part, { inputs, rules: 2 }) : {};
+      return references.every(([root, name = '']) => root === 'inputs' && Object.hasOwn(inputs, name))
+        ? renderActivity(part, { inputs, rules: 2 })
+        : {};
     } catch {
       // The step fails with this error if it is reached.
       return {};

@@ -59,7 +59,11 @@ const ROOT_ADVICE = new Map([
 
 export function suggest(typed: string, known: readonly string[]): string {
   const near = nearest(typed, known);
-  return near === undefined ? (known.length === 0 ? '' : `; known: ${known.slice(0, 12).join(', ')}`) : `; did you mean ${near}?`;
+  return near === undefined
+    ? known.length === 0
+      ? ''
+      : `; known: ${known.slice(0, 12).join(', ')}`
+    : `; did you mean ${near}?`;
 }
 
 /** The activities of all steps, with their paths in the file. */
@@ -67,16 +71,24 @@ export function activitiesOf({ steps }: Workflow): readonly (readonly [Path, Act
   return Object.entries(steps).flatMap(([name, step]) =>
     ROLES.flatMap((role) => {
       const activity = activityOf(step, role);
-      return activity === undefined ? [] : [[['steps', name, ...(role === 'main' ? [] : [role])], activity] as [Path, Activity]];
+      return activity === undefined
+        ? []
+        : [[['steps', name, ...(role === 'main' ? [] : [role])], activity] as [Path, Activity]];
     }),
   );
 }
 
 export function checkWorkflow(workflow: Workflow): readonly WorkflowProblem[] {
   const steps = Object.entries(workflow.steps);
-  if (steps.length === 0 || steps.length > LIMITS.stepsMax) return [{ path: ['steps'], text: `a workflow has 1 to ${String(LIMITS.stepsMax)} steps` }];
+  if (steps.length === 0 || steps.length > LIMITS.stepsMax)
+    return [{ path: ['steps'], text: `a workflow has 1 to ${String(LIMITS.stepsMax)} steps` }];
   if (Buffer.byteLength(JSON.stringify(workflow)) > LIMITS.definitionBytesMax)
-    return [{ path: [], text: `the workflow is larger than ${String(LIMITS.definitionBytesMax)} bytes; move long scripts into stored files or skills` }];
+    return [
+      {
+        path: [],
+        text: `the workflow is larger than ${String(LIMITS.definitionBytesMax)} bytes; move long scripts into stored files or skills`,
+      },
+    ];
   const problems = [
     ...(workflow.triggers ?? []).flatMap((trigger, index) => under(['triggers', index], checkTrigger(trigger))),
     ...(workflow.triggers?.length ? checkInputs(workflow, {}, 'a trigger cannot supply it, so give it a default') : []),
@@ -94,16 +106,30 @@ export function checkWorkflow(workflow: Workflow): readonly WorkflowProblem[] {
 }
 
 export function defaultsOf({ inputs = {} }: Workflow): Record<string, string> {
-  const values = Object.entries(inputs).map(([name, input]) => [name, typeof input === 'string' ? input : input.default] as const);
+  const values = Object.entries(inputs).map(
+    ([name, input]) => [name, typeof input === 'string' ? input : input.default] as const,
+  );
   return Object.fromEntries(values.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
 }
 
-export function checkInputs(workflow: Workflow, given: Readonly<Record<string, string>>, advice?: string): readonly WorkflowProblem[] {
+export function checkInputs(
+  workflow: Workflow,
+  given: Readonly<Record<string, string>>,
+  advice?: string,
+): readonly WorkflowProblem[] {
   const declared = Object.keys(workflow.inputs ?? {});
   const values = Object.keys({ ...defaultsOf(workflow), ...given });
   return [
-    ...values.flatMap((name) => (declared.includes(name) ? [] : [{ path: ['inputs'], text: `there is no input '${name}'${suggest(name, declared)}` }])),
-    ...declared.flatMap((name) => (values.includes(name) ? [] : [{ path: ['inputs', name], text: `has no value; ${advice ?? `pass --input ${name}=VALUE`}` }])),
+    ...values.flatMap((name) =>
+      declared.includes(name)
+        ? []
+        : [{ path: ['inputs'], text: `there is no input '${name}'${suggest(name, declared)}` }],
+    ),
+    ...declared.flatMap((name) =>
+      values.includes(name)
+        ? []
+        : [{ path: ['inputs', name], text: `has no value; ${advice ?? `pass --input ${name}=VALUE`}` }],
+    ),
   ];
 }
 
@@ -112,17 +138,26 @@ function* checkOwnUploads(workflow: Workflow): Generator<WorkflowProblem, undefi
   for (const [path, { upload = {} }] of activitiesOf(workflow))
     for (const [file, name] of Object.entries(upload))
       if (prefixes.some((prefix) => name.startsWith(prefix)))
-        yield { path: [...path, 'upload', file], text: 'this would trigger the workflow again without end; store it under another prefix' };
+        yield {
+          path: [...path, 'upload', file],
+          text: 'this would trigger the workflow again without end; store it under another prefix',
+        };
 }
 
 function* checkStep(step: Step, workflow: Workflow): Generator<WorkflowProblem, undefined, undefined> {
   const names = Object.keys(workflow.steps);
   for (const [index, name] of (step.after ?? []).entries())
-    if (!names.includes(name)) yield { path: ['after', index], text: `there is no step '${name}'${suggest(name, names)}` };
-  if (step.when === 'failure' && step.after === undefined) yield { path: ['when'], text: 'list the steps that may fail in `after`' };
-  if (step.concurrency !== undefined && step.for_each === undefined) yield { path: ['concurrency'], text: 'applies only with `for_each`' };
+    if (!names.includes(name))
+      yield { path: ['after', index], text: `there is no step '${name}'${suggest(name, names)}` };
+  if (step.when === 'failure' && step.after === undefined)
+    yield { path: ['when'], text: 'list the steps that may fail in `after`' };
+  if (step.concurrency !== undefined && step.for_each === undefined)
+    yield { path: ['concurrency'], text: 'applies only with `for_each`' };
   if (typeof step.for_each === 'string' && !hasTemplate(step.for_each))
-    yield { path: ['for_each'], text: 'expected a list such as [a, b], or an expression such as ${{ steps.list.output }}' };
+    yield {
+      path: ['for_each'],
+      text: 'expected a list such as [a, b], or an expression such as ${{ steps.list.output }}',
+    };
   if (Array.isArray(step.for_each) && step.for_each.length > LIMITS.itemsMax && step.compensate !== undefined)
     yield { path: ['for_each'], text: `at most ${String(LIMITS.itemsMax)} items can have a compensation` };
   for (const [path, text] of templatesOf(step))
@@ -134,11 +169,16 @@ function* checkStep(step: Step, workflow: Workflow): Generator<WorkflowProblem, 
     }
 }
 
-function checkReference([root = '', name = '', field]: readonly string[], { steps, inputs = {} }: Workflow, hasItem: boolean): void {
+function checkReference(
+  [root = '', name = '', field]: readonly string[],
+  { steps, inputs = {} }: Workflow,
+  hasItem: boolean,
+): void {
   const expect = (what: string, typed: string, known: readonly string[]): void => {
     if (!known.includes(typed)) throw new Error(`there is no ${what} '${typed}'${suggest(typed, known)}`);
   };
-  if ((root === 'item' || root === 'index') && !hasItem) throw new Error(`'${root}' exists only for the items of a \`for_each\` step`);
+  if ((root === 'item' || root === 'index') && !hasItem)
+    throw new Error(`'${root}' exists only for the items of a \`for_each\` step`);
   if (ROOT_ADVICE.has(root)) throw new Error(`'${root}' is unknown; ${ROOT_ADVICE.get(root) ?? ''}`);
   if (!['steps', 'inputs', 'trigger', 'run', 'item', 'index'].includes(root))
     throw new Error(`'${root}' is unknown; write steps.NAME.output or inputs.NAME, and put text in single quotes`);
@@ -150,16 +190,22 @@ function checkReference([root = '', name = '', field]: readonly string[], { step
 
 function* checkActivity(activity: Activity): Generator<WorkflowProblem, undefined, undefined> {
   const kinds = KINDS.filter((kind) => activity[kind] !== undefined);
-  if (kinds.length !== 1) return yield { path: kinds.slice(1, 2), text: `a step needs exactly one of: ${KINDS.join(', ')}` };
+  if (kinds.length !== 1)
+    return yield { path: kinds.slice(1, 2), text: `a step needs exactly one of: ${KINDS.join(', ')}` };
   const kind = kindOf(activity);
-  for (const key of Object.keys(activity)) if (key !== kind && !KEYS[kind].includes(key)) yield { path: [key], text: `does not apply to \`${kind}\` steps` };
+  for (const key of Object.keys(activity))
+    if (key !== kind && !KEYS[kind].includes(key)) yield { path: [key], text: `does not apply to \`${kind}\` steps` };
   if (['run', 'skill', 'call'].includes(kind) && listOf(activity.on).length > 1)
     yield { path: ['on'], text: 'expected one node; for several, list them in `for_each` and write on: ${{ item }}' };
   if (kind === 'run' && isGranted(activity) && activity.on === undefined)
-    yield { path: [activity.grant === undefined ? 'secrets' : 'grant'], text: 'the voters approve this for one node; name it with `on: NODE`' };
+    yield {
+      path: [activity.grant === undefined ? 'secrets' : 'grant'],
+      text: 'the voters approve this for one node; name it with `on: NODE`',
+    };
   const timeoutMs = millisOf(activity.timeout ?? 1);
   if (timeoutMs === 0) yield { path: ['timeout'], text: 'must be more than 0' };
-  if ((kind === 'run' || kind === 'skill') && timeoutMs > TASK_LIMITS.timeoutMsMax) yield { path: ['timeout'], text: 'a command runs for at most 24h' };
+  if ((kind === 'run' || kind === 'skill') && timeoutMs > TASK_LIMITS.timeoutMsMax)
+    yield { path: ['timeout'], text: 'a command runs for at most 24h' };
   for (const key of ['download', 'upload'] as const)
     for (const file of Object.keys(activity[key] ?? {}))
       if (file !== STREAMS[key] && !/^(?!\.\.?$)[^/$\p{Cc}]{1,200}$/u.test(file))
@@ -170,15 +216,23 @@ function* checkActivity(activity: Activity): Generator<WorkflowProblem, undefine
     const plan = planOfQuery(activity);
     const fault = graphFault(plan, assumingInstalled(plan));
     if (fault !== undefined) yield { path: ['query'], text: fault };
-  } else if (Object.keys(activity.query ?? {}).length > 0) yield { path: ['query'], text: 'list the questions in `ask`' };
+  } else if (Object.keys(activity.query ?? {}).length > 0)
+    yield { path: ['query'], text: 'list the questions in `ask`' };
   if (activity.action === undefined) return;
   const action = actionOf(activity.action);
   const names = ACTIONS.map(({ name }) => name);
-  if (action === undefined) return yield { path: ['action'], text: `there is no action '${activity.action}'${suggest(activity.action, names)}` };
+  if (action === undefined)
+    return yield {
+      path: ['action'],
+      text: `there is no action '${activity.action}'${suggest(activity.action, names)}`,
+    };
   const fault = hasTemplate(activity.args) ? undefined : wordsFault(action, activity.args ?? []);
   if (fault !== undefined) yield { path: ['args'], text: fault };
   if (activity.all !== true && !hasSelection(activity))
-    yield { path: ['action'], text: 'choose its nodes with `on: NODE` or `needs`, or write `all: true` for every node' };
+    yield {
+      path: ['action'],
+      text: 'choose its nodes with `on: NODE` or `needs`, or write `all: true` for every node',
+    };
   if (activity.all === true && (activity.on ?? activity.needs ?? activity.any_of) !== undefined)
     yield { path: ['all'], text: 'selects every node; remove it, or remove `on`, `needs` and `any_of`' };
 }
@@ -188,16 +242,21 @@ function* checkTrigger(trigger: Trigger): Generator<WorkflowProblem, undefined, 
     return yield { path: [], text: `a trigger needs exactly one of: ${TRIGGER_KINDS.join(', ')}` };
   const { cron, every, timezone } = trigger;
   for (const key of ['timezone', 'catch_up'] as const)
-    if (trigger[key] !== undefined && !isTimed(trigger)) yield { path: [key], text: 'applies only to `cron`, `every` and `at`' };
+    if (trigger[key] !== undefined && !isTimed(trigger))
+      yield { path: [key], text: 'applies only to `cron`, `every` and `at`' };
   if (timezone !== undefined && !isTimeZone(timezone))
-    return yield { path: ['timezone'], text: `there is no time zone '${timezone}'${suggest(timezone, Intl.supportedValuesOf('timeZone'))}` };
+    return yield {
+      path: ['timezone'],
+      text: `there is no time zone '${timezone}'${suggest(timezone, Intl.supportedValuesOf('timeZone'))}`,
+    };
   if (every !== undefined && (millisOf(every) % MINUTE !== 0 || millisOf(every) === 0 || millisOf(every) > DAY))
     yield { path: ['every'], text: 'expected whole minutes from 1m to 24h; use `cron` for longer periods' };
   if (cron === undefined) return;
   const expected = 'expected minute, hour, day, month and weekday, such as "0 3 * * *"';
   try {
     if (cron.includes(':')) yield { path: ['cron'], text: expected };
-    else if (nextAfter(trigger, Date.now(), 'UTC') === Infinity) yield { path: ['cron'], text: 'this date never comes' };
+    else if (nextAfter(trigger, Date.now(), 'UTC') === Infinity)
+      yield { path: ['cron'], text: 'this date never comes' };
   } catch (error) {
     yield { path: ['cron'], text: `${expected} (${messageOf(error).replace(/^Cron\w*: /, '')})` };
   }

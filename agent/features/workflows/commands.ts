@@ -9,10 +9,16 @@ import { scheduleVerb } from './schedule-commands.ts';
 const runNames = completer(async (client) => [
   ...new Set((await client.call('workflows.list', {}, COMPLETION)).runs.flatMap(({ id, workflow }) => [workflow, id])),
 ]);
-const savedNames = completer(async (client) => (await client.call('workflows.list', {}, COMPLETION)).workflows.map(({ name }) => name));
+const savedNames = completer(async (client) =>
+  (await client.call('workflows.list', {}, COMPLETION)).workflows.map(({ name }) => name),
+);
 
 const fileArgument: ArgumentSpec = { form: '<file>', text: 'a workflow in YAML' };
-const runArgument: ArgumentSpec = { form: '<run>', text: "its id or the beginning of it, or a workflow's name for its latest run", complete: runNames };
+const runArgument: ArgumentSpec = {
+  form: '<run>',
+  text: "its id or the beginning of it, or a workflow's name for its latest run",
+  complete: runNames,
+};
 const inputOption: OptionSpec = { flags: '--input <name=value>', text: 'set an input (repeatable)', repeatable: true };
 const detachOption: OptionSpec = { flags: '--detach', text: 'do not wait for the end' };
 const invalid = [EXIT.badInput, 'the file has a mistake, or needs what the mesh lacks'] as const;
@@ -24,9 +30,15 @@ const answer = (name: 'approve' | 'reject', summary: string): VerbSpec => ({
   summary,
   arguments: [runArgument, { form: '[step]', text: 'needed if several steps wait' }],
   options: [dryRunOption],
-  examples: [[name === 'approve' ? 'robonet workflow approve release' : 'robonet workflow reject release', '`robonet status` lists the steps that wait']],
+  examples: [
+    [
+      name === 'approve' ? 'robonet workflow approve release' : 'robonet workflow reject release',
+      '`robonet status` lists the steps that wait',
+    ],
+  ],
   exits: [unknown, agentSilent],
-  run: async (invocation, context) => (await import('./run-command.ts')).answerApproval(name === 'approve', invocation, context),
+  run: async (invocation, context) =>
+    (await import('./run-command.ts')).answerApproval(name === 'approve', invocation, context),
 });
 
 const verbs: readonly VerbSpec[] = [

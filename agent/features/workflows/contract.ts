@@ -39,7 +39,13 @@ export const workflowView = z.object({
   suspended: z.string().optional().describe('why its triggers start no run'),
 });
 export const approvalView = z.object({ run: z.string(), workflow: z.string(), step: z.string(), message: z.string() });
-export const logView = z.object({ step: z.string(), attempt: z.int(), node: z.string().nullable(), stream: z.enum(['stdout', 'stderr']), text: z.string() });
+export const logView = z.object({
+  step: z.string(),
+  attempt: z.int(),
+  node: z.string().nullable(),
+  stream: z.enum(['stdout', 'stderr']),
+  text: z.string(),
+});
 const problem = z.object({ path: z.array(z.union([z.string(), z.number()])), text: z.string() });
 
 /** Versions of stored files, by name. */
@@ -98,12 +104,18 @@ export type Outcome = z.output<typeof outcome>;
 /** `handle` is the id of the task or the high-risk request. */
 export type AttemptReport = z.output<typeof attemptReport>;
 
-const scheduleNumber = z.string().regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit schedule ID or at least its first 4 digits' });
+const scheduleNumber = z
+  .string()
+  .regex(/^[0-9a-f]{4,16}$/, { error: 'expected a 16-digit schedule ID or at least its first 4 digits' });
 
 export const contract = {
   errors,
   operations: {
-    'workflows.grant': { summary: "Let a workflow's steps run with their grants and secrets.", risk: 'policy', input: workflowGrant },
+    'workflows.grant': {
+      summary: "Let a workflow's steps run with their grants and secrets.",
+      risk: 'policy',
+      input: workflowGrant,
+    },
   },
   rpc: {
     'workflows.claim-grant': {
@@ -121,10 +133,21 @@ export const contract = {
     'workflows.permit': {
       summary: 'Let one run use the rights of the admin who signed this call.',
       access: 'work',
-      input: z.object({ run: reference, workflow: workflowSchema, version: reference, inputs, approved: z.array(reference).default([]) }),
+      input: z.object({
+        run: reference,
+        workflow: workflowSchema,
+        version: reference,
+        inputs,
+        approved: z.array(reference).default([]),
+      }),
       output: z.null(),
     },
-    'workflows.stop': { summary: 'Stop an attempt, or keep it from starting.', access: 'work', input: attemptId, output: attemptReport },
+    'workflows.stop': {
+      summary: 'Stop an attempt, or keep it from starting.',
+      access: 'work',
+      input: attemptId,
+      output: attemptReport,
+    },
   },
   streams: {
     'workflows.answers': {
@@ -146,7 +169,8 @@ export const contract = {
       output: z.array(problem),
     },
     'workflows.grant-request': {
-      summary: 'The input and nodes of the operation `workflows.grant` for a definition or a stored version; null if no step needs it.',
+      summary:
+        'The input and nodes of the operation `workflows.grant` for a definition or a stored version; null if no step needs it.',
       role: 'viewer',
       risk: 'read',
       input: z.strictObject({ workflow: z.union([reference, workflowSchema]), inputs, isSaved: z.boolean() }),
@@ -197,17 +221,23 @@ export const contract = {
       output: z.object({ workflows: z.array(workflowView), runs: z.array(runRecord) }),
     },
     'workflows.show': {
-      summary: "A run with all its steps. `run` is an id, the beginning of one, or a workflow's name for its latest run.",
+      summary:
+        "A run with all its steps. `run` is an id, the beginning of one, or a workflow's name for its latest run.",
       role: 'viewer',
       risk: 'read',
       input: z.strictObject({ run: reference }),
       output: runView,
     },
     'workflows.watch': {
-      summary: 'A run as it changes, until it ends. With `endOnly`, just its final state. With `mustSucceed`, any other end is an error.',
+      summary:
+        'A run as it changes, until it ends. With `endOnly`, just its final state. With `mustSucceed`, any other end is an error.',
       role: 'viewer',
       risk: 'read',
-      input: z.strictObject({ run: reference, endOnly: z.boolean().default(false), mustSucceed: z.boolean().default(false) }),
+      input: z.strictObject({
+        run: reference,
+        endOnly: z.boolean().default(false),
+        mustSucceed: z.boolean().default(false),
+      }),
       output: runView,
       streams: 'items',
     },
@@ -230,15 +260,32 @@ export const contract = {
       summary: 'Start a new run that reuses the unchanged results of a finished one.',
       role: 'user',
       risk: 'write',
-      input: z.strictObject({ run: reference, from: reference.optional(), definition: workflowSchema.optional(), inputs, dryRun }),
+      input: z.strictObject({
+        run: reference,
+        from: reference.optional(),
+        definition: workflowSchema.optional(),
+        inputs,
+        dryRun,
+      }),
       output: runView,
     },
-    'workflows.approvals': { summary: 'The steps that wait for a person.', role: 'viewer', risk: 'read', input: nothing, output: z.array(approvalView) },
+    'workflows.approvals': {
+      summary: 'The steps that wait for a person.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(approvalView),
+    },
     'workflows.approve': {
       summary: 'Approve or reject a waiting step. `step` may be left out if only one waits.',
       role: 'user',
       risk: 'write',
-      input: z.strictObject({ run: reference, step: reference.optional(), approved: z.boolean().default(true), dryRun }),
+      input: z.strictObject({
+        run: reference,
+        step: reference.optional(),
+        approved: z.boolean().default(true),
+        dryRun,
+      }),
       output: approvalView,
     },
     'schedule-draft': {
@@ -296,15 +343,21 @@ export const contract = {
     WORKFLOW_SAVED: 'a workflow or schedule was saved; `robonet workflow restore` brings back the version before',
     WORKFLOW_REMOVED: 'a workflow or schedule was removed; `robonet workflow restore` brings it back',
     WORKFLOW_REVERTED: "`robonet sentinel undo` reverted a node's change to a workflow",
-    WORKFLOW_SUSPENDED: "a workflow's triggers start nothing, because its author has lost their rights; adopt or remove it",
-    WORKFLOW_NO_AUTHOR: 'an older agent saved a workflow with steps that need an admin, so no revocation ends them; adopt it',
-    WORKFLOW_MISSED: 'a time was skipped: the run before it had not ended, or no coordinator was running and the trigger has `catch_up: none`',
-    WORKFLOWS_STALLED: 'the coordinator cannot write to the store, for example because it is full; runs continue when it can',
+    WORKFLOW_SUSPENDED:
+      "a workflow's triggers start nothing, because its author has lost their rights; adopt or remove it",
+    WORKFLOW_NO_AUTHOR:
+      'an older agent saved a workflow with steps that need an admin, so no revocation ends them; adopt it',
+    WORKFLOW_MISSED:
+      'a time was skipped: the run before it had not ended, or no coordinator was running and the trigger has `catch_up: none`',
+    WORKFLOWS_STALLED:
+      'the coordinator cannot write to the store, for example because it is full; runs continue when it can',
     WORKFLOW_APPROVAL: 'a step waits for `robonet workflow approve` or `reject`',
     SCHEDULE_RAN: 'a schedule ran with a different result than last time; see `robonet schedule show`',
-    SCHEDULE_TELLS: 'the condition of a schedule is met; it stays in the status until a run finds nothing, or `robonet schedule dismiss`',
+    SCHEDULE_TELLS:
+      'the condition of a schedule is met; it stays in the status until a run finds nothing, or `robonet schedule dismiss`',
     SCHEDULE_FAILED: 'a run of a schedule failed; the event says why, and it runs again at its next time',
-    SCHEDULE_MISSED: 'a time of a schedule was skipped: the run before it had not ended, or no coordinator was running for an action',
+    SCHEDULE_MISSED:
+      'a time of a schedule was skipped: the run before it had not ended, or no coordinator was running for an action',
     SCHEDULES_DAMAGED: 'the file of schedules is damaged; the event says how many are left. Add the missing ones again',
   },
 } as const satisfies Contract;

@@ -89,7 +89,8 @@ export class Coordinator {
         this.#log('the history was not pruned', error),
       );
       await this.#sweep(term).catch((error: unknown) => this.#log('unused values were not removed', error));
-      for (const name of this.answers.keys()) if (this.#repository.saved.get(name) === undefined) this.answers.delete(name);
+      for (const name of this.answers.keys())
+        if (this.#repository.saved.get(name) === undefined) this.answers.delete(name);
       await wakeup.sleep(PRUNE_MS_MAX, signal);
     }
   }
@@ -127,7 +128,12 @@ export class Coordinator {
     const writes = (): readonly Change[] =>
       repository.active.get(id) === undefined
         ? [repository.active.delete(id)]
-        : [repository.runs.put(id, ended), repository.active.delete(id), repository.decisions.deleteUnder(id), ...this.#statusAfter(ended, records)];
+        : [
+            repository.runs.put(id, ended),
+            repository.active.delete(id),
+            repository.decisions.deleteUnder(id),
+            ...this.#statusAfter(ended, records),
+          ];
     while (!term.signal.aborted)
       try {
         return await commitInTerm(term, writes);
@@ -143,7 +149,12 @@ export class Coordinator {
     const isManual = run.trigger.kind === 'manual';
     // Other failures reach the timeline through the status of their saved workflow.
     if (saved === undefined || (isManual && saved.schedule === undefined))
-      this.#platform.node.record({ code: 'WORKFLOW_FAILED', severity: 'warning', text, data: { workflow: run.workflow } });
+      this.#platform.node.record({
+        code: 'WORKFLOW_FAILED',
+        severity: 'warning',
+        text,
+        data: { workflow: run.workflow },
+      });
     if (!isManual && this.#isNewFailure(run, records)) await notifyOwner(this.#platform, run.workflow, text, run.id);
   }
 
@@ -151,7 +162,9 @@ export class Coordinator {
   #isNewFailure({ workflow, version }: RunRecord, records: ReadonlyMap<string, StepRecord>): boolean {
     const { saved, status, definitions } = this.#repository;
     const steps = Object.entries(definitions.get(version)?.steps ?? {});
-    const hasNotified = steps.some(([name, { notify }]) => notify !== undefined && records.get(name)?.state === 'succeeded');
+    const hasNotified = steps.some(
+      ([name, { notify }]) => notify !== undefined && records.get(name)?.state === 'succeeded',
+    );
     return !hasNotified && saved.get(workflow)?.schedule === undefined && status.get(workflow)?.told == null;
   }
 
@@ -160,9 +173,13 @@ export class Coordinator {
     const saved = repository.saved.get(run.workflow);
     if (saved === undefined) return [];
     const before = repository.status.get(run.workflow) ?? NO_STATUS;
-    if (saved.schedule === undefined) return [repository.status.put(run.workflow, workflowStatus(before, run, records))];
+    if (saved.schedule === undefined)
+      return [repository.status.put(run.workflow, workflowStatus(before, run, records))];
     const status = scheduleStatus(before, saved.schedule, run, records);
-    const isOver = stepOf(saved.schedule.steps, 'schedule')?.timing.kind === 'once' && run.trigger.kind !== 'manual' && status.last?.state === 'well';
+    const isOver =
+      stepOf(saved.schedule.steps, 'schedule')?.timing.kind === 'once' &&
+      run.trigger.kind !== 'manual' &&
+      status.last?.state === 'well';
     return isOver ? repository.remove(run.workflow) : [repository.status.put(run.workflow, status)];
   }
 

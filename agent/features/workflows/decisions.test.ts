@@ -36,12 +36,19 @@ describe('a timed trigger', () => {
   ])('runs once in the night of the clock change after %s', (start, expected) => {
     const nightly = triggerOf({ kind: 'days', days: WEEKDAYS, at: '02:30' });
     const moments = Array.from({ length: 32 }, (_, quarter) => Date.parse(start) + quarter * 15 * MINUTE);
-    expect([...new Set(moments.map((after) => new Date(nextAfter(nightly, after, 'Europe/Berlin')).toISOString().slice(0, 16)))]).toEqual(expected);
+    expect([
+      ...new Set(
+        moments.map((after) => new Date(nextAfter(nightly, after, 'Europe/Berlin')).toISOString().slice(0, 16)),
+      ),
+    ]).toEqual(expected);
   });
 });
 
 it('an event fires once, also when it is late or replayed after many others', () => {
-  const events = Array.from({ length: 3 * LIMITS.seenEventsMax }, (_, index) => ({ id: `e${index}`, at: 1_000 + index - (index % 7 === 0 ? 50 : 0) }));
+  const events = Array.from({ length: 3 * LIMITS.seenEventsMax }, (_, index) => ({
+    id: `e${index}`,
+    at: 1_000 + index - (index % 7 === 0 ? 50 : 0),
+  }));
   let cursor = { position: 0, seen: [] };
   for (const event of events) {
     expect(isNew(cursor, event)).toBe(true);
@@ -52,7 +59,14 @@ it('an event fires once, also when it is late or replayed after many others', ()
 
 describe('the history', () => {
   const runs = (workflow: string, count: number, endedAt: number, bytes = 1_000) =>
-    Array.from({ length: count }, (_, index) => ({ id: `${workflow}${index}`, workflow, state: 'succeeded', retry: null, endedAt: endedAt - index, bytes }));
+    Array.from({ length: count }, (_, index) => ({
+      id: `${workflow}${index}`,
+      workflow,
+      state: 'succeeded',
+      retry: null,
+      endedAt: endedAt - index,
+      bytes,
+    }));
 
   it('keeps the newest runs of each workflow, and one that is being retried', () => {
     const retry = { id: 'r', workflow: 'a', state: 'running', retry: { of: 'a22' }, endedAt: null, bytes: 0 };
@@ -65,6 +79,9 @@ describe('the history', () => {
         .slice(198)
         .map(({ id }) => id),
     );
-    expect(expiredRuns([...runs('big', 6, noon, 500_000), ...runs('rare', 1, noon - DAY)], noon)).toEqual(['big4', 'big5']);
+    expect(expiredRuns([...runs('big', 6, noon, 500_000), ...runs('rare', 1, noon - DAY)], noon)).toEqual([
+      'big4',
+      'big5',
+    ]);
   });
 });

@@ -37,7 +37,13 @@ const query = z
       .optional()
       .describe('alternatives, of which a node must meet one'),
     rank: z
-      .strictObject({ question: text, column: text, order: z.enum(['top', 'bottom']), count: z.int().min(1), of: z.literal('rows').optional() })
+      .strictObject({
+        question: text,
+        column: text,
+        order: z.enum(['top', 'bottom']),
+        count: z.int().min(1),
+        of: z.literal('rows').optional(),
+      })
       .optional(),
     as: z.enum(['table', 'count', 'anomalies', 'presence']).optional(),
     alert: z
@@ -48,14 +54,29 @@ const query = z
   .describe('questions for the nodes that `on` and `needs` select');
 
 /** The keys that say what a step does. A step has exactly one. */
-export const KINDS = ['run', 'skill', 'pool', 'call', 'action', 'operation', 'query', 'notify', 'approval', 'sleep'] as const;
+export const KINDS = [
+  'run',
+  'skill',
+  'pool',
+  'call',
+  'action',
+  'operation',
+  'query',
+  'notify',
+  'approval',
+  'sleep',
+] as const;
 export type Kind = (typeof KINDS)[number];
 
 export const activity = z.strictObject({
   run: z
     .union([text, z.array(z.string()).min(1)])
     .optional()
-    .meta({ description: 'a shell script, or a program and its arguments as a list', verbatim: true, aliases: ['command', 'script'] }),
+    .meta({
+      description: 'a shell script, or a program and its arguments as a list',
+      verbatim: true,
+      aliases: ['command', 'script'],
+    }),
   skill: text.optional().meta({ description: 'the name of a skill or plugin', aliases: ['plugin'] }),
   pool: text.optional().describe('the name of a worker pool; `with` is the job'),
   call: text.optional().describe('an API method, such as kv.put; `with` is its input'),
@@ -67,7 +88,10 @@ export const activity = z.strictObject({
   sleep: duration.optional(),
 
   args: z.array(z.string()).optional().describe('a list of arguments for a skill or an action'),
-  with: z.unknown().optional().meta({ description: 'the input of a pool job, a call or an operation', spelling: 'check' }),
+  with: z
+    .unknown()
+    .optional()
+    .meta({ description: 'the input of a pool job, a call or an operation', spelling: 'check' }),
   on: texts.optional().describe('the name of a node; for an action, operation or query also a list'),
   needs: texts.optional().describe('what a node must have, as with `robonet run --needs`'),
   all: z.boolean().optional().describe('true, for an action on every node'),
@@ -89,15 +113,33 @@ export const activity = z.strictObject({
     .refine((typed) => parseBytes(typed).kind === 'value')
     .optional()
     .describe('a memory limit such as 256M'),
-  download: z.record(text, text).optional().describe('stored files to put into the working directory, as FILE: STORED-NAME; /dev/stdin streams one'),
-  upload: z.record(text, text).optional().describe('files to store afterwards, as FILE: STORED-NAME; /dev/stdout streams the output'),
-  default: z.enum(['approve', 'reject']).optional().describe('approve or reject: the answer when an approval times out'),
+  download: z
+    .record(text, text)
+    .optional()
+    .describe('stored files to put into the working directory, as FILE: STORED-NAME; /dev/stdin streams one'),
+  upload: z
+    .record(text, text)
+    .optional()
+    .describe('files to store afterwards, as FILE: STORED-NAME; /dev/stdout streams the output'),
+  default: z
+    .enum(['approve', 'reject'])
+    .optional()
+    .describe('approve or reject: the answer when an approval times out'),
   timeout: duration.optional(),
   retry: z
-    .union([z.int().min(0).max(LIMITS.retriesMax), z.strictObject({ limit: z.int().min(0).max(LIMITS.retriesMax), delay: duration.optional() })])
+    .union([
+      z.int().min(0).max(LIMITS.retriesMax),
+      z.strictObject({ limit: z.int().min(0).max(LIMITS.retriesMax), delay: duration.optional() }),
+    ])
     .optional()
-    .meta({ description: `up to ${String(LIMITS.retriesMax)} retries, as a number or as { limit: 3, delay: 10s }`, aliases: ['retries'] }),
-  repeatable: z.boolean().optional().describe('true if the step may start again elsewhere while its node is unreachable'),
+    .meta({
+      description: `up to ${String(LIMITS.retriesMax)} retries, as a number or as { limit: 3, delay: 10s }`,
+      aliases: ['retries'],
+    }),
+  repeatable: z
+    .boolean()
+    .optional()
+    .describe('true if the step may start again elsewhere while its node is unreachable'),
   grant: grantSchema.optional().describe('what a command gets beyond the sandbox: user, devices, write and workdir'),
   secrets: z
     .record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), text.max(128))
@@ -112,16 +154,27 @@ const step = z
     after: z
       .array(text)
       .optional()
-      .meta({ description: 'a list of steps that must finish first, such as [build, test]', aliases: ['depends', 'depends_on'] }),
+      .meta({
+        description: 'a list of steps that must finish first, such as [build, test]',
+        aliases: ['depends', 'depends_on'],
+      }),
     if: text.optional().describe("a condition such as steps.check.output == 'ok'"),
-    when: z.enum(['success', 'failure', 'always']).optional().describe('success, failure or always: the outcome of earlier steps that starts this one'),
+    when: z
+      .enum(['success', 'failure', 'always'])
+      .optional()
+      .describe('success, failure or always: the outcome of earlier steps that starts this one'),
     for_each: z
       .union([text, z.array(z.unknown())])
       .optional()
-      .meta({ description: 'a list, or an expression that gives one; the step runs once for each `item`', spelling: 'keep' }),
+      .meta({
+        description: 'a list, or an expression that gives one; the step runs once for each `item`',
+        spelling: 'keep',
+      }),
     concurrency: z.int().min(1).max(LIMITS.itemsMax).optional().describe('how many items run at once'),
     fallback: activity.optional().describe('what to do once all retries have failed, such as { run: ./plan-b }'),
-    compensate: activity.optional().describe('what undoes this step if the run fails or is cancelled, such as { run: ./undo }'),
+    compensate: activity
+      .optional()
+      .describe('what undoes this step if the run fails or is cancelled, such as { run: ./undo }'),
   })
   .describe('a step such as { run: echo hello }');
 
@@ -131,7 +184,10 @@ const trigger = z
   .strictObject({
     cron: text.optional().describe('minute, hour, day, month and weekday, such as "0 3 * * *"'),
     every: duration.optional(),
-    at: z.iso.datetime({ offset: true }).optional().describe('one time with its offset, such as 2027-01-31T08:00:00+01:00'),
+    at: z.iso
+      .datetime({ offset: true })
+      .optional()
+      .describe('one time with its offset, such as 2027-01-31T08:00:00+01:00'),
     timezone: text.optional().meta({ description: 'a time zone such as Europe/Berlin', aliases: ['tz'] }),
     catch_up: z.enum(['once', 'none']).optional().describe('once (one run for all missed times) or none'),
     node_joined: z.literal(true).optional().describe('true'),
@@ -144,7 +200,10 @@ export const workflowSchema = z.strictObject({
   name,
   description: z.string().optional(),
   inputs: z
-    .record(name, z.union([z.string(), z.strictObject({ default: z.string().optional(), description: z.string().optional() })]))
+    .record(
+      name,
+      z.union([z.string(), z.strictObject({ default: z.string().optional(), description: z.string().optional() })]),
+    )
     .optional()
     .describe('inputs as NAME: DEFAULT; one without a default is required'),
   triggers: z.array(trigger).max(8).optional().describe('a list of up to 8 triggers, each line starting with -'),

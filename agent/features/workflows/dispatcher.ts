@@ -38,10 +38,14 @@ export class Dispatcher {
       versions[stored.name] = stored.version;
     }
     const nodeId = work.attempts().at(-1)?.nodeId ?? (await this.#place(run, { ...work, activity }));
-    const name = this.#platform.members.list().find(({ aid }) => aid === nodeId)?.name ?? work.attempts().at(-1)?.node ?? nodeId;
+    const name =
+      this.#platform.members.list().find(({ aid }) => aid === nodeId)?.name ?? work.attempts().at(-1)?.node ?? nodeId;
     const endSpan = this.#platform.spans.begin(run.id, `step ${key}`, nodeId);
     try {
-      await work.update({ state: 'running', note: null }, { node: (isGranted(activity) ? listOf(activity.on)[0] : undefined) ?? name, nodeId });
+      await work.update(
+        { state: 'running', note: null },
+        { node: (isGranted(activity) ? listOf(activity.on)[0] : undefined) ?? name, nodeId },
+      );
       return await this.#follow(
         { aid: nodeId, name },
         {
@@ -71,7 +75,12 @@ export class Dispatcher {
     const { node, nodeId = null } = attempts().at(-1) ?? {};
     if (nodeId === null) return undefined;
     try {
-      const { outcome } = await this.#platform.rpc.call(nodeId, 'workflows.stop', { run: run.id, key, number }, { timeoutMs: CALL_MS_MAX });
+      const { outcome } = await this.#platform.rpc.call(
+        nodeId,
+        'workflows.stop',
+        { run: run.id, key, number },
+        { timeoutMs: CALL_MS_MAX },
+      );
       if (outcome === null) return { error: `it has not yet stopped on ${node ?? ''}` };
       return outcome.error === undefined ? outcome : undefined;
     } catch (error) {
@@ -103,7 +112,8 @@ export class Dispatcher {
     const { api, members, features, node } = this.#platform;
     if (await needsAdmin(features, activity)) {
       const [target] = isGranted(activity) ? listOf(activity.on) : [];
-      if (target !== undefined && !this.#isOnline(members.find(target).aid)) return `${members.find(target).name} is unreachable`;
+      if (target !== undefined && !this.#isOnline(members.find(target).aid))
+        return `${members.find(target).name} is unreachable`;
       if (this.#isOnline(origin)) return [origin];
       if (activity.action !== undefined) return [members.self().aid];
       return `${members.find(origin).name} is unreachable, and only it has the admin's authorization`;
@@ -123,16 +133,28 @@ export class Dispatcher {
       repeatable: false,
     } as const;
     try {
-      const { placement } = await api.call('run', { ...task, needs: selectorOf(node.status(), activity).needs, prefers: '', on, dryRun: true });
+      const { placement } = await api.call('run', {
+        ...task,
+        needs: selectorOf(node.status(), activity).needs,
+        prefers: '',
+        on,
+        dryRun: true,
+      });
       const usesFiles = (activity.download ?? activity.upload) !== undefined;
-      return placement.candidates.map(({ aid }) => aid).filter((aid) => !usesFiles || members.find(aid).access?.rights.work === true);
+      return placement.candidates
+        .map(({ aid }) => aid)
+        .filter((aid) => !usesFiles || members.find(aid).access?.rights.work === true);
     } catch (error) {
       if (isFault(error, 'RN-TASK-001') || isFault(error, 'RN-TASK-002')) return error.message;
       throw error;
     }
   }
 
-  async #follow({ aid, name }: Pick<NodeView, 'aid' | 'name'>, request: AttemptRequest, { update, annotate, signal, activity }: Work): Promise<Result> {
+  async #follow(
+    { aid, name }: Pick<NodeView, 'aid' | 'name'>,
+    request: AttemptRequest,
+    { update, annotate, signal, activity }: Work,
+  ): Promise<Result> {
     const handleKey = (activity.action ?? activity.operation) === undefined ? 'task' : 'request';
     let told: string | null = null;
     let knownHandle: string | null = null;
@@ -142,11 +164,17 @@ export class Dispatcher {
       if (this.#isOnline(aid))
         try {
           const waitMs = knownHandle === null ? FIRST_WAIT_MS : WAIT_MS;
-          const { handle, outcome } = await this.#platform.rpc.call(aid, 'workflows.attempt', { ...request, waitMs }, { timeoutMs: CALL_MS_MAX, signal });
+          const { handle, outcome } = await this.#platform.rpc.call(
+            aid,
+            'workflows.attempt',
+            { ...request, waitMs },
+            { timeoutMs: CALL_MS_MAX, signal },
+          );
           onlineAt = performance.now();
           if (handle !== null && knownHandle === null) annotate({ [handleKey]: handle });
           knownHandle = handle as string | null;
-          if (outcome !== null) return outcome.interrupted === true && activity.repeatable === true ? { ...outcome, lost: true } : outcome;
+          if (outcome !== null)
+            return outcome.interrupted === true && activity.repeatable === true ? { ...outcome, lost: true } : outcome;
           note = null;
         } catch (error) {
           if (!isFault(error) || error.code === 'RN-AGENT-008' || signal.aborted) throw error;

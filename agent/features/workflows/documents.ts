@@ -23,22 +23,35 @@ const scheduleFields = {
       tookMs: millis,
     })
     .nullable(),
-  told: z.strictObject({ since: wall, text }).nullable().describe('shown in `robonet status` until a run finds nothing, or `schedule dismiss`'),
+  told: z
+    .strictObject({ since: wall, text })
+    .nullable()
+    .describe('shown in `robonet status` until a run finds nothing, or `schedule dismiss`'),
 };
 
 export const documents = {
-  workflow: documentOf('workflow', workflowView.shape).describe('`workflow apply`, `workflow remove`, `workflow restore`, `workflow adopt`'),
+  workflow: documentOf('workflow', workflowView.shape).describe(
+    '`workflow apply`, `workflow remove`, `workflow restore`, `workflow adopt`',
+  ),
   'workflow-check': documentOf('workflow-check', {
     definition: z.unknown().describe('the file as it was read'),
     steps: z.array(z.strictObject({ name: text, after: z.array(text) })),
     meshChecked: flag.describe('false if no agent answered'),
-    triggers: z.array(z.strictObject({ trigger: text, timezone: text, next: z.array(z.number()).describe('its next five times') })),
+    triggers: z.array(
+      z.strictObject({ trigger: text, timezone: text, next: z.array(z.number()).describe('its next five times') }),
+    ),
     warnings: z.array(text),
   }).describe('`workflow check`'),
-  'workflow-run': documentOf('workflow-run', runView.shape).describe('`workflow run`, `workflow show`, `workflow retry`, `workflow cancel`'),
-  'workflow-list': documentOf('workflow-list', { workflows: z.array(workflowView), runs: z.array(runRecord) }).describe('`workflow list`'),
+  'workflow-run': documentOf('workflow-run', runView.shape).describe(
+    '`workflow run`, `workflow show`, `workflow retry`, `workflow cancel`',
+  ),
+  'workflow-list': documentOf('workflow-list', { workflows: z.array(workflowView), runs: z.array(runRecord) }).describe(
+    '`workflow list`',
+  ),
   'workflow-log': documentOf('workflow-log', logView.shape).describe('`workflow logs`, one for each piece of output'),
-  'workflow-approval': documentOf('workflow-approval', { ...approvalView.shape, approved: flag }).describe('`workflow approve`, `workflow reject`'),
+  'workflow-approval': documentOf('workflow-approval', { ...approvalView.shape, approved: flag }).describe(
+    '`workflow approve`, `workflow reject`',
+  ),
   'workflow-file': documentOf('workflow-file', { path: text, definition: z.unknown() }).describe('`do --save`'),
   schedule: documentOf('schedule', { ...scheduleFields, ...found }).describe(
     '`schedule show`, `schedule run`, `schedule remove`, `schedule dismiss`, `do` with a schedule',
@@ -59,7 +72,10 @@ export const outputs = defineOutputs({
   }),
   'schedule-add': schedule,
   schedules: z.array(schedule),
-  schedule: z.strictObject({ schedule, answers: z.array(z.tuple([text.describe('the query'), z.array(queryOutcome)])).nullable() }),
+  schedule: z.strictObject({
+    schedule,
+    answers: z.array(z.tuple([text.describe('the query'), z.array(queryOutcome)])).nullable(),
+  }),
   'schedule-run': schedule,
   'schedule-dismiss': schedule,
   'schedule-remove': schedule,

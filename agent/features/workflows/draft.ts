@@ -18,14 +18,26 @@ export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>,
   const act = stepOf(steps, 'act');
   const nextAt = nextAfter(triggerOf(timingOf(steps)), now, systemTimeZone());
   if (nextAt === Infinity) throw new Fault('RN-TASK-007', 'that time has passed');
-  const targets = selectNodes(status, stepOf(steps, 'query') ?? { kind: 'query', needs: [], on: [] }).map(({ name }) => name);
+  const targets = selectNodes(status, stepOf(steps, 'query') ?? { kind: 'query', needs: [], on: [] }).map(
+    ({ name }) => name,
+  );
   if (stepOf(steps, 'synthesize')?.as === 'anomalies' && targets.length < COMPARED_MIN)
-    throw new Fault('RN-TASK-007', `${targets.join(' and ')} cannot be compared: finding anomalies needs at least ${String(COMPARED_MIN)} nodes`);
+    throw new Fault(
+      'RN-TASK-007',
+      `${targets.join(' and ')} cannot be compared: finding anomalies needs at least ${String(COMPARED_MIN)} nodes`,
+    );
   if (act === undefined) return { nextAt, targets, risk: 'none', needed: null, voters: 0, asksOthers: false };
   const action = actionOf(act.action);
   const fault = action === undefined ? `unknown action ${act.action}` : wordsFault(action, act.words);
   if (action === undefined || fault !== undefined) throw new Fault('RN-TASK-003', fault ?? '');
   const { commands, voters } = mesh.policy();
   const { needed = null } = commands.find(({ name }) => name === action.operation) ?? {};
-  return { nextAt, targets, risk: operationOf(action.operation)?.risk ?? 'none', needed, voters, asksOthers: needed !== 1 || !status.self.voter };
+  return {
+    nextAt,
+    targets,
+    risk: operationOf(action.operation)?.risk ?? 'none',
+    needed,
+    voters,
+    asksOthers: needed !== 1 || !status.self.voter,
+  };
 }

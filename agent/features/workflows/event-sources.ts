@@ -16,11 +16,21 @@ export interface TriggerEvent {
 const MEMBERS_POLL_MS = 1_000;
 
 /** May yield an event more than once, and events before `since`. */
-export async function* eventsOf({ api, members }: Platform, trigger: Trigger, since: Millis, signal: AbortSignal): AsyncGenerator<TriggerEvent> {
+export async function* eventsOf(
+  { api, members }: Platform,
+  trigger: Trigger,
+  since: Millis,
+  signal: AbortSignal,
+): AsyncGenerator<TriggerEvent> {
   const { file_stored: prefix, alert: wanted } = trigger;
   if (prefix !== undefined) {
-    for await (const { name, version, size, storedAt, deleted, conflictOf } of api.stream('objects.watch', { prefix, since }, { signal }))
-      if (!deleted && conflictOf === null) yield { id: version, at: storedAt, details: { kind: 'file_stored', name, size, version } };
+    for await (const { name, version, size, storedAt, deleted, conflictOf } of api.stream(
+      'objects.watch',
+      { prefix, since },
+      { signal },
+    ))
+      if (!deleted && conflictOf === null)
+        yield { id: version, at: storedAt, details: { kind: 'file_stored', name, size, version } };
   } else if (wanted !== undefined) {
     const recent = (await api.call('alerts.list', { all: true }, { signal })).alerts;
     for (const source of [recent, api.stream('alerts.watch', {}, { signal })])
@@ -31,7 +41,8 @@ export async function* eventsOf({ api, members }: Platform, trigger: Trigger, si
     for (;;) {
       // A node counts once it has reported its capabilities, so that steps can be placed on it.
       for (const { aid, name, joinedAt, capabilities } of members.list())
-        if (joinedAt !== null && capabilities !== null) yield { id: aid.slice(-16), at: joinedAt, details: { kind: 'node_joined', node: name } };
+        if (joinedAt !== null && capabilities !== null)
+          yield { id: aid.slice(-16), at: joinedAt, details: { kind: 'node_joined', node: name } };
       await sleep(MEMBERS_POLL_MS, undefined, { signal });
     }
 }

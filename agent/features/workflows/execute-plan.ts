@@ -40,6 +40,12 @@ export async function executePlan(plan: Graph, performer: PlanPerformer): Promis
     },
   };
   const run = { id: '', inputs: {}, trigger: { kind: 'manual' }, startedAt: Date.now(), retry: null };
-  await new Executor(host, { workflow: { name: 'sentence', steps }, run, records: new Map(), previous: new Map(), cancelled: signal }).run();
+  await new Executor(host, {
+    workflow: { name: 'sentence', steps },
+    run,
+    records: new Map(),
+    previous: new Map(),
+    cancelled: signal,
+  }).run();
   if (thrown.length > 0) throw thrown[0];
 }

@@ -12,7 +12,16 @@ import { type Activity, activityOf, isGranted, millisOf, type Role, STREAMS, typ
 import { holds, renderDeep, type Scope } from './expressions.ts';
 import { graphOf, outputsUsedBy, type Vertex } from './graph.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
-import { type Attempt, COMPENSATION, isFinished, itemKey, PENDING, type RunRecord, type StepRecord, type StoredValue } from './records.ts';
+import {
+  type Attempt,
+  COMPENSATION,
+  isFinished,
+  itemKey,
+  PENDING,
+  type RunRecord,
+  type StepRecord,
+  type StoredValue,
+} from './records.ts';
 import { renderActivity, type Rendered } from './render.ts';
 import { requireText, toList } from './values.ts';
 
@@ -104,9 +113,16 @@ export class Executor {
     }
     this.#used = new Set(Object.values(workflow.steps).flatMap(outputsUsedBy));
     const steps = {};
-    for (const name of Object.keys(workflow.steps)) Object.defineProperty(steps, name, { get: () => this.#valuesOf(name) });
+    for (const name of Object.keys(workflow.steps))
+      Object.defineProperty(steps, name, { get: () => this.#valuesOf(name) });
     const date = new Date(run.startedAt).toISOString().slice(0, 10);
-    this.#scope = { rules: run.rules, steps, inputs: run.inputs, trigger: run.trigger, run: { id: run.id, workflow: workflow.name, date } };
+    this.#scope = {
+      rules: run.rules,
+      steps,
+      inputs: run.inputs,
+      trigger: run.trigger,
+      run: { id: run.id, workflow: workflow.name, date },
+    };
   }
 
   /** Rejects if the host's signal aborts. */
@@ -147,7 +163,10 @@ export class Executor {
     const failed = items.filter(({ state }) => state === 'failed');
     if (items.some(({ state }) => state === 'cancelled')) return this.#finish(name, { state: 'cancelled' });
     if (failed.length === 0)
-      return this.#finish(name, { state: 'succeeded', ...(items.every(({ reused }) => reused) && this.#mayReuse(vertex) && { reused: true }) });
+      return this.#finish(name, {
+        state: 'succeeded',
+        ...(items.every(({ reused }) => reused) && this.#mayReuse(vertex) && { reused: true }),
+      });
     return this.#finish(name, {
       state: 'failed',
       note: errorText(failureNote(failed.length, items.length, failed[0]?.note ?? null)),
@@ -168,9 +187,17 @@ export class Executor {
     const before = this.#execution.previous.get(name)?.batches?.done ?? [];
     let batches = this.#get(name).batches ?? { items: instances.length, failed: 0, firstError: null, done: [] };
     // An earlier executor may have stopped before it had deleted the records of its last batch.
-    this.#forget(instances.slice(0, batches.done.length * LIMITS.itemsMax).filter(({ key }) => this.#records.get(key)?.state === 'succeeded'));
+    this.#forget(
+      instances
+        .slice(0, batches.done.length * LIMITS.itemsMax)
+        .filter(({ key }) => this.#records.get(key)?.state === 'succeeded'),
+    );
     for (let from = batches.done.length * LIMITS.itemsMax; from < instances.length; from += LIMITS.itemsMax) {
-      await this.#update(name, { state: 'running', note: `${String(from)} of ${String(instances.length)} items done`, batches });
+      await this.#update(name, {
+        state: 'running',
+        note: `${String(from)} of ${String(instances.length)} items done`,
+        batches,
+      });
       const stored = before[batches.done.length];
       const earlier = stored === undefined ? [] : ((await this.#host.load(stored)) as ItemResult[]);
       const batch = instances
@@ -181,14 +208,21 @@ export class Executor {
       const failed = items.filter(({ state }) => state === 'failed');
       const kept = new Set(failed.slice(0, Math.max(0, LIMITS.failedItemsKeptMax - batches.failed)));
       const done = [...batches.done, await this.#host.store(await this.#resultsOf(items))];
-      batches = { ...batches, failed: batches.failed + failed.length, firstError: batches.firstError ?? failed[0]?.note ?? null, done };
+      batches = {
+        ...batches,
+        failed: batches.failed + failed.length,
+        firstError: batches.firstError ?? failed[0]?.note ?? null,
+        done,
+      };
       await this.#update(name, { batches });
       this.#forget(batch.filter(({ key }) => !kept.has(this.#get(key))));
     }
     const { failed, items, firstError } = batches;
     return this.#finish(
       name,
-      failed === 0 ? { state: 'succeeded', note: `${String(items)} items` } : { state: 'failed', note: errorText(failureNote(failed, items, firstError)) },
+      failed === 0
+        ? { state: 'succeeded', note: `${String(items)} items` }
+        : { state: 'failed', note: errorText(failureNote(failed, items, firstError)) },
     );
   }
 
@@ -202,11 +236,16 @@ export class Executor {
 
   /** With the outputs, as far as they fit. */
   async #resultsOf(items: readonly StepRecord[]): Promise<readonly ItemResult[]> {
-    const fits = items.reduce((sum, { outputObject }) => sum + (outputObject?.bytes ?? 0), 0) <= LIMITS.storedOutputBytesMax;
+    const fits =
+      items.reduce((sum, { outputObject }) => sum + (outputObject?.bytes ?? 0), 0) <= LIMITS.storedOutputBytesMax;
     const results: ItemResult[] = [];
     for (const item of items) {
       const { state, digest, outputObject } = item;
-      results.push(outputObject !== undefined && fits ? { state, digest, output: await this.#host.load(outputObject) } : resultOf(item));
+      results.push(
+        outputObject !== undefined && fits
+          ? { state, digest, output: await this.#host.load(outputObject) }
+          : resultOf(item),
+      );
     }
     return results;
   }
@@ -217,11 +256,15 @@ export class Executor {
       const { items, batches } = this.#get(name);
       const keys = items === undefined ? [name] : Array.from({ length: items }, (_, index) => itemKey(name, index));
       const objects = keys.flatMap((key) => this.#get(key).outputObject ?? []);
-      const bytes = [...(objects.length > 1 ? objects : []), ...(batches?.done ?? [])].reduce((sum, stored) => sum + stored.bytes, 0);
+      const bytes = [...(objects.length > 1 ? objects : []), ...(batches?.done ?? [])].reduce(
+        (sum, stored) => sum + stored.bytes,
+        0,
+      );
       if (bytes > LIMITS.storedOutputBytesMax || this.#loaded.has(name)) continue;
       for (const key of keys) {
         const { outputObject } = this.#get(key);
-        if (outputObject !== undefined && !this.#loaded.has(key)) this.#loaded.set(key, await this.#host.load(outputObject));
+        if (outputObject !== undefined && !this.#loaded.has(key))
+          this.#loaded.set(key, await this.#host.load(outputObject));
       }
       const results: ItemResult[] = [];
       for (const stored of batches?.done ?? []) results.push(...((await this.#host.load(stored)) as ItemResult[]));
@@ -234,7 +277,10 @@ export class Executor {
   }
 
   #countItems(count: number, { step }: Vertex): void {
-    const [itemsMax, held] = [step.compensate === undefined ? LIMITS.batchedItemsMax : LIMITS.itemsMax, Math.min(count, LIMITS.itemsMax)];
+    const [itemsMax, held] = [
+      step.compensate === undefined ? LIMITS.batchedItemsMax : LIMITS.itemsMax,
+      Math.min(count, LIMITS.itemsMax),
+    ];
     if (count > itemsMax || this.#items + held > LIMITS.runItemsMax) {
       const limit =
         count > itemsMax
@@ -250,10 +296,12 @@ export class Executor {
     const failed = after.find((name) => this.#get(name).state === 'failed' || this.#get(name).blocked === true);
     const { when = 'success' } = step;
     if (when === 'failure' && failed === undefined) return { state: 'skipped', note: 'nothing failed' };
-    if (when === 'success' && failed !== undefined) return { state: 'skipped', note: `${failed} did not succeed`, blocked: true };
+    if (when === 'success' && failed !== undefined)
+      return { state: 'skipped', note: `${failed} did not succeed`, blocked: true };
     if (when === 'success' && after.length > 0 && after.every((name) => this.#get(name).state === 'skipped'))
       return { state: 'skipped', note: `${after.join(', ')} did not run` };
-    if (step.if !== undefined && !holds(step.if, this.#scope)) return { state: 'skipped', note: 'its condition is false' };
+    if (step.if !== undefined && !holds(step.if, this.#scope))
+      return { state: 'skipped', note: 'its condition is false' };
     return undefined;
   }
 
@@ -272,7 +320,8 @@ export class Executor {
   #mayReuse({ name, after }: Vertex): boolean {
     const { run, previous } = this.#execution;
     const isUnchanged = (other: string): boolean =>
-      this.#get(other).reused === true || [this.#get(other), previous.get(other)].every((one) => one?.state === 'skipped');
+      this.#get(other).reused === true ||
+      [this.#get(other), previous.get(other)].every((one) => one?.state === 'skipped');
     return run.retry !== null && run.retry.from !== name && after.every(isUnchanged);
   }
 
@@ -289,7 +338,12 @@ export class Executor {
       return this.#finish(key, { state: 'failed', note: errorText(error) });
     }
     const earlier = instance.earlier ?? previous.get(key);
-    if (earlier?.state === 'succeeded' && earlier.digest === digest && !previous.has(key + COMPENSATION) && this.#mayReuse(vertex)) {
+    if (
+      earlier?.state === 'succeeded' &&
+      earlier.digest === digest &&
+      !previous.has(key + COMPENSATION) &&
+      this.#mayReuse(vertex)
+    ) {
       this.#outputBytes += sizeOf(earlier.output);
       return this.#finish(key, { ...earlier, reused: true });
     }
@@ -302,9 +356,13 @@ export class Executor {
 
   /** One at a time, the last finished step first. A failed compensation does not stop the others. */
   async #compensate(graph: readonly Vertex[]): Promise<void> {
-    for (const vertex of graph) if (vertex.step.compensate !== undefined) await this.#loadOutputs(vertex).catch(() => undefined); // using it fails the compensation
+    for (const vertex of graph)
+      if (vertex.step.compensate !== undefined) await this.#loadOutputs(vertex).catch(() => undefined); // using it fails the compensation
     const done = graph
-      .filter(({ name, step }) => step.compensate !== undefined && (step.for_each === undefined || this.#get(name).items !== undefined))
+      .filter(
+        ({ name, step }) =>
+          step.compensate !== undefined && (step.for_each === undefined || this.#get(name).items !== undefined),
+      )
       .flatMap((vertex) => this.#instancesOf(vertex))
       .filter(({ key }) => this.#get(key).state === 'succeeded')
       .sort((a, b) => (this.#get(b.key).order ?? 0) - (this.#get(a.key).order ?? 0));
@@ -313,22 +371,34 @@ export class Executor {
       if (isFinished(this.#get(key))) continue;
       const { compensate = {} } = instance.vertex.step;
       const node = this.#get(instance.key).attempts.at(-1)?.nodeId ?? null;
-      const staysOnNode = (compensate.run ?? compensate.skill) !== undefined && (compensate.on ?? compensate.needs) === undefined && node !== null;
+      const staysOnNode =
+        (compensate.run ?? compensate.skill) !== undefined &&
+        (compensate.on ?? compensate.needs) === undefined &&
+        node !== null;
       const on = isGranted(instance.vertex.step) ? instance.vertex.step.on : (node ?? undefined);
       const activity = (): Activity => renderActivity(staysOnNode ? { ...compensate, on } : compensate, instance.scope);
-      await this.#finish(key, await this.#withRetries({ ...instance, key }, 'compensate', activity, new AbortController().signal));
+      await this.#finish(
+        key,
+        await this.#withRetries({ ...instance, key }, 'compensate', activity, new AbortController().signal),
+      );
     }
   }
 
   /** Leaves the last attempt's end unsaved, for the caller to save together with the result. */
-  async #withRetries({ vertex, key }: Instance, role: Role, render: () => Activity, cancelled: AbortSignal): Promise<Partial<StepRecord>> {
+  async #withRetries(
+    { vertex, key }: Instance,
+    role: Role,
+    render: () => Activity,
+    cancelled: AbortSignal,
+  ): Promise<Partial<StepRecord>> {
     let activity: Activity;
     try {
       activity = render();
     } catch (error) {
       return { state: 'failed', note: errorText(error) };
     }
-    const { limit, delay } = typeof activity.retry === 'object' ? activity.retry : { limit: activity.retry ?? 0, delay: undefined };
+    const { limit, delay } =
+      typeof activity.retry === 'object' ? activity.retry : { limit: activity.retry ?? 0, delay: undefined };
     const firstDelayMs = delay === undefined ? LIMITS.retryDelayMsDefault : millisOf(delay);
     let failedOutput: unknown;
     for (;;) {
@@ -337,10 +407,17 @@ export class Executor {
       if (last?.endedAt !== null) {
         const failures = own.filter(({ lost }) => lost !== true).length;
         if (failures > limit || own.length - failures > LIMITS.retriesMax)
-          return { state: 'failed', note: last?.error ?? null, ...(failedOutput !== undefined && (await this.#keep(vertex, { output: failedOutput }))) };
+          return {
+            state: 'failed',
+            note: last?.error ?? null,
+            ...(failedOutput !== undefined && (await this.#keep(vertex, { output: failedOutput }))),
+          };
         if (last !== undefined && last.lost !== true) {
           const delayMs = Math.min(firstDelayMs * 2 ** (failures - 1), Math.max(firstDelayMs, LIMITS.retryDelayMsMax));
-          await this.#update(key, { state: 'waiting', note: `retry ${String(failures)} of ${String(limit)} after ${formatDuration(delayMs)}` });
+          await this.#update(key, {
+            state: 'waiting',
+            note: `retry ${String(failures)} of ${String(limit)} after ${formatDuration(delayMs)}`,
+          });
           await this.#sleep(last.endedAt + delayMs - this.#host.now(), cancelled);
         }
         if (cancelled.aborted) return { state: 'cancelled', note: null };
@@ -360,7 +437,13 @@ export class Executor {
       const kept = error === undefined ? await this.#keep(vertex, result) : {};
       const note = error === undefined ? null : errorText(error);
       this.#change(key, {}, { endedAt: this.#host.now(), error: note, ...(lost && { lost }) });
-      if (note === null) return { state: 'succeeded', note: role === 'fallback' ? 'by its fallback' : null, ...kept, ...(stored && { stored }) };
+      if (note === null)
+        return {
+          state: 'succeeded',
+          note: role === 'fallback' ? 'by its fallback' : null,
+          ...kept,
+          ...(stored && { stored }),
+        };
       if (cancelled.aborted) return { state: 'cancelled', note };
       failedOutput = output;
     }
@@ -372,8 +455,10 @@ export class Executor {
     const timeoutMs = timeoutOf(activity);
     const interrupted = new AbortController();
     const interrupt = (): void => interrupted.abort();
-    const update: Work['update'] = async (change, attempt) => (interrupted.signal.aborted ? undefined : this.#update(key, change, attempt));
-    const annotate: Work['annotate'] = (attempt) => (interrupted.signal.aborted ? undefined : this.#updateLater(key, {}, attempt));
+    const update: Work['update'] = async (change, attempt) =>
+      interrupted.signal.aborted ? undefined : this.#update(key, change, attempt);
+    const annotate: Work['annotate'] = (attempt) =>
+      interrupted.signal.aborted ? undefined : this.#updateLater(key, {}, attempt);
     const work: Work = {
       step,
       role,
@@ -405,8 +490,10 @@ export class Executor {
       const cause = cancelled.aborted
         ? 'cancelled'
         : `${activity.approval === undefined ? 'timed out' : 'rejected by default'} after ${formatDuration(timeoutMs)}`;
-      const poolHint = activity.pool === undefined ? null : `check the workers with \`robonet pool status ${activity.pool}\``;
-      const detail = stopped?.error ?? (cancelled.aborted || activity.approval !== undefined ? null : (note ?? poolHint));
+      const poolHint =
+        activity.pool === undefined ? null : `check the workers with \`robonet pool status ${activity.pool}\``;
+      const detail =
+        stopped?.error ?? (cancelled.aborted || activity.approval !== undefined ? null : (note ?? poolHint));
       return { error: detail === null ? cause : `${cause}; ${detail}` };
     } finally {
       clearTimer();
@@ -417,8 +504,13 @@ export class Executor {
   #versionsFor({ download }: Activity): Record<string, string> {
     if (download === undefined) return {};
     const { name, version } = this.#execution.run.trigger;
-    const uploads = [...this.#records.values()].sort((a, b) => (a.order ?? 0) - (b.order ?? 0)).flatMap(({ stored = {} }) => Object.entries(stored));
-    const all = [...(typeof name === 'string' && typeof version === 'string' ? [[name, version] as const] : []), ...uploads];
+    const uploads = [...this.#records.values()]
+      .sort((a, b) => (a.order ?? 0) - (b.order ?? 0))
+      .flatMap(({ stored = {} }) => Object.entries(stored));
+    const all = [
+      ...(typeof name === 'string' && typeof version === 'string' ? [[name, version] as const] : []),
+      ...uploads,
+    ];
     return Object.fromEntries(all.filter(([stored]) => Object.values(download).includes(stored)));
   }
 
@@ -449,7 +541,9 @@ export class Executor {
       if (loaded.has(key)) return loaded.get(key);
       const { output = null, outputDropped } = this.#get(key);
       if (outputDropped === true || batches !== undefined)
-        throw new Error(`the output of ${key} is too large to pass on; write it to a file, and use \`upload\` and \`download\``);
+        throw new Error(
+          `the output of ${key} is too large to pass on; write it to a file, and use \`upload\` and \`download\``,
+        );
       return output;
     };
     return {
@@ -457,7 +551,9 @@ export class Executor {
       error: state === 'failed' ? note : null,
       node: attempts.at(-1)?.node ?? null,
       get output() {
-        return items === undefined ? outputOf(name) : Array.from({ length: items }, (_, index) => outputOf(itemKey(name, index)));
+        return items === undefined
+          ? outputOf(name)
+          : Array.from({ length: items }, (_, index) => outputOf(itemKey(name, index)));
       },
     };
   }
@@ -469,7 +565,8 @@ export class Executor {
   #change(key: string, change: Partial<StepRecord>, attempt?: Partial<Attempt>): StepRecord {
     const record = { ...this.#get(key), ...change };
     const last = record.attempts.at(-1);
-    if (attempt !== undefined && last !== undefined) record.attempts = record.attempts.with(-1, { ...last, ...attempt });
+    if (attempt !== undefined && last !== undefined)
+      record.attempts = record.attempts.with(-1, { ...last, ...attempt });
     this.#records.set(key, record);
     return record;
   }
@@ -515,5 +612,7 @@ function sizeOf(output: unknown): number {
 
 function errorText(error: unknown): string {
   const text = typeof error === 'string' ? error : messageOf(error);
-  return Buffer.byteLength(text) > LIMITS.errorBytesMax ? `${Buffer.from(text).toString('utf8', 0, LIMITS.errorBytesMax - 6)}…` : text;
+  return Buffer.byteLength(text) > LIMITS.errorBytesMax
+    ? `${Buffer.from(text).toString('utf8', 0, LIMITS.errorBytesMax - 6)}…`
+    : text;
 }

@@ -49,7 +49,8 @@ export function hasTemplate(value: unknown): boolean {
 /** Literal text at even positions, the source of expressions at odd ones. */
 export function splitTemplate(text: string): readonly string[] {
   const parts = text.split(TEMPLATE);
-  if (parts.some((part, index) => index % 2 === 0 && part.includes('${{'))) throw new Error('${{ is not closed with }}');
+  if (parts.some((part, index) => index % 2 === 0 && part.includes('${{')))
+    throw new Error('${{ is not closed with }}');
   return parts;
 }
 
@@ -76,11 +77,14 @@ export function referencesOf(source: string): readonly (readonly string[])[] {
     if (node.type === 'UnaryExpression' && node.operator === '!') return visit(node.argument);
     if (node.type === 'BinaryExpression' && (COMPARISONS.has(node.operator) || ['&&', '||'].includes(node.operator)))
       return [...visit(node.left), ...visit(node.right)];
-    if (node.type === 'CallExpression' && FUNCTIONS.has(String(node.callee['name']))) return node.arguments.flatMap(visit);
+    if (node.type === 'CallExpression' && FUNCTIONS.has(String(node.callee['name'])))
+      return node.arguments.flatMap(visit);
     const advice = node.type === 'CallExpression' ? FUNCTION_ADVICE.get(String(node.callee['name'])) : undefined;
     if (advice !== undefined) throw new Error(`cannot read "${source.trim()}": there is no such function; ${advice}`);
     if (node.type !== 'MemberExpression')
-      throw new Error(`cannot read "${source.trim()}"; use values, 'quoted text', == != < <= > >= && || !, contains(), length() and join()`);
+      throw new Error(
+        `cannot read "${source.trim()}"; use values, 'quoted text', == != < <= > >= && || !, contains(), length() and join()`,
+      );
     const [path = [], ...others] = visit(node.object);
     if (node.computed && node.property.type !== 'Literal') return [[...path, '*'], ...others, ...visit(node.property)];
     return [[...path, String(node.property[node.computed ? 'value' : 'name'])], ...others];
@@ -103,8 +107,13 @@ export function textTestsOf(source: string): readonly TextTest[] {
     if (node.type !== 'BinaryExpression') return [];
     const sides = [node.left, node.right];
     if (node.operator !== '==' && node.operator !== '!=') return sides.flatMap((side) => visit(side, isNegated));
-    const [path, text] = [sides.map(pathOf).find((found) => found !== undefined), sides.find(({ type }) => type === 'Literal')?.['value']];
-    return path === undefined || typeof text !== 'string' ? [] : [{ path, text, wantsEqual: (node.operator === '==') !== isNegated }];
+    const [path, text] = [
+      sides.map(pathOf).find((found) => found !== undefined),
+      sides.find(({ type }) => type === 'Literal')?.['value'],
+    ];
+    return path === undefined || typeof text !== 'string'
+      ? []
+      : [{ path, text, wantsEqual: (node.operator === '==') !== isNegated }];
   };
   return visit(parse(source), false);
 }
@@ -113,8 +122,12 @@ export function textTestsOf(source: string): readonly TextTest[] {
 function pathOf(expression: Expression): readonly string[] | undefined {
   const node = expression as CoreExpression;
   if (node.type === 'Identifier') return [node.name];
-  if (node.type === 'MemberExpression') return [...(pathOf(node.object) ?? ['']), String(node.property[node.computed ? 'value' : 'name'])];
-  const [only, ...others] = node.type === 'CallExpression' && node.callee['name'] === 'concat' ? node.arguments.filter((part) => part['value'] !== '') : [];
+  if (node.type === 'MemberExpression')
+    return [...(pathOf(node.object) ?? ['']), String(node.property[node.computed ? 'value' : 'name'])];
+  const [only, ...others] =
+    node.type === 'CallExpression' && node.callee['name'] === 'concat'
+      ? node.arguments.filter((part) => part['value'] !== '')
+      : [];
   return only === undefined || others.length > 0 ? undefined : pathOf(only);
 }
 
@@ -151,7 +164,12 @@ function valueOf(expression: Expression, scope: Scope, use: 'value' | 'optional'
   if (node.type === 'MemberExpression') {
     const key = toText(node.computed ? valueOf(node.property, scope, use) : node.property['name']);
     // A manual run has no details of a trigger.
-    return member(valueOf(node.object, scope, use), key, rules, rules === 2 && use === 'value' && node.object['name'] !== 'trigger');
+    return member(
+      valueOf(node.object, scope, use),
+      key,
+      rules,
+      rules === 2 && use === 'value' && node.object['name'] !== 'trigger',
+    );
   }
   if (node.type === 'UnaryExpression') return !passes(node.argument);
   if (node.type === 'CallExpression') {
@@ -159,21 +177,30 @@ function valueOf(expression: Expression, scope: Scope, use: 'value' | 'optional'
     return FUNCTIONS.get(String(node.callee['name']))?.(values, rules);
   }
   if (node.type !== 'BinaryExpression') return null;
-  if (node.operator === '&&') return passes(node.left) ? valueOf(node.right, scope, use) : valueOf(node.left, scope, 'test');
+  if (node.operator === '&&')
+    return passes(node.left) ? valueOf(node.right, scope, use) : valueOf(node.left, scope, 'test');
   if (node.operator === '||') {
     const left = valueOf(node.left, scope, use === 'test' ? use : 'optional');
     // As a default, it replaces only an empty value: 0 and "no" are answers.
     const isChoice = node.left['operator'] === '&&' && !passes(node.left['left'] as Expression);
-    const isKept = rules === 1 || use === 'test' ? isTrue(left, rules) : !isChoice && left !== false && !['', '[]'].includes(toText(left));
+    const isKept =
+      rules === 1 || use === 'test'
+        ? isTrue(left, rules)
+        : !isChoice && left !== false && !['', '[]'].includes(toText(left));
     return isKept ? left : valueOf(node.right, scope, use);
   }
   const sideUse = /^[<>]/.test(node.operator) ? 'value' : 'optional';
-  return COMPARISONS.get(node.operator)?.(valueOf(node.left, scope, sideUse), valueOf(node.right, scope, sideUse), rules);
+  return COMPARISONS.get(node.operator)?.(
+    valueOf(node.left, scope, sideUse),
+    valueOf(node.right, scope, sideUse),
+    rules,
+  );
 }
 
 function contains(whole: unknown, part: unknown, rules: Rules): boolean {
   const list = rules === 2 && typeof whole === 'string' ? parseJson(whole, rules) : whole;
-  const isPlainList = Array.isArray(list) && (list === whole || list.every((item) => typeof toPlain(item) !== 'object'));
+  const isPlainList =
+    Array.isArray(list) && (list === whole || list.every((item) => typeof toPlain(item) !== 'object'));
   return isPlainList ? list.some((item) => isEqual(item, part, rules)) : toText(whole).includes(toText(part));
 }
 
@@ -189,8 +216,10 @@ function parse(source: string): Expression {
 /** Text is read as JSON when one of its fields is asked for. */
 function member(parent: unknown, key: string, rules: Rules, isRequired: boolean): unknown {
   const data = typeof parent === 'string' ? parseJson(parent, rules) : parent;
-  if (data === undefined && typeof parent === 'string') throw new Error(`cannot read .${key} of text that is not JSON: ${show(parent)}`);
+  if (data === undefined && typeof parent === 'string')
+    throw new Error(`cannot read .${key} of text that is not JSON: ${show(parent)}`);
   if (typeof data === 'object' && data !== null && Object.hasOwn(data, key)) return (data as Scope)[key] ?? null;
-  if (isRequired && data !== null && data !== undefined) throw new Error(`there is no field '${key}' in ${show(data)}; if it may be missing, add || ''`);
+  if (isRequired && data !== null && data !== undefined)
+    throw new Error(`there is no field '${key}' in ${show(data)}; if it may be missing, add || ''`);
   return null;
 }

@@ -26,7 +26,10 @@ async function running(workflow) {
 }
 
 it('starts a repeatable step elsewhere when its node is gone', async () => {
-  const run = await running({ name: 'moves', steps: { a: { run: '[ $ROBONET_ATTEMPT = 2 ] || sleep 600', repeatable: true } } });
+  const run = await running({
+    name: 'moves',
+    steps: { a: { run: '[ $ROBONET_ATTEMPT = 2 ] || sleep 600', repeatable: true } },
+  });
   const lost = named(run.steps[0].attempts[0].node);
   await lost.stop();
   const { state, steps } = await ended(
@@ -53,16 +56,23 @@ it('waits for the node of any other step, and never starts it twice', async () =
     }),
   );
   await named('shed').start();
-  expect((await ended(named('attic'), run.id)).steps[0]).toMatchObject({ state: 'failed', attempts: [{ error: 'shed restarted while the step ran' }] });
+  expect((await ended(named('attic'), run.id)).steps[0]).toMatchObject({
+    state: 'failed',
+    attempts: [{ error: 'shed restarted while the step ran' }],
+  });
 }, 120_000);
 
 it('deletes old runs with their steps and definitions', async () => {
   const [attic] = mesh.agents;
   for (let round = 0; round < 5; round += 1) {
     const start = (index: number) =>
-      attic.client.call('workflows.run', { workflow: { name: 'many', description: `${round} ${index}`, steps: { a: { sleep: '1ms' } } } });
+      attic.client.call('workflows.run', {
+        workflow: { name: 'many', description: `${round} ${index}`, steps: { a: { sleep: '1ms' } } },
+      });
     await Promise.all(Array.from({ length: 50 }, async (_, index) => ended(attic, (await start(index)).id)));
   }
   const count = (table: string) => attic.platform('workflows').store.local.list(`trusted/${table}/`).entries.length;
-  await eventually(() => expect(['runs', 'steps', 'definitions'].map(count)).toEqual(Array(3).fill(LIMITS.historyRunsMax)));
+  await eventually(() =>
+    expect(['runs', 'steps', 'definitions'].map(count)).toEqual(Array(3).fill(LIMITS.historyRunsMax)),
+  );
 }, 120_000);

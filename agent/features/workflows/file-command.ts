@@ -40,11 +40,27 @@ export async function checkFile(invocation: Invocation, { output, signal }: Verb
     timezone: trigger.timezone ?? systemTimeZone(),
     next: nextTimes(trigger, Date.now(), systemTimeZone(), TIMES_SHOWN),
   }));
-  output.document('workflow-check', { definition: workflow, steps, meshChecked: problems !== null, triggers, warnings });
-  output.line(`${path} is valid`, ...steps.map(({ name, after }) => `  ${name}${after.length === 0 ? '' : ` ← ${after.join(', ')}`}`));
+  output.document('workflow-check', {
+    definition: workflow,
+    steps,
+    meshChecked: problems !== null,
+    triggers,
+    warnings,
+  });
+  output.line(
+    `${path} is valid`,
+    ...steps.map(({ name, after }) => `  ${name}${after.length === 0 ? '' : ` ← ${after.join(', ')}`}`),
+  );
   for (const { trigger, timezone, next } of triggers)
-    output.line(`${trigger}: ${next.length === 0 ? 'that time has passed' : 'next runs'}`, ...next.map((at) => `  ${timeIn(timezone, at)}`));
-  output.note(...checkInputs(workflow, inputsOf(invocation)).map(({ path: [, name] }) => `a run needs --input ${String(name)}=VALUE`));
+    output.line(
+      `${trigger}: ${next.length === 0 ? 'that time has passed' : 'next runs'}`,
+      ...next.map((at) => `  ${timeIn(timezone, at)}`),
+    );
+  output.note(
+    ...checkInputs(workflow, inputsOf(invocation)).map(
+      ({ path: [, name] }) => `a run needs --input ${String(name)}=VALUE`,
+    ),
+  );
   if (problems === null) output.note('no agent answers, so nodes, needs and methods were not checked');
   return undefined;
 }
@@ -55,7 +71,8 @@ export async function runWorkflow(invocation: Invocation, context: VerbContext):
   const inputs = inputsOf(invocation);
   const isFile = /[./]/.test(given) || statSync(given, { throwIfNoEntry: false })?.isFile() === true;
   const workflow = isFile ? await load(given, client, context, inputs) : given;
-  const start = (dryRun: boolean): Promise<RunView> => client.call('workflows.run', { workflow, inputs, dryRun }, { signal: context.signal });
+  const start = (dryRun: boolean): Promise<RunView> =>
+    client.call('workflows.run', { workflow, inputs, dryRun }, { signal: context.signal });
   const definition = typeof workflow === 'string' ? (await start(true)).version : workflow;
   await approveGrants(invocation, context, { workflow: definition, inputs, isSaved: false }, () => start(true));
   const run = await start(invocation.flag('dryRun'));
@@ -66,9 +83,19 @@ export async function retryRun(invocation: Invocation, context: VerbContext): Pr
   const client = clientFor(invocation);
   const [path, from] = [invocation.text('file'), invocation.text('from')];
   const definition = path === undefined ? undefined : await load(path, client, context);
-  const input = { run: invocation.argument(0) ?? '', from, definition, inputs: inputsOf(invocation), dryRun: invocation.flag('dryRun') };
+  const input = {
+    run: invocation.argument(0) ?? '',
+    from,
+    definition,
+    inputs: inputsOf(invocation),
+    dryRun: invocation.flag('dryRun'),
+  };
   const preview = await client.call('workflows.retry', { ...input, dryRun: true }, { signal: context.signal });
-  await approveGrants(invocation, context, { workflow: definition ?? preview.version, inputs: preview.inputs, isSaved: false });
+  await approveGrants(invocation, context, {
+    workflow: definition ?? preview.version,
+    inputs: preview.inputs,
+    isSaved: false,
+  });
   const run = await client.call('workflows.retry', input, { signal: context.signal });
   const what = `retry run ${run.retry?.of ?? ''}${from === undefined ? '' : ` from ${from}`} with version ${run.version}, reusing unchanged results`;
   return started(run, what, client, invocation, context);
@@ -78,7 +105,8 @@ export async function applyFile(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   const dryRun = invocation.flag('dryRun');
   const definition = await load(invocation.argument(0) ?? '', client, context, {}, false);
-  const save = (isDry: boolean): Promise<WorkflowView> => client.call('workflows.apply', { definition, dryRun: isDry }, { signal: context.signal });
+  const save = (isDry: boolean): Promise<WorkflowView> =>
+    client.call('workflows.apply', { definition, dryRun: isDry }, { signal: context.signal });
   await approveGrants(invocation, context, { workflow: definition, isSaved: true }, () => save(true));
   const saved = await save(dryRun);
   const next = saved.nextAt === null ? '' : `; next run ${zonedTime(saved.nextAt)}`;
@@ -97,7 +125,13 @@ export function printSchema({ output }: VerbContext): undefined {
   return undefined;
 }
 
-async function load(path: string, client: AgentClient, { output, signal }: VerbContext, inputs?: Record<string, string>, isComplete = true): Promise<Workflow> {
+async function load(
+  path: string,
+  client: AgentClient,
+  { output, signal }: VerbContext,
+  inputs?: Record<string, string>,
+  isComplete = true,
+): Promise<Workflow> {
   const { workflow, warnings, refuse } = readWorkflowFile(path);
   output.note(...warnings);
   const problems = await client.call('workflows.check', { definition: workflow, inputs }, { signal });
@@ -105,7 +139,13 @@ async function load(path: string, client: AgentClient, { output, signal }: VerbC
   return workflow;
 }
 
-async function started(run: RunView, what: string, client: AgentClient, invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+async function started(
+  run: RunView,
+  what: string,
+  client: AgentClient,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<ExitCode> {
   const { output } = context;
   if (invocation.flag('dryRun')) sayWould(context, `${what}: ${run.steps.map(({ name }) => name).join(', ')}`);
   else if (!invocation.flag('detach')) return printRun(await followRun(client, run.id, context), output);
@@ -128,7 +168,8 @@ function inputsOf(invocation: Invocation): Record<string, string> {
   return Object.fromEntries(
     invocation.texts('input').map((text) => {
       const at = text.indexOf('=');
-      if (at < 1) throw new Fault(errors['RN-WORKFLOW-001'], `'${text}' is not an input`, { next: 'Write --input NAME=VALUE.' });
+      if (at < 1)
+        throw new Fault(errors['RN-WORKFLOW-001'], `'${text}' is not an input`, { next: 'Write --input NAME=VALUE.' });
       return [text.slice(0, at), text.slice(at + 1)];
     }),
   );

@@ -12,20 +12,30 @@ const [WRAP_OFF, WRAP_ON, CLEAR_BELOW] = ['\u001B[?7l', '\u001B[?7h', '\u001B[J'
 export function printRun(run: RunView, output: Output): ExitCode {
   const report = reportLines(run);
   output.document('workflow-run', run);
-  output.line(headline(run), ...graphLines(run, output.palette, output.interactive ? output.columns : 160), ...(report.length === 0 ? [] : ['', ...report]));
+  output.line(
+    headline(run),
+    ...graphLines(run, output.palette, output.interactive ? output.columns : 160),
+    ...(report.length === 0 ? [] : ['', ...report]),
+  );
   return run.state === 'failed' || run.state === 'cancelled' ? EXIT.failed : EXIT.ok;
 }
 
 export async function followRun(client: AgentClient, id: string, { output, signal }: VerbContext): Promise<RunView> {
   const show = output.noteInteractive ? redraw(output) : listChanges(output);
   try {
-    for await (const run of client.stream('workflows.watch', { run: id, endOnly: output.json || output.quiet }, { signal })) {
+    for await (const run of client.stream(
+      'workflows.watch',
+      { run: id, endOnly: output.json || output.quiet },
+      { signal },
+    )) {
       show(run.state === 'running' ? run : null);
       if (run.state !== 'running') return run;
     }
     return await client.call('workflows.show', { run: id }, { signal });
   } catch (error) {
-    output.note(`the run continues: see \`robonet workflow show ${id}\`, or stop it with \`robonet workflow cancel ${id}\``);
+    output.note(
+      `the run continues: see \`robonet workflow show ${id}\`, or stop it with \`robonet workflow cancel ${id}\``,
+    );
     throw error;
   }
 }
@@ -34,8 +44,17 @@ export async function followRun(client: AgentClient, id: string, { output, signa
 function redraw(output: Output): (run: RunView | null) => void {
   let height = 0;
   return (run) => {
-    const lines = run === null ? [] : [headline(run), ...graphLines(run, output.notePalette, output.columns, fitting(run)), ...hints(run).slice(0, 1)];
-    output.noteRaw(`${height > 0 ? `\u001B[${String(height)}F` : ''}${CLEAR_BELOW}${WRAP_OFF}${lines.map((line) => `${line}\n`).join('')}${WRAP_ON}`);
+    const lines =
+      run === null
+        ? []
+        : [
+            headline(run),
+            ...graphLines(run, output.notePalette, output.columns, fitting(run)),
+            ...hints(run).slice(0, 1),
+          ];
+    output.noteRaw(
+      `${height > 0 ? `\u001B[${String(height)}F` : ''}${CLEAR_BELOW}${WRAP_OFF}${lines.map((line) => `${line}\n`).join('')}${WRAP_ON}`,
+    );
     height = lines.length;
   };
 }
@@ -43,13 +62,18 @@ function redraw(output: Output): (run: RunView | null) => void {
 /** The steps that fit on the screen: finished items go first, then the steps before the first unfinished one. */
 function fitting({ steps }: RunView): RunView['steps'] {
   const room = Math.max(3, (process.stderr.rows || 24) - 4);
-  const shown = steps.length <= room ? steps : steps.filter((step) => !isItem(step) || ['running', 'waiting', 'failed'].includes(step.state));
+  const shown =
+    steps.length <= room
+      ? steps
+      : steps.filter((step) => !isItem(step) || ['running', 'waiting', 'failed'].includes(step.state));
   const first = shown.findIndex(({ state }) => state === 'running' || state === 'waiting');
   return shown.slice(Math.max(0, Math.min(first - 1, shown.length - room))).slice(0, room);
 }
 
 function hints({ id, steps }: RunView): readonly string[] {
-  return steps.filter(({ question }) => question !== undefined).map(({ name }) => `answer with: robonet workflow approve ${id} '${name}' (or reject)`);
+  return steps
+    .filter(({ question }) => question !== undefined)
+    .map(({ name }) => `answer with: robonet workflow approve ${id} '${name}' (or reject)`);
 }
 
 /** For logs and pipes: one line for each change. */
@@ -63,7 +87,8 @@ function listChanges(output: Output): (run: RunView | null) => void {
     if (run === null) return;
     note('', `run ${run.id} of ${run.workflow}`);
     for (const step of run.steps)
-      if (step.state !== 'pending') note(step.name, `${step.name}: ${stateOf(step)}${step.state === 'waiting' ? `, ${detailOf(step, run)}` : ''}`);
+      if (step.state !== 'pending')
+        note(step.name, `${step.name}: ${stateOf(step)}${step.state === 'waiting' ? `, ${detailOf(step, run)}` : ''}`);
     for (const hint of hints(run)) note(hint, hint);
   };
 }

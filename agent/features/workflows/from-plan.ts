@@ -1,6 +1,14 @@
 /** Translates between a sentence's plan and a workflow. Pure. */
 import { ERRANDS } from '#agent/features/actions/errands.ts';
-import { type Graph, graphId, type Selector, stagesOf, type Step as PlanStep, stepOf, stepsOf } from '#agent/features/plans/graph.ts';
+import {
+  type Graph,
+  graphId,
+  type Selector,
+  stagesOf,
+  type Step as PlanStep,
+  stepOf,
+  stepsOf,
+} from '#agent/features/plans/graph.ts';
 import { type Timing, WEEKDAYS } from '#agent/features/plans/timing.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Activity, hasSelection, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
@@ -23,7 +31,13 @@ export function workflowOfPlan(name: string, plan: Graph, readScript?: (path: st
   const { steps } = compilePlan(plan, (one) => commandOf(one, readScript), false);
   if (stepOf(plan, 'tell') !== undefined) steps['notify'] = notification('query' in steps, act !== undefined);
   // A reboot that was wanted at night is not wanted at noon.
-  return { name, ...(schedule && { triggers: [{ ...triggerOf(schedule.timing), ...((act ?? call) && { catch_up: 'none' as const }) }] }), steps };
+  return {
+    name,
+    ...(schedule && {
+      triggers: [{ ...triggerOf(schedule.timing), ...((act ?? call) && { catch_up: 'none' as const }) }],
+    }),
+    steps,
+  };
 }
 
 /** For a plan with a time and calls. The same plan gets the same name, so it is saved once. */
@@ -38,7 +52,11 @@ interface Compiled {
 }
 
 /** An action needs no `query` step unless its nodes depend on answers, or `alwaysQuery` is set. */
-export function compilePlan(plan: Graph, toCommand: (act: Act) => Activity | undefined, alwaysQuery: boolean): Compiled {
+export function compilePlan(
+  plan: Graph,
+  toCommand: (act: Act) => Activity | undefined,
+  alwaysQuery: boolean,
+): Compiled {
   const steps: Record<string, Step> = {};
   const sources = new Map<string, { readonly stage: Graph; readonly act?: Act | undefined }>();
   const counts = { query: 0, action: 0, call: 0 };
@@ -57,7 +75,8 @@ export function compilePlan(plan: Graph, toCommand: (act: Act) => Activity | und
       after = [add({ call: call.method, with: call.input })];
       // A run that a call starts reports its failure to nobody.
       const watch = { run: `\${{ steps.${after.join()}.output.id }}`, endOnly: true, mustSucceed: true };
-      if (/^workflows\.(run|retry)$/.test(call.method)) after = [add({ call: 'workflows.watch', with: watch, timeout: '1d', repeatable: true })];
+      if (/^workflows\.(run|retry)$/.test(call.method))
+        after = [add({ call: 'workflows.watch', with: watch, timeout: '1d', repeatable: true })];
       continue;
     }
     const acts = stepsOf(stage, 'act').map((act) => ({ act, command: toCommand(act) }));
@@ -67,10 +86,23 @@ export function compilePlan(plan: Graph, toCommand: (act: Act) => Activity | und
     if (hasQuery) after = queries;
     const nodes = `steps.${queries.join()}.output.nodes`;
     for (const { act, command } of acts) {
-      const targets = query === undefined ? (hasSelection(selection) ? selection : { all: true }) : { if: nodes, on: `\${{ ${nodes} }}` };
-      const action = { action: act.action, ...(act.words.length > 0 && { args: [...act.words] }), ...targets, timeout: '2h' };
+      const targets =
+        query === undefined
+          ? hasSelection(selection)
+            ? selection
+            : { all: true }
+          : { if: nodes, on: `\${{ ${nodes} }}` };
+      const action = {
+        action: act.action,
+        ...(act.words.length > 0 && { args: [...act.words] }),
+        ...targets,
+        timeout: '2h',
+      };
       // With the query in `after`, the next stage also runs if no node matched here.
-      after = [...queries, add(command === undefined ? action : { ...command, for_each: `\${{ ${nodes} }}`, on: '${{ item }}' }, act)];
+      after = [
+        ...queries,
+        add(command === undefined ? action : { ...command, for_each: `\${{ ${nodes} }}`, on: '${{ item }}' }, act),
+      ];
     }
   }
   return { steps, sources };
@@ -102,14 +134,32 @@ function commandOf({ action, words }: Act, readScript?: (path: string) => Activi
 }
 
 function queryOf(plan: Graph): Query | undefined {
-  const [scatter, filter, rank, synthesize] = [stepOf(plan, 'scatter'), stepOf(plan, 'filter'), stepOf(plan, 'rank'), stepOf(plan, 'synthesize')];
+  const [scatter, filter, rank, synthesize] = [
+    stepOf(plan, 'scatter'),
+    stepOf(plan, 'filter'),
+    stepOf(plan, 'rank'),
+    stepOf(plan, 'synthesize'),
+  ];
   const tell = stepOf(plan, 'act') === undefined ? stepOf(plan, 'tell') : undefined;
   return (
     scatter && {
       ask: [...scatter.questions],
       ...(filter && filter.conditions.length > 0 && { where: [...filter.conditions] }),
-      ...(filter?.anyOf && { where_any: filter.anyOf.map(({ on, conditions }) => ({ ...(on.length > 0 && { on: [...on] }), where: [...conditions] })) }),
-      ...(rank && { rank: { question: rank.question, column: rank.column, order: rank.order, count: rank.count, ...(rank.of && { of: rank.of }) } }),
+      ...(filter?.anyOf && {
+        where_any: filter.anyOf.map(({ on, conditions }) => ({
+          ...(on.length > 0 && { on: [...on] }),
+          where: [...conditions],
+        })),
+      }),
+      ...(rank && {
+        rank: {
+          question: rank.question,
+          column: rank.column,
+          order: rank.order,
+          count: rank.count,
+          ...(rank.of && { of: rank.of }),
+        },
+      }),
       ...(synthesize && { as: synthesize.as }),
       ...(tell && { alert: { if: tell.if, ...(tell.conditions.length > 0 && { where: [...tell.conditions] }) } }),
     }
@@ -119,7 +169,9 @@ function queryOf(plan: Graph): Query | undefined {
 function notification(hasQuery: boolean, hasAction: boolean): Step {
   const steps = [...(hasAction ? ['action'] : []), ...(hasQuery ? ['query'] : [])];
   const failures = steps.map((step) => `steps.${step}.error`);
-  const findings = hasAction ? ['steps.action.output.skipped', ...(hasQuery ? ['steps.query.output.unreachable'] : [])] : ['steps.query.output.alert'];
+  const findings = hasAction
+    ? ['steps.action.output.skipped', ...(hasQuery ? ['steps.query.output.unreachable'] : [])]
+    : ['steps.query.output.alert'];
   const message = [...failures, ...steps.map((step) => `steps.${step}.output.summary`)].join(' || ');
   return { notify: `\${{ ${message} }}`, when: 'always', if: [...failures, ...findings].join(' || ') };
 }

@@ -6,10 +6,18 @@ const run = 'true';
 
 test.each([
   ['right after it', { ask, act: { run, after: ['ask'] } }, false],
-  ['further on', { ask, mid: { run, after: ['ask'], if: 'true' }, other: { run }, act: { run, after: ['mid', 'other'] } }, false],
+  [
+    'further on',
+    { ask, mid: { run, after: ['ask'], if: 'true' }, other: { run }, act: { run, after: ['mid', 'other'] } },
+    false,
+  ],
   ['after a conditional one', { ask: { ...ask, if: 'false' }, act: { run, after: ['ask'] } }, false],
   ['beside it', { ask, act: { run } }, true],
-  ['after a conditional one and another step', { ask: { ...ask, if: 'false' }, other: { run }, act: { run, after: ['ask', 'other'] } }, true],
+  [
+    'after a conditional one and another step',
+    { ask: { ...ask, if: 'false' }, other: { run }, act: { run, after: ['ask', 'other'] } },
+    true,
+  ],
   ['after its failure', { ask, act: { run, after: ['ask'], when: 'failure' } }, true],
   ['after one that approves itself', { ask: { ...ask, default: 'approve' }, act: { run, after: ['ask'] } }, true],
 ])('without the approval, a step %s', (_, steps, starts) => {

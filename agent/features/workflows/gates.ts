@@ -13,14 +13,25 @@ interface Possible {
 }
 
 /** Whether the step, or its compensation, could start in any run in which only the accepted approval steps were approved. */
-export function canStart(workflow: Workflow, name: string, isCompensation: boolean, isApproved: (step: string) => boolean): boolean {
+export function canStart(
+  workflow: Workflow,
+  name: string,
+  isCompensation: boolean,
+  isApproved: (step: string) => boolean,
+): boolean {
   const possible = new Map<string, Possible>();
   for (const { name: each, step, after } of graphOf(workflow)) {
     const before = after.flatMap((other) => possible.get(other) ?? []);
     const isFree = (step.when ?? 'success') !== 'success' || before.length === 0;
-    const starts = isFree || (before.every(({ succeeds, skips }) => succeeds || skips) && before.some(({ succeeds }) => succeeds));
-    const isGate = step.approval !== undefined && step.default !== 'approve' && step.for_each === undefined && step.fallback === undefined;
-    const skips = step.when === 'failure' || (starts && step.if !== undefined) || (!isFree && before.every((other) => other.skips));
+    const starts =
+      isFree || (before.every(({ succeeds, skips }) => succeeds || skips) && before.some(({ succeeds }) => succeeds));
+    const isGate =
+      step.approval !== undefined &&
+      step.default !== 'approve' &&
+      step.for_each === undefined &&
+      step.fallback === undefined;
+    const skips =
+      step.when === 'failure' || (starts && step.if !== undefined) || (!isFree && before.every((other) => other.skips));
     possible.set(each, { starts, succeeds: starts && (!isGate || isApproved(each)), skips });
   }
   return possible.get(name)?.[isCompensation ? 'succeeds' : 'starts'] === true;

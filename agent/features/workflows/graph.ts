@@ -18,12 +18,16 @@ export function templatesOf(step: Step): readonly (readonly [Path, string])[] {
   const walk = (value: unknown, path: Path): (readonly [Path, string])[] => {
     if (typeof value === 'string') return [[path, value]];
     if (typeof value !== 'object' || value === null) return [];
-    return Object.entries(value).flatMap(([key, item]) => walk(item, [...path, Array.isArray(value) ? Number(key) : key]));
+    return Object.entries(value).flatMap(([key, item]) =>
+      walk(item, [...path, Array.isArray(value) ? Number(key) : key]),
+    );
   };
   return [
     ...walk(step.if, ['if']),
     ...walk(step.for_each, ['for_each']),
-    ...ROLES.flatMap((role) => TEMPLATED.flatMap((key) => walk(activityOf(step, role)?.[key], role === 'main' ? [key] : [role, key]))),
+    ...ROLES.flatMap((role) =>
+      TEMPLATED.flatMap((key) => walk(activityOf(step, role)?.[key], role === 'main' ? [key] : [role, key])),
+    ),
   ];
 }
 
@@ -39,13 +43,20 @@ export function referencesIn(path: Path, text: string): readonly (readonly strin
 /** A compensation runs after all steps, so its references add no dependency. */
 export function dependenciesOf(step: Step): readonly string[] {
   const used = templatesOf(step).flatMap(([path, text]) => (path[0] === 'compensate' ? [] : referencesIn(path, text)));
-  return [...new Set([...(step.after ?? []), ...used.flatMap(([root, name]) => (root === 'steps' && name !== undefined ? [name] : []))])];
+  return [
+    ...new Set([
+      ...(step.after ?? []),
+      ...used.flatMap(([root, name]) => (root === 'steps' && name !== undefined ? [name] : [])),
+    ]),
+  ];
 }
 
 /** The steps whose output it reads. */
 export function outputsUsedBy(step: Step): readonly string[] {
   const used = templatesOf(step).flatMap(([path, text]) => referencesIn(path, text));
-  return [...new Set(used.flatMap(([root, name = '', field]) => (root === 'steps' && field === 'output' ? [name] : [])))];
+  return [
+    ...new Set(used.flatMap(([root, name = '', field]) => (root === 'steps' && field === 'output' ? [name] : []))),
+  ];
 }
 
 export class CycleError extends Error {

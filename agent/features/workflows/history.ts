@@ -32,11 +32,14 @@ export class History {
     this.#history = new DefinitionHistory<Saved>(platform, {
       activity: 'workflows',
       keyOf: (name) => `trusted/saved/${name}`,
-      expires: ({ record: { schedule } }) => schedule !== undefined && stepOf(schedule.steps, 'schedule')?.timing.kind === 'once',
+      expires: ({ record: { schedule } }) =>
+        schedule !== undefined && stepOf(schedule.steps, 'schedule')?.timing.kind === 'once',
       describe: (name, saved, before) => {
         const sentence = (saved ?? before)?.record.schedule?.sentence;
         const what = sentence === undefined ? `workflow ${name}` : `${name} ("${sentence}")`;
-        return saved === null ? { code: 'WORKFLOW_REMOVED', text: `${what} was removed` } : { code: 'WORKFLOW_SAVED', text: `${what} was saved` };
+        return saved === null
+          ? { code: 'WORKFLOW_REMOVED', text: `${what} was removed` }
+          : { code: 'WORKFLOW_SAVED', text: `${what} was saved` };
       },
     });
     const loop = platform.health.loop('keeping earlier versions of workflows');
@@ -68,7 +71,10 @@ export class History {
   }
 
   /** A restored workflow has its earlier author again. */
-  async revert(request: { readonly node: string; readonly since: number; readonly dryRun: boolean }, principal: Principal): Promise<RevertReport> {
+  async revert(
+    request: { readonly node: string; readonly since: number; readonly dryRun: boolean },
+    principal: Principal,
+  ): Promise<RevertReport> {
     const repository = this.#repository;
     await this.#platform.store.get('trusted/saved');
     this.#observe();
@@ -77,9 +83,14 @@ export class History {
       (name) => this.#saved(repository.saved.get(name)),
       async (name, saved) => {
         const now = Math.round(this.#platform.clock.now().wall);
-        const writes = saved === null ? this.removal(name, principal) : repository.save(saved.workflow, saved.record, now);
+        const writes =
+          saved === null ? this.removal(name, principal) : repository.save(saved.workflow, saved.record, now);
         await repository.commit([...writes, attribution(this.#platform, name, principal)]);
-        this.#platform.authority.record(principal, { code: 'WORKFLOW_REVERTED', text: `a change to workflow ${name} was reverted`, data: { name } });
+        this.#platform.authority.record(principal, {
+          code: 'WORKFLOW_REVERTED',
+          text: `a change to workflow ${name} was reverted`,
+          data: { name },
+        });
       },
     );
   }
@@ -91,9 +102,16 @@ export class History {
 
   #observe(): void {
     const { saved, removed } = this.#repository;
-    const note = (name: string, revision: number, value: Saved | null, author: Author | undefined, subject: string): void => {
+    const note = (
+      name: string,
+      revision: number,
+      value: Saved | null,
+      author: Author | undefined,
+      subject: string,
+    ): void => {
       const before = this.#history.observe({ name, revision, value, author, subject })?.record.version;
-      const isKept = value !== null && before === value.record.version && value.record.origin === this.#platform.members.self().aid;
+      const isKept =
+        value !== null && before === value.record.version && value.record.origin === this.#platform.members.self().aid;
       // What another member replaced stays allowed, so that `sentinel undo` can bring it back.
       if (before !== undefined && !isKept && this.#platform.authority.rightsOf(author, subject).role === 'admin') {
         this.#authorizations.noteTriggeredRuns();
@@ -104,7 +122,8 @@ export class History {
       const found = this.#saved(value);
       if (found !== null) note(key, revision, found, value.author, subjectOf(value.version));
     }
-    for (const { key, revision, value } of removed.list()) if (saved.get(key) === undefined) note(key, revision, null, value, removalOf(key));
+    for (const { key, revision, value } of removed.list())
+      if (saved.get(key) === undefined) note(key, revision, null, value, removalOf(key));
     this.#history.observeDeletions();
   }
 }

@@ -21,7 +21,10 @@ const TRANSACTION_BYTES = 56 * 1_024;
 const TRANSACTION_WRITES = 256;
 
 /** Repeats an idempotent transaction through outages and a full store, until the term ends. */
-export async function commitInTerm({ repository, signal, fence, onStalled }: Term, writes: () => readonly Change[]): Promise<void> {
+export async function commitInTerm(
+  { repository, signal, fence, onStalled }: Term,
+  writes: () => readonly Change[],
+): Promise<void> {
   for (;;) {
     signal.throwIfAborted();
     try {
@@ -82,7 +85,9 @@ export class Journal {
         bytes = 0;
       }
       const { steps } = this.#term.repository;
-      batches.at(-1)?.push(record === null ? steps.delete(`${this.#run}/${key}`) : steps.put(`${this.#run}/${key}`, record));
+      batches
+        .at(-1)
+        ?.push(record === null ? steps.delete(`${this.#run}/${key}`) : steps.put(`${this.#run}/${key}`, record));
       bytes += Buffer.byteLength(JSON.stringify(record)) + 2 * key.length + 64;
     }
     this.#unsaved.clear();

@@ -28,28 +28,51 @@ export function judge(steps: Graph, gathered: Gathered, verbs = BUILT_IN): RunEn
   if (count === 0) return ended('failed', `no node responded: ${absentWords(absent)}`, absent);
   const more = absent.length === 0 ? '' : `; no answer from ${absentWords(absent)}`;
   if (anomalies !== null && count < COMPARED_MIN)
-    return ended('failed', `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes${more}`, absent);
+    return ended(
+      'failed',
+      `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes${more}`,
+      absent,
+    );
   if (anomalies !== null && anomalies.length > 0)
-    return ended(tell?.if === 'odd' ? 'told' : 'well', `${anomalies.map(({ name, text }) => `${name}: ${text}`).join('; ')}${more}`, anomalies);
+    return ended(
+      tell?.if === 'odd' ? 'told' : 'well',
+      `${anomalies.map(({ name, text }) => `${name}: ${text}`).join('; ')}${more}`,
+      anomalies,
+    );
   if (tell?.if === 'any') {
     const held = findingsOf(withConditions(steps, tell), gathered);
     if (held.length > 0) return ended('told', `${foundWords(held, verbs)}${more}`, held);
   }
   if (found !== null)
-    return ended('well', `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found, verbs)}`}${more}`, found);
-  return ended('well', `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', no anomalies'}${more}`, absent);
+    return ended(
+      'well',
+      `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found, verbs)}`}${more}`,
+      found,
+    );
+  return ended(
+    'well',
+    `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', no anomalies'}${more}`,
+    absent,
+  );
 }
 
 /** What is to be told about holds of the nodes that are left, and of nobody else. */
 function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly kind: 'tell' }>): Graph {
   if (conditions.length === 0) return steps;
-  const filter: Step = { ...stepOf(steps, 'filter'), kind: 'filter', conditions: [...(stepOf(steps, 'filter')?.conditions ?? []), ...conditions] };
+  const filter: Step = {
+    ...stepOf(steps, 'filter'),
+    kind: 'filter',
+    conditions: [...(stepOf(steps, 'filter')?.conditions ?? []), ...conditions],
+  };
   return [...steps.filter(({ kind }) => kind !== 'filter'), filter];
 }
 
 function foundWords(found: readonly Found[], verbs: Verbs): string {
   return found
-    .map(({ name, reasons }) => `${name}${reasons.length === 0 ? '' : ` (${reasons.map((reason) => reasonWords(reason, verbs)).join('; ')})`}`)
+    .map(
+      ({ name, reasons }) =>
+        `${name}${reasons.length === 0 ? '' : ` (${reasons.map((reason) => reasonWords(reason, verbs)).join('; ')})`}`,
+    )
     .join(', ');
 }
 
@@ -61,5 +84,9 @@ export function absentWords(absent: readonly { readonly name: string; readonly w
 /** An end whose words are not longer than what is kept. */
 export function ended(state: RunEnd['state'], text: string, about: readonly { readonly name: string }[] = []): RunEnd {
   const nodes = [...new Set(about.map(({ name }) => name))].sort();
-  return { state, text: text.length > LIMITS.textCharactersMax ? `${text.slice(0, LIMITS.textCharactersMax - 1)}…` : text, nodes };
+  return {
+    state,
+    text: text.length > LIMITS.textCharactersMax ? `${text.slice(0, LIMITS.textCharactersMax - 1)}…` : text,
+    nodes,
+  };
 }

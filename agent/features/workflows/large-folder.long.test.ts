@@ -23,7 +23,11 @@ test('a workflow fans out over a stored folder of 10,000 files', { timeout: 1_80
   const { api } = agent.platform('workflows');
   const names = Array.from({ length: FILES }, (_, index) => `photos/${index}.jpg`);
   for (let start = 0; start < FILES; start += AT_ONCE)
-    await Promise.all(names.slice(start, start + AT_ONCE).map((name) => api.call('objects.put', { name }, { body: Readable.from([Buffer.from(name)]) })));
+    await Promise.all(
+      names
+        .slice(start, start + AT_ONCE)
+        .map((name) => api.call('objects.put', { name }, { body: Readable.from([Buffer.from(name)]) })),
+    );
   const path = join(mesh.folder, 'index.yaml');
   writeFileSync(path, WORKFLOW);
 

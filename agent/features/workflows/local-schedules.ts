@@ -31,7 +31,9 @@ export class LocalSchedules {
     this.#local = local;
     this.#replicated = replicated;
     this.#authorizations = authorizations;
-    this.#file = new ScheduleFile(platform.state.file({ name: 'schedules', path: join(platform.stateDirectory, 'schedules'), isCache: true }));
+    this.#file = new ScheduleFile(
+      platform.state.file({ name: 'schedules', path: join(platform.stateDirectory, 'schedules'), isCache: true }),
+    );
   }
 
   /** Takes over what the file has in addition, as after an upgrade or a rollback. */
@@ -41,7 +43,9 @@ export class LocalSchedules {
     for (const entry of entries.values())
       if (entry.served > (known.get(entry.id)?.served ?? -Infinity) || entry.ordering !== null)
         await this.#local.commit(this.#writes(this.#local, withoutOrder(entry)));
-    if (isComplete && damage.length === 0) for (const id of known.keys()) if (!entries.has(id)) await this.#local.commit(this.#local.remove(scheduleName(id)));
+    if (isComplete && damage.length === 0)
+      for (const id of known.keys())
+        if (!entries.has(id)) await this.#local.commit(this.#local.remove(scheduleName(id)));
     this.updateFile();
     const text = `${damage.join('; ')}. ${String(entries.size)} are left; add the ones that \`robonet schedule\` lacks again`;
     if (damage.length > 0) this.#platform.node.record({ code: 'SCHEDULES_DAMAGED', severity: 'warning', text });
@@ -57,15 +61,25 @@ export class LocalSchedules {
   async migrate(): Promise<void> {
     const { node, clock } = this.#platform;
     const { mesh, self, nodes } = node.status();
-    if (mesh === null || (mesh.version ?? 1) < 2 || nodes.find(({ aid }) => aid === self.aid)?.access?.rights.work !== true) return;
+    if (
+      mesh === null ||
+      (mesh.version ?? 1) < 2 ||
+      nodes.find(({ aid }) => aid === self.aid)?.access?.rights.work !== true
+    )
+      return;
     for (const { id } of this.#entries()) {
       const name = scheduleName(id);
       const entry = this.#entries().find((current) => current.id === id);
       if (entry === undefined || (entry.meant.mesh ?? mesh.id) !== mesh.id || this.#local.isRunning(name)) continue;
-      if (nextAfter(triggerOf(timingOf(entry.steps)), entry.served, entry.zone ?? 'UTC') - clock.now().wall < DUE_SOON_MS) continue;
+      if (
+        nextAfter(triggerOf(timingOf(entry.steps)), entry.served, entry.zone ?? 'UTC') - clock.now().wall <
+        DUE_SOON_MS
+      )
+        continue;
       const replicated = this.#replicated;
       const isThere =
-        replicated.saved.get(name) !== undefined || (await replicated.commit(this.#writes(replicated, entry), [replicated.saved.unchanged(name)]));
+        replicated.saved.get(name) !== undefined ||
+        (await replicated.commit(this.#writes(replicated, entry), [replicated.saved.unchanged(name)]));
       if (isThere) await this.#local.commit(this.#local.remove(name));
     }
     this.updateFile();
@@ -73,7 +87,8 @@ export class LocalSchedules {
 
   updateFile(): void {
     const entries = this.#entries();
-    for (const id of [...this.#file.entries.keys()]) if (!entries.some((entry) => entry.id === id)) this.#file.remove(id);
+    for (const id of [...this.#file.entries.keys()])
+      if (!entries.some((entry) => entry.id === id)) this.#file.remove(id);
     for (const { zone, ...entry } of entries) {
       const before = this.#file.entries.get(entry.id);
       // Release 0.1 refuses an entry with a zone, so none is added to one that it wrote.
@@ -95,7 +110,9 @@ export class LocalSchedules {
     return saved.list().flatMap(({ key: name, value: { schedule, zone, savedAt } }) => {
       const { last, told } = status.get(name) ?? NO_STATUS;
       const served = cursors.list(`${name}/`)[0]?.value.position ?? savedAt;
-      return schedule === undefined ? [] : [{ ...schedule, zone, addedAt: savedAt, served, ordering: null, last, told }];
+      return schedule === undefined
+        ? []
+        : [{ ...schedule, zone, addedAt: savedAt, served, ordering: null, last, told }];
     });
   }
 
@@ -107,7 +124,9 @@ export class LocalSchedules {
     const workflow = workflowOfPlan(scheduleName(id), steps);
     const { authority } = this.#platform;
     const author =
-      caller === undefined ? this.#local.saved.get(workflow.name)?.author : authority.sign(authority.forAdminWork(caller), subjectOf(versionOf(workflow)));
+      caller === undefined
+        ? this.#local.saved.get(workflow.name)?.author
+        : authority.sign(authority.forAdminWork(caller), subjectOf(versionOf(workflow)));
     const record = {
       ...(author !== undefined && { author }),
       version: versionOf(workflow),
@@ -119,7 +138,9 @@ export class LocalSchedules {
     if (workflow.steps['action'] !== undefined) this.#authorizations.allowTriggers(workflow, author);
     return [
       ...repository.save(workflow, record, served),
-      ...(workflow.triggers ?? []).map((trigger) => repository.cursors.put(cursorKey(workflow.name, trigger), { position: served, seen: [] })),
+      ...(workflow.triggers ?? []).map((trigger) =>
+        repository.cursors.put(cursorKey(workflow.name, trigger), { position: served, seen: [] }),
+      ),
       repository.status.put(workflow.name, { last, told, event: null }),
     ];
   }

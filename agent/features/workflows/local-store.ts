@@ -11,17 +11,24 @@ export class LocalStore implements Backend {
 
   readonly local: Backend['local'] = {
     get: (key) => this.#entries.get(key),
-    list: (prefix) => ({ entries: [...this.#entries.values()].filter(({ key }) => key.startsWith(prefix)), revision: this.#revision, more: false }),
+    list: (prefix) => ({
+      entries: [...this.#entries.values()].filter(({ key }) => key.startsWith(prefix)),
+      revision: this.#revision,
+      more: false,
+    }),
   };
 
   constructor(database: DatabaseSync) {
     this.#database = database;
-    for (const { key, value } of database.prepare('SELECT key, value FROM local_store').all()) this.#set(String(key), JSON.parse(String(value)));
+    for (const { key, value } of database.prepare('SELECT key, value FROM local_store').all())
+      this.#set(String(key), JSON.parse(String(value)));
   }
 
   /** Supports revision checks, puts and deletions. */
   transact({ checks = [], writes }: Transaction<unknown>): Promise<Committed> {
-    const succeeded = checks.every((check) => check.kind === 'revision' && (this.#entries.get(check.key)?.revision ?? 0) === check.equals);
+    const succeeded = checks.every(
+      (check) => check.kind === 'revision' && (this.#entries.get(check.key)?.revision ?? 0) === check.equals,
+    );
     if (succeeded) this.#apply(writes);
     return Promise.resolve({ succeeded, revision: this.#revision, deleted: 0 });
   }
@@ -35,7 +42,9 @@ export class LocalStore implements Backend {
   #apply(writes: Transaction<unknown>['writes']): void {
     const changes = writes.flatMap((write): (readonly [string, unknown])[] => {
       if (write.kind === 'put') return [[write.key, write.value]];
-      return write.kind === 'delete' ? [[write.key, undefined]] : this.local.list(write.prefix).entries.map(({ key }) => [key, undefined]);
+      return write.kind === 'delete'
+        ? [[write.key, undefined]]
+        : this.local.list(write.prefix).entries.map(({ key }) => [key, undefined]);
     });
     this.#database.exec('BEGIN');
     try {
@@ -48,7 +57,8 @@ export class LocalStore implements Backend {
     }
     this.#revision += 1;
     for (const [key, value] of changes) this.#set(key, value);
-    for (const { prefix, listener } of this.#listeners) if (changes.some(([key]) => key.startsWith(prefix))) queueMicrotask(listener);
+    for (const { prefix, listener } of this.#listeners)
+      if (changes.some(([key]) => key.startsWith(prefix))) queueMicrotask(listener);
   }
 
   #set(key: string, value: unknown): void {

@@ -16,13 +16,21 @@ type Piece = Pick<LogView, 'stream' | 'text'>;
 const RUNNING_WAIT_MS = 500;
 const ENDED_WAIT_MS = 5_000;
 
-export async function* readLogs(api: ApiCaller, { steps }: RunView, wanted: string | undefined, signal: AbortSignal): AsyncGenerator<LogView> {
+export async function* readLogs(
+  api: ApiCaller,
+  { steps }: RunView,
+  wanted: string | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<LogView> {
   const chosen = steps.filter(({ name }) => wanted === undefined || name === wanted || name.startsWith(`${wanted}[`));
   const names = steps.map(({ name }) => name);
-  if (chosen.length === 0) throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${wanted ?? ''}'${suggest(wanted ?? '', names)}`);
+  if (chosen.length === 0)
+    throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${wanted ?? ''}'${suggest(wanted ?? '', names)}`);
   const records = [
     ...chosen.map((step): readonly [string, StepRecord] => [step.name, step]),
-    ...chosen.flatMap(({ name, compensation }) => (compensation === null ? [] : [[name + COMPENSATION, compensation] as const])),
+    ...chosen.flatMap(({ name, compensation }) =>
+      compensation === null ? [] : [[name + COMPENSATION, compensation] as const],
+    ),
   ];
   for (const [step, { attempts, output }] of records)
     for (const [index, { node, task, endedAt, error, isStdoutStored }] of attempts.entries()) {
@@ -37,7 +45,8 @@ export async function* readLogs(api: ApiCaller, { steps }: RunView, wanted: stri
         if (!isFault(failure)) throw failure;
         yield { ...source, stream: 'stderr', text: 'robonet: the full log has expired, or its node is unreachable\n' };
       }
-      if (!isRead && index === attempts.length - 1 && toText(output) !== '') yield { ...source, stream: 'stdout', text: `${toText(output)}\n` };
+      if (!isRead && index === attempts.length - 1 && toText(output) !== '')
+        yield { ...source, stream: 'stdout', text: `${toText(output)}\n` };
       if (!isRead && error !== null) yield { ...source, stream: 'stderr', text: `${error}\n` };
     }
 }

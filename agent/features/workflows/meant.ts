@@ -16,20 +16,32 @@ export function meantBy(steps: Graph, status: Surroundings): Meant {
   const act = stepOf(steps, 'act');
   const from = act?.action === 'copy-folder' ? act.words.slice(1) : [];
   const { on = [], except = [], anyOf = [] } = stepOf(steps, 'query') ?? {};
-  const names = [...on, ...except, ...[...anyOf, ...(stepOf(steps, 'filter')?.anyOf ?? [])].flatMap((one) => one.on), ...from];
-  return { mesh: status.mesh?.id ?? null, nodes: names.map((name) => ({ name, aid: findMember(membersOf(status), name).aid })) };
+  const names = [
+    ...on,
+    ...except,
+    ...[...anyOf, ...(stepOf(steps, 'filter')?.anyOf ?? [])].flatMap((one) => one.on),
+    ...from,
+  ];
+  return {
+    mesh: status.mesh?.id ?? null,
+    nodes: names.map((name) => ({ name, aid: findMember(membersOf(status), name).aid })),
+  };
 }
 
 /** Why the steps do not mean the same any more; `undefined` where they do. */
 export function meaningLost({ mesh, nodes }: Meant, status: Surroundings): string | undefined {
-  if (mesh !== null && status.mesh?.id !== mesh) return 'this schedule was added in another mesh; add it again, or remove it';
+  if (mesh !== null && status.mesh?.id !== mesh)
+    return 'this schedule was added in another mesh; add it again, or remove it';
   const other = nodes.find(({ name, aid }) => findMember(membersOf(status), name).aid !== heirOf(aid, status));
-  return other === undefined ? undefined : `another machine is now called ${other.name}; to use that one, remove the schedule and add it again`;
+  return other === undefined
+    ? undefined
+    : `another machine is now called ${other.name}; to use that one, remove the schedule and add it again`;
 }
 
 /** Who has taken the place of an identity that was closed, as often as that has happened. */
 function heirOf(aid: string, { closed }: Surroundings): string {
   let heir = aid;
-  for (let steps = 0; steps <= closed.length; steps += 1) heir = closed.find((one) => one.aid === heir)?.successor?.aid ?? heir;
+  for (let steps = 0; steps <= closed.length; steps += 1)
+    heir = closed.find((one) => one.aid === heir)?.successor?.aid ?? heir;
   return heir;
 }

@@ -8,7 +8,11 @@ type Section = 'api' | 'operations';
 type Spec<Name extends Section> = NonNullable<Contract[Name]>[string];
 
 /** Throws with a suggestion if there is none. */
-export async function declared<Name extends Section>(features: readonly Feature[], section: Name, name: string): Promise<Spec<Name>> {
+export async function declared<Name extends Section>(
+  features: readonly Feature[],
+  section: Name,
+  name: string,
+): Promise<Spec<Name>> {
   const known: string[] = [];
   const owner = features.find((feature) => name.startsWith(`${feature.name}.`));
   for (const feature of owner === undefined ? features : [owner]) {
@@ -22,13 +26,19 @@ export async function declared<Name extends Section>(features: readonly Feature[
 /** Throws if a step cannot call it. */
 export async function callable(features: readonly Feature[], method: string): Promise<ApiMethodSpec> {
   const spec = await declared(features, 'api', method);
-  if (spec.risk === 'high') throw new Error(`${method} is high-risk; use an \`action\` or \`operation\` step, which waits for the voters`);
+  if (spec.risk === 'high')
+    throw new Error(`${method} is high-risk; use an \`action\` or \`operation\` step, which waits for the voters`);
   if (spec.role === 'local') throw new Error(`${method} works only for a person logged in to the node`);
-  if (spec.streams === 'bytes') throw new Error(`${method} returns bytes, not a value; for stored files use \`download\``);
+  if (spec.streams === 'bytes')
+    throw new Error(`${method} returns bytes, not a value; for stored files use \`download\``);
   return spec;
 }
 
 export async function needsAdmin(features: readonly Feature[], activity: Activity): Promise<boolean> {
   const { action, operation, call } = activity;
-  return isGranted(activity) || (action ?? operation) !== undefined || (call !== undefined && (await callable(features, call)).role === 'admin');
+  return (
+    isGranted(activity) ||
+    (action ?? operation) !== undefined ||
+    (call !== undefined && (await callable(features, call)).role === 'admin')
+  );
 }

@@ -8,14 +8,26 @@ export function statusProblems({ status, saved }: Repository): readonly Problem[
     if (told === null) return [];
     const schedule = saved.get(name)?.schedule;
     if (schedule === undefined)
-      return [{ code: 'WORKFLOW_FAILED', scope: 'mesh', severity: 'warning', text: told.text, next: `robonet workflow show ${name}` }];
+      return [
+        {
+          code: 'WORKFLOW_FAILED',
+          scope: 'mesh',
+          severity: 'warning',
+          text: told.text,
+          next: `robonet workflow show ${name}`,
+        },
+      ];
     const id = schedule.id.slice(0, 8);
     const next = `See \`robonet schedule show ${id}\`; \`robonet schedule dismiss ${id}\` clears this.`;
     return [{ code: 'SCHEDULE_TELLS', severity: 'warning', text: `"${schedule.sentence}": ${told.text}`, next }];
   });
 }
 
-export function authorProblems({ authority, node }: Platform, { saved }: Repository, privileged: ReadonlySet<string>): readonly Problem[] {
+export function authorProblems(
+  { authority, node }: Platform,
+  { saved }: Repository,
+  privileged: ReadonlySet<string>,
+): readonly Problem[] {
   return saved.list().flatMap(({ key: name, value: { author, version, origin } }): Problem[] => {
     const common = {
       subject: name,
@@ -23,13 +35,35 @@ export function authorProblems({ authority, node }: Platform, { saved }: Reposit
       next: `Read it, then run \`robonet workflow adopt ${name}\` or \`robonet workflow remove ${name}\`.`,
     } as const;
     const { ended } = authority.rightsOf(author, subjectOf(version));
-    if (ended !== null) return [{ ...common, code: 'WORKFLOW_SUSPENDED', severity: 'warning', text: `workflow ${name} does not start: ${ended}` }];
+    if (ended !== null)
+      return [
+        {
+          ...common,
+          code: 'WORKFLOW_SUSPENDED',
+          severity: 'warning',
+          text: `workflow ${name} does not start: ${ended}`,
+        },
+      ];
     if (!privileged.has(version)) return [];
     if (node.credentials.removal(origin) !== undefined)
       return [
-        { ...common, code: 'WORKFLOW_SUSPENDED', severity: 'warning', text: `workflow ${name} has admin steps, and the node that authorized them is gone` },
+        {
+          ...common,
+          code: 'WORKFLOW_SUSPENDED',
+          severity: 'warning',
+          text: `workflow ${name} has admin steps, and the node that authorized them is gone`,
+        },
       ];
-    return author === undefined ? [{ ...common, code: 'WORKFLOW_NO_AUTHOR', severity: 'notice', text: `workflow ${name} has admin steps and no author` }] : [];
+    return author === undefined
+      ? [
+          {
+            ...common,
+            code: 'WORKFLOW_NO_AUTHOR',
+            severity: 'notice',
+            text: `workflow ${name} has admin steps and no author`,
+          },
+        ]
+      : [];
   });
 }
 
@@ -44,12 +78,18 @@ export function approvalProblem({ run, workflow, step, message }: ApprovalView):
 }
 
 export function stalledProblem(reason: string): Problem {
-  return { code: 'WORKFLOWS_STALLED', severity: 'warning', text: `workflows cannot save their progress: ${reason}`, next: 'robonet doctor' };
+  return {
+    code: 'WORKFLOWS_STALLED',
+    severity: 'warning',
+    text: `workflows cannot save their progress: ${reason}`,
+    next: 'robonet doctor',
+  };
 }
 
 /** Adds each new result to this node's event log. Returns the function that stops it. */
 export function recordEvents({ node, clock }: Platform, { status, saved }: Repository): () => void {
-  const current = (): Map<string, string | undefined> => new Map(status.list().map(({ key, value }) => [key, value.event?.id]));
+  const current = (): Map<string, string | undefined> =>
+    new Map(status.list().map(({ key, value }) => [key, value.event?.id]));
   const startedAt = clock.now().wall;
   let known = current();
   return status.onChange('', () => {
@@ -59,14 +99,21 @@ export function recordEvents({ node, clock }: Platform, { status, saved }: Repos
       // After a restart the log is applied again. The second test is for a clock that was set back.
       if (at < startedAt && startedAt <= clock.now().wall) continue;
       const schedule = saved.get(name)?.schedule?.id;
-      node.record({ code, severity: code === 'SCHEDULE_RAN' ? 'notice' : 'warning', text, data: schedule === undefined ? { workflow: name } : { schedule } });
+      node.record({
+        code,
+        severity: code === 'SCHEDULE_RAN' ? 'notice' : 'warning',
+        text,
+        data: schedule === undefined ? { workflow: name } : { schedule },
+      });
     }
     known = current();
   });
 }
 
 export function samples({ active, runs, saved }: Repository, approvals: number): readonly Sample[] {
-  const finished = runs.list().flatMap(({ value }) => (value.endedAt === null ? [] : [{ ...value, endedAt: value.endedAt }]));
+  const finished = runs
+    .list()
+    .flatMap(({ value }) => (value.endedAt === null ? [] : [{ ...value, endedAt: value.endedAt }]));
   const latest = new Map(finished.sort((a, b) => a.endedAt - b.endedAt).map((run) => [run.workflow, run]));
   const gauge = (name: string, help: string, value: number, workflow?: string): Sample => ({
     name: `robonet_workflow_${name}`,
@@ -81,9 +128,19 @@ export function samples({ active, runs, saved }: Repository, approvals: number):
     ...[...latest.values()]
       .filter(({ workflow }) => saved.get(workflow) !== undefined)
       .flatMap(({ workflow, state, startedAt, endedAt }) => [
-        gauge('last_run_success', 'Whether the last run of a saved workflow succeeded.', Number(state === 'succeeded'), workflow),
+        gauge(
+          'last_run_success',
+          'Whether the last run of a saved workflow succeeded.',
+          Number(state === 'succeeded'),
+          workflow,
+        ),
         gauge('last_run_timestamp_seconds', 'When the last run of a saved workflow ended.', endedAt / 1_000, workflow),
-        gauge('last_run_duration_seconds', 'How long the last run of a saved workflow took.', (endedAt - startedAt) / 1_000, workflow),
+        gauge(
+          'last_run_duration_seconds',
+          'How long the last run of a saved workflow took.',
+          (endedAt - startedAt) / 1_000,
+          workflow,
+        ),
       ]),
   ];
 }

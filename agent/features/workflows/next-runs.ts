@@ -11,7 +11,10 @@ export function isScheduledSentence(name: string): boolean {
 /** Blocked workflows come first, because a long list is cut. */
 export function nextRuns(workflows: OutputOf<Api['workflows.list']>['workflows']): readonly string[] {
   return workflows
-    .filter(({ name, nextAt, suspended, triggers }) => !isScheduleName(name) && (nextAt !== null || (suspended !== undefined && triggers.length > 0)))
+    .filter(
+      ({ name, nextAt, suspended, triggers }) =>
+        !isScheduleName(name) && (nextAt !== null || (suspended !== undefined && triggers.length > 0)),
+    )
     .toSorted((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0))
     .map(({ name, description, nextAt, suspended = '' }) => {
       const sentence = isScheduledSentence(name) && description !== null ? ` ("${description}")` : '';

@@ -19,17 +19,29 @@ const runLink = (id: string): Cell => ({ text: id, code: true, link: { panel: 'w
 function answers({ run, step, message }: Omit<ApprovalView, 'workflow'>): readonly Action[] {
   return [
     { label: 'Approve', method: 'workflows.approve', input: { run, step, approved: true }, confirm: message },
-    { label: 'Reject', method: 'workflows.approve', input: { run, step, approved: false }, confirm: `Reject ${step}?`, danger: true },
+    {
+      label: 'Reject',
+      method: 'workflows.approve',
+      input: { run, step, approved: false },
+      confirm: `Reject ${step}?`,
+      danger: true,
+    },
   ];
 }
 
 async function overview({ api }: PanelRequest): Promise<readonly Block[]> {
-  const [{ workflows, runs }, approvals] = await Promise.all([api.call('workflows.list', {}), api.call('workflows.approvals', {})]);
+  const [{ workflows, runs }, approvals] = await Promise.all([
+    api.call('workflows.list', {}),
+    api.call('workflows.approvals', {}),
+  ]);
   const waiting: Block = {
     kind: 'table',
     title: 'Waiting for approval',
     columns: ['Run', 'Workflow', 'Step', 'Question'],
-    rows: approvals.map((one) => ({ cells: [runLink(one.run), one.workflow, one.step, one.message], actions: answers(one) })),
+    rows: approvals.map((one) => ({
+      cells: [runLink(one.run), one.workflow, one.step, one.message],
+      actions: answers(one),
+    })),
     empty: '',
   };
   return [
@@ -67,11 +79,25 @@ function details(run: RunView): readonly Block[] {
   const { id, workflow, state, version, trigger, startedAt, coordinator, steps } = run;
   const report = reportLines(run);
   const detail = (step: StepView): string => detailOf(step, run).slice(0, DETAIL_CHARACTERS);
-  const stateCell = (step: StepView): { readonly text: string; readonly tone: Tone } => ({ text: stateOf(step), tone: TONES[step.state] });
+  const stateCell = (step: StepView): { readonly text: string; readonly tone: Tone } => ({
+    text: stateOf(step),
+    tone: TONES[step.state],
+  });
   const action: Action =
     state === 'running'
-      ? { label: 'Cancel', method: 'workflows.cancel', input: { run: id }, confirm: 'Stop this run and undo its finished steps?', danger: true }
-      : { label: 'Retry', method: 'workflows.retry', input: { run: id }, fields: [{ name: 'from', label: 'From step', optional: true }] };
+      ? {
+          label: 'Cancel',
+          method: 'workflows.cancel',
+          input: { run: id },
+          confirm: 'Stop this run and undo its finished steps?',
+          danger: true,
+        }
+      : {
+          label: 'Retry',
+          method: 'workflows.retry',
+          input: { run: id },
+          fields: [{ name: 'from', label: 'From step', optional: true }],
+        };
   return [
     {
       kind: 'details',
@@ -90,7 +116,13 @@ function details(run: RunView): readonly Block[] {
       title: 'Graph',
       steps: steps
         .filter((step) => !isItem(step))
-        .map((step) => ({ id: step.name, label: step.name, needs: step.after, detail: detail(step), state: stateCell(step) })),
+        .map((step) => ({
+          id: step.name,
+          label: step.name,
+          needs: step.after,
+          detail: detail(step),
+          state: stateCell(step),
+        })),
     },
     {
       kind: 'table',
@@ -110,6 +142,9 @@ export const panels: readonly Panel[] = [
   {
     id: 'workflows',
     title: 'Workflows',
-    load: async (request) => (request.item === undefined ? overview(request) : details(await request.api.call('workflows.show', { run: request.item }))),
+    load: async (request) =>
+      request.item === undefined
+        ? overview(request)
+        : details(await request.api.call('workflows.show', { run: request.item })),
   },
 ];

@@ -16,7 +16,10 @@ const attempt = z.object({
   task: z.string().optional().describe('for `robonet task`'),
   request: z.string().optional().describe('the high-risk request, for `robonet audit`'),
   fallback: z.literal(true).optional(),
-  isStdoutStored: z.literal(true).optional().describe('its standard output went to a stored file, so the log leaves it out'),
+  isStdoutStored: z
+    .literal(true)
+    .optional()
+    .describe('its standard output went to a stored file, so the log leaves it out'),
   lost: z.literal(true).optional().describe('its node became unreachable, so it does not count as a retry'),
 });
 
@@ -83,7 +86,15 @@ export const cursorRecord = z.object({ position: z.number(), seen: z.array(z.tup
 
 /** The last result of a saved workflow. The field names and values are those of `robonet schedule --json`. */
 export const statusRecord = z.object({
-  last: z.object({ state: z.enum(['well', 'told', 'failed']), text: z.string(), nodes: z.array(z.string()), at: z.number(), tookMs: z.number() }).nullable(),
+  last: z
+    .object({
+      state: z.enum(['well', 'told', 'failed']),
+      text: z.string(),
+      nodes: z.array(z.string()),
+      at: z.number(),
+      tookMs: z.number(),
+    })
+    .nullable(),
   /** Shown by `robonet status`. */
   told: z.object({ since: z.number(), text: z.string() }).nullable(),
   /** Every node adds it to its event log once. */

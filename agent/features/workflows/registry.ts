@@ -32,37 +32,59 @@ export class Registry {
 
   async check(workflow: Workflow, inputs?: Readonly<Record<string, string>>): Promise<readonly WorkflowProblem[]> {
     const problems = checkWorkflow(workflow);
-    return problems.length > 0 ? problems : checkAgainstMesh(this.#platform, workflow, inputs === undefined ? {} : { ...defaultsOf(workflow), ...inputs });
+    return problems.length > 0
+      ? problems
+      : checkAgainstMesh(this.#platform, workflow, inputs === undefined ? {} : { ...defaultsOf(workflow), ...inputs });
   }
 
   /** Throws unless the caller may start it and it can run. Without `inputs`, missing ones are allowed. */
   async verify(workflow: Workflow, caller: Principal, inputs?: Readonly<Record<string, string>>): Promise<void> {
-    const problems = [...(await this.check(workflow, inputs ?? {})), ...(inputs === undefined ? [] : checkInputs(workflow, inputs))];
-    if (problems.length > 0) throw new Fault(errors['RN-WORKFLOW-001'], problems.slice(0, 10).map(describeProblem).join('; '));
+    const problems = [
+      ...(await this.check(workflow, inputs ?? {})),
+      ...(inputs === undefined ? [] : checkInputs(workflow, inputs)),
+    ];
+    if (problems.length > 0)
+      throw new Fault(errors['RN-WORKFLOW-001'], problems.slice(0, 10).map(describeProblem).join('; '));
     await this.requireRole(workflow, caller);
   }
 
   /** As `verify`, for a definition that the caller supplies. */
   async accept(workflow: Workflow, caller: Principal, inputs?: Readonly<Record<string, string>>): Promise<void> {
-    if (isScheduleName(workflow.name)) throw new Fault(errors['RN-WORKFLOW-001'], 'name: this form of name is reserved for schedules');
+    if (isScheduleName(workflow.name))
+      throw new Fault(errors['RN-WORKFLOW-001'], 'name: this form of name is reserved for schedules');
     await this.verify(workflow, caller, inputs);
   }
 
   async requireRole(workflow: Workflow, caller: Principal): Promise<void> {
-    if (caller.role !== 'local' && caller.role !== 'admin' && (isScheduleName(workflow.name) || (await this.#isPrivileged(workflow))))
-      throw new Fault('RN-MESH-131', `${workflow.name} has steps that need the role admin; ${caller.name} is a ${caller.role}`, {
-        next: 'Ask an admin to run it, or to change your role.',
-      });
+    if (
+      caller.role !== 'local' &&
+      caller.role !== 'admin' &&
+      (isScheduleName(workflow.name) || (await this.#isPrivileged(workflow)))
+    )
+      throw new Fault(
+        'RN-MESH-131',
+        `${workflow.name} has steps that need the role admin; ${caller.name} is a ${caller.role}`,
+        {
+          next: 'Ask an admin to run it, or to change your role.',
+        },
+      );
   }
 
   /**
    * Throws unless the caller may steer a run whose steps use an admin's rights on `origin`. The user of another node's socket is no admin there.
    * With `role`, only those steps count.
    */
-  async requireAdminOf({ workflow: name, version, origin }: RunRecord, caller: Principal, role?: 'compensate'): Promise<void> {
+  async requireAdminOf(
+    { workflow: name, version, origin }: RunRecord,
+    caller: Principal,
+    role?: 'compensate',
+  ): Promise<void> {
     const { authority, members } = this.#platform;
     const { steps } = this.#repository.definition(version);
-    const concerned = role === undefined ? steps : Object.fromEntries(Object.entries(steps).map(([key, step]) => [key, step[role] ?? {}]));
+    const concerned =
+      role === undefined
+        ? steps
+        : Object.fromEntries(Object.entries(steps).map(([key, step]) => [key, step[role] ?? {}]));
     const isAdminHere = (caller.role === 'local' || caller.role === 'admin') && origin === members.self().aid;
     if (isAdminHere || authority.isAdmin(caller) || !(await this.#isPrivileged({ name, steps: concerned }))) return;
     throw new Fault('RN-MESH-131', `this would start steps of ${name} that need the role admin`, {
@@ -76,11 +98,18 @@ export class Registry {
    */
   async authorize(run: RunRecord, workflow: Workflow, caller: Principal, dryRun: boolean): Promise<RunRecord> {
     const { authority, members } = this.#platform;
-    if (!(await this.#isPrivileged(workflow))) return { ...run, author: authority.sign(caller, subjectOf(run.version)) };
-    const own = { ...run, origin: members.self().aid, author: authority.sign(authority.forAdminWork(caller), subjectOf(run.version)) };
+    if (!(await this.#isPrivileged(workflow)))
+      return { ...run, author: authority.sign(caller, subjectOf(run.version)) };
+    const own = {
+      ...run,
+      origin: members.self().aid,
+      author: authority.sign(authority.forAdminWork(caller), subjectOf(run.version)),
+    };
     if (dryRun) return own;
     const retried = run.retry === null ? [] : [...this.#repository.stepsOf(run.retry.of)];
-    const approved = retried.flatMap(([step, { state }]) => (state === 'succeeded' && workflow.steps[step]?.approval !== undefined ? [step] : []));
+    const approved = retried.flatMap(([step, { state }]) =>
+      state === 'succeeded' && workflow.steps[step]?.approval !== undefined ? [step] : [],
+    );
     const permit = { workflow, version: run.version, inputs: run.inputs, approved };
     if (run.origin !== own.origin && authority.isAdmin(caller))
       try {
@@ -97,7 +126,8 @@ export class Registry {
   /** The other end of `authorize`. */
   permit(run: string, permit: Permit & { readonly version: string }, caller: Principal): void {
     const { authority } = this.#platform;
-    if (!authority.isAdmin(caller)) throw new Fault('RN-MESH-131', `only an admin can permit a run; ${caller.name} is none`);
+    if (!authority.isAdmin(caller))
+      throw new Fault('RN-MESH-131', `only an admin can permit a run; ${caller.name} is none`);
     this.#authorizations.allowRun(run, { ...permit, author: authority.sign(caller, subjectOf(permit.version)) });
   }
 
@@ -122,10 +152,19 @@ export class Registry {
     return this.#save(previous.workflow, previous.record, caller, dryRun);
   }
 
-  async #save(workflow: Workflow, kept: Pick<SavedRecord, 'zone' | 'schedule' | 'rules'>, caller: Principal, dryRun: boolean): Promise<WorkflowView> {
+  async #save(
+    workflow: Workflow,
+    kept: Pick<SavedRecord, 'zone' | 'schedule' | 'rules'>,
+    caller: Principal,
+    dryRun: boolean,
+  ): Promise<WorkflowView> {
     const repository = this.#repository;
     const { authority, clock, members } = this.#platform;
-    const [now, version, isPrivileged] = [Math.round(clock.now().wall), versionOf(workflow), await this.#isPrivileged(workflow)];
+    const [now, version, isPrivileged] = [
+      Math.round(clock.now().wall),
+      versionOf(workflow),
+      await this.#isPrivileged(workflow),
+    ];
     const author = authority.sign(isPrivileged ? authority.forAdminWork(caller) : caller, subjectOf(version));
     const record = { ...kept, version, origin: members.self().aid, savedAt: now, author };
     if (isPrivileged && !dryRun) this.#authorizations.allowTriggers(workflow, author);
@@ -149,15 +188,21 @@ export class Registry {
   }
 
   list(): WorkflowView[] {
-    return this.#repository.saved.list().map(({ value }) => this.#view(this.#repository.definition(value.version), value));
+    return this.#repository.saved
+      .list()
+      .map(({ value }) => this.#view(this.#repository.definition(value.version), value));
   }
 
   find(name: string): SavedRecord {
     const saved = this.#repository.saved.get(name);
     if (saved !== undefined) return saved;
-    throw new Fault(errors['RN-WORKFLOW-002'], `there is no saved workflow '${name}'${suggest(name, this.#repository.saved.keys())}`, {
-      next: 'Give the path of a file, or save one with `robonet workflow apply FILE`.',
-    });
+    throw new Fault(
+      errors['RN-WORKFLOW-002'],
+      `there is no saved workflow '${name}'${suggest(name, this.#repository.saved.keys())}`,
+      {
+        next: 'Give the path of a file, or save one with `robonet workflow apply FILE`.',
+      },
+    );
   }
 
   /** Of the saved workflows. */
@@ -171,7 +216,9 @@ export class Registry {
 
   async #isPrivileged(workflow: Workflow): Promise<boolean> {
     // A method that no longer exists cannot be called.
-    const verdicts = activitiesOf(workflow).map(([, activity]) => needsAdmin(this.#platform.features, activity).catch(() => false));
+    const verdicts = activitiesOf(workflow).map(([, activity]) =>
+      needsAdmin(this.#platform.features, activity).catch(() => false),
+    );
     return (await Promise.all(verdicts)).includes(true);
   }
 
@@ -179,6 +226,10 @@ export class Registry {
     const { skipped } = this.#repository.status.get(workflow.name) ?? {};
     const { authority, clock } = this.#platform;
     const { ended } = authority.rightsOf(saved.author, subjectOf(saved.version));
-    return { ...describeWorkflow(workflow, saved, clock.now().wall), ...(ended !== null && { nextAt: null, suspended: ended }), ...(skipped && { skipped }) };
+    return {
+      ...describeWorkflow(workflow, saved, clock.now().wall),
+      ...(ended !== null && { nextAt: null, suspended: ended }),
+      ...(skipped && { skipped }),
+    };
   }
 }

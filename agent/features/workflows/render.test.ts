@@ -25,12 +25,24 @@ describe('expressions', () => {
     expect(evaluate(source, scope)).toEqual(expected);
   });
 
-  it.each(['inputs.word.toUpperCase()', 'constructor("x")', 'a ? b : c', 'a b', '', 'this', '('.repeat(5_000)])('refuses %.30s', (source) => {
-    expect(() => referencesOf(source)).toThrow(/cannot read|at most/);
-  });
+  it.each(['inputs.word.toUpperCase()', 'constructor("x")', 'a ? b : c', 'a b', '', 'this', '('.repeat(5_000)])(
+    'refuses %.30s',
+    (source) => {
+      expect(() => referencesOf(source)).toThrow(/cannot read|at most/);
+    },
+  );
 
   it('takes the false words of commands as false', () => {
-    expect(['', 'false', '0', null, [], 'no', '00', {}].map((value) => isTrue(value, 1))).toEqual([false, false, false, false, false, true, true, true]);
+    expect(['', 'false', '0', null, [], 'no', '00', {}].map((value) => isTrue(value, 1))).toEqual([
+      false,
+      false,
+      false,
+      false,
+      false,
+      true,
+      true,
+      true,
+    ]);
   });
 });
 
@@ -47,19 +59,31 @@ describe('a value in a script', () => {
     ['case x in x) printf %s ${{ item }};; esac', value],
   ])('stays text in %j', (script, expected) => {
     const { run, env } = renderActivity({ run: script }, { item: value });
-    expect(execFileSync(run[0], run.slice(1), { env: { PATH: process.env['PATH'], ...env }, encoding: 'utf8' })).toBe(expected);
+    expect(execFileSync(run[0], run.slice(1), { env: { PATH: process.env['PATH'], ...env }, encoding: 'utf8' })).toBe(
+      expected,
+    );
   });
 
   it('keeps its type in `with`, and never selects all nodes by being empty', () => {
-    expect(renderActivity({ with: { a: '${{ item }}', b: ' ${{ item }}' } }, { item: [1] }).with).toEqual({ a: [1], b: ' [1]' });
+    expect(renderActivity({ with: { a: '${{ item }}', b: ' ${{ item }}' } }, { item: [1] }).with).toEqual({
+      a: [1],
+      b: ' [1]',
+    });
     expect(() => renderActivity({ action: 'reboot', on: '${{ item }}' }, { item: [] })).toThrow('names no node');
-    expect(() => renderActivity({ action: 'reboot', needs: '${{ item }}' }, { item: '' })).toThrow('would select every node');
+    expect(() => renderActivity({ action: 'reboot', needs: '${{ item }}' }, { item: '' })).toThrow(
+      'would select every node',
+    );
   });
 });
 
 describe('the current rules', () => {
   const json = '{"id": 1234567890123456789, "v": 3.10, "names": ["abc"]}';
-  const scope = { rules: 2 as const, trigger: {}, inputs: { stage: 'prod', version: '3.10', no: 'No', zero: '0', json, disk: '91%' }, skipped: null };
+  const scope = {
+    rules: 2 as const,
+    trigger: {},
+    inputs: { stage: 'prod', version: '3.10', no: 'No', zero: '0', json, disk: '91%' },
+    skipped: null,
+  };
 
   it.each([
     ["'${{ inputs.stage }}' != 'prod'", false],
@@ -88,7 +112,10 @@ describe('the current rules', () => {
 
 describe.each(['/bin/sh', '/bin/bash'])('values under %s', (shell) => {
   const output = (script: string, item: string): string => {
-    const { run, env } = renderActivity({ run: `#!${shell}\n${script.replaceAll('@', () => '${{ item }}')}` }, { item });
+    const { run, env } = renderActivity(
+      { run: `#!${shell}\n${script.replaceAll('@', () => '${{ item }}')}` },
+      { item },
+    );
     return execFileSync(run[0], run.slice(1), { env: { PATH: process.env['PATH'], ...env }, encoding: 'utf8' });
   };
   const forms = [
@@ -106,12 +133,20 @@ describe.each(['/bin/sh', '/bin/bash'])('values under %s', (shell) => {
     'cat <<A >/dev/null; printf "<%s>" @\n"@\nA',
     'v=@.x; printf "<%s>" "${v%.x}" # it\'s @',
   ];
-  const noise = ['', ": $((1 << 2)) 'a\"b' \\' a#b", "# don't", ': <<"X"\n`\'$(\nX', 'f() { (: ")"); }', ': "${#PATH} $$ \\""'];
+  const noise = [
+    '',
+    ": $((1 << 2)) 'a\"b' \\' a#b",
+    "# don't",
+    ': <<"X"\n`\'$(\nX',
+    'f() { (: ")"); }',
+    ': "${#PATH} $$ \\""',
+  ];
 
   it('arrive whole in every context', () => {
     const value = fc.string({ unit: fc.constantFrom(...'a é\n\t\'"`\\$*?#;&|(){}[]<>!~-'.split('')), maxLength: 12 });
     const parts = fc.tuple(fc.constantFrom(...noise), fc.shuffledSubarray(forms, { minLength: forms.length }), value);
-    const arrives = ([between, chosen, item]) => expect(output(chosen.join(`\n${between}\n`), item)).toBe(`<${item}>`.repeat(forms.length));
+    const arrives = ([between, chosen, item]) =>
+      expect(output(chosen.join(`\n${between}\n`), item)).toBe(`<${item}>`.repeat(forms.length));
     fc.assert(
       fc.property(parts, (drawn) => {
         arrives(drawn);
@@ -137,7 +172,10 @@ it('refuses to pass on output that was not UTF-8', () => {
 });
 
 it('runs a script with the interpreter of its first line', () => {
-  const scripts = ["#!/usr/bin/env bash\n[[ ${{ item }} -gt 9 ]] && echo $'a\\t${{ item }}'", '#!/usr/bin/awk -f\nBEGIN { print 1 + 1 }'];
+  const scripts = [
+    "#!/usr/bin/env bash\n[[ ${{ item }} -gt 9 ]] && echo $'a\\t${{ item }}'",
+    '#!/usr/bin/awk -f\nBEGIN { print 1 + 1 }',
+  ];
   const outputs = scripts.map((script) => {
     const { run, env } = renderActivity({ run: script }, { item: '010' });
     return execFileSync(run[0], run.slice(1), { env: { PATH: process.env['PATH'], ...env }, encoding: 'utf8' });

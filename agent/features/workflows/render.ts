@@ -10,29 +10,54 @@ import { requireText, toList, toText } from './values.ts';
 export type Rendered = Activity & { readonly attachments?: Readonly<Record<string, string>> | undefined };
 
 /** The keys that may hold templates. */
-export const TEMPLATED = ['run', 'image', 'skill', 'pool', 'notify', 'approval', 'args', 'with', 'on', 'needs', 'env', 'stdin', 'download', 'upload'] as const;
+export const TEMPLATED = [
+  'run',
+  'image',
+  'skill',
+  'pool',
+  'notify',
+  'approval',
+  'args',
+  'with',
+  'on',
+  'needs',
+  'env',
+  'stdin',
+  'download',
+  'upload',
+] as const;
 
 /** Throws if a value is unusable. In the result, `run` is a program with its arguments and `on` is a list. */
 export function renderActivity(written: Activity, scope: Scope): Rendered {
   const activity = withoutScript(written);
   const text = (template: string): string => toText(render(template, scope));
   const result = { ...activity };
-  for (const key of ['image', 'skill', 'pool', 'notify', 'approval', 'stdin'] as const) if (activity[key] !== undefined) result[key] = text(activity[key]);
-  for (const key of ['skill', 'pool', 'notify', 'approval'] as const) if (result[key] === '') throw new Error(`\`${key}\` is empty`);
+  for (const key of ['image', 'skill', 'pool', 'notify', 'approval', 'stdin'] as const)
+    if (activity[key] !== undefined) result[key] = text(activity[key]);
+  for (const key of ['skill', 'pool', 'notify', 'approval'] as const)
+    if (result[key] === '') throw new Error(`\`${key}\` is empty`);
   for (const key of ['env', 'download', 'upload'] as const)
-    if (activity[key] !== undefined) result[key] = Object.fromEntries(Object.entries(activity[key]).map(([name, value]) => [name, text(value)]));
+    if (activity[key] !== undefined)
+      result[key] = Object.fromEntries(Object.entries(activity[key]).map(([name, value]) => [name, text(value)]));
   if (result.stdin !== activity.stdin) requireText(result.stdin, scope.rules ?? 1);
   if (activity.args !== undefined) result.args = activity.args.map(text);
   if (activity.with !== undefined) result.with = renderDeep(activity.with, scope);
   if (activity.needs !== undefined) result.needs = listOf(activity.needs).map(text).filter(Boolean);
-  if (activity.on !== undefined) result.on = listOf(activity.on).flatMap((name) => toList(render(name, scope), scope.rules ?? 1).map(toText));
+  if (activity.on !== undefined)
+    result.on = listOf(activity.on).flatMap((name) => toList(render(name, scope), scope.rules ?? 1).map(toText));
   // An empty list would select every node.
   if (hasTemplate(activity.on) && result.on?.length === 0) throw new Error('`on` names no node');
-  if (activity.action !== undefined && hasSelection(activity) && !hasSelection(result)) throw new Error('`needs` is empty, which would select every node');
+  if (activity.action !== undefined && hasSelection(activity) && !hasSelection(result))
+    throw new Error('`needs` is empty, which would select every node');
   if (activity.run !== undefined) result.run = listOf(activity.run).map(text);
-  const rendered = activity.run === undefined || isGranted(activity) ? result : withAttachments(result, typeof written.run === 'string');
+  const rendered =
+    activity.run === undefined || isGranted(activity)
+      ? result
+      : withAttachments(result, typeof written.run === 'string');
   if (sizeOf(rendered) > LIMITS.definitionBytesMax)
-    throw new Error(`the step is larger than ${String(LIMITS.definitionBytesMax)} bytes with its values; pass large data to a \`run\` step in \`stdin\``);
+    throw new Error(
+      `the step is larger than ${String(LIMITS.definitionBytesMax)} bytes with its values; pass large data to a \`run\` step in \`stdin\``,
+    );
   return rendered;
 }
 

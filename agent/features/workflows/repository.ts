@@ -47,7 +47,9 @@ class Table<Value> {
   list(prefix = ''): readonly Entry<Value>[] {
     return this.#backend.local.list(this.#prefix + prefix).entries.flatMap((entry) => {
       const { data } = this.#schema.safeParse(entry.value);
-      return data === undefined ? [] : [{ ...entry, key: entry.key.slice(this.#prefix.length + prefix.length), value: data }];
+      return data === undefined
+        ? []
+        : [{ ...entry, key: entry.key.slice(this.#prefix.length + prefix.length), value: data }];
     });
   }
 
@@ -77,7 +79,11 @@ class Table<Value> {
 
   /** Holds if the key is still as this node sees it now. */
   unchanged(key: string): Check {
-    return { kind: 'revision', key: this.#prefix + key, equals: this.#backend.local.get(this.#prefix + key)?.revision ?? 0 };
+    return {
+      kind: 'revision',
+      key: this.#prefix + key,
+      equals: this.#backend.local.get(this.#prefix + key)?.revision ?? 0,
+    };
   }
 }
 
@@ -95,10 +101,23 @@ export function cursorKey(name: string, trigger: Trigger): string {
   return `${name}/${versionOf(trigger)}`;
 }
 
-export function newRun(workflow: Workflow, fields: Pick<RunRecord, 'trigger' | 'origin' | 'startedAt'> & Partial<RunRecord>): RunRecord {
+export function newRun(
+  workflow: Workflow,
+  fields: Pick<RunRecord, 'trigger' | 'origin' | 'startedAt'> & Partial<RunRecord>,
+): RunRecord {
   const inputs = { ...defaultsOf(workflow), ...fields.inputs };
   const id = randomBytes(6).toString('hex');
-  return { id, workflow: workflow.name, version: versionOf(workflow), state: 'running', retry: null, endedAt: null, bytes: 0, ...fields, inputs };
+  return {
+    id,
+    workflow: workflow.name,
+    version: versionOf(workflow),
+    state: 'running',
+    retry: null,
+    endedAt: null,
+    bytes: 0,
+    ...fields,
+    inputs,
+  };
 }
 
 export class Repository {
@@ -139,7 +158,9 @@ export class Repository {
   definition(version: string): Workflow {
     const workflow = this.#cache.get(version) ?? this.definitions.get(version);
     if (workflow === undefined)
-      throw new Fault(errors['RN-WORKFLOW-002'], `this agent cannot read version ${version} of the workflow`, { next: 'Run `robonet update --everywhere`.' });
+      throw new Fault(errors['RN-WORKFLOW-002'], `this agent cannot read version ${version} of the workflow`, {
+        next: 'Run `robonet update --everywhere`.',
+      });
     if (this.#cache.size >= CACHED_DEFINITIONS_MAX) this.#cache.clear();
     this.#cache.set(version, workflow);
     return workflow;
@@ -166,7 +187,9 @@ export class Repository {
       this.definitions.put(record.version, workflow),
       this.saved.put(name, record),
       ...(this.removed.get(name) === undefined ? [] : [this.removed.delete(name)]),
-      ...wanted.filter((key) => !present.includes(key)).map((key) => this.cursors.put(key, { position: since, seen: [] })),
+      ...wanted
+        .filter((key) => !present.includes(key))
+        .map((key) => this.cursors.put(key, { position: since, seen: [] })),
       ...present.filter((key) => !wanted.includes(key)).map((key) => this.cursors.delete(key)),
     ];
   }

@@ -17,7 +17,9 @@ export function expiredRuns(
   now: Millis,
   bytesMax: number = LIMITS.historyBytesMax,
 ): readonly string[] {
-  const retried = new Set(runs.flatMap(({ state, retry }) => (state === 'running' && retry !== null ? [retry.of] : [])));
+  const retried = new Set(
+    runs.flatMap(({ state, retry }) => (state === 'running' && retry !== null ? [retry.of] : [])),
+  );
   const counts = new Map<string, number>();
   const ranked = runs
     .filter(({ id, state }) => state !== 'running' && !retried.has(id))
@@ -42,14 +44,22 @@ export async function prune({ repository, fence }: Term, now: Millis, budget: nu
   const { runs, steps, definitions, saved } = repository;
   const all = runs.list().map(({ value, revision }) => ({ ...value, revision }));
   const expired = new Set(expiredRuns(all, now, Math.min(budget, LIMITS.historyBytesMax)).slice(0, DELETIONS_MAX));
-  const used = new Set([...all.filter(({ id }) => !expired.has(id)), ...saved.list().map(({ value }) => value)].map(({ version }) => version));
+  const used = new Set(
+    [...all.filter(({ id }) => !expired.has(id)), ...saved.list().map(({ value }) => value)].map(
+      ({ version }) => version,
+    ),
+  );
   // A saved record that this version cannot read may refer to any definition.
   const isKnown = saved.keys().length === saved.list().length;
   const unused = definitions
     .keys()
     .filter((version) => isKnown && !used.has(version))
     .slice(0, DELETIONS_MAX);
-  const writes = [...[...expired].flatMap((id) => [runs.delete(id), steps.deleteUnder(id)]), ...unused.map((version) => definitions.delete(version))];
+  const writes = [
+    ...[...expired].flatMap((id) => [runs.delete(id), steps.deleteUnder(id)]),
+    ...unused.map((version) => definitions.delete(version)),
+  ];
   // Starting a run writes its definition again, which fails these checks.
-  if (writes.length > 0) await repository.commit(writes, [...fence, ...unused.map((version) => definitions.unchanged(version))]);
+  if (writes.length > 0)
+    await repository.commit(writes, [...fence, ...unused.map((version) => definitions.unchanged(version))]);
 }

@@ -14,7 +14,11 @@ import { zonedTime } from './schedule-command.ts';
 const RUNS_SHOWN = 20;
 
 export async function listWorkflows(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const { workflows, runs } = await clientFor(invocation).call('workflows.list', { name: invocation.argument(0) }, { signal });
+  const { workflows, runs } = await clientFor(invocation).call(
+    'workflows.list',
+    { name: invocation.argument(0) },
+    { signal },
+  );
   output.document('workflow-list', { workflows, runs });
   const table = (headings: readonly string[], rows: readonly string[][]): readonly string[] =>
     rows.length === 0
@@ -36,7 +40,11 @@ export async function listWorkflows(invocation: Invocation, { output, signal }: 
       ]),
     ),
     ...workflows.flatMap(({ name, skipped }) =>
-      skipped === undefined ? [] : printable(`${name}: ${String(skipped.count)} skipped, last at ${zonedTime(skipped.at)}, because ${skipped.why}`),
+      skipped === undefined
+        ? []
+        : printable(
+            `${name}: ${String(skipped.count)} skipped, last at ${zonedTime(skipped.at)}, because ${skipped.why}`,
+          ),
     ),
     ...(workflows.length > 0 && runs.length > 0 ? [''] : []),
     ...table(
@@ -51,8 +59,10 @@ export async function listWorkflows(invocation: Invocation, { output, signal }: 
       ]),
     ),
   );
-  if (shown.length < runs.length) output.note(`${String(runs.length - shown.length)} older runs are not shown; name a workflow, or use --json`);
-  if (workflows.length + runs.length === 0) output.line('no workflows or runs; start one with `robonet workflow run FILE`');
+  if (shown.length < runs.length)
+    output.note(`${String(runs.length - shown.length)} older runs are not shown; name a workflow, or use --json`);
+  if (workflows.length + runs.length === 0)
+    output.line('no workflows or runs; start one with `robonet workflow run FILE`');
   return undefined;
 }
 
@@ -63,7 +73,11 @@ export async function showRun(invocation: Invocation, context: VerbContext): Pro
 }
 
 export async function printLogs(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const logs = clientFor(invocation).stream('workflows.logs', { run: invocation.argument(0) ?? '', step: invocation.argument(1) }, { signal });
+  const logs = clientFor(invocation).stream(
+    'workflows.logs',
+    { run: invocation.argument(0) ?? '', step: invocation.argument(1) },
+    { signal },
+  );
   let [heading, isLineOpen] = ['', false];
   for await (const log of logs) {
     output.document('workflow-log', log);
@@ -81,8 +95,13 @@ export async function printLogs(invocation: Invocation, { output, signal }: Verb
 export async function cancelRun(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
   const dryRun = invocation.flag('dryRun');
-  const run = await client.call('workflows.cancel', { run: invocation.argument(0) ?? '', dryRun }, { signal: context.signal });
-  if (dryRun) sayWould(context, `stop run ${run.id} of ${run.workflow}, and run the compensations of its finished steps`);
+  const run = await client.call(
+    'workflows.cancel',
+    { run: invocation.argument(0) ?? '', dryRun },
+    { signal: context.signal },
+  );
+  if (dryRun)
+    sayWould(context, `stop run ${run.id} of ${run.workflow}, and run the compensations of its finished steps`);
   else {
     const ended = invocation.flag('detach') ? run : await followRun(client, run.id, context);
     printRun(ended, context.output);
@@ -91,7 +110,11 @@ export async function cancelRun(invocation: Invocation, context: VerbContext): P
   return EXIT.ok;
 }
 
-export async function answerApproval(approved: boolean, invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function answerApproval(
+  approved: boolean,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
   const input = { run: invocation.argument(0) ?? '', step: invocation.argument(1), approved, dryRun };
   const answered = await clientFor(invocation).call('workflows.approve', input, { signal: context.signal });
@@ -102,9 +125,17 @@ export async function answerApproval(approved: boolean, invocation: Invocation, 
   return undefined;
 }
 
-export async function takeOver(how: 'adopt' | 'restore', invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function takeOver(
+  how: 'adopt' | 'restore',
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
-  const saved = await clientFor(invocation).call(`workflows.${how}`, { name: invocation.argument(0) ?? '', dryRun }, { signal: context.signal });
+  const saved = await clientFor(invocation).call(
+    `workflows.${how}`,
+    { name: invocation.argument(0) ?? '', dryRun },
+    { signal: context.signal },
+  );
   const what = `${saved.name}, version ${saved.version}; its author is ${saved.author ?? ''}`;
   if (dryRun) return sayWould(context, `${how} ${what}`);
   await approveGrants(invocation, context, { workflow: saved.version, isSaved: true });
@@ -115,7 +146,11 @@ export async function takeOver(how: 'adopt' | 'restore', invocation: Invocation,
 
 export async function removeWorkflow(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const dryRun = invocation.flag('dryRun');
-  const removed = await clientFor(invocation).call('workflows.remove', { name: invocation.argument(0) ?? '', dryRun }, { signal: context.signal });
+  const removed = await clientFor(invocation).call(
+    'workflows.remove',
+    { name: invocation.argument(0) ?? '', dryRun },
+    { signal: context.signal },
+  );
   if (dryRun) return sayWould(context, `remove ${removed.name} and its triggers`);
   context.output.document('workflow', removed);
   context.output.line(`removed ${removed.name}; its unfinished runs continue`);

@@ -74,7 +74,9 @@ export class RunHost implements Host {
   async perform(work: Work): Promise<Result> {
     const { dispatcher, answers } = this.#context;
     const { author, version, workflow } = this.#run;
-    const platform = this.#context.platform.as(this.#context.platform.authority.ofAuthor(author, subjectOf(version), `workflow ${workflow}`));
+    const platform = this.#context.platform.as(
+      this.#context.platform.authority.ofAuthor(author, subjectOf(version), `workflow ${workflow}`),
+    );
     const kind = kindOf(work.activity);
     const schedule = this.#schedule(work);
     if (kind === 'pool') return this.#runJob(work);
@@ -94,7 +96,11 @@ export class RunHost implements Host {
       schedule === undefined
         ? `workflow ${this.#run.workflow}, run ${this.#run.id}, step ${work.key}`
         : `schedule ${schedule.id.slice(0, 8)}: ${schedule.sentence}`;
-    return dispatcher.perform(this.#run, work, Buffer.from(reason).toString('utf8', 0, APPROVAL_LIMITS.reasonBytesMax - 2));
+    return dispatcher.perform(
+      this.#run,
+      work,
+      Buffer.from(reason).toString('utf8', 0, APPROVAL_LIMITS.reasonBytesMax - 2),
+    );
   }
 
   async stop(work: Work): Promise<Outcome | undefined> {
@@ -116,7 +122,8 @@ export class RunHost implements Host {
     const schedule = this.#context.term.repository.saved.get(this.#run.workflow)?.schedule;
     if (attempts().at(-1)?.nodeId != null) return schedule;
     if (schedule === undefined) throw new Error('the schedule was removed');
-    const problem = activity.notify === undefined ? meaningLost(schedule.meant, this.#context.platform.node.status()) : undefined;
+    const problem =
+      activity.notify === undefined ? meaningLost(schedule.meant, this.#context.platform.node.status()) : undefined;
     if (problem !== undefined) throw new Error(problem);
     return schedule;
   }
@@ -125,8 +132,17 @@ export class RunHost implements Host {
   async #runJob(work: Work): Promise<Result> {
     const { activity, signal, timeoutMs, annotate } = work;
     const pools = await this.#context.platform.use('pools');
-    const options = { retries: 0, timeoutMs: Math.min(timeoutMs, POOL_LIMITS.timeoutMsMax), owner: `workflow ${this.#run.workflow}`.slice(0, 64), signal };
-    const { state, output, worker, failures } = await pools.run(activity.pool ?? '', { id: this.#jobId(work), input: activity.with ?? null }, options);
+    const options = {
+      retries: 0,
+      timeoutMs: Math.min(timeoutMs, POOL_LIMITS.timeoutMsMax),
+      owner: `workflow ${this.#run.workflow}`.slice(0, 64),
+      signal,
+    };
+    const { state, output, worker, failures } = await pools.run(
+      activity.pool ?? '',
+      { id: this.#jobId(work), input: activity.with ?? null },
+      options,
+    );
     annotate({ node: worker ?? null });
     return state === 'succeeded'
       ? { output: typeof output === 'string' ? output.replace(/[\r\n]+$/, '') : output }
@@ -152,7 +168,8 @@ export class RunHost implements Host {
       for (;;) {
         signal.throwIfAborted();
         const { approved, by } = decisions.get(id) ?? {};
-        if (by !== undefined) return { output: { approved, by }, ...(approved !== true && { error: `rejected by ${by}` }) };
+        if (by !== undefined)
+          return { output: { approved, by }, ...(approved !== true && { error: `rejected by ${by}` }) };
         await wakeup.sleep(60_000, signal);
       }
     } finally {
@@ -163,8 +180,12 @@ export class RunHost implements Host {
   /** A schedule does not repeat its message while the last one is still shown. */
   async #notify({ activity, key }: Work, schedule: ScheduleRecord | undefined): Promise<Result> {
     const { notify = '' } = activity;
-    if (schedule !== undefined && this.#context.term.repository.status.get(this.#run.workflow)?.told != null) return { output: notify };
-    const error = await this.#send(schedule === undefined ? notify : `"${schedule.sentence}": ${notify}`, `${this.#run.id}/${key}`);
+    if (schedule !== undefined && this.#context.term.repository.status.get(this.#run.workflow)?.told != null)
+      return { output: notify };
+    const error = await this.#send(
+      schedule === undefined ? notify : `"${schedule.sentence}": ${notify}`,
+      `${this.#run.id}/${key}`,
+    );
     return error === undefined ? { output: notify } : { error };
   }
 
@@ -175,5 +196,7 @@ export class RunHost implements Host {
 
 /** Sends once for each key. Resolves with the reason if it fails. */
 export function notifyOwner({ api }: Platform, source: string, text: string, key: string): Promise<string | undefined> {
-  return api.call('alerts.notify', { source, summary: text.slice(0, NOTIFICATION_CHARACTERS_MAX), severity: 'warning', key }).then(() => undefined, messageOf);
+  return api
+    .call('alerts.notify', { source, summary: text.slice(0, NOTIFICATION_CHARACTERS_MAX), severity: 'warning', key })
+    .then(() => undefined, messageOf);
 }

@@ -15,16 +15,24 @@ import { selectedBy, selectorOf } from './selection.ts';
 
 /** With the queries of plugins, if the plan uses any. */
 export async function installedVerbs(api: ApiCaller, plan: Graph): Promise<Verbs> {
-  if ((stepOf(plan, 'scatter')?.questions ?? []).every((name) => named(BUILT_IN.questions, name) !== undefined)) return BUILT_IN;
+  if ((stepOf(plan, 'scatter')?.questions ?? []).every((name) => named(BUILT_IN.questions, name) !== undefined))
+    return BUILT_IN;
   return { ...BUILT_IN, questions: [...BUILT_IN.questions, ...(await api.call('queries.installed', {}))] };
 }
 
 /** Fails if too few nodes answer to draw a conclusion. */
-export async function runQuery({ api, node }: Platform, activity: Activity, signal: AbortSignal): Promise<Outcome & { readonly gathered: Gathered }> {
+export async function runQuery(
+  { api, node }: Platform,
+  activity: Activity,
+  signal: AbortSignal,
+): Promise<Outcome & { readonly gathered: Gathered }> {
   const { ask = [] } = activity.query ?? {};
   if (ask.length === 0) {
     const nodes = selectedBy(node.status(), activity).map(({ name }) => name);
-    return { output: { nodes, unreachable: [], summary: nodes.join(', '), alert: false, concerns: [] } satisfies QueryOutput, gathered: new Map() };
+    return {
+      output: { nodes, unreachable: [], summary: nodes.join(', '), alert: false, concerns: [] } satisfies QueryOutput,
+      gathered: new Map(),
+    };
   }
   const plan = planOfQuery(activity);
   const verbs = await installedVerbs(api, plan);

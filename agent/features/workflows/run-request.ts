@@ -19,26 +19,46 @@ interface Requested {
 }
 
 /** Without `isAuthorized`, the request does not count as a person's approval at this node. */
-export async function requestApproval({ api, approvals, node }: Platform, { activity, reason }: AttemptRequest, isAuthorized: boolean): Promise<Requested> {
+export async function requestApproval(
+  { api, approvals, node }: Platform,
+  { activity, reason }: AttemptRequest,
+  isAuthorized: boolean,
+): Promise<Requested> {
   const { action, operation = '', args = [], on } = activity;
   if (action === undefined) {
     const nodes = on === undefined ? undefined : listOf(on);
-    return { request: await approvals.request({ name: operation, input: activity.with ?? {}, nodes, reason }), skipped: [] };
+    return {
+      request: await approvals.request({ name: operation, input: activity.with ?? {}, nodes, reason }),
+      skipped: [],
+    };
   }
   const status = node.status();
   const selector = selectorOf(status, activity);
   // `act` refuses a listed node that is offline, but only those that the step names are indispensable.
   const named = [activity, ...(activity.any_of ?? [])].flatMap((one) => listOf(one.on));
-  const offline = status.nodes.filter(({ aid, name, self, liveness }) => selector.on.includes(aid) && !self && liveness !== 'up' && !named.includes(name));
+  const offline = status.nodes.filter(
+    ({ aid, name, self, liveness }) => selector.on.includes(aid) && !self && liveness !== 'up' && !named.includes(name),
+  );
   const online = selector.on.filter((aid) => !offline.some((member) => member.aid === aid));
   // An empty list would mean every node.
   const targets = online.length === 0 ? selector : { ...selector, on: online };
-  const { request, left } = await api.call('act', { action, words: args, ...targets, reason, dryRun: false, unattended: !isAuthorized });
+  const { request, left } = await api.call('act', {
+    action,
+    words: args,
+    ...targets,
+    reason,
+    dryRun: false,
+    unattended: !isAuthorized,
+  });
   return { request: request ?? '', skipped: [...offline.map(({ name }) => ({ name, why: 'offline' })), ...left] };
 }
 
 /** Aborting `stop` cancels the request; a node whose turn has begun finishes it. */
-export async function followRequest({ node, signal }: Platform, { request, skipped }: Requested, stop: AbortSignal): Promise<Outcome> {
+export async function followRequest(
+  { node, signal }: Platform,
+  { request, skipped }: Requested,
+  stop: AbortSignal,
+): Promise<Outcome> {
   let isCancelled = false;
   for (let waitedMs = 0; ; waitedMs += POLL_MS) {
     try {
@@ -46,7 +66,13 @@ export async function followRequest({ node, signal }: Platform, { request, skipp
       const nodes = view.targets.map(({ name }) => name);
       if (view.phase === 'done') {
         const done = view.outcomes.map(({ name, why }) => `${name}: ${why === '' ? 'done' : why}`).join('; ');
-        return { output: { nodes, skipped, summary: skipped.length === 0 ? done : `${done}; skipped: ${absentWords(skipped)}` } };
+        return {
+          output: {
+            nodes,
+            skipped,
+            summary: skipped.length === 0 ? done : `${done}; skipped: ${absentWords(skipped)}`,
+          },
+        };
       }
       if (!isPending(view)) return { error: failureWords(view), output: { nodes, skipped } };
       if (stop.aborted && !isCancelled) await node.approvals.cancel(request);

@@ -24,14 +24,20 @@ const TIMEOUT_SLACK_MS = 1_000;
 export type ClaimGrant = (node: string, request: AttemptRequest, files: GivenFile[]) => Promise<string | null>;
 
 /** The part of a task that a grant covers, besides its files. */
-export function commandOf({ activity, run: id, key, number }: AttemptRequest): Pick<TaskOrder, 'command' | 'isSkill' | 'environment' | 'outputs'> {
+export function commandOf({
+  activity,
+  run: id,
+  key,
+  number,
+}: AttemptRequest): Pick<TaskOrder, 'command' | 'isSkill' | 'environment' | 'outputs'> {
   const { run, skill, args = [], env = {}, upload = {} } = activity;
   const outputs = Object.keys(upload).filter((file) => file !== STREAMS.upload);
   return {
     command: skill === undefined ? listOf(run) : [skill, ...args],
     isSkill: skill !== undefined,
     // A skill with a grant refuses all variables.
-    environment: skill === undefined ? { ROBONET_RUN: id, ROBONET_STEP: key, ROBONET_ATTEMPT: String(number), ...env } : env,
+    environment:
+      skill === undefined ? { ROBONET_RUN: id, ROBONET_STEP: key, ROBONET_ATTEMPT: String(number), ...env } : env,
     ...(outputs.length > 0 && { outputs }),
   };
 }
@@ -46,7 +52,12 @@ export async function startTask(
   const { api, members, clock } = platform;
   const { image, env = {}, stdin, memory, download = {}, on } = request.activity;
   const versions = new Map(Object.entries(request.versions ?? {}));
-  const stored = await Promise.all(Object.entries(download).map(async ([file, name]) => ({ file, object: await findFile(api, name, versions.get(name)) })));
+  const stored = await Promise.all(
+    Object.entries(download).map(async ([file, name]) => ({
+      file,
+      object: await findFile(api, name, versions.get(name)),
+    })),
+  );
   const files = stored.filter(({ file }) => file !== STREAMS.download);
   const large = files.find(({ object }) => object.size > TASK_LIMITS.filesBytesMax);
   if (large !== undefined)
@@ -54,7 +65,9 @@ export async function startTask(
       `${large.object.name} is larger than ${formatBytes(TASK_LIMITS.filesBytesMax)}; stream it with \`download: { ${STREAMS.download}: NAME }\``,
     );
   if (Object.values(env).some((value) => value.length > TASK_LIMITS.variableCharactersMax))
-    throw new Error(`a value in a script or in \`env\` has at most ${String(TASK_LIMITS.variableCharactersMax)} characters; pass it in \`stdin\``);
+    throw new Error(
+      `a value in a script or in \`env\` has at most ${String(TASK_LIMITS.variableCharactersMax)} characters; pass it in \`stdin\``,
+    );
   const memoryBytes = parseBytes(memory ?? '');
   const order = {
     ...commandOf(request),
@@ -62,14 +75,19 @@ export async function startTask(
     timeoutMs: Math.min(Math.ceil(clock.realDelay(request.timeoutMs)) + TIMEOUT_SLACK_MS, TASK_LIMITS.timeoutMsMax),
     memoryBytes: memoryBytes.kind === 'value' ? memoryBytes.value : null,
     input: stdin !== undefined || stored.length > 0,
-    ...(files.length > 0 && { files: files.map(({ file, object }) => ({ name: file, bytes: object.size, isExecutable: false })) }),
+    ...(files.length > 0 && {
+      files: files.map(({ file, object }) => ({ name: file, bytes: object.size, isExecutable: false })),
+    }),
   };
-  if (isGranted(request.activity) && listOf(on).length !== 1) throw new Error('a step with a grant or secrets needs one node in `on`');
+  if (isGranted(request.activity) && listOf(on).length !== 1)
+    throw new Error('a step with a grant or secrets needs one node in `on`');
   const node = isGranted(request.activity) ? members.find(listOf(on).join()).aid : members.self().aid;
   const { task } = await api.call('run', {
     ...order,
     ...(isGranted(request.activity) && {
-      grantToken: (await claimGrant(node, request, order.files ?? [])) ?? (await obtainGrant(platform, request, order, node, stop)),
+      grantToken:
+        (await claimGrant(node, request, order.files ?? [])) ??
+        (await obtainGrant(platform, request, order, node, stop)),
     }),
     needs: '',
     prefers: '',
@@ -119,7 +137,12 @@ async function obtainGrant(
 }
 
 /** Waits for the task, and stores its files. Aborting `stop` cancels it. */
-export async function finishTask({ api, members }: Platform, id: string, { activity, isOutputUsed }: AttemptRequest, stop: AbortSignal): Promise<Outcome> {
+export async function finishTask(
+  { api, members }: Platform,
+  id: string,
+  { activity, isOutputUsed }: AttemptRequest,
+  stop: AbortSignal,
+): Promise<Outcome> {
   const { upload = {} } = activity;
   const wanted = Object.keys(upload).filter((file) => file !== STREAMS.upload);
   const uploads = new Uploads(api, upload);
@@ -150,17 +173,27 @@ export async function finishTask({ api, members }: Platform, id: string, { activ
     }
     const { rest, isComplete } = files.end();
     keep(rest);
-    const result: Outcome = bytes > bytesMax ? { outputDropped: true } : await outcomeOf(api, withoutFinalBreaks(Buffer.concat(stdout)), isOutputUsed);
-    if (last?.state === 'unknown') return { error: `${members.self().name} restarted while the step ran`, interrupted: true };
+    const result: Outcome =
+      bytes > bytesMax
+        ? { outputDropped: true }
+        : await outcomeOf(api, withoutFinalBreaks(Buffer.concat(stdout)), isOutputUsed);
+    if (last?.state === 'unknown')
+      return { error: `${members.self().name} restarted while the step ran`, interrupted: true };
     if (last?.state !== 'done') return { ...result, error: last?.reason ?? 'the task was stopped' };
     const lastLine = stderr.toString().trim().split('\n').at(-1) ?? '';
     if (last.exitCode === null) return { ...result, error: last.reason ?? 'the command was killed from outside' };
-    if (last.exitCode !== 0) return { ...result, error: `exit code ${String(last.exitCode)}${lastLine === '' ? '' : `: ${lastLine}`}` };
-    if (isTruncated && Object.keys(upload).length > 0) return { error: 'a part of its output was lost on the way, so nothing was stored', interrupted: true };
+    if (last.exitCode !== 0)
+      return { ...result, error: `exit code ${String(last.exitCode)}${lastLine === '' ? '' : `: ${lastLine}`}` };
+    if (isTruncated && Object.keys(upload).length > 0)
+      return { error: 'a part of its output was lost on the way, so nothing was stored', interrupted: true };
     if (stderr.includes(MASKED.files) || (streamed !== undefined && stderr.includes(MASKED.output)))
-      return { error: 'an upload contains one of its secrets, which would be stored as asterisks; compress or encrypt it in the step' };
+      return {
+        error:
+          'an upload contains one of its secrets, which would be stored as asterisks; compress or encrypt it in the step',
+      };
     const missing = wanted.find((file) => !isComplete || !files.saved.includes(file));
-    if (missing !== undefined) return { error: `${missing} is not a complete file; to store a folder, pack it with tar` };
+    if (missing !== undefined)
+      return { error: `${missing} is not a complete file; to store a folder, pack it with tar` };
     return Object.keys(upload).length === 0 ? result : { ...result, stored: await uploads.commit() };
   } catch (error) {
     cancel();

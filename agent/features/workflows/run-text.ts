@@ -6,8 +6,24 @@ import { printable, renderTable, visibleWidth } from '#core/terminal/table.ts';
 import type { RunView, StepView } from './contract.ts';
 import type { StepRecord } from './records.ts';
 
-const MARKS = { pending: '·', waiting: '◌', running: '●', succeeded: '✓', failed: '✗', skipped: '-', cancelled: '✗' } as const;
-const COLOURS = { pending: 'dim', waiting: 'warn', running: 'accent', succeeded: 'good', failed: 'bad', skipped: 'dim', cancelled: 'warn' } as const;
+const MARKS = {
+  pending: '·',
+  waiting: '◌',
+  running: '●',
+  succeeded: '✓',
+  failed: '✗',
+  skipped: '-',
+  cancelled: '✗',
+} as const;
+const COLOURS = {
+  pending: 'dim',
+  waiting: 'warn',
+  running: 'accent',
+  succeeded: 'good',
+  failed: 'bad',
+  skipped: 'dim',
+  cancelled: 'warn',
+} as const;
 const INDENT_MAX = 6;
 const CELL_CHARACTERS_MIN = 24;
 /** Kinds of steps that leave nothing behind. */
@@ -27,7 +43,10 @@ export function detailOf(step: StepView, { steps }: RunView): string {
   if (step.items !== undefined)
     return `${String(steps.filter(({ name, state }) => name.startsWith(`${step.name}[`) && state === 'succeeded').length)} of ${String(step.items)} items`;
   const { output = null } = step;
-  const summary = step.kind === 'query' || step.kind === 'action' ? (output as { readonly summary?: string } | null)?.summary : undefined;
+  const summary =
+    step.kind === 'query' || step.kind === 'action'
+      ? (output as { readonly summary?: string } | null)?.summary
+      : undefined;
   return summary ?? (output === null ? '' : typeof output === 'string' ? output : JSON.stringify(output));
 }
 
@@ -43,7 +62,12 @@ export function headline({ id, workflow, state, startedAt, endedAt, cancelledBy,
 }
 
 /** Each step is indented below those it follows. */
-export function graphLines(run: RunView, palette: Palette, columns: number, steps: readonly StepView[] = run.steps): readonly string[] {
+export function graphLines(
+  run: RunView,
+  palette: Palette,
+  columns: number,
+  steps: readonly StepView[] = run.steps,
+): readonly string[] {
   const rows = steps.map((step) => {
     const [first, last] = [step.attempts[0], step.attempts.at(-1)];
     const tookMs = first === undefined || last?.endedAt == null ? null : last.endedAt - first.startedAt;
@@ -83,11 +107,16 @@ export function reportLines(run: RunView): readonly string[] {
     if (READ_ONLY.includes(kind) || attempts.every(({ node }) => node === null)) return [];
     return [`${name} (${state === 'succeeded' ? 'it has no compensation' : 'it did not finish'})`];
   });
-  return [...lines, `undone: ${undone.join(', ') || 'nothing'}`, ...(left.length === 0 ? [] : [`not undone: ${left.join(', ')}`])];
+  return [
+    ...lines,
+    `undone: ${undone.join(', ') || 'nothing'}`,
+    ...(left.length === 0 ? [] : [`not undone: ${left.join(', ')}`]),
+  ];
 }
 
 function attemptLines(name: string, { state, note, attempts }: StepRecord): readonly string[] {
-  const waits = state === 'waiting' || (state === 'failed' && attempts.length === 0) ? [printable(`${name}: ${note ?? ''}`)] : [];
+  const waits =
+    state === 'waiting' || (state === 'failed' && attempts.length === 0) ? [printable(`${name}: ${note ?? ''}`)] : [];
   if (attempts.every(({ error }) => error === null)) return waits;
   const describe = ({ node, error, endedAt, fallback }: StepRecord['attempts'][number], index: number): string =>
     `${name}, attempt ${String(index + 1)}${fallback === true ? ' (fallback)' : ''}${node === null ? '' : ` on ${node}`}: ${error ?? (endedAt === null ? 'running' : 'succeeded')}`;
@@ -96,5 +125,7 @@ function attemptLines(name: string, { state, note, attempts }: StepRecord): read
 
 export function progressOf({ id, workflow, state }: RunView): Progress {
   if (state === 'running' || state === 'succeeded') return state === 'running' ? 'running' : 'done';
-  return { failure: `run ${id} of ${workflow} ${state === 'failed' ? 'failed' : 'was cancelled'}; see \`robonet workflow show ${id}\`` };
+  return {
+    failure: `run ${id} of ${workflow} ${state === 'failed' ? 'failed' : 'was cancelled'}; see \`robonet workflow show ${id}\``,
+  };
 }

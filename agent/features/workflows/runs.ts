@@ -39,7 +39,12 @@ export class Runs {
   async start({ workflow: given, inputs, dryRun }: Input<'workflows.run'>, caller: Principal): Promise<RunView> {
     if (typeof given !== 'string') {
       await this.#registry.accept(given as Workflow, caller, inputs);
-      return this.#create(given as Workflow, { inputs, origin: this.#platform.members.self().aid, rules: 2 }, caller, dryRun);
+      return this.#create(
+        given as Workflow,
+        { inputs, origin: this.#platform.members.self().aid, rules: 2 },
+        caller,
+        dryRun,
+      );
     }
     await this.#catchUp();
     const { version, origin, rules } = this.#registry.find(given);
@@ -49,22 +54,45 @@ export class Runs {
   }
 
   /** Uses the given definition, else the saved one if it was saved after the run began, else the run's own. */
-  async retry({ run: reference, from, definition, inputs: given, dryRun }: Input<'workflows.retry'>, caller: Principal): Promise<RunView> {
+  async retry(
+    { run: reference, from, definition, inputs: given, dryRun }: Input<'workflows.retry'>,
+    caller: Principal,
+  ): Promise<RunView> {
     await this.#catchUp();
     const previous = await this.find(reference);
-    if (previous.state === 'running') throw new Fault(errors['RN-WORKFLOW-003'], `run ${previous.id} has not finished; wait for it, or cancel it`);
+    if (previous.state === 'running')
+      throw new Fault(errors['RN-WORKFLOW-003'], `run ${previous.id} has not finished; wait for it, or cancel it`);
     const saved = this.#repository.saved.get(previous.workflow);
     const { version, origin, rules } = saved !== undefined && saved.savedAt >= previous.startedAt ? saved : previous;
     const workflow = (definition as Workflow | undefined) ?? this.#repository.definition(version);
     if (workflow.name !== previous.workflow)
-      throw new Fault(errors['RN-WORKFLOW-001'], `the file defines ${workflow.name}, but the run is one of ${previous.workflow}`);
+      throw new Fault(
+        errors['RN-WORKFLOW-001'],
+        `the file defines ${workflow.name}, but the run is one of ${previous.workflow}`,
+      );
     const steps = Object.keys(workflow.steps);
-    if (from !== undefined && !steps.includes(from)) throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${from}'${suggest(from, steps)}`);
-    const inputs = { ...Object.fromEntries(Object.entries(previous.inputs).filter(([name]) => Object.hasOwn(workflow.inputs ?? {}, name))), ...given };
-    await (definition === undefined ? this.#registry.verify(workflow, caller, inputs) : this.#registry.accept(workflow, caller, inputs));
-    const source = definition === undefined ? { version, origin, ...(rules && { rules }) } : { origin: this.#platform.members.self().aid, rules: 2 as const };
+    if (from !== undefined && !steps.includes(from))
+      throw new Fault(errors['RN-WORKFLOW-002'], `there is no step '${from}'${suggest(from, steps)}`);
+    const inputs = {
+      ...Object.fromEntries(
+        Object.entries(previous.inputs).filter(([name]) => Object.hasOwn(workflow.inputs ?? {}, name)),
+      ),
+      ...given,
+    };
+    await (definition === undefined
+      ? this.#registry.verify(workflow, caller, inputs)
+      : this.#registry.accept(workflow, caller, inputs));
+    const source =
+      definition === undefined
+        ? { version, origin, ...(rules && { rules }) }
+        : { origin: this.#platform.members.self().aid, rules: 2 as const };
     const retry = { of: previous.id, from: from ?? null };
-    return this.#create(workflow, { ...source, inputs, retry, trigger: { ...previous.trigger, kind: 'manual' } }, caller, dryRun);
+    return this.#create(
+      workflow,
+      { ...source, inputs, retry, trigger: { ...previous.trigger, kind: 'manual' } },
+      caller,
+      dryRun,
+    );
   }
 
   async cancel(reference: string, caller: Principal, dryRun: boolean): Promise<RunView> {
@@ -72,9 +100,13 @@ export class Runs {
     for (;;) {
       const run = await this.find(reference);
       const record = active.get(run.id);
-      if (record === undefined) throw new Fault(errors['RN-WORKFLOW-003'], `run ${run.id} has ended already (${this.view(run).state})`);
+      if (record === undefined)
+        throw new Fault(errors['RN-WORKFLOW-003'], `run ${run.id} has ended already (${this.view(run).state})`);
       await this.#registry.requireAdminOf(run, caller, 'compensate');
-      const cancelled = active.put(run.id, { ...record, cancelledBy: record.cancelledBy ?? fixedName(caller) ?? this.#platform.members.self().name });
+      const cancelled = active.put(run.id, {
+        ...record,
+        cancelledBy: record.cancelledBy ?? fixedName(caller) ?? this.#platform.members.self().name,
+      });
       if (dryRun || (await this.#repository.commit([cancelled], [active.unchanged(run.id)]))) return this.view(run);
     }
   }
@@ -87,13 +119,18 @@ export class Runs {
         steps
           .list(`${run}/`)
           .flatMap(({ key: step, value: { question } }) =>
-            question === undefined || decisions.get(`${run}/${step}`) !== undefined ? [] : [{ run, workflow, step, message: question }],
+            question === undefined || decisions.get(`${run}/${step}`) !== undefined
+              ? []
+              : [{ run, workflow, step, message: question }],
           ),
       );
   }
 
   /** The first answer counts. */
-  async approve({ run: reference, step, approved, dryRun }: Input<'workflows.approve'>, caller: Principal): Promise<ApprovalView> {
+  async approve(
+    { run: reference, step, approved, dryRun }: Input<'workflows.approve'>,
+    caller: Principal,
+  ): Promise<ApprovalView> {
     await this.#catchUp();
     const { steps, decisions } = this.#repository;
     const { id, version } = await this.find(reference);
@@ -101,20 +138,32 @@ export class Runs {
     for (;;) {
       const all = this.approvals();
       const isMeant = ({ run, workflow }: ApprovalView): boolean => run === id || workflow === reference;
-      const [found, ...others] = all.filter((waiting) => isMeant(waiting) && (step === undefined || waiting.step === step));
+      const [found, ...others] = all.filter(
+        (waiting) => isMeant(waiting) && (step === undefined || waiting.step === step),
+      );
       if (found === undefined)
         throw new Fault(
           errors['RN-WORKFLOW-003'],
           `${step === undefined ? 'no step' : `step ${step}`} of run ${id} ${step === undefined ? 'waits' : 'does not wait'} for approval`,
         );
       if (others.length > 0)
-        throw new Fault(errors['RN-WORKFLOW-003'], `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`);
+        throw new Fault(
+          errors['RN-WORKFLOW-003'],
+          `several steps wait; name one: ${[found, ...others].map((one) => `${one.run} ${one.step}`).join(', ')}`,
+        );
       await this.#registry.requireAdminOf(await this.find(found.run), caller);
       const key = `${found.run}/${found.step}`;
       const { authority } = this.#platform;
-      const author = approved ? authority.sign(authority.forAdminWork(caller), approvalSubject(found.run, found.step)) : undefined;
-      const decision = decisions.put(key, { approved, by: fixedName(caller) ?? this.#platform.members.self().name, author });
-      if (dryRun || (await this.#repository.commit([decision], [decisions.unchanged(key), steps.unchanged(key)]))) return found;
+      const author = approved
+        ? authority.sign(authority.forAdminWork(caller), approvalSubject(found.run, found.step))
+        : undefined;
+      const decision = decisions.put(key, {
+        approved,
+        by: fixedName(caller) ?? this.#platform.members.self().name,
+        author,
+      });
+      if (dryRun || (await this.#repository.commit([decision], [decisions.unchanged(key), steps.unchanged(key)])))
+        return found;
     }
   }
 
@@ -131,16 +180,24 @@ export class Runs {
     await this.#catchUp();
     const all = this.list();
     const byPrefix = all.filter(({ id }) => id.startsWith(reference));
-    const found = all.find(({ workflow }) => workflow === reference) ?? (byPrefix.length === 1 ? byPrefix[0] : undefined);
+    const found =
+      all.find(({ workflow }) => workflow === reference) ?? (byPrefix.length === 1 ? byPrefix[0] : undefined);
     if (found !== undefined) return found;
-    if (byPrefix.length > 1) throw new Fault(errors['RN-WORKFLOW-002'], `several runs begin with ${reference}; type more of the id`);
-    throw new Fault(errors['RN-WORKFLOW-002'], `there is no run of '${reference}'${suggest(reference, [...new Set(all.map(({ workflow }) => workflow))])}`);
+    if (byPrefix.length > 1)
+      throw new Fault(errors['RN-WORKFLOW-002'], `several runs begin with ${reference}; type more of the id`);
+    throw new Fault(
+      errors['RN-WORKFLOW-002'],
+      `there is no run of '${reference}'${suggest(reference, [...new Set(all.map(({ workflow }) => workflow))])}`,
+    );
   }
 
   view(known: RunRecord, workflow: Workflow = this.#repository.definition(known.version)): RunView {
     const { leader, members } = this.#platform;
     const run = this.#repository.runs.get(known.id) ?? known;
-    const coordinator = run.state === 'running' ? (members.list().find(({ aid }) => aid === leader.current(ELECTION))?.name ?? null) : null;
+    const coordinator =
+      run.state === 'running'
+        ? (members.list().find(({ aid }) => aid === leader.current(ELECTION))?.name ?? null)
+        : null;
     const cancelledBy = this.#repository.active.get(run.id)?.cancelledBy ?? null;
     return { ...run, coordinator, cancelledBy, steps: stepViews(workflow, this.#repository.stepsOf(run.id)) };
   }
@@ -149,31 +206,48 @@ export class Runs {
     const { runs, steps } = this.#repository;
     const run = await this.find(reference);
     const wakeup = new Wakeup();
-    const subscriptions = [runs.onChange(run.id, wakeup.wake), ...(endOnly ? [] : [steps.onChange(`${run.id}/`, wakeup.wake)])];
+    const subscriptions = [
+      runs.onChange(run.id, wakeup.wake),
+      ...(endOnly ? [] : [steps.onChange(`${run.id}/`, wakeup.wake)]),
+    ];
     try {
       for (;;) {
         const current = runs.get(run.id);
-        if (current === undefined) throw new Fault(errors['RN-WORKFLOW-002'], `run ${run.id} has ended and left the history`);
+        if (current === undefined)
+          throw new Fault(errors['RN-WORKFLOW-002'], `run ${run.id} has ended and left the history`);
         if (!endOnly || current.state !== 'running') yield this.view(current);
         if (current.state !== 'running') return;
         if (!endOnly) await sleep(WATCH_MS_MIN);
         await wakeup.sleep(WATCH_MS_MAX, signal);
-        if (signal.aborted || this.#platform.signal.aborted) throw new Fault('RN-AGENT-001', `the agent is stopping; run ${run.id} continues`);
+        if (signal.aborted || this.#platform.signal.aborted)
+          throw new Fault('RN-AGENT-001', `the agent is stopping; run ${run.id} continues`);
       }
     } finally {
       for (const unsubscribe of subscriptions) unsubscribe();
     }
   }
 
-  async #create(workflow: Workflow, fields: Pick<RunRecord, 'inputs' | 'origin'> & Partial<RunRecord>, caller: Principal, dryRun: boolean): Promise<RunView> {
+  async #create(
+    workflow: Workflow,
+    fields: Pick<RunRecord, 'inputs' | 'origin'> & Partial<RunRecord>,
+    caller: Principal,
+    dryRun: boolean,
+  ): Promise<RunView> {
     const repository = this.#repository;
     if (repository.active.keys().length + this.#starting >= LIMITS.activeRunsMax)
       throw new Fault(errors['RN-WORKFLOW-004'], `${String(LIMITS.activeRunsMax)} runs are unfinished`);
-    const draft = newRun(workflow, { trigger: { kind: 'manual' }, startedAt: Math.round(this.#platform.clock.now().wall), ...fields });
+    const draft = newRun(workflow, {
+      trigger: { kind: 'manual' },
+      startedAt: Math.round(this.#platform.clock.now().wall),
+      ...fields,
+    });
     this.#starting += 1;
     try {
       const run = await this.#registry.authorize(draft, workflow, caller, dryRun);
-      await this.#platform.store.transact({ writes: [repository.definitions.put(run.version, workflow), ...repository.start(run)], dryRun });
+      await this.#platform.store.transact({
+        writes: [repository.definitions.put(run.version, workflow), ...repository.start(run)],
+        dryRun,
+      });
       return this.view(run, workflow);
     } finally {
       this.#starting -= 1;

@@ -29,9 +29,13 @@ export function saveWorkflow(
       .replace(/^[^A-Za-z]+/, '')
       .slice(0, 63) || 'plan';
   const { triggers, steps: graph } = workflowOfPlan(name, steps, scriptActivity);
-  const text = new Document({ name, description: sentence, triggers, steps: graph }, { aliasDuplicateObjects: false }).toString({ lineWidth: 0 });
+  const text = new Document(
+    { name, description: sentence, triggers, steps: graph },
+    { aliasDuplicateObjects: false },
+  ).toString({ lineWidth: 0 });
   const { workflow } = parseWorkflow(path, text);
-  const refuse = (why: string): Fault => new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be written: ${why}`, { next: 'Give another path to --save.' });
+  const refuse = (why: string): Fault =>
+    new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be written: ${why}`, { next: 'Give another path to --save.' });
   if (existsSync(path)) throw refuse('it exists already');
   if (dryRun) return sayWould(context, `write the workflow ${name} to ${path}`) ?? EXIT.ok;
   try {
@@ -40,13 +44,16 @@ export function saveWorkflow(
     throw refuse(fileTrouble(error));
   }
   output.document('workflow-file', { path, definition: workflow });
-  output.line(`wrote ${path}; nothing ran. Next: robonet workflow ${stepOf(steps, 'schedule') === undefined ? 'run' : 'apply'} ${path}`);
+  output.line(
+    `wrote ${path}; nothing ran. Next: robonet workflow ${stepOf(steps, 'schedule') === undefined ? 'run' : 'apply'} ${path}`,
+  );
   return EXIT.ok;
 }
 
 /** The script becomes part of the workflow, and its interpreter reads it from standard input. */
 function scriptActivity(path: string): Activity {
   const file = readTextFile(path, LIMITS.definitionBytesMax);
-  if (file.kind === 'problem') throw new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
+  if (file.kind === 'problem')
+    throw new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
   return { run: [...interpreterOf(path).slice(0, -1), '-'], stdin: file.text.replaceAll('${{', () => "${{ '$' }}{{") };
 }

@@ -27,7 +27,14 @@ async function start(): Promise<void> {
   });
   agent = await startFakeAgent({
     status: () => ({ nodes: NAMES.map((name) => ({ name, capabilities: null })) }) as unknown as StatusAnswer, // as much as sentences look at
-    'schedule-draft': () => ({ nextAt: at, targets: ['attic'], risk: 'service', needed: 2, voters: 3, asksOthers: true }),
+    'schedule-draft': () => ({
+      nextAt: at,
+      targets: ['attic'],
+      risk: 'service',
+      needed: 2,
+      voters: 3,
+      asksOthers: true,
+    }),
     'schedule-add': ({ steps, sentence: said }) => {
       kept.push(view(steps, said));
       return view(steps, said);
@@ -36,7 +43,9 @@ async function start(): Promise<void> {
     'workflows.list': () => ({ workflows: [], runs: [] }),
     schedule: () => ({
       schedule: kept[0]!,
-      answers: [['temperature', [{ kind: 'answered', aid: 'rn1shed', name: 'shed', left: 0, rows: [{ temperature: 82 }] }]]],
+      answers: [
+        ['temperature', [{ kind: 'answered', aid: 'rn1shed', name: 'shed', left: 0, rows: [{ temperature: 82 }] }]],
+      ],
     }),
     'schedule-run': () => kept[0]!,
     'schedule-remove': () => kept.pop()!,
@@ -49,15 +58,25 @@ describe('a sentence with a schedule', () => {
     await start();
     const { out } = await agent.robonet(['do', '--plan', sentence]);
     expect(out).toContain('schedule    every day at 03:00\n');
-    expect(out).toContain('next        Sat 2026-05-02 03:00\n  targets     attic\n  risk        service; 2 of 3 voters must be online to approve each run\n');
-    const { id } = JSON.parse((await agent.robonet(['do', '--plan', sentence, '--json'])).out) as { readonly id: string };
+    expect(out).toContain(
+      'next        Sat 2026-05-02 03:00\n  targets     attic\n  risk        service; 2 of 3 voters must be online to approve each run\n',
+    );
+    const { id } = JSON.parse((await agent.robonet(['do', '--plan', sentence, '--json'])).out) as {
+      readonly id: string;
+    };
     expect((await agent.robonet(['do', sentence, '--dry-run'])).out).toMatch(
       /^would save this schedule and run it next at Sat 2026-05-02 03:00: schedule every day at 03:00; query attic; act/,
     );
-    expect(await agent.robonet(['do', sentence])).toMatchObject({ code: 77, err: expect.stringContaining(`--confirm ${id}`) });
+    expect(await agent.robonet(['do', sentence])).toMatchObject({
+      code: 77,
+      err: expect.stringContaining(`--confirm ${id}`),
+    });
     expect(await agent.robonet(['do', sentence, '--confirm', '0'.repeat(16)])).toMatchObject({ code: 77 });
     expect([methods().includes('schedule-add'), methods().includes('act')]).toEqual([false, false]);
-    expect(await agent.robonet(['do', sentence, '--confirm', id])).toMatchObject({ code: 0, out: expect.stringContaining('next at Sat 2026-05-02 03:00') });
+    expect(await agent.robonet(['do', sentence, '--confirm', id])).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('next at Sat 2026-05-02 03:00'),
+    });
     expect(kept.map(({ steps }) => steps.map(({ kind }) => kind))).toEqual([['schedule', 'query', 'act', 'tell']]);
   });
 });
@@ -77,10 +96,16 @@ describe('robonet schedule', () => {
     expect((await agent.robonet(['schedule'])).out).toMatch(/01234567 {2}Sat 2026-05-02 03:00 {2}notification/);
     for (const words of [['show'], ['run']]) {
       const { code, out } = await agent.robonet(['schedule', ...words, '0123']);
-      expect([code, out]).toEqual([1, expect.stringMatching(/notification +shed \(temperature 82 °C\)[^]*NODE +BECAUSE\nshed +temperature 82 °C/)]);
+      expect([code, out]).toEqual([
+        1,
+        expect.stringMatching(/notification +shed \(temperature 82 °C\)[^]*NODE +BECAUSE\nshed +temperature 82 °C/),
+      ]);
     }
-    expect(JSON.parse((await agent.robonet(['schedule', 'show', '0123', '--json'])).out)).toMatchObject({ nodes: [{ name: 'shed' }] });
-    for (const verb of ['run', 'remove', 'dismiss']) expect((await agent.robonet(['schedule', verb, '0123', '--dry-run'])).out).toMatch(/^would /);
+    expect(JSON.parse((await agent.robonet(['schedule', 'show', '0123', '--json'])).out)).toMatchObject({
+      nodes: [{ name: 'shed' }],
+    });
+    for (const verb of ['run', 'remove', 'dismiss'])
+      expect((await agent.robonet(['schedule', verb, '0123', '--dry-run'])).out).toMatch(/^would /);
     expect(await agent.robonet(['schedule', 'remove', '0123'])).toMatchObject({ code: 0, out: `removed: "${hot}"\n` });
     expect(methods().filter((method) => method === 'schedule-run')).toHaveLength(1);
   });

@@ -47,9 +47,15 @@ export async function listSchedules(invocation: Invocation, { output, signal }: 
   const runs = nextRuns(workflows);
   output.document('schedules', { schedules });
   if (schedules.length + runs.length === 0)
-    output.line('no schedules. For example: robonet do "every night run a security scan and tell me if anything is odd"');
+    output.line(
+      'no schedules. For example: robonet do "every night run a security scan and tell me if anything is odd"',
+    );
   if (schedules.length > 0) output.line(...table(schedules, output.palette.dim));
-  if (runs.length > 0) output.line('Scheduled workflows, which `robonet workflow` shows and removes:', ...runs.map((run) => printable(`  ${run}`)));
+  if (runs.length > 0)
+    output.line(
+      'Scheduled workflows, which `robonet workflow` shows and removes:',
+      ...runs.map((run) => printable(`  ${run}`)),
+    );
 }
 
 function table(schedules: readonly ScheduleView[], dim: (text: string) => string): readonly string[] {
@@ -88,7 +94,9 @@ function tell({ schedule, answers, verbs }: Awaited<ReturnType<typeof read>>, co
       ['sentence', printable(schedule.sentence)],
       ['when', `${schedule.when}; ${nextWords(schedule)}`],
       ['last run', lastWords(schedule.last)],
-      ...(schedule.told === null ? [] : [['notification', printable(`${schedule.told.text} (since ${localTime(schedule.told.since)})`)] as const]),
+      ...(schedule.told === null
+        ? []
+        : [['notification', printable(`${schedule.told.text} (since ${localTime(schedule.told.since)})`)] as const]),
     ]),
     ...schedule.steps.map((step) => printable(`  ${stepWords(step)}`)),
   );
@@ -100,14 +108,18 @@ function tell({ schedule, answers, verbs }: Awaited<ReturnType<typeof read>>, co
 }
 
 function lastWords(last: LastRun | null): string {
-  return last === null ? 'none yet' : printable(`${localTime(last.at)}, ${formatDuration(last.tookMs)}, ${STATES[last.state]}: ${last.text}`);
+  return last === null
+    ? 'none yet'
+    : printable(`${localTime(last.at)}, ${formatDuration(last.tookMs)}, ${STATES[last.state]}: ${last.text}`);
 }
 
 async function read(invocation: Invocation, { signal }: VerbContext) {
   const client = clientFor(invocation);
   const name = invocation.argument(0) ?? '';
   if (isScheduledSentence(name))
-    throw new Fault('RN-CLI-001', `${name} is a workflow`, { next: `Use \`robonet workflow show ${name}\` or \`robonet workflow remove ${name}\`.` });
+    throw new Fault('RN-CLI-001', `${name} is a workflow`, {
+      next: `Use \`robonet workflow show ${name}\` or \`robonet workflow remove ${name}\`.`,
+    });
   const { schedule, answers } = await client.call('schedule', { schedule: name }, { signal });
   const verbs = await installedVerbs(client, schedule.steps);
   // The plugin of its query may have been removed.
@@ -122,7 +134,8 @@ export async function runSchedule(invocation: Invocation, context: VerbContext):
     return EXIT.ok;
   }
   await clientFor(invocation).call('schedule-run', { schedule: schedule.id }, { signal: context.signal });
-  if (schedule.steps.some(({ kind }) => kind === 'act')) context.output.note('approval requested; `robonet requests` shows whether it needs a manual approval');
+  if (schedule.steps.some(({ kind }) => kind === 'act'))
+    context.output.note('approval requested; `robonet requests` shows whether it needs a manual approval');
   for (;;) {
     const now = await read(invocation, context);
     if (!now.schedule.running) return tell(now, context);
@@ -131,16 +144,24 @@ export async function runSchedule(invocation: Invocation, context: VerbContext):
 }
 
 /** `robonet schedule remove`, `robonet schedule dismiss`. */
-export async function changeSchedule(how: 'remove' | 'dismiss', invocation: Invocation, context: VerbContext): Promise<undefined> {
+export async function changeSchedule(
+  how: 'remove' | 'dismiss',
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
   const { schedule } = await read(invocation, context);
   const { id, sentence } = schedule;
   if (invocation.flag('dryRun'))
     return sayWould(
       context,
-      how === 'remove' ? `remove schedule ${id.slice(0, 8)}, "${sentence}"` : `clear the notification of schedule ${id.slice(0, 8)} from the status`,
+      how === 'remove'
+        ? `remove schedule ${id.slice(0, 8)}, "${sentence}"`
+        : `clear the notification of schedule ${id.slice(0, 8)} from the status`,
     );
   const changed = await clientFor(invocation).call(`schedule-${how}`, { schedule: id }, { signal: context.signal });
   context.output.document('schedule', changed);
-  context.output.line(printable(how === 'remove' ? `removed: "${sentence}"` : 'dismissed; it returns if a later run finds the same'));
+  context.output.line(
+    printable(how === 'remove' ? `removed: "${sentence}"` : 'dismissed; it returns if a later run finds the same'),
+  );
   return undefined;
 }

@@ -4,9 +4,15 @@ import { agentSilent } from '#agent/cli/options.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type VerbSpec } from '#core/node/command-line/verb.ts';
 
-const scheduleNumbers = completer(async (client) => (await client.call('schedules', {}, COMPLETION)).map(({ id }) => id.slice(0, 8)));
+const scheduleNumbers = completer(async (client) =>
+  (await client.call('schedules', {}, COMPLETION)).map(({ id }) => id.slice(0, 8)),
+);
 
-const scheduleArgument: ArgumentSpec = { form: '<schedule>', text: 'its ID or a unique prefix', complete: scheduleNumbers };
+const scheduleArgument: ArgumentSpec = {
+  form: '<schedule>',
+  text: 'its ID or a unique prefix',
+  complete: scheduleNumbers,
+};
 const unknown = [EXIT.badInput, 'no such schedule'] as const;
 const notWell = [EXIT.failed, 'the last run failed, or raised a notification'] as const;
 
@@ -45,7 +51,8 @@ export const scheduleVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet schedule dismiss 3fa9c2d1', 'the message returns if the next run finds the same']],
       exits: [unknown, agentSilent],
-      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('dismiss', invocation, context),
+      run: async (invocation, context) =>
+        (await import('./schedule-command.ts')).changeSchedule('dismiss', invocation, context),
     },
     {
       name: 'remove',
@@ -54,7 +61,8 @@ export const scheduleVerb: VerbSpec = {
       options: [dryRunOption],
       examples: [['robonet schedule remove 3fa9c2d1', 'the same sentence recreates it with the same ID']],
       exits: [unknown, agentSilent],
-      run: async (invocation, context) => (await import('./schedule-command.ts')).changeSchedule('remove', invocation, context),
+      run: async (invocation, context) =>
+        (await import('./schedule-command.ts')).changeSchedule('remove', invocation, context),
     },
   ],
   run: async (invocation, context) => (await import('./schedule-command.ts')).listSchedules(invocation, context),

@@ -73,7 +73,8 @@ export class Scheduler {
           this.#platform.log(isFault(error) ? 'debug' : 'error', `the triggers of ${name} failed: ${messageOf(error)}`);
           delayMs = Math.min(delayMs, RETRY_MS);
         }
-      for (const [key, { ended }] of this.#subscriptions) if (!keys.has(key) && this.#subscriptions.delete(key)) ended.abort();
+      for (const [key, { ended }] of this.#subscriptions)
+        if (!keys.has(key) && this.#subscriptions.delete(key)) ended.abort();
       await this.#wakeup.sleep(this.#platform.clock.realDelay(delayMs), signal);
     }
     unsubscribe();
@@ -106,13 +107,18 @@ export class Scheduler {
     if (due.kind === 'missed' || (due.kind === 'run' && repository.isRunning(workflow.name))) {
       const before = repository.status.get(workflow.name) ?? NO_STATUS;
       writes.push(
-        repository.status.put(workflow.name, missedStatus(before, workflow.name, saved.schedule, due.at, now, due.kind === 'run' ? 'running' : 'late')),
+        repository.status.put(
+          workflow.name,
+          missedStatus(before, workflow.name, saved.schedule, due.at, now, due.kind === 'run' ? 'running' : 'late'),
+        ),
       );
     } else if (due.kind === 'run') {
       if (this.#isFull()) return RETRY_MS;
       writes.push(...this.#start(entry, { kind: 'time', time: new Date(due.at).toISOString() }));
     }
-    return (await this.#commit(entry, { position: now, seen: [] }, writes)) ? nextAfter(trigger, now, saved.zone) - this.#platform.clock.now().wall : RETRY_MS;
+    return (await this.#commit(entry, { position: now, seen: [] }, writes))
+      ? nextAfter(trigger, now, saved.zone) - this.#platform.clock.now().wall
+      : RETRY_MS;
   }
 
   async #handleEvent(entry: Entry, cursor: Cursor): Promise<Millis> {
@@ -138,7 +144,11 @@ export class Scheduler {
             subscription.pending.set(event.id, event);
           }
         } catch (error) {
-          if (!signal.aborted) this.#platform.log(isFault(error) ? 'debug' : 'error', `trigger ${key} lost its events: ${messageOf(error)}`);
+          if (!signal.aborted)
+            this.#platform.log(
+              isFault(error) ? 'debug' : 'error',
+              `trigger ${key} lost its events: ${messageOf(error)}`,
+            );
         }
         await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined); // aborted
       }
@@ -157,7 +167,14 @@ export class Scheduler {
     if (this.#platform.authority.rightsOf(saved.author, subjectOf(saved.version)).role === null) return [];
     const startedAt = Math.round(this.#platform.clock.now().wall);
     return this.#term.repository.start(
-      newRun(workflow, { trigger, origin: saved.origin, version: saved.version, author: saved.author, ...(saved.rules && { rules: saved.rules }), startedAt }),
+      newRun(workflow, {
+        trigger,
+        origin: saved.origin,
+        version: saved.version,
+        author: saved.author,
+        ...(saved.rules && { rules: saved.rules }),
+        startedAt,
+      }),
     );
   }
 

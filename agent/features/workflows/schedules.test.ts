@@ -13,7 +13,12 @@ import { start } from './service.ts';
 const FIXTURE = join(import.meta.dirname, '../../../test/fixtures/state-b7fa499');
 const hot = { question: 'temperature', column: 'temperature', is: '>', value: 70 };
 const every = (minutes: number) => ({ kind: 'schedule', timing: { kind: 'interval', minutes } });
-const asking = [{ kind: 'query', needs: [], on: [] }, { kind: 'scatter', questions: ['temperature'] }, { kind: 'gather' }, { kind: 'synthesize', as: 'table' }];
+const asking = [
+  { kind: 'query', needs: [], on: [] },
+  { kind: 'scatter', questions: ['temperature'] },
+  { kind: 'gather' },
+  { kind: 'synthesize', as: 'table' },
+];
 const tellIfHot = [every(60), ...asking, { kind: 'tell', if: 'any', conditions: [hot] }];
 const rebootShed = [
   every(1_440),
@@ -55,18 +60,30 @@ function staged(platform) {
     ...platform,
     api: { ...api, call },
     as: (principal) => staged(platform.as(principal)),
-    node: new Proxy(node, { get: (target, key) => (key === 'highRiskRequest' ? highRiskRequest : (target[key]?.bind?.(target) ?? target[key])) }),
-    clock: { rate: 1, now: () => ({ mono: clock.now().mono * 1_000, wall: Date.now() + offset }), realDelay: (span) => Math.min(span, 100) },
+    node: new Proxy(node, {
+      get: (target, key) =>
+        key === 'highRiskRequest' ? highRiskRequest : (target[key]?.bind?.(target) ?? target[key]),
+    }),
+    clock: {
+      rate: 1,
+      now: () => ({ mono: clock.now().mono * 1_000, wall: Date.now() + offset }),
+      realDelay: (span) => Math.min(span, 100),
+    },
   };
 }
 
 const features = builtIn.map((feature) =>
-  feature.name === 'workflows' ? { ...feature, service: async () => ({ start: (platform) => start(staged(platform)) }) } : feature,
+  feature.name === 'workflows'
+    ? { ...feature, service: async () => ({ start: (platform) => start(staged(platform)) }) }
+    : feature,
 );
 const api = (index = 0) => mesh.agents[index].client;
 const add = async (steps) => (await api().call('schedule-add', { sentence: 'as it was said', steps })).id;
 const view = async (id: string, index = 0) => (await api(index).call('schedule', { schedule: id })).schedule;
-const codes = async (index = 0) => (await api(index).call('events', { limit: 200 })).map(({ code }) => code).filter((code) => code.startsWith('SCHEDULE'));
+const codes = async (index = 0) =>
+  (await api(index).call('events', { limit: 200 }))
+    .map(({ code }) => code)
+    .filter((code) => code.startsWith('SCHEDULE'));
 
 /** Puts the clock just past the schedule's next time, and waits for that run. */
 async function nextRun(id: string, lateMs = 1_000) {
@@ -102,10 +119,16 @@ describe('a schedule (K-27, K-28, K-29)', { timeout: 60_000 }, () => {
     shed = 85;
     expect((await nextRun(id)).told.text).toBe('shed (temperature 85 °C)');
     await eventually(async () => expect(await codes(1)).toEqual(['SCHEDULE_TELLS', 'SCHEDULE_RAN']));
-    expect(mesh.agents[1].platform('workflows').problems()).toContainEqual(expect.objectContaining({ code: 'SCHEDULE_TELLS' }));
-    for (const index of [0, 1]) expect((await api(index).call('schedule', { schedule: id })).answers[0][1]).toHaveLength(2);
+    expect(mesh.agents[1].platform('workflows').problems()).toContainEqual(
+      expect.objectContaining({ code: 'SCHEDULE_TELLS' }),
+    );
+    for (const index of [0, 1])
+      expect((await api(index).call('schedule', { schedule: id })).answers[0][1]).toHaveLength(2);
     shed = 'silent';
-    expect(await nextRun(id)).toMatchObject({ last: { state: 'failed' }, told: { text: expect.stringContaining('no answer from shed') } });
+    expect(await nextRun(id)).toMatchObject({
+      last: { state: 'failed' },
+      told: { text: expect.stringContaining('no answer from shed') },
+    });
     expect((await api(1).call('schedule-dismiss', { schedule: id })).told).toBeNull();
     shed = 50;
     expect(await nextRun(id)).toMatchObject({ last: { state: 'well' }, told: null });
@@ -124,13 +147,21 @@ describe('a schedule (K-27, K-28, K-29)', { timeout: 60_000 }, () => {
     const id = await add(rebootShed);
     expect((await nextRun(id)).last).toMatchObject({ state: 'well', text: 'shed: rebooted', nodes: ['shed'] });
     expect(ordered).toEqual([
-      expect.objectContaining({ action: 'reboot', on: ['shed'], unattended: false, reason: `schedule ${id.slice(0, 8)}: as it was said` }),
+      expect.objectContaining({
+        action: 'reboot',
+        on: ['shed'],
+        unattended: false,
+        reason: `schedule ${id.slice(0, 8)}: as it was said`,
+      }),
     ]);
     offset = (await view(id)).nextAt + HOUR - Date.now();
     await eventually(async () => expect(await codes()).toContain('SCHEDULE_MISSED'));
     expect([ordered.length, (await view(id)).told.text]).toEqual([1, expect.stringContaining('was skipped')]);
     phase = 'expired';
-    expect((await nextRun(id)).last).toMatchObject({ state: 'told', text: expect.stringContaining('0 of 2 approvals') });
+    expect((await nextRun(id)).last).toMatchObject({
+      state: 'told',
+      text: expect.stringContaining('0 of 2 approvals'),
+    });
   });
 
   it('follows a request through a restart, and never runs twice at once', async () => {
@@ -155,7 +186,9 @@ describe('a schedule (K-27, K-28, K-29)', { timeout: 60_000 }, () => {
   });
 
   it('refuses a comparison of two nodes at once', async () => {
-    await expect(add([every(60), ...asking.slice(0, 3), { kind: 'synthesize', as: 'anomalies' }])).rejects.toMatchObject({ code: 'RN-TASK-007' });
+    await expect(
+      add([every(60), ...asking.slice(0, 3), { kind: 'synthesize', as: 'anomalies' }]),
+    ).rejects.toMatchObject({ code: 'RN-TASK-007' });
   });
 });
 
@@ -193,7 +226,12 @@ describe('the schedules of release 0.1', { timeout: 60_000 }, () => {
   });
 
   it('report a damaged file', async () => {
-    await restart(() => writeFileSync(path(), Buffer.concat([released.subarray(0, 20), Buffer.from('damage'), released.subarray(26), released])));
+    await restart(() =>
+      writeFileSync(
+        path(),
+        Buffer.concat([released.subarray(0, 20), Buffer.from('damage'), released.subarray(26), released]),
+      ),
+    );
     await eventually(async () => expect(await codes()).toContain('SCHEDULES_DAMAGED'));
   });
 });

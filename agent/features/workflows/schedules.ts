@@ -34,7 +34,13 @@ export class Schedules {
   readonly #registry: Registry;
   readonly #history: History;
 
-  constructor(platform: Platform, repositories: readonly Repository[], local: LocalSchedules, registry: Registry, history: History) {
+  constructor(
+    platform: Platform,
+    repositories: readonly Repository[],
+    local: LocalSchedules,
+    registry: Registry,
+    history: History,
+  ) {
     this.#platform = platform;
     this.#repositories = repositories;
     this.#local = local;
@@ -55,10 +61,17 @@ export class Schedules {
     const id = graphId(steps);
     const all = this.#all();
     if (!all.some(({ schedule }) => schedule.id === id)) {
-      if (all.length >= LIMITS.schedulesMax) throw new Fault('RN-TASK-012', `there are ${String(all.length)} schedules`);
+      if (all.length >= LIMITS.schedulesMax)
+        throw new Fault('RN-TASK-012', `there are ${String(all.length)} schedules`);
       const now = this.#now();
       const { mesh, nodes } = meantBy(steps, this.#platform.node.status());
-      const entry = { id, sentence, steps: steps as ScheduleRecord['steps'], meant: { mesh, nodes: [...nodes] }, zone: systemTimeZone() };
+      const entry = {
+        id,
+        sentence,
+        steps: steps as ScheduleRecord['steps'],
+        meant: { mesh, nodes: [...nodes] },
+        zone: systemTimeZone(),
+      };
       await this.#local.add({ ...entry, addedAt: now, served: now, ordering: null, last: null, told: null }, caller);
       await this.#local.migrate().catch((error: unknown) => {
         if (!isFault(error)) throw error;
@@ -85,7 +98,9 @@ export class Schedules {
       version: saved.version,
       startedAt: this.#now(),
     });
-    await repository.commit(repository.start(await this.#registry.authorize(run, workflow, caller, false)), [repository.saved.unchanged(name)]);
+    await repository.commit(repository.start(await this.#registry.authorize(run, workflow, caller, false)), [
+      repository.saved.unchanged(name),
+    ]);
     return this.view(located);
   }
 
@@ -94,7 +109,10 @@ export class Schedules {
     const { repository, name } = located;
     const { status } = repository;
     while (status.get(name)?.told != null)
-      await repository.commit([status.put(name, { ...(status.get(name) ?? NO_STATUS), told: null })], [status.unchanged(name)]);
+      await repository.commit(
+        [status.put(name, { ...(status.get(name) ?? NO_STATUS), told: null })],
+        [status.unchanged(name)],
+      );
     return this.view(located);
   }
 
@@ -105,7 +123,9 @@ export class Schedules {
     const [local] = this.#repositories;
     for (const repository of this.#repositories)
       if (repository.saved.get(located.name) !== undefined)
-        await repository.commit(repository === local ? repository.remove(located.name) : this.#history.removal(located.name, caller));
+        await repository.commit(
+          repository === local ? repository.remove(located.name) : this.#history.removal(located.name, caller),
+        );
     this.#local.updateFile();
     return view;
   }
@@ -113,17 +133,30 @@ export class Schedules {
   find(prefix: string): Located {
     const [found, ...others] = this.#all().filter(({ schedule }) => schedule.id.startsWith(prefix));
     if (found === undefined || others.length > 0)
-      throw new Fault('RN-TASK-011', `${found === undefined ? 'no schedule has' : 'several schedules have'} an ID that starts with "${prefix}"`);
+      throw new Fault(
+        'RN-TASK-011',
+        `${found === undefined ? 'no schedule has' : 'several schedules have'} an ID that starts with "${prefix}"`,
+      );
     return found;
   }
 
   view({ repository, name, saved, schedule: { id, sentence, steps } }: Located): ScheduleView {
     const timing = timingOf(steps);
     const served = repository.cursors.list(`${name}/`)[0]?.value.position ?? 0;
-    const nextAt = timing.kind === 'once' ? timing.at : nextAfter(triggerOf(timing), Math.max(this.#now(), served), saved.zone);
+    const nextAt =
+      timing.kind === 'once' ? timing.at : nextAfter(triggerOf(timing), Math.max(this.#now(), served), saved.zone);
     const { last, told } = repository.status.get(name) ?? NO_STATUS;
     const { ended } = this.#platform.authority.rightsOf(saved.author, subjectOf(saved.version));
-    const view = { id, sentence, steps, when: timingWords(timing), nextAt, running: repository.isRunning(name), last, told };
+    const view = {
+      id,
+      sentence,
+      steps,
+      when: timingWords(timing),
+      nextAt,
+      running: repository.isRunning(name),
+      last,
+      told,
+    };
     return ended === null ? view : { ...view, suspended: ended };
   }
 
@@ -131,7 +164,9 @@ export class Schedules {
     const all = this.#repositories.flatMap((repository) =>
       repository.saved
         .list()
-        .flatMap(({ key: name, value: saved }) => (saved.schedule === undefined ? [] : [{ repository, name, saved, schedule: saved.schedule }])),
+        .flatMap(({ key: name, value: saved }) =>
+          saved.schedule === undefined ? [] : [{ repository, name, saved, schedule: saved.schedule }],
+        ),
     );
     return [...new Map(all.map((located) => [located.name, located])).values()];
   }

@@ -11,7 +11,11 @@ export function selectionOf({ on, needs, skill, image, except, without, any_of: 
   return {
     kind: 'query',
     on: listOf(on),
-    needs: [...listOf(needs), ...(skill === undefined ? [] : [`skill=${skill}`]), ...(image === undefined ? [] : [CONTAINERS_SKILL])],
+    needs: [
+      ...listOf(needs),
+      ...(skill === undefined ? [] : [`skill=${skill}`]),
+      ...(image === undefined ? [] : [CONTAINERS_SKILL]),
+    ],
     except,
     without,
     anyOf: alternatives?.map((one) => ({ on: listOf(one.on), needs: listOf(one.needs) })),
@@ -19,7 +23,10 @@ export function selectionOf({ on, needs, skill, image, except, without, any_of: 
 }
 
 /** In the form that the API takes. */
-export function selectorOf(status: Members, activity: Activity): { readonly needs: string; readonly on: readonly string[] } {
+export function selectorOf(
+  status: Members,
+  activity: Activity,
+): { readonly needs: string; readonly on: readonly string[] } {
   return selectorOfQuery(status, selectionOf(activity));
 }
 

@@ -15,7 +15,14 @@ import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { LocalSchedules } from './local-schedules.ts';
 import { LocalStore } from './local-store.ts';
 import { readLogs } from './logs.ts';
-import { approvalProblem, authorProblems, recordEvents, samples, stalledProblem, statusProblems } from './monitoring.ts';
+import {
+  approvalProblem,
+  authorProblems,
+  recordEvents,
+  samples,
+  stalledProblem,
+  statusProblems,
+} from './monitoring.ts';
 import { Registry } from './registry.ts';
 import { Repository } from './repository.ts';
 import { progressOf } from './run-text.ts';
@@ -38,19 +45,26 @@ const ANSWERS_MS_MAX = 5_000;
 export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const { store, leader, streams, api, log } = platform;
   // An attempt that a power cut erased from the disk would start again.
-  const database = await platform.state.database({ migrations: MIGRATIONS, pragmas: 'PRAGMA synchronous = FULL', salvages: true });
+  const database = await platform.state.database({
+    migrations: MIGRATIONS,
+    pragmas: 'PRAGMA synchronous = FULL',
+    salvages: true,
+  });
   const [replicated, local] = [new Repository(store), new Repository(new LocalStore(database))];
   const repositories = [local, replicated];
   const authorizations = new Authorizations(platform, database, repositories);
   const history = new History(platform, replicated, authorizations);
   const grants = new StepGrants(platform, replicated);
-  const attempts = new Attempts(platform, database, authorizations, repositories, (...claim) => grants.claimAt(...claim));
+  const attempts = new Attempts(platform, database, authorizations, repositories, (...claim) =>
+    grants.claimAt(...claim),
+  );
   const registry = new Registry(platform, replicated, authorizations, history);
   const runs = new Runs(platform, replicated, registry);
   const localSchedules = new LocalSchedules(platform, local, replicated, authorizations);
   const schedules = new Schedules(platform, repositories, localSchedules, registry, history);
   const [coordinator, localCoordinator] = [new Coordinator(platform, replicated), new Coordinator(platform, local)];
-  const logFailure = (error: unknown): void => log(isFault(error) ? 'debug' : 'error', `schedules: ${messageOf(error)}`);
+  const logFailure = (error: unknown): void =>
+    log(isFault(error) ? 'debug' : 'error', `schedules: ${messageOf(error)}`);
 
   let privileged = await registry.privilegedVersions();
 
@@ -62,9 +76,13 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     ...[replicated.saved, replicated.active].map((records) => records.onChange('', endGrants)),
     history.close,
     replicated.saved.onChange('', () => void registry.privilegedVersions().then((versions) => (privileged = versions))),
-    ...repositories.map(({ active }) => active.onChange('', () => void noting.run(() => authorizations.noteTriggeredRuns()))),
+    ...repositories.map(({ active }) =>
+      active.onChange('', () => void noting.run(() => authorizations.noteTriggeredRuns())),
+    ),
     ...repositories.map((repository) => recordEvents(platform, repository)),
-    whileBusy(replicated, () => leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs })),
+    whileBusy(replicated, () =>
+      leader.run(ELECTION, ({ signal, fence }) => coordinator.lead(signal, [fence]), { ttlMs: LIMITS.leaseMs }),
+    ),
     whileBusy(local, () => {
       const ended = new AbortController();
       const migration = setInterval(() => void localSchedules.migrate().catch(logFailure), MIGRATION_MS);
@@ -82,7 +100,12 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     const answers = new Map(holder === null ? localCoordinator.answers.get(name) : []);
     try {
       if (holder !== null)
-        for await (const [question, outcomes] of streams.open(holder, 'workflows.answers', { workflow: name }, { signal: AbortSignal.timeout(ANSWERS_MS_MAX) }))
+        for await (const [question, outcomes] of streams.open(
+          holder,
+          'workflows.answers',
+          { workflow: name },
+          { signal: AbortSignal.timeout(ANSWERS_MS_MAX) },
+        ))
           answers.set(question, outcomes);
     } catch (error) {
       logFailure(error);
@@ -94,8 +117,13 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     api: {
       'workflows.check': ({ definition, inputs }) => registry.check(definition as Workflow, inputs),
       'workflows.grant-request': ({ workflow, inputs, isSaved }) =>
-        grants.requestFor(typeof workflow === 'string' ? replicated.definition(workflow) : (workflow as Workflow), inputs, isSaved),
-      'workflows.apply': ({ definition, dryRun }, { principal }) => registry.apply(definition as Workflow, principal, dryRun),
+        grants.requestFor(
+          typeof workflow === 'string' ? replicated.definition(workflow) : (workflow as Workflow),
+          inputs,
+          isSaved,
+        ),
+      'workflows.apply': ({ definition, dryRun }, { principal }) =>
+        registry.apply(definition as Workflow, principal, dryRun),
       'workflows.remove': ({ name, dryRun }, { principal }) => registry.remove(name, principal, dryRun),
       'workflows.restore': ({ name, dryRun }, { principal }) => registry.restore(name, principal, dryRun),
       'workflows.adopt': ({ name, dryRun }, { principal }) => registry.adopt(name, principal, dryRun),
@@ -103,9 +131,19 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
       'workflows.dependants': (holder) =>
         replicated.saved
           .list()
-          .filter(({ value }) => dependsOn(value.author, holder) || (value.origin === holder.node && privileged.has(value.version)))
-          .map(({ key, value }) => ({ what: `workflow ${key}`, ends: dependsOn(value.author, holder), next: `robonet workflow adopt ${key}` })),
-      'workflows.list': ({ name }) => ({ workflows: registry.list().filter((one) => name === undefined || one.name === name), runs: runs.list(name) }),
+          .filter(
+            ({ value }) =>
+              dependsOn(value.author, holder) || (value.origin === holder.node && privileged.has(value.version)),
+          )
+          .map(({ key, value }) => ({
+            what: `workflow ${key}`,
+            ends: dependsOn(value.author, holder),
+            next: `robonet workflow adopt ${key}`,
+          })),
+      'workflows.list': ({ name }) => ({
+        workflows: registry.list().filter((one) => name === undefined || one.name === name),
+        runs: runs.list(name),
+      }),
       'workflows.run': (input, { principal }) => runs.start(input, principal),
       'workflows.retry': (input, { principal }) => runs.retry(input, principal),
       'workflows.cancel': ({ run, dryRun }, { principal }) => runs.cancel(run, principal, dryRun),
@@ -136,7 +174,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     operations: { 'workflows.grant': (grant) => grants.offer({ ...grant, origins: [...grant.origins] }) },
     rpc: {
       'workflows.claim-grant': (claim, { from }) => grants.claim(claim as GrantClaim, from),
-      'workflows.attempt': ({ waitMs, ...request }, { from }) => attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
+      'workflows.attempt': ({ waitMs, ...request }, { from }) =>
+        attempts.attempt(request as Parameters<Attempts['attempt']>[0], from, waitMs),
       'workflows.permit': ({ run, workflow, ...permit }, { principal }) => {
         registry.permit(run, { ...permit, workflow: workflow as Workflow }, principal);
         return null;

@@ -39,11 +39,19 @@ export function bindScript(template: string): BoundScript {
   const parts = splitTemplate(template);
   const script = parts.filter((_, index) => index % 2 === 0).join(VALUE);
   const words = (/^\s*#![ \t]*(\S.*)/.exec(script)?.[1] ?? '/bin/sh').trim().split(/\s+/);
-  const shell = SHELL.exec((words[0]?.endsWith('/env') === true ? words.slice(1).find((word) => !/^-|=/.test(word)) : words[0]) ?? '')?.[1];
+  const shell = SHELL.exec(
+    (words[0]?.endsWith('/env') === true ? words.slice(1).find((word) => !/^-|=/.test(word)) : words[0]) ?? '',
+  )?.[1];
   if (shell === undefined || words.join('').includes(VALUE)) {
-    const advice = 'a value can go only into a shell script; pass it as `env: { NAME: "${{ … }}" }`, and read that variable';
+    const advice =
+      'a value can go only into a shell script; pass it as `env: { NAME: "${{ … }}" }`, and read that variable';
     if (parts.length > 1) throw new ScriptError(advice, script, script.indexOf(VALUE));
-    return { command: ['/bin/sh', '-ec', RUN_FILE, 'sh', script, ...words], variables: {}, code: '', language: 'other' };
+    return {
+      command: ['/bin/sh', '-ec', RUN_FILE, 'sh', script, ...words],
+      variables: {},
+      code: '',
+      language: 'other',
+    };
   }
   const language = /^(sh|d?ash)$/.test(shell) ? 'sh' : 'bash';
   const scanner = new Scanner(script, language === 'bash');
@@ -53,7 +61,9 @@ export function bindScript(template: string): BoundScript {
     return [variableName(index), use === 'integer' ? `integer(${source})` : source];
   });
   // With -c and a socket as its input, bash would read ~/.bashrc.
-  const interpreter = words.flatMap((word) => (/^--?$/.test(word) ? [] : /(^|\/)bash$/.test(word) ? [word, '--norc'] : word));
+  const interpreter = words.flatMap((word) =>
+    /^--?$/.test(word) ? [] : /(^|\/)bash$/.test(word) ? [word, '--norc'] : word,
+  );
   return {
     command: [...interpreter, '-ec', scanner.output.join('')],
     variables: Object.fromEntries(variables.filter((_, index) => scanner.uses[index] !== 'comment')),
@@ -102,24 +112,37 @@ class Scanner {
     let [cases, isInTest] = [0, false];
     while (this.#at < this.#end) {
       const at = this.#at;
-      const [character = '', ahead, before] = [script[at], script.slice(at, at + 300), script.slice(Math.max(0, at - 40), at)];
+      const [character = '', ahead, before] = [
+        script[at],
+        script.slice(at, at + 300),
+        script.slice(Math.max(0, at - 40), at),
+      ];
       const startsWord = /(?:^|[\s;&|(`])$/.test(before) && this.code[at - 1] !== MASK;
-      const startsCommand = startsWord && /(?:^|[\n;&|({!`]|\b(?:then|do|else|if|elif|while|until|for))\s*$/.test(before);
+      const startsCommand =
+        startsWord && /(?:^|[\n;&|({!`]|\b(?:then|do|else|if|elif|while|until|for))\s*$/.test(before);
       this.code[at] = character;
       if (character === closer && cases === 0) return void (this.#at += 1);
       if (startsCommand && /^case\s/.test(ahead)) cases += 1;
       if (startsWord && /^esac\b/.test(ahead) && cases > 0) cases -= 1;
       if (startsWord && /^(\[\[\s|\]\])/.test(ahead)) isInTest = character === '[';
-      if (character === '#' && startsWord) this.#literal(`${script}\n`.indexOf('\n', at), () => this.#value('', '', 'comment'));
+      if (character === '#' && startsWord)
+        this.#literal(`${script}\n`.indexOf('\n', at), () => this.#value('', '', 'comment'));
       else if (character === '\n') this.#bodies();
       else if (ahead.startsWith('<<<')) this.#keep(3);
       else if (ahead.startsWith('<<')) this.#announce(ahead);
       else if (ahead.startsWith('((') && startsCommand && this.#isBash) this.#arithmetic(2, '(', ')');
-      else if (character === '[' && this.#isBash && /(?:^|[\s;])\w+$/.test(before) && /^\[[^\]]*\0[^\]]*\]\+?=/.test(ahead)) this.#arithmetic(1, '[', ']');
+      else if (
+        character === '[' &&
+        this.#isBash &&
+        /(?:^|[\s;])\w+$/.test(before) &&
+        /^\[[^\]]*\0[^\]]*\]\+?=/.test(ahead)
+      )
+        this.#arithmetic(1, '[', ']');
       else if (character === '(') {
         this.#at += 1;
         this.commands(')');
-      } else if (this.#isBash && isInTest && this.#isNumericOperand(ahead, before)) this.#asInteger(() => this.#wordPart());
+      } else if (this.#isBash && isInTest && this.#isNumericOperand(ahead, before))
+        this.#asInteger(() => this.#wordPart());
       else this.#wordPart();
     }
   }
@@ -127,11 +150,17 @@ class Scanner {
   /** Bash evaluates the operands of `[[ A -gt B ]]` as arithmetic. */
   #isNumericOperand(ahead: string, before: string): boolean {
     const [operand] = /^["']?\0["']?/.exec(ahead) ?? [];
-    return operand !== undefined && NUMERIC_TEST.test(`${/\s\S+\s+$/.exec(before)?.[0] ?? ''}x${/^\s+\S+\s/.exec(ahead.slice(operand.length))?.[0] ?? ''}`);
+    return (
+      operand !== undefined &&
+      NUMERIC_TEST.test(
+        `${/\s\S+\s+$/.exec(before)?.[0] ?? ''}x${/^\s+\S+\s/.exec(ahead.slice(operand.length))?.[0] ?? ''}`,
+      )
+    );
   }
 
   #keep(count: number): void {
-    for (const end = this.#at + count; this.#at < end; this.#at += 1) this.code[this.#at] = this.#script[this.#at] ?? '';
+    for (const end = this.#at + count; this.#at < end; this.#at += 1)
+      this.code[this.#at] = this.#script[this.#at] ?? '';
   }
 
   /** One character or quoted part outside of quotes. */
@@ -142,7 +171,8 @@ class Scanner {
       this.#at += 1;
       this.#expanded('"');
     } else if (character === "'") this.#singleQuoted(/^'[^']*'?/, "'");
-    else if (this.#isBash && this.#script.startsWith("$'", this.#at)) this.#singleQuoted(/^\$'(?:\\[^]|[^'\\])*'?/, "$'");
+    else if (this.#isBash && this.#script.startsWith("$'", this.#at))
+      this.#singleQuoted(/^\$'(?:\\[^]|[^'\\])*'?/, "$'");
     else this.#expansion(false);
   }
 
@@ -171,8 +201,10 @@ class Scanner {
   /** One character, or the escape or expansion that it starts. */
   #expansion(isQuoted: boolean): void {
     const ahead = this.#script.slice(this.#at, this.#at + 3);
-    if (ahead.startsWith(`\\${VALUE}`)) this.#refuse("a \\ before ${{ does not escape it; write \\\\ for a backslash, or ${{ '$' }}{{ for the text");
-    if (ahead.startsWith(`$${VALUE}`)) this.#refuse('a value cannot name a variable; for a dollar sign, write \\$ before ${{');
+    if (ahead.startsWith(`\\${VALUE}`))
+      this.#refuse("a \\ before ${{ does not escape it; write \\\\ for a backslash, or ${{ '$' }}{{ for the text");
+    if (ahead.startsWith(`$${VALUE}`))
+      this.#refuse('a value cannot name a variable; for a dollar sign, write \\$ before ${{');
     if (ahead.startsWith('\\') || ahead.startsWith('$$')) this.#at += 2;
     else if (ahead === '$((') this.#arithmetic(3, '(', ')');
     else if (ahead.startsWith('$[') && this.#isBash) this.#arithmetic(2, '[', ']');
@@ -181,7 +213,8 @@ class Scanner {
       this.#nested(() => this.commands(')'));
     } else if (ahead.startsWith('${')) this.#parameter(isQuoted);
     else if (ahead.startsWith('`')) this.#backquoted(isQuoted);
-    else if (ahead.startsWith('$')) this.#keep(/^\$\w*/.exec(this.#script.slice(this.#at, this.#at + 80))?.[0].length ?? 1);
+    else if (ahead.startsWith('$'))
+      this.#keep(/^\$\w*/.exec(this.#script.slice(this.#at, this.#at + 80))?.[0].length ?? 1);
     else this.#at += 1;
   }
 
@@ -191,7 +224,11 @@ class Scanner {
     const [start, end] = [this.#at, this.#at + 1 + body.length];
     if (body.includes(VALUE)) {
       if (end >= this.#end) this.#refuse('this ` is not closed');
-      const inner = new Scanner(body.replaceAll(isQuoted ? /\\([\\`$"])/g : /\\([\\`$])/g, '$1'), this.#isBash, this.uses);
+      const inner = new Scanner(
+        body.replaceAll(isQuoted ? /\\([\\`$"])/g : /\\([\\`$])/g, '$1'),
+        this.#isBash,
+        this.uses,
+      );
       inner.commands('');
       this.output.fill('', start, end + 1).fill(`$( ${inner.output.join('')}\n)`, start, start + 1);
       this.code.splice(start, inner.code.length + 1, '`', ...inner.code);
@@ -200,9 +237,11 @@ class Scanner {
   }
 
   #parameter(isQuoted: boolean): void {
-    const [head = '', operator] = /^\$\{[#!]?(?:\w+|[@*#?$!-])?(:?[-=+?]|[#%/^,]|[:[])?/.exec(this.#script.slice(this.#at, this.#at + 100)) ?? [];
+    const [head = '', operator] =
+      /^\$\{[#!]?(?:\w+|[@*#?$!-])?(:?[-=+?]|[#%/^,]|[:[])?/.exec(this.#script.slice(this.#at, this.#at + 100)) ?? [];
     this.#keep(head.length);
-    if (operator === undefined && this.#script[this.#at] === VALUE) this.#refuse('a value cannot name a variable; write ${{ … }} without the outer ${ }');
+    if (operator === undefined && this.#script[this.#at] === VALUE)
+      this.#refuse('a value cannot name a variable; write ${{ … }} without the outer ${ }');
     const hasLiteralQuotes = isQuoted && /[-=+?]$/.test(operator ?? '');
     const scan = (): void => {
       while (this.#at < this.#end && this.#script[this.#at] !== '}') {
@@ -246,7 +285,8 @@ class Scanner {
 
   #announce(ahead: string): void {
     const [header = '<<', dash, word = ''] = HERE_DOCUMENT.exec(ahead) ?? [];
-    if (word.includes(VALUE)) this.#refuse('the end marker of a here-document cannot be a value; write a word such as END');
+    if (word.includes(VALUE))
+      this.#refuse('the end marker of a here-document cannot be a value; write a word such as END');
     this.#at += header.length;
     if (word !== '') this.#documents.push({ from: this.#at - word.length, to: this.#at, stripsTabs: dash === '-' });
   }
@@ -260,7 +300,10 @@ class Scanner {
       const delimiter = word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3');
       const lines = script.slice(this.#at, this.#end).split('\n');
       const count = lines.findIndex((line) => (stripsTabs ? line.replace(/^\t+/, '') : line) === delimiter);
-      const [outer, end] = [this.#end, count === -1 ? this.#end : lines.slice(0, count).reduce((at, line) => at + line.length + 1, this.#at)];
+      const [outer, end] = [
+        this.#end,
+        count === -1 ? this.#end : lines.slice(0, count).reduce((at, line) => at + line.length + 1, this.#at),
+      ];
       const next = end + (lines[count]?.length ?? 0);
       this.#end = end;
       if (word === delimiter) this.#expanded('');

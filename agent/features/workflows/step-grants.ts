@@ -12,7 +12,13 @@ import { isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { isAsWritten, isOpen } from './authorizations.ts';
 import { activitiesOf, checkInputs, defaultsOf } from './check.ts';
-import { type AttemptRequest, type GrantClaim, type GrantRequest, type WorkflowGrant, workflowGrant } from './contract.ts';
+import {
+  type AttemptRequest,
+  type GrantClaim,
+  type GrantRequest,
+  type WorkflowGrant,
+  workflowGrant,
+} from './contract.ts';
 import { activityOf, isGranted, listOf, type Workflow } from './definition.ts';
 import { renderActivity, withoutScript } from './render.ts';
 import { type Repository, versionOf } from './repository.ts';
@@ -59,11 +65,18 @@ export class StepGrants {
         ? members.online().flatMap(({ name, access }) => (access?.rights.host === false ? [] : name))
         : listOf(renderActivity({ on }, { inputs, rules: 2 }).on).map((name) => members.find(name).name),
     );
-    const steps = granted.map(([path, { grant, secrets }]) => `${path.slice(1).join('.')} with ${describeGrant(grant, secrets)}`).join('; ');
+    const steps = granted
+      .map(([path, { grant, secrets }]) => `${path.slice(1).join('.')} with ${describeGrant(grant, secrets)}`)
+      .join('; ');
     // An admin's run of a saved workflow can have the origin of that workflow.
-    const origins = [...new Set([members.self().aid, ...(isSaved ? [] : listOf(this.#repository.saved.get(workflow.name)?.origin))])];
+    const origins = [
+      ...new Set([members.self().aid, ...(isSaved ? [] : listOf(this.#repository.saved.get(workflow.name)?.origin))]),
+    ];
     const identity = { workflow: workflow.name, version: versionOf(workflow), digest: digestOf(workflow, inputs) };
-    return { nodes: [...new Set(nodes)], input: { ...identity, steps: steps.slice(0, SUMMARY_CHARACTERS_MAX), origins, isSaved } };
+    return {
+      nodes: [...new Set(nodes)],
+      input: { ...identity, steps: steps.slice(0, SUMMARY_CHARACTERS_MAX), origins, isSaved },
+    };
   }
 
   offer(grant: WorkflowGrant): string {
@@ -83,9 +96,14 @@ export class StepGrants {
       const { workflow, version, isSaved, usedBy, at } = grant;
       if (isSaved && saved.get(workflow)?.version === version) return [{ ...grant, usedBy: workflow }];
       if (usedBy === undefined) return at >= cutoff ? [grant] : [];
-      if (!isSaved) return (runs.get(usedBy)?.endedAt ?? null) === null && (active.get(usedBy) !== undefined || at >= cutoff) ? [grant] : [];
+      if (!isSaved)
+        return (runs.get(usedBy)?.endedAt ?? null) === null && (active.get(usedBy) !== undefined || at >= cutoff)
+          ? [grant]
+          : [];
       // Its unfinished runs keep it.
-      return active.keys().flatMap((run) => (runs.get(run)?.version === version ? [{ ...grant, isSaved: false, usedBy: run }] : []));
+      return active
+        .keys()
+        .flatMap((run) => (runs.get(run)?.version === version ? [{ ...grant, isSaved: false, usedBy: run }] : []));
     });
     if (JSON.stringify(after) !== JSON.stringify(before)) this.#file.writeJson(after);
   }
@@ -95,20 +113,26 @@ export class StepGrants {
     const workflow = this.#repository.definitions.get(request.version);
     const inputs = this.#repository.runs.get(request.run)?.inputs;
     if (workflow === undefined || inputs === undefined) return null;
-    return this.#platform.rpc.call(node, 'workflows.claim-grant', { workflow, inputs, request, files }).catch((error: unknown) => {
-      // An older agent.
-      if (!isFault(error, 'RN-AGENT-008')) throw error;
-      return null;
-    });
+    return this.#platform.rpc
+      .call(node, 'workflows.claim-grant', { workflow, inputs, request, files })
+      .catch((error: unknown) => {
+        // An older agent.
+        if (!isFault(error, 'RN-AGENT-008')) throw error;
+        return null;
+      });
   }
 
   /** The other end of `claimAt`. */
-  async claim({ workflow: definition, inputs: given, request, files }: GrantClaim, from: string): Promise<string | null> {
+  async claim(
+    { workflow: definition, inputs: given, request, files }: GrantClaim,
+    from: string,
+  ): Promise<string | null> {
     const workflow = definition as Workflow;
     const { run, step, role, activity } = request;
     const [digest, inputs] = [digestOf(workflow, given), { ...defaultsOf(workflow), ...given }];
     const written = withoutScript(activityOf(workflow.steps[step] ?? {}, role) ?? {});
-    const isAsApproved = isGranted(written) && ([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }));
+    const isAsApproved =
+      isGranted(written) && ([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }));
     if (!isAsApproved || files.some(({ name }) => !Object.hasOwn(written.download ?? {}, name))) return null;
     const all = this.#list();
     const matching = all.filter((grant) => grant.digest === digest && grant.origins.includes(from));
@@ -118,7 +142,9 @@ export class StepGrants {
     else if (!matching.some(({ isSaved, usedBy }) => isSaved || usedBy === run)) return null;
     const grantToken = randomBytes(16).toString('hex');
     const order = { ...commandOf(request), files, grantToken, timeoutMs: 1, memoryBytes: null, input: false };
-    await (await this.#platform.use('tasks')).grantRun({ grant: written.grant ?? {}, secrets: written.secrets ?? {}, ...identifyRun(order) }, from);
+    await (
+      await this.#platform.use('tasks')
+    ).grantRun({ grant: written.grant ?? {}, secrets: written.secrets ?? {}, ...identifyRun(order) }, from);
     return grantToken;
   }
 

@@ -51,7 +51,8 @@ export async function findFile(api: ApiCaller, name: string, version: string | u
     if (object.size > LINK_BYTES_MAX) break;
     const target: string = await readText(api.stream('objects.get', { name: object.name, version: object.version }));
     const path: string = posix.join(posix.dirname(object.name), target);
-    object = posix.isAbsolute(target) || /^\.\.?(\/|$)/.test(path) ? null : await api.call('objects.stat', { name: path });
+    object =
+      posix.isAbsolute(target) || /^\.\.?(\/|$)/.test(path) ? null : await api.call('objects.stat', { name: path });
   }
   throw new Error(`${name} is a link that leads to no stored file`);
 }
@@ -67,17 +68,26 @@ async function findObject(
   for (;;) {
     const object = await api.call('objects.stat', { name, version });
     if (object !== null) return object;
-    if (performance.now() > deadline) throw new Error(`there is no stored file ${name}${version === undefined ? '' : ` in version ${version}`}`);
+    if (performance.now() > deadline)
+      throw new Error(`there is no stored file ${name}${version === undefined ? '' : ` in version ${version}`}`);
     await sleep(POLL_MS);
   }
 }
 
 /** Removes the values that no record names and that were stored before `cutoff`. */
 export async function removeUnused(api: ApiCaller, records: readonly StepRecord[], cutoff: Millis): Promise<void> {
-  const used = new Set(records.flatMap(({ outputObject, batches }) => [outputObject, ...(batches?.done ?? [])].map((value) => value?.name)));
+  const used = new Set(
+    records.flatMap(({ outputObject, batches }) =>
+      [outputObject, ...(batches?.done ?? [])].map((value) => value?.name),
+    ),
+  );
   for (let after: string | null = ''; after !== null;) {
-    const page: { objects: ObjectInfo[]; next: string | null } = await api.call('objects.list', { prefix: PREFIX, after });
-    for (const { name, storedAt } of page.objects) if (storedAt < cutoff && !used.has(name)) await api.call('objects.remove', { name });
+    const page: { objects: ObjectInfo[]; next: string | null } = await api.call('objects.list', {
+      prefix: PREFIX,
+      after,
+    });
+    for (const { name, storedAt } of page.objects)
+      if (storedAt < cutoff && !used.has(name)) await api.call('objects.remove', { name });
     after = page.next;
   }
 }

@@ -22,7 +22,10 @@ export function nextAfter({ cron, every = 0, at, timezone }: Trigger, after: Mil
   }
 }
 
-export type Due = { readonly kind: 'wait'; readonly until: Millis } | { readonly kind: 'run' | 'missed'; readonly at: Millis } | { readonly kind: 'rewind' };
+export type Due =
+  | { readonly kind: 'wait'; readonly until: Millis }
+  | { readonly kind: 'run' | 'missed'; readonly at: Millis }
+  | { readonly kind: 'rewind' };
 
 /** `served`: all times up to then have been handled. However many were missed, at most one run makes up for them. */
 export function dueOf(trigger: Trigger, served: Millis, now: Millis, zone: string): Due {
@@ -45,9 +48,12 @@ export function cronWarnings(pattern: string): readonly string[] {
   const warnings: string[] = [];
   if (![day, weekday].some((field) => field === '*' || field === '?') && !weekday.startsWith('+')) {
     const elsewhere = day.startsWith('*') || weekday.startsWith('*') ? "Debian's cron and systemd run" : 'systemd runs';
-    warnings.push(`this runs when the day of the month OR the weekday matches; ${elsewhere} it only when both do. Set one of them to *`);
+    warnings.push(
+      `this runs when the day of the month OR the weekday matches; ${elsewhere} it only when both do. Set one of them to *`,
+    );
   }
-  if (minute === '*' && /^\d+$|^\*\/\d+$/.test(hour)) warnings.push('this runs every minute of those hours; for one run, write 0 as the minute');
+  if (minute === '*' && /^\d+$|^\*\/\d+$/.test(hour))
+    warnings.push('this runs every minute of those hours; for one run, write 0 as the minute');
   for (const [field, size, period] of [
     [minute, 60, 'hour'],
     [hour, 24, 'day'],

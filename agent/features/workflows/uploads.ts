@@ -24,7 +24,8 @@ export class Uploads implements ResultSink {
   open(path: string): ResultFile {
     const file = posix.normalize(path);
     const name = this.#names.get(file);
-    if (name === undefined) throw new Error(`${file.split('/')[0] ?? ''} is not a complete file; to store a folder, pack it with tar`);
+    if (name === undefined)
+      throw new Error(`${file.split('/')[0] ?? ''} is not a complete file; to store a folder, pack it with tar`);
     const body = new PassThrough().on('error', () => undefined); // `stored` reports it
     const stored = this.#api.call('objects.put', { name }, { body });
     stored.catch(() => body.destroy()); // `drained` and `commit` throw it
@@ -58,6 +59,7 @@ export class Uploads implements ResultSink {
   }
 
   abort(): void {
-    for (const { body } of this.#uploads.values()) if (!body.writableEnded) body.destroy(new Error('the command failed'));
+    for (const { body } of this.#uploads.values())
+      if (!body.writableEnded) body.destroy(new Error('the command failed'));
   }
 }

@@ -9,7 +9,10 @@ interface RawNumber {
 }
 
 const json = JSON as unknown as {
-  parse(text: string, reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown): unknown;
+  parse(
+    text: string,
+    reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown,
+  ): unknown;
   rawJSON(text: string): RawNumber;
   isRawJSON(value: unknown): value is RawNumber;
 };
@@ -26,7 +29,9 @@ export function toText(value: unknown): string {
 /** Output is decoded as UTF-8, so other bytes would reach the next step changed. */
 export function requireText(value: unknown, rules: Rules): void {
   if (rules === 2 && toText(value).includes('\ufffd'))
-    throw new Error('the value has bytes that are not UTF-8; convert it with iconv or base64, or pass it with `upload` and `download`');
+    throw new Error(
+      'the value has bytes that are not UTF-8; convert it with iconv or base64, or pass it with `upload` and `download`',
+    );
 }
 
 /** Commands print text, so words such as `false` and `0` are false too. */
@@ -37,9 +42,12 @@ export function isTrue(value: unknown, rules: Rules): boolean {
 
 /** Undefined if the text is not JSON. */
 export function parseJson(text: string, rules: Rules): unknown {
-  const isChanged = (value: number, source: string): boolean => String(value) !== source && (rules === 2 || INTEGER.test(source));
+  const isChanged = (value: number, source: string): boolean =>
+    String(value) !== source && (rules === 2 || INTEGER.test(source));
   try {
-    return json.parse(text, (_, value, { source = '' }) => (typeof value === 'number' && isChanged(value, source) ? json.rawJSON(source) : value));
+    return json.parse(text, (_, value, { source = '' }) =>
+      typeof value === 'number' && isChanged(value, source) ? json.rawJSON(source) : value,
+    );
   } catch {
     return undefined;
   }
@@ -64,7 +72,8 @@ export function toList(value: unknown, rules: Rules): readonly unknown[] {
 
 /** Without the leading zeros that a shell would read as octal. */
 export function toInteger(value: unknown): string {
-  if (!INTEGER.test(toText(value))) throw new Error(`shell arithmetic needs a whole number, and the value is ${show(value)}`);
+  if (!INTEGER.test(toText(value)))
+    throw new Error(`shell arithmetic needs a whole number, and the value is ${show(value)}`);
   return BigInt(toText(value)).toString();
 }
 
@@ -73,7 +82,8 @@ export function isEqual(left: unknown, right: unknown, rules: Rules): boolean {
   const [a, b] = [toText(left), toText(right)];
   const sides = [left, right];
   if (a === b) return true;
-  if (rules === 2 && sides.some((side) => typeof side === 'boolean') && TRUTH_WORD.test(a) && TRUTH_WORD.test(b)) return isTrue(a, 2) === isTrue(b, 2);
+  if (rules === 2 && sides.some((side) => typeof side === 'boolean') && TRUTH_WORD.test(a) && TRUTH_WORD.test(b))
+    return isTrue(a, 2) === isTrue(b, 2);
   const isNumeric = rules === 1 || sides.some((side) => typeof side === 'number' || json.isRawJSON(side));
   return isNumeric && NUMBER[rules].test(a) && NUMBER[rules].test(b) && difference(a, b) === 0;
 }
@@ -86,10 +96,15 @@ export function order(left: unknown, right: unknown, rules: Rules): number {
   if (a === b) return 0;
   if (rules === 2) {
     if (left === null || right === null) return Number.NaN;
-    if ([a, b].every((text) => /^v?\d+(\.\d+)*$/.test(text))) return a.replace('v', '').localeCompare(b.replace('v', ''), 'en', { numeric: true });
-    const [units, amounts] = [[a, b].map((text) => /^-?[\d.]+ ?([%°a-z]+)$/i.exec(text)?.[1]), [a, b].map(Number.parseFloat)];
+    if ([a, b].every((text) => /^v?\d+(\.\d+)*$/.test(text)))
+      return a.replace('v', '').localeCompare(b.replace('v', ''), 'en', { numeric: true });
+    const [units, amounts] = [
+      [a, b].map((text) => /^-?[\d.]+ ?([%°a-z]+)$/i.exec(text)?.[1]),
+      [a, b].map(Number.parseFloat),
+    ];
     if (units[0] !== undefined && units[0] === units[1]) return (amounts[0] ?? 0) - (amounts[1] ?? 0);
-    if (numbers === 1 || units.some((unit) => unit !== undefined)) throw new Error(`cannot compare ${show(left)} with ${show(right)}; use plain numbers`);
+    if (numbers === 1 || units.some((unit) => unit !== undefined))
+      throw new Error(`cannot compare ${show(left)} with ${show(right)}; use plain numbers`);
   }
   return numbers === 1 ? Number.NaN : a < b ? -1 : 1;
 }

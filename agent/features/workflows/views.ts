@@ -21,11 +21,18 @@ export function stepViews(workflow: Workflow, records: ReadonlyMap<string, StepR
       const keys = [...records.keys()].filter((key) => key.startsWith(`${name}[`));
       return [name, ...keys.sort((a, b) => a.length - b.length || (a < b ? -1 : 1))].map(view);
     }
-    return [view(name), ...Array.from({ length: records.get(name)?.items ?? 0 }, (_, index) => view(itemKey(name, index)))];
+    return [
+      view(name),
+      ...Array.from({ length: records.get(name)?.items ?? 0 }, (_, index) => view(itemKey(name, index))),
+    ];
   });
 }
 
-export function describeWorkflow({ name, description, triggers = [] }: Workflow, { version, zone, schedule, author }: SavedRecord, now: Millis): WorkflowView {
+export function describeWorkflow(
+  { name, description, triggers = [] }: Workflow,
+  { version, zone, schedule, author }: SavedRecord,
+  now: Millis,
+): WorkflowView {
   const nextAt = Math.min(...triggers.filter(isTimed).map((trigger) => nextAfter(trigger, now, zone)));
   return {
     name,
@@ -37,7 +44,10 @@ export function describeWorkflow({ name, description, triggers = [] }: Workflow,
   };
 }
 
-export function describeTrigger({ cron, every, at, timezone, file_stored: prefix, alert }: Trigger, zone: string): string {
+export function describeTrigger(
+  { cron, every, at, timezone, file_stored: prefix, alert }: Trigger,
+  zone: string,
+): string {
   if (cron !== undefined) return `cron ${cron} (${timezone ?? zone})`;
   if (every !== undefined) return timingWords({ kind: 'interval', minutes: millisOf(every) / MINUTE });
   if (at !== undefined) return `at ${at}`;

@@ -1,5 +1,15 @@
 /** Sentences about workflows, schedules and what waits for approval. */
-import { counted, droppedBefore, isWithin, listing, listOf, momentWords, rangeWords, troubleIn, withLead } from '#agent/platform/answers.ts';
+import {
+  counted,
+  droppedBefore,
+  isWithin,
+  listing,
+  listOf,
+  momentWords,
+  rangeWords,
+  troubleIn,
+  withLead,
+} from '#agent/platform/answers.ts';
 import {
   ABOUT_LOGS,
   ABOUT_STATE,
@@ -26,14 +36,17 @@ const WORKFLOW: NameType = {
   nouns: 'workflow, job, pipeline, flow, automation, routine, workflow run',
   list: async (api) => {
     const { workflows, runs } = await api.call('workflows.list', {});
-    return [...new Set([...workflows.map(({ name }) => name), ...runs.map(({ workflow }) => workflow)])].filter((name) => !isScheduleName(name));
+    return [...new Set([...workflows.map(({ name }) => name), ...runs.map(({ workflow }) => workflow)])].filter(
+      (name) => !isScheduleName(name),
+    );
   },
   takesPrecedence: true,
 };
 /** Any other workflow is more than its schedule, so "remove the backup schedule" must not remove it. */
 const SCHEDULED: NameType = {
   nouns: 'schedule',
-  list: async (api) => (await api.call('workflows.list', {})).workflows.map(({ name }) => name).filter(isScheduledSentence),
+  list: async (api) =>
+    (await api.call('workflows.list', {})).workflows.map(({ name }) => name).filter(isScheduledSentence),
   form: /^scheduled-/,
 };
 const name = { type: WORKFLOW, isRequired: true } as const;
@@ -46,7 +59,10 @@ const TOPICS = {
   succeeded: 'succeed, succeeded, successful',
   next: 'next, scheduled',
 };
-const NO_RUN = { code: 'RN-WORKFLOW-002', answer: (asked: { readonly name: string }): Answer => ({ text: `No run of ${asked.name} is recorded.` }) };
+const NO_RUN = {
+  code: 'RN-WORKFLOW-002',
+  answer: (asked: { readonly name: string }): Answer => ({ text: `No run of ${asked.name} is recorded.` }),
+};
 
 function ranIn({ startedAt, endedAt }: RunRecord, range: TimeRange | undefined): boolean {
   return isWithin(startedAt, range) || (startedAt < (range?.from ?? 0) && (endedAt ?? Infinity) >= (range?.from ?? 0));
@@ -56,7 +72,9 @@ function ranIn({ startedAt, endedAt }: RunRecord, range: TimeRange | undefined):
 function droppedRuns(runs: readonly RunRecord[], range: TimeRange | undefined): readonly string[] {
   return [...Map.groupBy(runs, ({ workflow }) => workflow)]
     .filter(([, own]) => own.length >= LIMITS.historyPerWorkflowMax || runs.length >= LIMITS.historyRunsMax)
-    .flatMap(([name, own]) => droppedBefore(`Runs of ${name}`, Math.min(...own.map(({ startedAt }) => startedAt)), range))
+    .flatMap(([name, own]) =>
+      droppedBefore(`Runs of ${name}`, Math.min(...own.map(({ startedAt }) => startedAt)), range),
+    )
     .slice(0, 3);
 }
 
@@ -83,7 +101,9 @@ export const vocabulary: Vocabulary = {
         '(what|which) workflows (are there|do i have|are running|failed)',
         'did any workflows fail [{range}]',
       ],
-      nouns: ['workflow, pipeline, automation, automated job, automatic job, nightly jobs, scheduled jobs run, routine, workflow runs'],
+      nouns: [
+        'workflow, pipeline, automation, automated job, automatic job, nightly jobs, scheduled jobs run, routine, workflow runs',
+      ],
       coversNegation: true,
       also: `${OUTCOME}, ${ABOUT_STATE}, ${LATEST_WORDS}, saved, defined, set up, configured, history, scheduled, next, error, past, executing, in progress, available,
         installed, registered, i run, succeeded`,
@@ -91,8 +111,13 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: ({ workflows, runs: all }, { range, topic = [] }) => {
         const runs = all.filter((run) => ranIn(run, range));
-        const idle = workflows.map(({ name }) => name).filter((name) => !runs.some(({ workflow }) => workflow === name));
-        const notes = [...(idle.length === 0 ? [] : [`No recorded run${rangeWords(range)}: ${listOf(idle)}.`]), ...droppedRuns(all, range)];
+        const idle = workflows
+          .map(({ name }) => name)
+          .filter((name) => !runs.some(({ workflow }) => workflow === name));
+        const notes = [
+          ...(idle.length === 0 ? [] : [`No recorded run${rangeWords(range)}: ${listOf(idle)}.`]),
+          ...droppedRuns(all, range),
+        ];
         const namesOf = (some: readonly RunRecord[], state: RunRecord['state']): string =>
           listOf([...new Set(some.filter((run) => run.state === state).map(({ workflow }) => workflow))]) || 'none';
         const unfailed = [...Map.groupBy(runs, ({ workflow }) => workflow)].flatMap(([name, own]) =>
@@ -108,9 +133,22 @@ export const vocabulary: Vocabulary = {
         const saved = workflows.length === 0 ? '' : ` (${listOf(workflows.map(({ name }) => name))})`;
         return {
           text: [
-            ...new Set([...asked, `Saved workflows: ${String(workflows.length)}${saved}.`, `Running now: ${namesOf(all, 'running')}.`, parts.failed, ...notes]),
+            ...new Set([
+              ...asked,
+              `Saved workflows: ${String(workflows.length)}${saved}.`,
+              `Running now: ${namesOf(all, 'running')}.`,
+              parts.failed,
+              ...notes,
+            ]),
           ].join(' '),
-          rows: runs.slice(0, 20).map(({ id, workflow, state, startedAt }) => ({ run: id, workflow, state, started: momentWords(startedAt) })),
+          rows: runs
+            .slice(0, 20)
+            .map(({ id, workflow, state, startedAt }) => ({
+              run: id,
+              workflow,
+              state,
+              started: momentWords(startedAt),
+            })),
         };
       },
     }),
@@ -122,7 +160,9 @@ export const vocabulary: Vocabulary = {
       also: 'step, run, blocked, stuck, needing, require, sign off, input',
       input: () => ({}),
       answer: (waiting) => ({
-        text: waiting.map(({ workflow, message }) => `${workflow} asks: ${message}`).join(' ') || 'No workflow waits for approval.',
+        text:
+          waiting.map(({ workflow, message }) => `${workflow} asks: ${message}`).join(' ') ||
+          'No workflow waits for approval.',
         rows: waiting,
       }),
     }),
@@ -144,9 +184,14 @@ export const vocabulary: Vocabulary = {
       input: () => ({}),
       answer: async ({ approvals, requests }, _, { api }) => {
         const rows = [
-          ...approvals.filter(({ phase }) => phase === 'open').map(({ id, what, by }) => ({ what: `${what}, asked by ${by.name}`, id })),
+          ...approvals
+            .filter(({ phase }) => phase === 'open')
+            .map(({ id, what, by }) => ({ what: `${what}, asked by ${by.name}`, id })),
           ...requests.map(({ name, fingerprint }) => ({ what: `${name} asks to join`, id: fingerprint })),
-          ...(await api.call('workflows.approvals', {})).map(({ run, workflow, message }) => ({ what: `${workflow} asks: ${message}`, id: run })),
+          ...(await api.call('workflows.approvals', {})).map(({ run, workflow, message }) => ({
+            what: `${workflow} asks: ${message}`,
+            id: run,
+          })),
         ];
         return {
           text:
@@ -182,9 +227,17 @@ export const vocabulary: Vocabulary = {
         const dropped = range === undefined ? [] : droppedRuns(runs, range);
         const id = [latest, ...runs].find((run) => ranIn(run, range))?.id;
         if (id === undefined)
-          return withLead({ text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.` }, ...dropped);
-        const { state, steps, startedAt, endedAt, trigger, author, cancelledBy } = id === latest.id ? latest : await api.call('workflows.show', { run: id });
-        const failed = steps.filter((step) => step.state === 'failed').map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
+          return withLead(
+            {
+              text: `No run of ${name} is recorded${rangeWords(range)}. The latest began on ${momentWords(latest.startedAt)}.`,
+            },
+            ...dropped,
+          );
+        const { state, steps, startedAt, endedAt, trigger, author, cancelledBy } =
+          id === latest.id ? latest : await api.call('workflows.show', { run: id });
+        const failed = steps
+          .filter((step) => step.state === 'failed')
+          .map((step) => ` Step ${step.name} failed${step.note == null ? '' : `: ${step.note}`}.`);
         const by = trigger.kind === 'manual' && author !== undefined ? ` It was started by ${author.name}.` : '';
         const good = state === 'succeeded' ? undefined : runs.find((run) => run.state === 'succeeded');
         const others = runs.filter((run) => run.id !== id && run.state === 'failed' && ranIn(run, range));
@@ -193,7 +246,12 @@ export const vocabulary: Vocabulary = {
             ? ''
             : ` ${counted(others.length, 'earlier run')}${rangeWords(range)} failed, the last on ${momentWords(others[0]?.startedAt ?? 0)}.`;
         const question = steps.find((step) => step.question !== undefined)?.question;
-        const doing = cancelledBy !== null ? 'is being cancelled' : question === undefined ? 'is running' : `is running and needs approval (${question})`;
+        const doing =
+          cancelledBy !== null
+            ? 'is being cancelled'
+            : question === undefined
+              ? 'is running'
+              : `is running and needs approval (${question})`;
         const success = good === undefined ? '' : ` Its last successful run began on ${momentWords(good.startedAt)}.`;
         return {
           text: `The latest run of ${name}${rangeWords(range)} ${state === 'running' ? doing : state === 'cancelled' ? 'was cancelled' : state}; it began on ${momentWords(startedAt)}${endedAt === null ? '' : ` and took ${formatDuration(endedAt - startedAt)}`}.${failed[0] ?? ''}${earlier}${success}${[by, ...dropped].join(' ')}`,
@@ -216,11 +274,15 @@ export const vocabulary: Vocabulary = {
         const { nextAt = null, triggers = [], skipped } = workflows.find((one) => one.name === name) ?? {};
         const notes = [
           ...(triggers.length === 0 ? [] : [`Triggers: ${triggers.join(', ')}.`]),
-          ...(skipped === undefined ? [] : [`${String(skipped.count)} skipped, last on ${momentWords(skipped.at)}, because ${skipped.why}.`]),
+          ...(skipped === undefined
+            ? []
+            : [`${String(skipped.count)} skipped, last on ${momentWords(skipped.at)}, because ${skipped.why}.`]),
         ];
         return {
           text: `${name} ${nextAt === null ? 'has no scheduled run' : `runs next on ${momentWords(nextAt)}`}, and has ${counted(runs.length, 'recorded run')}${rangeWords(range)}.${['', ...notes, ...droppedRuns(all, range)].join(' ')}`,
-          rows: runs.slice(0, 20).map(({ id, state, startedAt }) => ({ run: id, state, started: momentWords(startedAt) })),
+          rows: runs
+            .slice(0, 20)
+            .map(({ id, state, startedAt }) => ({ run: id, state, started: momentWords(startedAt) })),
         };
       },
     }),
@@ -262,12 +324,15 @@ export const vocabulary: Vocabulary = {
       method: 'workflows.retry',
       commands: ['workflow retry'],
       examples: ['retry the workflow {name}', 'retry the {name} [workflow]'],
-      verbs: 'retry, re-try, rerun, re-run, redo, resume, continue, try again, pick up, repeat, reattempt, carry on with',
+      verbs:
+        'retry, re-try, rerun, re-run, redo, resume, continue, try again, pick up, repeat, reattempt, carry on with',
       also: `failed, last, latest, run, step, part, again, that, from, where it failed, where it stopped, where it left off, only, broken, which failed, that failed, once more,
         one more time, steps, most recent`,
       slots: { name },
       input: ({ name }) => ({ run: name }),
-      answer: ({ workflow }) => ({ text: `${workflow} has started again, and reuses the results of its finished steps.` }),
+      answer: ({ workflow }) => ({
+        text: `${workflow} has started again, and reuses the results of its finished steps.`,
+      }),
     }),
     frame({
       method: 'workflows.cancel',
@@ -299,7 +364,10 @@ export const vocabulary: Vocabulary = {
       verbs: 'remove, delete, get rid of, drop, cancel, stop, end',
       nouns: ['=schedule'],
       slots: { name: { type: SCHEDULED, isRequired: true } },
-      restate: ({ name }) => ({ sentences: () => Promise.resolve([`remove the workflow ${name}`]), ifNone: `${name} is no schedule` }),
+      restate: ({ name }) => ({
+        sentences: () => Promise.resolve([`remove the workflow ${name}`]),
+        ifNone: `${name} is no schedule`,
+      }),
     }),
     frame({
       method: 'schedules',
@@ -317,7 +385,8 @@ export const vocabulary: Vocabulary = {
         const { workflows } = await api.call('workflows.list', {});
         const all = [
           ...schedules.map(
-            ({ sentence, nextAt, suspended }) => `"${sentence}" ${suspended === undefined ? `on ${momentWords(nextAt)}` : `(suspended: ${suspended})`}`,
+            ({ sentence, nextAt, suspended }) =>
+              `"${sentence}" ${suspended === undefined ? `on ${momentWords(nextAt)}` : `(suspended: ${suspended})`}`,
           ),
           ...nextRuns(workflows).map((run) => `the workflow ${run}`),
         ];
@@ -338,13 +407,16 @@ export const vocabulary: Vocabulary = {
   progress: {
     'workflows.run': async ({ id }, _, { api }) => progressOf(await api.call('workflows.show', { run: id })),
     'workflows.retry': async ({ id }, _, { api }) => progressOf(await api.call('workflows.show', { run: id })),
-    'workflows.cancel': async ({ id }, _, { api }) => ((await api.call('workflows.show', { run: id })).state === 'running' ? 'running' : 'done'),
+    'workflows.cancel': async ({ id }, _, { api }) =>
+      (await api.call('workflows.show', { run: id })).state === 'running' ? 'running' : 'done',
   },
   failures: async ({ range }, api) => {
     const { runs } = await api.call('workflows.list', {});
     const failed = runs.filter((run) => run.state === 'failed' && ranIn(run, range));
     const bound = droppedRuns(runs, range).length === 0 ? '' : 'at least ';
-    const counts = [...Map.groupBy(failed, ({ workflow }) => workflow)].map(([name, own]) => `${name} failed ${bound}${counted(own.length, 'time')}`);
+    const counts = [...Map.groupBy(failed, ({ workflow }) => workflow)].map(
+      ([name, own]) => `${name} failed ${bound}${counted(own.length, 'time')}`,
+    );
     return counts.length === 0 ? [] : [`The workflow ${listOf(counts, 3)}.`];
   },
 };

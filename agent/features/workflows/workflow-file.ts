@@ -22,7 +22,8 @@ export interface WorkflowFile {
 
 export function readWorkflowFile(path: string): WorkflowFile {
   const file = readTextFile(path, LIMITS.fileBytesMax);
-  if (file.kind === 'problem') throw new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
+  if (file.kind === 'problem')
+    throw new Fault(errors['RN-WORKFLOW-001'], `${path} cannot be read: ${file.why}`, { next: 'Check the path.' });
   return parseWorkflow(path, file.text);
 }
 
@@ -30,7 +31,9 @@ export function readWorkflowFile(path: string): WorkflowFile {
 export function parseWorkflow(path: string, text: string): WorkflowFile {
   const invalid = (problems: readonly FileProblem[]): Fault => {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
-    return new Fault(errors['RN-WORKFLOW-001'], formatProblems(path, sorted), { next: `Correct it, then run \`robonet workflow check ${path}\`.` });
+    return new Fault(errors['RN-WORKFLOW-001'], formatProblems(path, sorted), {
+      next: `Correct it, then run \`robonet workflow check ${path}\`.`,
+    });
   };
   const reading = readSettings(quoteCronLines(text), workflowSchema, { prepare: withoutExtensions });
   if (reading.kind === 'problems') throw invalid(reading.problems);
@@ -51,14 +54,23 @@ export function parseWorkflow(path: string, text: string): WorkflowFile {
     cronWarnings(cron).map((warning) => ({ path: ['triggers', index, 'cron'], text: warning })),
   );
   const warnings = [...reading.warnings, ...[...pitfalls, ...dialects].map(locate)];
-  return { workflow: chooseShells(workflow), warnings: warnings.map((warning) => formatProblems(path, [warning])), refuse };
+  return {
+    workflow: chooseShells(workflow),
+    warnings: warnings.map((warning) => formatProblems(path, [warning])),
+    refuse,
+  };
 }
 
 /** To YAML, a leading * is an alias, @ is reserved, and a comma within braces ends the value. */
 function quoteCronLines(text: string): string {
   const field = String.raw`[\w*?/#+-]+(?:,[\w*/#-]+)*`;
-  const line = new RegExp(String.raw`(?<=\bcron *: +)(?:@\w+|${field}(?:[ \t]+(?!#)${field})+)(?=[ \t]*(?:$|[,}]|[ \t]#))`, 'gim');
-  return normaliseYaml(text).replace(/^triggers *:.*(?:\n(?:[\s#\]-].*|$))*/im, (section) => section.replaceAll(line, "'$&'"));
+  const line = new RegExp(
+    String.raw`(?<=\bcron *: +)(?:@\w+|${field}(?:[ \t]+(?!#)${field})+)(?=[ \t]*(?:$|[,}]|[ \t]#))`,
+    'gim',
+  );
+  return normaliseYaml(text).replace(/^triggers *:.*(?:\n(?:[\s#\]-].*|$))*/im, (section) =>
+    section.replaceAll(line, "'$&'"),
+  );
 }
 
 /** As in Compose, top-level keys that start with `x-` only hold anchors. */

@@ -46,11 +46,19 @@ steps:
     );
     const run = await json('run', path, '--input', 'greeting=$(id); *');
     expect(run.state, JSON.stringify(run)).toBe('succeeded');
-    expect(byName(run)).toMatchObject({ list: { attempts: [{ node: 'shed' }] }, many: { output: 'many' }, few: { state: 'skipped' } });
+    expect(byName(run)).toMatchObject({
+      list: { attempts: [{ node: 'shed' }] },
+      many: { output: 'many' },
+      few: { state: 'skipped' },
+    });
     expect((await mesh.agents[1].client.call('kv.get', { key: 'joined' })).value).toBe('$(id); * a|$(id); * b c');
     expect((await mesh.agents[1].robonet(['workflow', 'logs', 'graph', 'list'])).out).toBe('== list on shed\na\nb c\n');
     const blocks = await panels[0].load({ api: mesh.agents[1].client, item: run.id });
-    expect(blocks.find(({ kind }) => kind === 'graph').steps.at(-1)).toMatchObject({ id: 'join', needs: ['many', 'few', 'each'], state: { tone: 'good' } });
+    expect(blocks.find(({ kind }) => kind === 'graph').steps.at(-1)).toMatchObject({
+      id: 'join',
+      needs: ['many', 'few', 'each'],
+      state: { tone: 'good' },
+    });
   });
 
   it('reports what the mesh cannot do by line, and starts nothing', async () => {
@@ -84,13 +92,18 @@ steps:
   });
 
   it('starts one run for each stored file, and passes the file to a step', async () => {
-    expect((await workflow('apply', file('typo', 'triggers: [{ alert: node-dwon }]\nsteps: { a: { run: date } }'))).err).toMatch(/:2:.*did you mean node-down/);
-    const step = '{ run: tr a-z A-Z < in > out, download: { in: "${{ trigger.name }}" }, upload: { out: "loud/${{ trigger.name }}" } }';
+    expect(
+      (await workflow('apply', file('typo', 'triggers: [{ alert: node-dwon }]\nsteps: { a: { run: date } }'))).err,
+    ).toMatch(/:2:.*did you mean node-down/);
+    const step =
+      '{ run: tr a-z A-Z < in > out, download: { in: "${{ trigger.name }}" }, upload: { out: "loud/${{ trigger.name }}" } }';
     await workflow('apply', file('shout', `triggers: [{ file_stored: notes/ }]\nsteps: { a: ${step} }`));
     const [{ client }] = mesh.agents;
-    for (const name of ['notes/a', 'other', 'notes/b']) await client.call('objects.put', { name }, { body: Readable.from([Buffer.from(name)]) });
+    for (const name of ['notes/a', 'other', 'notes/b'])
+      await client.call('objects.put', { name }, { body: Readable.from([Buffer.from(name)]) });
     await eventually(async () => expect((await json('list', 'shout')).runs).toHaveLength(2));
-    for (const { id } of (await json('list', 'shout')).runs) expect(byName(await json('show', id, '--watch')).a.attempts).toMatchObject([{ error: null }]);
+    for (const { id } of (await json('list', 'shout')).runs)
+      expect(byName(await json('show', id, '--watch')).a.attempts).toMatchObject([{ error: null }]);
     expect(await text(client.stream('objects.get', { name: 'loud/notes/b' }))).toBe('NOTES/B');
   });
 
@@ -105,15 +118,27 @@ steps:
     );
     const { id } = await json('run', path, '--detach');
     await eventually(async () => expect(byName(await json('show', id)).gate.question).toBe('Go?'));
-    await mesh.agents[1].client.call('objects.put', { name: 'shared' }, { body: Readable.from([Buffer.from('theirs')]) });
+    await mesh.agents[1].client.call(
+      'objects.put',
+      { name: 'shared' },
+      { body: Readable.from([Buffer.from('theirs')]) },
+    );
     await workflow('approve', id);
     expect(byName(await json('show', id, '--watch')).read.output).toBe('mine');
   });
 
   it('retries with growing delays, then falls back', async () => {
-    const path = file('flaky', 'steps:\n  get: { run: "echo no route >&2; exit 3", retry: { limit: 2, delay: 100ms }, fallback: { run: echo cached } }\n');
+    const path = file(
+      'flaky',
+      'steps:\n  get: { run: "echo no route >&2; exit 3", retry: { limit: 2, delay: 100ms }, fallback: { run: echo cached } }\n',
+    );
     const { code, out } = await workflow('run', path);
-    expect([code, out]).toEqual([0, expect.stringMatching(/get, attempt 3 on \w+: exit code 3: no route\nget, attempt 4 \(fallback\) on \w+: succeeded/)]);
+    expect([code, out]).toEqual([
+      0,
+      expect.stringMatching(
+        /get, attempt 3 on \w+: exit code 3: no route\nget, attempt 4 \(fallback\) on \w+: succeeded/,
+      ),
+    ]);
     const { attempts, output } = byName(await json('show', 'flaky')).get;
     expect(output).toBe('cached');
     expect(attempts[2].startedAt - attempts[1].endedAt).toBeGreaterThanOrEqual(190);
@@ -137,12 +162,21 @@ steps:
       return attempt;
     });
     const { code, out } = await workflow('cancel', id);
-    expect([code, out]).toEqual([2, expect.stringContaining('undone: three, one\nnot undone: two (its compensation failed), slow (it did not finish)\n')]);
+    expect([code, out]).toEqual([
+      2,
+      expect.stringContaining(
+        'undone: three, one\nnot undone: two (its compensation failed), slow (it did not finish)\n',
+      ),
+    ]);
     expect(byName(await json('show', id))).toMatchObject({
       one: { compensation: { output: 'undo 1', attempts: [{ node: 'shed' }] } },
       never: { state: 'cancelled' },
     });
-    await eventually(async () => expect((await mesh.agents[0].client.call('task-read', { task, offset: 0, waitMs: 100 })).task.state).toBe('cancelled'));
+    await eventually(async () =>
+      expect((await mesh.agents[0].client.call('task-read', { task, offset: 0, waitMs: 100 })).task.state).toBe(
+        'cancelled',
+      ),
+    );
     expect(await workflow('cancel', id)).toMatchObject({ code: 65, err: expect.stringContaining('has ended already') });
   });
 
@@ -161,9 +195,16 @@ steps:
     );
     const { id } = await json('run', path, '--detach');
     await eventually(async () =>
-      expect(await mesh.agents[1].client.call('workflows.approvals', {})).toContainEqual({ run: id, workflow: 'gate', step: 'ask', message: 'Ship it?' }),
+      expect(await mesh.agents[1].client.call('workflows.approvals', {})).toContainEqual({
+        run: id,
+        workflow: 'gate',
+        step: 'ask',
+        message: 'Ship it?',
+      }),
     );
-    expect(mesh.agents[1].platform('workflows').problems()).toContainEqual(expect.objectContaining({ code: 'WORKFLOW_APPROVAL' }));
+    expect(mesh.agents[1].platform('workflows').problems()).toContainEqual(
+      expect.objectContaining({ code: 'WORKFLOW_APPROVAL' }),
+    );
     expect((await mesh.agents[1].robonet(['workflow', 'approve', 'gate'])).code).toBe(0);
     expect((await workflow('reject', id, 'ask')).code).toBe(65);
     expect(byName(await json('show', id, '--watch'))).toMatchObject({
@@ -188,7 +229,11 @@ steps:
     const first = await json('run', file('edit', body('exit 1')));
     expect(first.state).toBe('failed');
     const second = await json('retry', first.id, '--file', file('edit', body('echo fixed')));
-    expect([second.state, reused(second), byName(second).a.output]).toEqual(['succeeded', ['a', 'b', 'c'], byName(first).a.output]);
+    expect([second.state, reused(second), byName(second).a.output]).toEqual([
+      'succeeded',
+      ['a', 'b', 'c'],
+      byName(first).a.output,
+    ]);
     expect(reused(await json('retry', second.id, '--from', 'c'))).toEqual(['a', 'b']);
     expect(reused(await json('retry', second.id, '--input', 'x=2'))).toEqual(['a', 'c']);
   });
@@ -218,7 +263,11 @@ steps:
   count: { run: wc -c, download: { /dev/stdin: zeros }, after: broken }
 `,
     );
-    expect(byName(await json('run', path))).toMatchObject({ piped: { output: '19999' }, word: { output: '20000' }, count: { output: '9000000' } });
+    expect(byName(await json('run', path))).toMatchObject({
+      piped: { output: '19999' },
+      word: { output: '20000' },
+      count: { output: '9000000' },
+    });
   });
 
   it('fans out over the files of a stored folder, through its links and without its empty folders', async () => {
@@ -228,20 +277,34 @@ steps:
     symlinkSync('a', join(folder, 'link'));
     expect((await mesh.agents[0].robonet(['store', 'put', folder])).code).toBe(0);
     const each = '{ for_each: "${{ steps.list.output.objects }}", download: { in: "${{ item.name }}" }, run: cat in }';
-    const run = await json('run', file('album', `steps:\n  list: { call: objects.list, with: { prefix: album/ }, on: attic }\n  each: ${each}\n`));
-    expect(run.steps.filter(({ name }) => name.startsWith('each[')).map(({ output }) => output)).toEqual(['photo', 'photo']);
+    const run = await json(
+      'run',
+      file('album', `steps:\n  list: { call: objects.list, with: { prefix: album/ }, on: attic }\n  each: ${each}\n`),
+    );
+    expect(run.steps.filter(({ name }) => name.startsWith('each[')).map(({ output }) => output)).toEqual([
+      'photo',
+      'photo',
+    ]);
   });
 
   it.each(['objects.get', 'tasks.output'])('stores nothing if %s ends early', async (broken) => {
     const platform = mesh.agents[0].platform('workflows');
     await platform.api.call('objects.put', { name: broken }, { body: Readable.from([Buffer.from('whole')]) });
     async function* stream(method, input) {
-      for await (const item of platform.api.stream(method, input)) yield method === broken && method === 'tasks.output' ? { ...item, truncated: true } : item;
+      for await (const item of platform.api.stream(method, input))
+        yield method === broken && method === 'tasks.output' ? { ...item, truncated: true } : item;
       if (method === broken && method === 'objects.get') throw new Error('its holders are offline');
     }
-    const faulty = { api: { call: (...words) => platform.api.call(...words), stream }, members: platform.members, clock: platform.clock };
+    const faulty = {
+      api: { call: (...words) => platform.api.call(...words), stream },
+      members: platform.members,
+      clock: platform.clock,
+    };
     const activity = { run: ['cat'], download: { '/dev/stdin': broken }, upload: { '/dev/stdout': `${broken}.copy` } };
-    const [request, { signal }] = [{ run: 'r', key: 'k', number: 1, activity, timeoutMs: 60_000 }, new AbortController()];
+    const [request, { signal }] = [
+      { run: 'r', key: 'k', number: 1, activity, timeoutMs: 60_000 },
+      new AbortController(),
+    ];
     const { id, input } = await startTask(faulty, request, signal, () => null);
     const { error } = await finishTask(faulty, id, request, signal);
     expect([error, await input].join(' ')).toMatch(/holders are offline|lost on the way/);
@@ -251,9 +314,14 @@ steps:
   it('runs a long list in batches, and retries only its failed items', async () => {
     const ran: string[] = [];
     const handler = ({ input }) => (ran.push(input) === 3 ? Promise.reject(new Error('no paper')) : input);
-    const worker = (await mesh.agents[1].platform('workflows').use('pools')).work('many', handler, { concurrency: 100 });
+    const worker = (await mesh.agents[1].platform('workflows').use('pools')).work('many', handler, {
+      concurrency: 100,
+    });
     const each = '{ pool: many, with: "${{ item }}", for_each: "${{ steps.list.output }}", concurrency: 200 }';
-    const path = file('many', `steps:\n  list: { run: seq 600 }\n  each: ${each}\n  last: { run: "echo \${{ steps.each.output[599] }}" }\n`);
+    const path = file(
+      'many',
+      `steps:\n  list: { run: seq 600 }\n  each: ${each}\n  last: { run: "echo \${{ steps.each.output[599] }}" }\n`,
+    );
     const first = await json('run', path);
     expect([first.steps.length, byName(first).each.note]).toEqual([4, '1 of 600 items failed: no paper']);
     expect([byName(await json('retry', first.id)).last.output, ran.length]).toEqual(['600', 601]);
@@ -266,24 +334,47 @@ steps:
     const step = '{ run: "echo ${#T} $T ${{ item }} ${{ inputs.n }}", for_each: [x], on: shed, secrets: { T: token } }';
     const path = file('granted', `inputs: { n: 1 }\nsteps:\n  a: ${step}\n`);
     const run = await json('run', path, '--yes');
-    expect(byName(run)['a[0]'], JSON.stringify(run)).toMatchObject({ output: '12 ************ x 1', attempts: [{ node: 'shed' }] });
+    expect(byName(run)['a[0]'], JSON.stringify(run)).toMatchObject({
+      output: '12 ************ x 1',
+      attempts: [{ node: 'shed' }],
+    });
 
     const dump = '{ run: "echo $T", on: shed, secrets: { T: token }, upload: { /dev/stdout: dump } }';
     const logged = '{ run: "echo $T; echo fine > f", on: shed, secrets: { T: token }, upload: { f: fine } }';
-    expect(byName(await json('run', file('masked', `steps:\n  dump: ${dump}\n  logged: ${logged}\n`), '--yes'))).toMatchObject({
+    expect(
+      byName(await json('run', file('masked', `steps:\n  dump: ${dump}\n  logged: ${logged}\n`), '--yes')),
+    ).toMatchObject({
       dump: { state: 'failed', note: expect.stringContaining('contains one of its secrets') },
       logged: { state: 'succeeded' },
     });
 
     const { workflow: definition } = readWorkflowFile(path);
-    const activity = renderActivity(activityOf(definition.steps['a'], 'main'), { item: 'y', inputs: { n: '1' }, rules: 2 });
-    const request = { run: 'later', key: 'a[0]', number: 1, version: run.version, step: 'a', role: 'main', activity, reason: '', timeoutMs: 1 };
+    const activity = renderActivity(activityOf(definition.steps['a'], 'main'), {
+      item: 'y',
+      inputs: { n: '1' },
+      rules: 2,
+    });
+    const request = {
+      run: 'later',
+      key: 'a[0]',
+      number: 1,
+      version: run.version,
+      step: 'a',
+      role: 'main',
+      activity,
+      reason: '',
+      timeoutMs: 1,
+    };
     const claim = (change = {}, from = 0) =>
-      mesh.agents[from].platform('workflows').rpc.call('shed', 'workflows.claim-grant', { workflow: definition, inputs: {}, request, files: [], ...change });
+      mesh.agents[from]
+        .platform('workflows')
+        .rpc.call('shed', 'workflows.claim-grant', { workflow: definition, inputs: {}, request, files: [], ...change });
     expect(await claim(), 'the approval of one run is used up').toBeNull();
     expect((await workflow('apply', path, '--yes')).code).toBe(0);
     await eventually(() =>
-      expect(readFileSync(join(mesh.agents[1].platform('workflows').directory, 'step-grants.json'), 'utf8')).toMatch(/"usedBy": ?"granted"/),
+      expect(readFileSync(join(mesh.agents[1].platform('workflows').directory, 'step-grants.json'), 'utf8')).toMatch(
+        /"usedBy": ?"granted"/,
+      ),
     );
     expect(await claim()).toEqual(expect.any(String));
     expect(await claim({ request: { ...request, activity: { ...activity, run: ['id'] } } })).toBeNull();
@@ -295,7 +386,10 @@ steps:
   });
 
   it('previews the times of a trigger', async () => {
-    const { out } = await workflow('check', file('times', 'triggers: [{ cron: 30 3 * * mon, timezone: Asia/Tokyo }]\nsteps: { a: { run: date } }'));
+    const { out } = await workflow(
+      'check',
+      file('times', 'triggers: [{ cron: 30 3 * * mon, timezone: Asia/Tokyo }]\nsteps: { a: { run: date } }'),
+    );
     expect(out.match(/Mon \S+ 03:30 Asia\/Tokyo/g)).toHaveLength(5);
   });
 
@@ -305,21 +399,33 @@ steps:
   });
 
   it('runs steps on a worker pool', async () => {
-    const worker = (await mesh.agents[1].platform('workflows').use('pools')).work('double', ({ input }) => ({ n: input.n * 2 }));
-    const path = file('pooled', 'steps:\n  a: { pool: double, with: { n: 4 } }\n  b: { pool: double, with: { n: "${{ steps.a.output.n }}" } }\n');
+    const worker = (await mesh.agents[1].platform('workflows').use('pools')).work('double', ({ input }) => ({
+      n: input.n * 2,
+    }));
+    const path = file(
+      'pooled',
+      'steps:\n  a: { pool: double, with: { n: 4 } }\n  b: { pool: double, with: { n: "${{ steps.a.output.n }}" } }\n',
+    );
     expect(byName(await json('run', path)).b.output).toEqual({ n: 16 });
     await worker.drain();
   });
 
   it("gives a step an admin's rights only as an admin submitted it", async () => {
     const platform = mesh.agents[0].platform('workflows');
-    const definition = { name: 'invites', steps: { list: { call: 'invite', with: { role: 'member', uses: 1, expiresInMs: 60_000, label: null } } } };
+    const definition = {
+      name: 'invites',
+      steps: { list: { call: 'invite', with: { role: 'member', uses: 1, expiresInMs: 60_000, label: null } } },
+    };
     await expect(
-      platform.as({ kind: 'operator', name: 'kim', role: 'user', node: '' }).api.call('workflows.run', { workflow: definition }),
+      platform
+        .as({ kind: 'operator', name: 'kim', role: 'user', node: '' })
+        .api.call('workflows.run', { workflow: definition }),
     ).rejects.toMatchObject({
       code: 'RN-MESH-131',
     });
-    const { id, version } = await platform.api.call('workflows.apply', { definition }).then(() => platform.api.call('workflows.run', { workflow: 'invites' }));
+    const { id, version } = await platform.api
+      .call('workflows.apply', { definition })
+      .then(() => platform.api.call('workflows.run', { workflow: 'invites' }));
     expect((await json('show', id, '--watch')).state).toBe('succeeded');
     const altered = { call: 'invite', with: { ...definition.steps.list.with, uses: 99 } };
     const request = {
@@ -334,7 +440,9 @@ steps:
       timeoutMs: 1_000,
       waitMs: 5_000,
     };
-    expect((await mesh.agents[1].platform('workflows').rpc.call('attic', 'workflows.attempt', request)).outcome.error).toContain('needs the role admin');
+    expect(
+      (await mesh.agents[1].platform('workflows').rpc.call('attic', 'workflows.attempt', request)).outcome.error,
+    ).toContain('needs the role admin');
   });
 
   it.each([
@@ -344,7 +452,9 @@ steps:
     ],
     [
       'update everything except shed, then reboot them',
-      { steps: { action: { except: ['shed'] }, 'action-2': { action: 'reboot', except: ['shed'], after: ['action'] } } },
+      {
+        steps: { action: { except: ['shed'] }, 'action-2': { action: 'reboot', except: ['shed'], after: ['action'] } },
+      },
     ],
     ['reboot all nodes', { steps: { action: { action: 'reboot', all: true } } }],
     ['workflows', { steps: { call: { call: 'workflows.list' } } }],
@@ -359,18 +469,25 @@ steps:
   it('runs a saved script on the nodes that its sentence selects', async () => {
     const [script, path] = [join(mesh.folder, 'hi.sh'), join(mesh.folder, 'hi.yaml')];
     writeFileSync(script, "#!/bin/sh\necho '${{ hi }}'\n");
-    expect(await mesh.agents[0].robonet(['do', `run the script ${script} on all nodes except attic`, '--save', path])).toMatchObject({ code: 0 });
-    expect(byName(await json('run', path))).toMatchObject({ action: { items: 1 }, 'action[0]': { output: '${{ hi }}', attempts: [{ node: 'shed' }] } });
+    expect(
+      await mesh.agents[0].robonet(['do', `run the script ${script} on all nodes except attic`, '--save', path]),
+    ).toMatchObject({ code: 0 });
+    expect(byName(await json('run', path))).toMatchObject({
+      action: { items: 1 },
+      'action[0]': { output: '${{ hi }}', attempts: [{ node: 'shed' }] },
+    });
   });
 
   it('keeps the version of a running workflow, and changes nothing in a dry run', async () => {
     const body = (word: string) =>
       `triggers: [{ cron: 0 3 * * *, timezone: Asia/Tokyo }]\nsteps:\n  gate: { sleep: 1s }\n  say: { run: echo ${word}, after: gate }\n`;
-    for (const verb of ['apply', 'run']) expect((await workflow(verb, file('versions', body('old')), '--dry-run')).out).toMatch(/^would /);
+    for (const verb of ['apply', 'run'])
+      expect((await workflow(verb, file('versions', body('old')), '--dry-run')).out).toMatch(/^would /);
     expect(await json('list', 'versions')).toMatchObject({ workflows: [], runs: [] });
     expect(new Date((await json('apply', file('versions', body('old')))).nextAt).getUTCHours()).toBe(18);
     const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-    for (const words of [['list'], ['apply', file('versions', body('old'))]]) expect((await workflow(...words)).out).toMatch(new RegExp(`\\d:\\d\\d ${zone}`));
+    for (const words of [['list'], ['apply', file('versions', body('old'))]])
+      expect((await workflow(...words)).out).toMatch(new RegExp(`\\d:\\d\\d ${zone}`));
     const { id } = await json('run', 'versions', '--detach');
     await workflow('apply', file('versions', body('new')));
     const runs = await Promise.all([json('show', id, '--watch'), json('run', 'versions')]);

@@ -5,5 +5,8 @@ import type { Settings } from './settings.ts';
 
 export function checkClockRate(settings: Settings, { mesh }: StatusView): void {
   if (settings.clock_rate === 1 || mesh === null || mesh.trustProfile === 'lab') return;
-  throw new Fault('RN-AGENT-015', `clock_rate is ${String(settings.clock_rate)}, but the trust profile of ${mesh.name} is ${mesh.trustProfile}`);
+  throw new Fault(
+    'RN-AGENT-015',
+    `clock_rate is ${String(settings.clock_rate)}, but the trust profile of ${mesh.name} is ${mesh.trustProfile}`,
+  );
 }

@@ -23,19 +23,44 @@ describe('config.yaml', () => {
   it('takes every documented setting', () => {
     const text =
       'name: attic-pi\nport: 7500\ninterfaces: [eth0]\npeers: [10.0.0.5, "[fe80::1%eth0]:7411"]\nlabels: {room: attic}\nlog_level: debug\nclock_rate: 600\nhardware_binding: soft\n';
-    expect(parseConfig(text, 'config.yaml')).toMatchObject({ name: 'attic-pi', port: 7_500, labels: { room: 'attic' }, clock_rate: 600 });
+    expect(parseConfig(text, 'config.yaml')).toMatchObject({
+      name: 'attic-pi',
+      port: 7_500,
+      labels: { room: 'attic' },
+      clock_rate: 600,
+    });
   });
 
   it.each([
-    ['an unknown key with the nearest known one', 'port: 1\nclock_rat: 2\n', "config.yaml:2:1: unknown setting 'clock_rat'; did you mean clock_rate?"],
-    ['a value of the wrong form with what is expected', 'name: x\nport: many\n', 'config.yaml:2:7: port: "many" is not allowed; expected TCP port'],
+    [
+      'an unknown key with the nearest known one',
+      'port: 1\nclock_rat: 2\n',
+      "config.yaml:2:1: unknown setting 'clock_rat'; did you mean clock_rate?",
+    ],
+    [
+      'a value of the wrong form with what is expected',
+      'name: x\nport: many\n',
+      'config.yaml:2:7: port: "many" is not allowed; expected TCP port',
+    ],
     ['a value out of range', 'port: 99999\n', 'config.yaml:1:7: port: 99999 is not allowed; expected TCP port'],
-    ['a folder by no whole path', 'folders: {clips: ../etc}\n', 'config.yaml:1:18: folders.clips: "../etc" is not allowed; expected an absolute path'],
+    [
+      'a folder by no whole path',
+      'folders: {clips: ../etc}\n',
+      'config.yaml:1:18: folders.clips: "../etc" is not allowed; expected an absolute path',
+    ],
     ['a folder on a way back', 'folders: {clips: /srv/../etc}\n', 'folders.clips: "/srv/../etc" is not allowed'],
     ['a skill without a program', 'skills: {count: []}\n', 'skills.count'],
-    ['a list element', 'peers:\n  - ok.local\n  - "-x"\n', 'config.yaml:3:5: peers.1: "-x" is not allowed; expected extra addresses'],
+    [
+      'a list element',
+      'peers:\n  - ok.local\n  - "-x"\n',
+      'config.yaml:3:5: peers.1: "-x" is not allowed; expected extra addresses',
+    ],
     ['a name that could upset a terminal', 'name: "a\\e[2J"\n', 'config.yaml:1:7: name:'],
-    ['an alias without its anchor', 'name: &b pi\nlabels: {x: *a}\n', 'config.yaml:2:13: no anchor (&name) above has this name'],
+    [
+      'an alias without its anchor',
+      'name: &b pi\nlabels: {x: *a}\n',
+      'config.yaml:2:13: no anchor (&name) above has this name',
+    ],
     ['a key given twice', 'port: 1\nport: 2\n', 'config.yaml:2:1: this key appears twice'],
     ['broken YAML', 'name: [a\n', 'config.yaml:2:1:'],
     ['a list instead of settings', '- a\n', 'config.yaml:1:1: expected settings'],
@@ -44,7 +69,8 @@ describe('config.yaml', () => {
   });
 
   it('takes everyday values', () => {
-    const text = 'labels: {floor: 2}\nfolders: {clips: /srv/clips/}\nskills: {nap: [sleep, 5]}\npeers:\n#  - a\nDiscovery: off\n';
+    const text =
+      'labels: {floor: 2}\nfolders: {clips: /srv/clips/}\nskills: {nap: [sleep, 5]}\npeers:\n#  - a\nDiscovery: off\n';
     expect(parseConfig(text, 'config.yaml')).toMatchObject({
       labels: { floor: '2' },
       folders: { clips: '/srv/clips' },

@@ -24,7 +24,11 @@ export interface FeatureConfig {
 }
 
 /** The last confirmed overlay, and the local values that it was resolved against. A damaged file is rebuilt from the store. */
-export function savedSettings(stateDirectory: string): { readonly overlay: Values; readonly local: Values; readonly defaultName?: unknown } {
+export function savedSettings(stateDirectory: string): {
+  readonly overlay: Values;
+  readonly local: Values;
+  readonly defaultName?: unknown;
+} {
   const file = readTextFile(join(stateDirectory, SAVED_NAME), SAVED_BYTES_MAX);
   try {
     const saved: unknown = file.kind === 'text' ? JSON.parse(file.text) : null;
@@ -55,12 +59,17 @@ export class LiveSettings {
     const standard = flatten({ ...defaults(), name: own.name });
     this.settings = structuredClone(settings);
     this.base = flatten(own);
-    this.local = Object.fromEntries(Object.entries(this.base).filter(([key, value]) => explicit.includes(key) || !isDeepStrictEqual(value, standard[key])));
+    this.local = Object.fromEntries(
+      Object.entries(this.base).filter(
+        ([key, value]) => explicit.includes(key) || !isDeepStrictEqual(value, standard[key]),
+      ),
+    );
     this.#stateDirectory = stateDirectory;
     this.#log = log;
     const saved = savedSettings(stateDirectory);
     if (typeof saved.defaultName === 'string') this.#defaultName = saved.defaultName;
-    const wasEdited = (key: string): boolean => this.local[key] !== undefined && !isDeepStrictEqual(this.local[key], saved.local[key]);
+    const wasEdited = (key: string): boolean =>
+      this.local[key] !== undefined && !isDeepStrictEqual(this.local[key], saved.local[key]);
     this.replace(Object.fromEntries(Object.entries(saved.overlay).filter(([key]) => !wasEdited(key))));
   }
 
@@ -101,7 +110,10 @@ export class LiveSettings {
   }
 
   save(): void {
-    replaceFile(join(this.#stateDirectory, SAVED_NAME), utf8(JSON.stringify({ overlay: this.#overlay, local: this.local, defaultName: this.#defaultName })));
+    replaceFile(
+      join(this.#stateDirectory, SAVED_NAME),
+      utf8(JSON.stringify({ overlay: this.#overlay, local: this.local, defaultName: this.#defaultName })),
+    );
   }
 
   /** Calls back when a key that matches has changed. Returns the unsubscribe function. */
@@ -124,7 +136,10 @@ export class LiveSettings {
       read: <Schema extends z.ZodObject>(schema: Schema) => {
         if (!this.#parsed.has(schema)) {
           // A value that only another version of the agent accepts falls back to the default.
-          const fields = Object.entries<z.ZodType>(schema.shape).map(([name, field]) => [name, field.safeParse(raw(name)).data ?? field.parse(undefined)]);
+          const fields = Object.entries<z.ZodType>(schema.shape).map(([name, field]) => [
+            name,
+            field.safeParse(raw(name)).data ?? field.parse(undefined),
+          ]);
           this.#parsed.set(schema, Object.fromEntries(fields));
         }
         return this.#parsed.get(schema) as z.output<Schema>;

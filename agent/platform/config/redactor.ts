@@ -28,7 +28,8 @@ function privateFieldsOf(secret: string): readonly string[] {
 
 /** The passwords in a line of a configuration file or in a URL. A plain word is left out, because it is often the name of the user or the database too. */
 function passwordsIn(line: string): readonly string[] {
-  const assigned = /(?:pass(?:word|wd|phrase)?|pwd?|psk|secret|token|key)["']?\s*[=:]\s*(?:"([^"]+)"|'([^']+)'|([^\s"']\S*))/gi;
+  const assigned =
+    /(?:pass(?:word|wd|phrase)?|pwd?|psk|secret|token|key)["']?\s*[=:]\s*(?:"([^"]+)"|'([^']+)'|([^\s"']\S*))/gi;
   return [...line.matchAll(assigned), ...line.matchAll(/:\/\/[^/:@\s]*:([^/@\s]+)@/g)]
     .map((match) => match.slice(1).join(''))
     .filter((value) => value.length >= FIELD_CHARACTERS_MIN && !SETTING.test(value));
@@ -49,9 +50,19 @@ function base64FormsOf(secret: string): readonly string[] {
 function encodingsOf(secret: string): readonly string[] {
   const hex = (character: string): string => character.charCodeAt(0).toString(16);
   const [json, url] = [JSON.stringify(secret).slice(1, -1), encodeURIComponent(secret)];
-  const jsons = [/[\u0080-\uffff]/g, /[&<>]/g].map((escaped) => json.replace(escaped, (character) => `\\u${hex(character).padStart(4, '0')}`));
+  const jsons = [/[\u0080-\uffff]/g, /[&<>]/g].map((escaped) =>
+    json.replace(escaped, (character) => `\\u${hex(character).padStart(4, '0')}`),
+  );
   const strict = url.replace(/[!'()*]/g, (character) => `%${hex(character).toUpperCase()}`);
-  return [json, ...jsons, url, strict, strict.replaceAll('%20', '+'), strict.replaceAll('%2F', '/'), ...base64FormsOf(secret)];
+  return [
+    json,
+    ...jsons,
+    url,
+    strict,
+    strict.replaceAll('%20', '+'),
+    strict.replaceAll('%2F', '/'),
+    ...base64FormsOf(secret),
+  ];
 }
 
 /**
@@ -65,7 +76,9 @@ export function formsOf(secret: string): readonly string[] {
     .map((line) => line.trim())
     .filter(({ length }) => length >= LINE_CHARACTERS_MIN);
   const encoded = [secret, ...lines.flatMap(passwordsIn)].flatMap((value) => [value, ...encodingsOf(value)]);
-  return [...encoded, secret.trim().replace(/\s+/g, ' '), ...lines, ...privateFieldsOf(secret).flatMap(formsOf)].filter((form) => form !== '');
+  return [...encoded, secret.trim().replace(/\s+/g, ' '), ...lines, ...privateFieldsOf(secret).flatMap(formsOf)].filter(
+    (form) => form !== '',
+  );
 }
 
 /** A line that unrelated files have too: a PEM boundary, a section heading, or a short setting such as `type = s3`. */
@@ -92,7 +105,9 @@ export class Redactor {
   wrap(log: Log): Log {
     return (level, text, data) => {
       if (this.#forms.length === 0) return log(level, text, data);
-      const fields = Object.entries(data ?? {}).map(([key, value]) => [key, typeof value === 'string' ? this.mask(value) : value] as const);
+      const fields = Object.entries(data ?? {}).map(
+        ([key, value]) => [key, typeof value === 'string' ? this.mask(value) : value] as const,
+      );
       log(level, this.mask(text), Object.fromEntries(fields));
     };
   }

@@ -39,10 +39,26 @@ const skillCommand = z
 
 /** The shape of /etc/robonet/config.yaml. Unknown keys are errors, not silence. */
 export const settingsSchema = z.strictObject({
-  name: z.string().refine(isNodeName).optional().describe("the node's name: letters, digits, - and _, at most 63; default: the host name"),
-  port: z.int().min(1).max(65_535).default(MESH_PORT).describe('TCP port other nodes connect to: a number from 1 to 65535'),
-  interfaces: z.array(interfaceName).max(16).default([]).describe('the network interfaces to use: a list such as [eth0, wlan0]; default: all LAN interfaces'),
-  discovery: z.boolean().default(true).describe('true: discover nodes by multicast DNS; false: use only `peers` and known addresses'),
+  name: z
+    .string()
+    .refine(isNodeName)
+    .optional()
+    .describe("the node's name: letters, digits, - and _, at most 63; default: the host name"),
+  port: z
+    .int()
+    .min(1)
+    .max(65_535)
+    .default(MESH_PORT)
+    .describe('TCP port other nodes connect to: a number from 1 to 65535'),
+  interfaces: z
+    .array(interfaceName)
+    .max(16)
+    .default([])
+    .describe('the network interfaces to use: a list such as [eth0, wlan0]; default: all LAN interfaces'),
+  discovery: z
+    .boolean()
+    .default(true)
+    .describe('true: discover nodes by multicast DNS; false: use only `peers` and known addresses'),
   peers: z
     .array(z.string().refine((text) => parseHostPort(text).kind === 'value'))
     .max(64)
@@ -58,23 +74,40 @@ export const settingsSchema = z.strictObject({
     .record(shortName, skillCommand)
     .refine((skills) => Object.keys(skills).length <= SKILLS_MAX)
     .default({})
-    .describe('named commands that members may run here: at most 16 NAME: [PROGRAM, ARGUMENT, …] pairs; a name has lowercase letters, digits and -'),
-  tasks: z.boolean().default(true).describe("true: run other members' tasks in a sandbox; false: run only tasks submitted on this node"),
+    .describe(
+      'named commands that members may run here: at most 16 NAME: [PROGRAM, ARGUMENT, …] pairs; a name has lowercase letters, digits and -',
+    ),
+  tasks: z
+    .boolean()
+    .default(true)
+    .describe("true: run other members' tasks in a sandbox; false: run only tasks submitted on this node"),
   tasks_per_user: z
     .int()
     .min(1)
     .max(100_000)
     .default(QUEUE_LIMITS.runningPerOwnerMax)
     .describe('how many tasks submitted on this node one user may run at once across the mesh; further tasks queue'),
-  hardware_binding: z.enum(['auto', 'none', 'soft', 'otp', 'tpm']).default('auto').describe('what a new identity is bound to: auto, none, soft, otp or tpm'),
-  log_level: z.enum(['error', 'warning', 'notice', 'info', 'debug']).default('info').describe('log level: error, warning, notice, info or debug'),
-  facts: z.string().startsWith('/').optional().describe('for tests: a folder to read instead of /sys and /proc; an absolute path'),
+  hardware_binding: z
+    .enum(['auto', 'none', 'soft', 'otp', 'tpm'])
+    .default('auto')
+    .describe('what a new identity is bound to: auto, none, soft, otp or tpm'),
+  log_level: z
+    .enum(['error', 'warning', 'notice', 'info', 'debug'])
+    .default('info')
+    .describe('log level: error, warning, notice, info or debug'),
+  facts: z
+    .string()
+    .startsWith('/')
+    .optional()
+    .describe('for tests: a folder to read instead of /sys and /proc; an absolute path'),
   clock_rate: z
     .number()
     .min(1)
     .max(100_000)
     .default(1)
-    .describe("for tests: clock speed-up for trust ageing and timeouts; a number from 1; refused unless the mesh's trust profile is lab"),
+    .describe(
+      "for tests: clock speed-up for trust ageing and timeouts; a number from 1; refused unless the mesh's trust profile is lab",
+    ),
 });
 
 /** All settings with defaults applied. */

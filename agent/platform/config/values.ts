@@ -17,6 +17,8 @@ export function flatten(settings: object, prefix = ''): Values {
 /** The entries of the map `name`. A null value is a removed entry. */
 export function entriesOf(values: Values, name: string): Values {
   return Object.fromEntries(
-    Object.entries(values).flatMap(([key, value]) => (key.startsWith(`${name}.`) && value !== null ? [[key.slice(name.length + 1), value]] : [])),
+    Object.entries(values).flatMap(([key, value]) =>
+      key.startsWith(`${name}.`) && value !== null ? [[key.slice(name.length + 1), value]] : [],
+    ),
   );
 }

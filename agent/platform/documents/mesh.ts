@@ -43,7 +43,14 @@ export const mesh = z.strictObject({
     .nullable()
     .describe('a conflicting mesh log that a member holds'),
   repairs: z
-    .array(z.strictObject({ kind: z.enum(['stalled', 'offered', 'unfollowed', 'forked']), nodes: z.array(text), text, next: text }))
+    .array(
+      z.strictObject({
+        kind: z.enum(['stalled', 'offered', 'unfollowed', 'forked']),
+        nodes: z.array(text),
+        text,
+        next: text,
+      }),
+    )
     .describe("the owner's pending step after a lost quorum"),
 });
 
@@ -53,5 +60,8 @@ export const closed = z.strictObject({
   fingerprint,
   name,
   closedAt: wall,
-  successor: z.strictObject({ aid, fingerprint, name: name.nullable() }).nullable().describe('the member that replaced it'),
+  successor: z
+    .strictObject({ aid, fingerprint, name: name.nullable() })
+    .nullable()
+    .describe('the member that replaced it'),
 });

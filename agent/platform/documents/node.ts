@@ -14,12 +14,19 @@ export const capabilities = z.strictObject({
   cpu: z.strictObject({ model: text.nullable(), cores: count, maxMhz: count.nullable() }),
   memoryBytes: count,
   gpu: text.nullable(),
-  storage: z.strictObject({ kind: z.enum(['sd', 'emmc', 'nvme', 'ssd', 'hdd', 'virtual', 'unknown']), bytes: count, freeBytes: count }),
+  storage: z.strictObject({
+    kind: z.enum(['sd', 'emmc', 'nvme', 'ssd', 'hdd', 'virtual', 'unknown']),
+    bytes: count,
+    freeBytes: count,
+  }),
   skills: z.array(text),
   macs: z.array(text),
   labels: z.record(text, text).optional().describe('`labels` of its configuration'),
   sleeps: z.literal(true).optional().describe('it has a battery or has been suspended'),
-  drain: z.enum(['tasks', 'vote', 'done']).optional().describe('set while draining: what remains to hand over; `done`: safe to unplug'),
+  drain: z
+    .enum(['tasks', 'vote', 'done'])
+    .optional()
+    .describe('set while draining: what remains to hand over; `done`: safe to unplug'),
 });
 
 const condition = z.strictObject({
@@ -41,22 +48,31 @@ export const trust = z.strictObject({
   lengthCredit: count.describe('ℓ, frames'),
   timeCreditMs: millis.describe('A, milliseconds'),
   debt: z.number().describe('D'),
-  fromVoters: z.literal(true).optional().describe("score and level are the voters' median; only in a mesh of more than 16"),
+  fromVoters: z
+    .literal(true)
+    .optional()
+    .describe("score and level are the voters' median; only in a mesh of more than 16"),
   standing: z
     .enum(['clear', 'frozen', 'contested', 'convicted'])
-    .describe('frozen: the score cannot grow; contested: capped at 0.29 until the conflict is resolved; convicted: permanently 0'),
+    .describe(
+      'frozen: the score cannot grow; contested: capped at 0.29 until the conflict is resolved; convicted: permanently 0',
+    ),
   breaks: z.record(text, count).describe('total violations by class: `{"B1": 2}`'),
   sent: position.describe('the outbound direction of the link'),
   received: position.describe('the inbound direction of the link'),
   lastCheckpointAt: wall.nullable().describe('its latest checkpoint accepted since this agent started'),
-  may: z.array(text).describe('its current permissions on this node, by level and role; includes `voter` if it is eligible to vote'),
+  may: z
+    .array(text)
+    .describe('its current permissions on this node, by level and role; includes `voter` if it is eligible to vote'),
 });
 
 const contest = z.strictObject({
   aid,
   name,
   since: wall,
-  believed: flag.describe('true if this node acts on the report: observed or verified here, or reported by a voter or two members'),
+  believed: flag.describe(
+    'true if this node acts on the report: observed or verified here, or reported by a voter or two members',
+  ),
   observers: z.array(text).describe('the nodes that observed it'),
   holders: z
     .array(
@@ -83,7 +99,10 @@ const access = z.strictObject({
     receivesSecrets: flag,
   }),
   grants: z.array(z.enum(GRANTS)).describe('set with `node allow`'),
-  suspended: z.enum(['token-reused', 'identity-conflict', 'chain-break', 'quarantine']).nullable().describe('why its rights from admission are suspended'),
+  suspended: z
+    .enum(['token-reused', 'identity-conflict', 'chain-break', 'quarantine'])
+    .nullable()
+    .describe('why its rights from admission are suspended'),
   isNew: flag.describe('its trust is low only because its history is short'),
   remedy: text.nullable().describe('why it is suspended or may not start work, and the command that resolves it'),
 });

@@ -21,7 +21,9 @@ export function defineOutputs<Schemas extends Readonly<Record<string, z.ZodType>
   return schemas;
 }
 
-export const requestId = text.nullable().describe('the high-risk request to follow with the `request` method; null if none was needed');
+export const requestId = text
+  .nullable()
+  .describe('the high-risk request to follow with the `request` method; null if none was needed');
 
 export const namedIdentity = z.strictObject({ aid, fingerprint, name });
 

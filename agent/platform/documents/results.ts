@@ -7,11 +7,27 @@ export const party = z.strictObject({ aid, name });
 export const answerRows = z.array(z.record(text, z.union([text, count, z.null()]))).describe('`robonet ask --help`');
 
 export const steps = z.array(
-  z.looseObject({ kind: z.enum(['schedule', 'query', 'scatter', 'gather', 'filter', 'rank', 'synthesize', 'act', 'tell', 'wait', 'call']) }),
+  z.looseObject({
+    kind: z.enum([
+      'schedule',
+      'query',
+      'scatter',
+      'gather',
+      'filter',
+      'rank',
+      'synthesize',
+      'act',
+      'tell',
+      'wait',
+      'call',
+    ]),
+  }),
 );
 
 export const found = {
-  answers: z.array(z.strictObject({ question: text, answers: z.array(z.strictObject({ ...party.shape, rows: answerRows })) })).optional(),
+  answers: z
+    .array(z.strictObject({ question: text, answers: z.array(z.strictObject({ ...party.shape, rows: answerRows })) }))
+    .optional(),
   nodes: z
     .array(z.strictObject({ ...party.shape, values: z.array(text).describe('the supporting evidence') }))
     .optional()
@@ -20,13 +36,21 @@ export const found = {
     .array(z.strictObject({ ...party.shape, why: text }))
     .optional()
     .describe('nodes that lack the value that a condition or ranking needs'),
-  anomalies: z.array(z.strictObject({ name, text })).optional().describe('how a node differs from the others, if requested'),
+  anomalies: z
+    .array(z.strictObject({ name, text }))
+    .optional()
+    .describe('how a node differs from the others, if requested'),
   failed: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
   silent: z.array(z.strictObject({ ...party.shape, why: text })).optional(),
 };
 
 /** One node's part in a query. */
 export const queryOutcome = z.union([
-  z.strictObject({ kind: z.literal('answered'), ...party.shape, rows: answerRows, left: count.describe('rows omitted') }),
+  z.strictObject({
+    kind: z.literal('answered'),
+    ...party.shape,
+    rows: answerRows,
+    left: count.describe('rows omitted'),
+  }),
   z.strictObject({ kind: z.enum(['failed', 'silent']), ...party.shape, why: text }),
 ]);

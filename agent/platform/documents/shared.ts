@@ -34,7 +34,11 @@ export function documentOf<Shape extends z.ZodRawShape>(type: string, fields: Sh
 }
 
 /** A document's fields without `v` and `type`, as the API returns them. */
-export function fieldsOf<Shape extends z.ZodRawShape & Record<'v' | 'type', z.ZodType>>({ shape }: { readonly shape: Shape }) {
+export function fieldsOf<Shape extends z.ZodRawShape & Record<'v' | 'type', z.ZodType>>({
+  shape,
+}: {
+  readonly shape: Shape;
+}) {
   const { v: _version, type: _type, ...fields } = shape;
   return z.strictObject(fields);
 }

@@ -14,13 +14,20 @@ export const request = z.strictObject({
   capabilities: capabilities.nullable(),
 });
 
-const named = z.strictObject({ aid, name: text.describe('current or former name in the mesh; a fingerprint if it never had one') });
+const named = z.strictObject({
+  aid,
+  name: text.describe('current or former name in the mesh; a fingerprint if it never had one'),
+});
 const phase = z
   .enum(['open', 'certified', 'vetoed', 'expired', 'done', 'stopped'])
-  .describe('in order: awaiting approval; approved and rolling out; denied; not approved in time; done; not completed on every node');
+  .describe(
+    'in order: awaiting approval; approved and rolling out; denied; not approved in time; done; not completed on every node',
+  );
 
 /** What a command can do. */
-export const risk = z.enum(['none', 'service', 'membership', 'policy', 'irreversible']).describe("the command's risk class");
+export const risk = z
+  .enum(['none', 'service', 'membership', 'policy', 'irreversible'])
+  .describe("the command's risk class");
 
 /** A command that takes approval. */
 export const command = z.strictObject({
@@ -38,7 +45,14 @@ export const command = z.strictObject({
   needed: count.describe('approvals needed'),
   given: count.describe('approvals so far; the requesting node counts if it is a voter'),
   voters: count,
-  decisions: z.array(z.strictObject({ ...named.shape, approves: flag, person: flag.describe('true if manual, false if automatic'), why: text })),
+  decisions: z.array(
+    z.strictObject({
+      ...named.shape,
+      approves: flag,
+      person: flag.describe('true if manual, false if automatic'),
+      why: text,
+    }),
+  ),
   outcomes: z
     .array(z.strictObject({ ...named.shape, result: z.enum(['done', 'failed', 'refused']), why: text }))
     .describe('results of the nodes that have run their step'),

@@ -16,10 +16,19 @@ const AUTHORITY_MS = 3_650 * DAY;
  * The certificate and key in `file`, as one PEM text. Clients pin it, so it is replaced only when it has expired, is damaged
  * or lacks a `required` name. A new one also covers the `optional` names.
  */
-export function selfSignedCertificate(file: string, required: readonly string[], optional: readonly string[], now = Date.now()): string {
+export function selfSignedCertificate(
+  file: string,
+  required: readonly string[],
+  optional: readonly string[],
+  now = Date.now(),
+): string {
   const stored = Buffer.from(readWholeFile(file, HTTP_LIMITS.pemBytesMax) ?? []).toString();
   if (isUsable(stored, required, now)) return stored;
-  const { cert, key } = create(now, HTTP_LIMITS.certificateMs, serverExtensions([...new Set([...required, ...optional])]));
+  const { cert, key } = create(
+    now,
+    HTTP_LIMITS.certificateMs,
+    serverExtensions([...new Set([...required, ...optional])]),
+  );
   const created = cert + key;
   ensureDirectory(dirname(file));
   replaceFile(file, Buffer.from(created));
@@ -29,7 +38,10 @@ export function selfSignedCertificate(file: string, required: readonly string[],
 function isUsable(pem: string, names: readonly string[], now: number): boolean {
   try {
     const certificate = new X509Certificate(pem);
-    return certificate.validToDate.getTime() > now && names.every((name) => (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)));
+    return (
+      certificate.validToDate.getTime() > now &&
+      names.every((name) => (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)))
+    );
   } catch {
     return false;
   }
@@ -60,7 +72,9 @@ export function issueCertificate(authority: string, hosts: readonly string[], no
 }
 
 function serverExtensions(names: readonly string[]): x509.Extension[] {
-  const alternatives = names.map((name) => new x509.GeneralName(isIP(name) === 0 ? { dNSName: name } : { iPAddress: name }));
+  const alternatives = names.map(
+    (name) => new x509.GeneralName(isIP(name) === 0 ? { dNSName: name } : { iPAddress: name }),
+  );
   return [
     extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(alternatives)),
     extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
@@ -73,7 +87,9 @@ function create(now: number, validMs: number, extensions: readonly x509.Extensio
   const serial = Uint8Array.of(0x40, ...randomBytes(15));
   // A unique subject lets one CA file hold the certificates of several nodes.
   const value = new x509.AttributeValue({ utf8String: `roboNet ${Buffer.from(serial).toString('hex', 1, 7)}` });
-  const subject = new x509.Name([new x509.RelativeDistinguishedName([new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })])]);
+  const subject = new x509.Name([
+    new x509.RelativeDistinguishedName([new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })]),
+  ]);
   const signature = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
   const signer = authority === undefined ? undefined : new X509Certificate(authority);
   const idOf = (key: KeyObject): Buffer =>
@@ -86,7 +102,9 @@ function create(now: number, validMs: number, extensions: readonly x509.Extensio
       ? extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(Uint8Array.from(idOf(publicKey))))
       : extension(
           x509.id_ce_authorityKeyIdentifier,
-          new x509.AuthorityKeyIdentifier({ keyIdentifier: new x509.KeyIdentifier(Uint8Array.from(idOf(signer.publicKey))) }),
+          new x509.AuthorityKeyIdentifier({
+            keyIdentifier: new x509.KeyIdentifier(Uint8Array.from(idOf(signer.publicKey))),
+          }),
         );
   const tbsCertificate = new x509.TBSCertificate({
     version: x509.Version.v3,
@@ -95,12 +113,22 @@ function create(now: number, validMs: number, extensions: readonly x509.Extensio
     issuer: signer === undefined ? subject : AsnConvert.parse(signer.raw, x509.Certificate).tbsCertificate.subject,
     subject,
     validity: new x509.Validity({ notBefore: new Date(now - DAY), notAfter: new Date(now + validMs) }),
-    subjectPublicKeyInfo: AsnConvert.parse(publicKey.export({ type: 'spki', format: 'der' }), x509.SubjectPublicKeyInfo),
+    subjectPublicKeyInfo: AsnConvert.parse(
+      publicKey.export({ type: 'spki', format: 'der' }),
+      x509.SubjectPublicKeyInfo,
+    ),
     extensions: new x509.Extensions([...extensions, keyId]),
   });
-  const signatureValue = Uint8Array.from(sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), authority ?? privateKey)).buffer;
-  const der = AsnConvert.serialize(new x509.Certificate({ tbsCertificate, signatureAlgorithm: signature, signatureValue }));
-  return { cert: new X509Certificate(new Uint8Array(der)).toString(), key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
+  const signatureValue = Uint8Array.from(
+    sign('sha256', new Uint8Array(AsnConvert.serialize(tbsCertificate)), authority ?? privateKey),
+  ).buffer;
+  const der = AsnConvert.serialize(
+    new x509.Certificate({ tbsCertificate, signatureAlgorithm: signature, signatureValue }),
+  );
+  return {
+    cert: new X509Certificate(new Uint8Array(der)).toString(),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+  };
 }
 
 function extension(extnID: string, value: unknown, critical = false): x509.Extension {

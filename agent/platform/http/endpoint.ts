@@ -17,7 +17,8 @@ import type { HttpApplication, HttpListener } from './server.ts';
 import { type EndpointStatus, listenSchema, type ListenSettings } from './settings.ts';
 
 /** Without `authenticate`, requests need the endpoint's own bearer token. */
-export type EndpointApplication = Omit<HttpApplication, 'authenticate'> & Partial<Pick<HttpApplication, 'authenticate'>>;
+export type EndpointApplication = Omit<HttpApplication, 'authenticate'> &
+  Partial<Pick<HttpApplication, 'authenticate'>>;
 
 interface Key {
   readonly user: string;
@@ -73,13 +74,16 @@ export class HttpEndpoint {
     const found = saved.keys.find((each) => each.user === user) ?? { user, holders: [] };
     const valid = this.#endOf(found) === null ? found : { user, token: newToken(), holders: [] };
     const holders = withHolder(authority, valid.holders, authority.forAdminWork(principal), this.#subjectOf(user));
-    if (holders !== found.holders) this.#save({ ...saved, keys: [...saved.keys.filter((each) => each !== found), { ...valid, holders }] });
+    if (holders !== found.holders)
+      this.#save({ ...saved, keys: [...saved.keys.filter((each) => each !== found), { ...valid, holders }] });
     return this.tokenOf(user);
   }
 
   /** `next` is the command that issues a new key. */
   dependants(holder: Holder, next: string): Dependant[] {
-    const keys = (this.#saved?.keys ?? []).filter(({ holders }) => holder.key !== undefined && holders.some((author) => dependsOn(author, holder)));
+    const keys = (this.#saved?.keys ?? []).filter(
+      ({ holders }) => holder.key !== undefined && holders.some((author) => dependsOn(author, holder)),
+    );
     return keys.map(({ user }) => ({ what: `the ${this.#subjectOf(user)}`, ends: true, next }));
   }
 
@@ -124,20 +128,43 @@ export class HttpEndpoint {
 
   status(): EndpointStatus {
     const error = this.#failure === undefined ? null : messageOf(this.#failure);
-    return { enabled: this.#saved !== undefined || error !== null, error, urls: [], fingerprint: null, certificate: null, ...this.#listener?.info };
+    return {
+      enabled: this.#saved !== undefined || error !== null,
+      error,
+      urls: [],
+      fingerprint: null,
+      certificate: null,
+      ...this.#listener?.info,
+    };
   }
 
   problems(): readonly Problem[] {
     if (this.#failure === undefined)
       return (this.#saved?.keys ?? []).flatMap((each): Problem[] => {
         const [ended, subject] = [this.#endOf(each), this.#subjectOf(each.user)];
-        const next = 'Show the key again with the command that enabled the endpoint; that replaces it. Then update its clients.';
+        const next =
+          'Show the key again with the command that enabled the endpoint; that replaces it. Then update its clients.';
         return ended === null
           ? []
-          : [{ code: 'RN-HTTP-001', severity: each.user === '' ? 'warning' : 'notice', subject, text: `the ${subject} is refused: ${ended}`, next }];
+          : [
+              {
+                code: 'RN-HTTP-001',
+                severity: each.user === '' ? 'warning' : 'notice',
+                subject,
+                text: `the ${subject} is refused: ${ended}`,
+                next,
+              },
+            ];
       });
     const next = isFault(this.#failure) ? this.#failure.next : 'Enable the endpoint again.';
-    return [{ code: 'RN-HTTP-001', severity: 'warning', text: `the ${this.#name} endpoint is down: ${messageOf(this.#failure)}`, next }];
+    return [
+      {
+        code: 'RN-HTTP-001',
+        severity: 'warning',
+        text: `the ${this.#name} endpoint is down: ${messageOf(this.#failure)}`,
+        next,
+      },
+    ];
   }
 
   stop(): Promise<void> {
@@ -167,7 +194,8 @@ export class HttpEndpoint {
       this.#listener = await this.#listen(this.#saved.listen);
       this.#failure = undefined;
     } catch (error) {
-      if (this.#failure === undefined) this.#platform.log('warning', `the ${this.#name} endpoint is down: ${messageOf(error)}`);
+      if (this.#failure === undefined)
+        this.#platform.log('warning', `the ${this.#name} endpoint is down: ${messageOf(error)}`);
       this.#failure = error;
       this.#retry = setTimeout(() => void this.#serially(() => this.#resume()), HTTP_LIMITS.retryMs).unref();
     }

@@ -27,12 +27,18 @@ export function hasToken(headers: IncomingHttpHeaders, token: string): boolean {
  * Stops DNS rebinding and requests from other sites' pages. An IP address cannot be rebound, so any is accepted.
  * Ports are not compared with the listener's, so that SSH tunnels work.
  */
-export function checkHostAndOrigin({ host = '', origin }: IncomingHttpHeaders, names: readonly string[]): Refusal | undefined {
+export function checkHostAndOrigin(
+  { host = '', origin }: IncomingHttpHeaders,
+  names: readonly string[],
+): Refusal | undefined {
   const [, ipv6, plain] = /^(?:\[([\da-f:.]+)\]|([\w.-]+?)\.?)(?::\d{1,5})?$/.exec(host.toLowerCase()) ?? [];
   const name = ipv6 ?? plain;
   if (name === undefined) return { status: 403, message: 'the Host header is missing or malformed' };
   if (isIP(name) === 0 && !names.includes(name) && !name.endsWith('.localhost'))
-    return { status: 403, message: `this server does not answer to ${name}; use its IP address, or start it with --allow-host ${name}` };
+    return {
+      status: 403,
+      message: `this server does not answer to ${name}; use its IP address, or start it with --allow-host ${name}`,
+    };
   if (origin !== undefined && origin.toLowerCase().replace(/^https?:\/\//, '') !== host.toLowerCase())
     return { status: 403, message: 'requests from pages of another origin are refused' };
   return undefined;

@@ -20,7 +20,10 @@ import { parseListen } from './options.ts';
 import { listenSettings, securityNotes } from './settings.ts';
 
 const anyPort = { host: '127.0.0.1', port: 0, tls: 'off', allowedHosts: [] };
-const echo = () => ({ handler: new Hono().all('/', async (c) => c.text(`got ${(await c.req.text()).length}`)), bodyBytesMax: 1000 });
+const echo = () => ({
+  handler: new Hono().all('/', async (c) => c.text(`got ${(await c.req.text()).length}`)),
+  bodyBytesMax: 1000,
+});
 let directory;
 let endpoints;
 
@@ -37,7 +40,11 @@ afterEach(async () => {
 function endpoint(load = echo, name = 'test') {
   endpoints.push(
     new HttpEndpoint(
-      { directory, state: { file: ({ name }) => stateIn(directory).file({ name, path: join(directory, name) }) }, log: () => undefined },
+      {
+        directory,
+        state: { file: ({ name }) => stateIn(directory).file({ name, path: join(directory, name) }) },
+        log: () => undefined,
+      },
       name,
       load,
     ),
@@ -47,7 +54,11 @@ function endpoint(load = echo, name = 'test') {
 
 function send(to, { headers = {}, chunks = [] } = {}) {
   return new Promise((resolve, reject) => {
-    const options = { method: 'POST', agent: false, headers: { authorization: `Bearer ${to.tokenOf()}`, connection: 'keep-alive', ...headers } };
+    const options = {
+      method: 'POST',
+      agent: false,
+      headers: { authorization: `Bearer ${to.tokenOf()}`, connection: 'keep-alive', ...headers },
+    };
     const sent = request(to.status().urls[0], options, (response) => {
       response.toArray().then((parts) => resolve(`${response.statusCode} ${parts.join('')}`), reject);
     }).on('error', reject);
@@ -79,20 +90,30 @@ test('requests need the token, a known Host, the same Origin and a small body', 
   await served.enable({ ...anyPort, allowedHosts: ['mesh.example'] });
   expect(await send(served, { headers: { authorization: 'Bearer wrong' } })).toMatch(/^401/);
   expect(await send(served, { headers: { host: 'other.example' } })).toMatch(/^403 .*--allow-host other.example/);
-  expect(await send(served, { headers: { host: 'Mesh.Example:8443', origin: 'https://mesh.example:8443' } })).toBe('200 got 0');
-  for (const origin of ['null', 'http://127.0.0.1:1', 'http://other.example']) expect(await send(served, { headers: { origin } })).toMatch(/^403/);
+  expect(await send(served, { headers: { host: 'Mesh.Example:8443', origin: 'https://mesh.example:8443' } })).toBe(
+    '200 got 0',
+  );
+  for (const origin of ['null', 'http://127.0.0.1:1', 'http://other.example'])
+    expect(await send(served, { headers: { origin } })).toMatch(/^403/);
   expect(await send(served, { chunks: ['x'.repeat(600), 'x'.repeat(400)] })).toBe('200 got 1000');
   expect(await send(served, { chunks: ['x'.repeat(600), 'x'.repeat(401)] })).toMatch(/^413/);
   expect(await send(served, { headers: { 'content-length': 1001 }, chunks: ['x'.repeat(1001)] })).toMatch(/^413/);
 });
 
 test('no Host under another domain passes', () => {
-  const hosts = fc.tuple(fc.oneof(fc.string(), fc.constantFrom('localhost', '127.0.0.1', '[::1]', 'pi:80@')), fc.constantFrom('', '.', ':80'));
+  const hosts = fc.tuple(
+    fc.oneof(fc.string(), fc.constantFrom('localhost', '127.0.0.1', '[::1]', 'pi:80@')),
+    fc.constantFrom('', '.', ':80'),
+  );
   fc.assert(
-    fc.property(hosts, ([start, end]) => checkHostAndOrigin({ host: `${start}.example${end}` }, ['localhost', 'pi']) !== undefined),
+    fc.property(
+      hosts,
+      ([start, end]) => checkHostAndOrigin({ host: `${start}.example${end}` }, ['localhost', 'pi']) !== undefined,
+    ),
     { seed: 1 },
   );
-  for (const host of ['pi', 'pi.:80', '[::1]:80', '10.0.0.5', 'photos.localhost']) expect(checkHostAndOrigin({ host }, ['pi'])).toBeUndefined();
+  for (const host of ['pi', 'pi.:80', '[::1]:80', '10.0.0.5', 'photos.localhost'])
+    expect(checkHostAndOrigin({ host }, ['pi'])).toBeUndefined();
 });
 
 test('a raw handler streams any size, and errors use its format', async () => {
@@ -105,7 +126,9 @@ test('a raw handler streams any size, and errors use its format', async () => {
     },
   }));
   await served.enable(anyPort);
-  expect(await send(served, { headers: { authorization: '', expect: '100-continue' }, chunks: [Buffer.alloc(5e6)] })).toBe('200 5000000');
+  expect(
+    await send(served, { headers: { authorization: '', expect: '100-continue' }, chunks: [Buffer.alloc(5e6)] }),
+  ).toBe('200 5000000');
   expect(await send(served, { headers: { host: 'other.example' } })).toBe('403 <Error>403</Error>');
   expect(await send(served, { headers: { 'x-fail': '1' } })).toBe('500 <Error>500</Error>');
 });
@@ -130,7 +153,9 @@ test('a busy port is refused and the old address stays; after a restart it is a 
   const [served, other] = [endpoint(), endpoint(echo, 'other')];
   const portOf = ({ urls }) => Number(new URL(urls[0]).port);
   const [own, busy] = [portOf(await served.enable(anyPort)), portOf(await other.enable(anyPort))];
-  await expect(served.enable({ ...anyPort, port: busy })).rejects.toThrow(`cannot listen on 127.0.0.1:${busy}: the port is in use`);
+  await expect(served.enable({ ...anyPort, port: busy })).rejects.toThrow(
+    `cannot listen on 127.0.0.1:${busy}: the port is in use`,
+  );
   expect(await send(served)).toBe('200 got 0');
   await served.stop();
   await other.enable({ ...anyPort, port: own });
@@ -156,23 +181,39 @@ test('curl verifies the self-signed certificate, which is kept until it expires 
   const served = endpoint();
   const { urls, certificate, fingerprint } = await served.enable({ ...anyPort, tls: 'self-signed' });
   writeFileSync(join(directory, 'ca.pem'), certificate);
-  const curl = ['-sS', '--noproxy', '*', '--cacert', join(directory, 'ca.pem'), '--oauth2-bearer', served.tokenOf(), urls[0]];
+  const curl = [
+    '-sS',
+    '--noproxy',
+    '*',
+    '--cacert',
+    join(directory, 'ca.pem'),
+    '--oauth2-bearer',
+    served.tokenOf(),
+    urls[0],
+  ];
   expect((await promisify(execFile)('curl', curl)).stdout).toBe('got 0');
   expect(certificate).not.toContain('PRIVATE');
   expect((await served.enable({ ...anyPort, tls: 'self-signed' })).fingerprint).toBe(fingerprint);
-  expect((await served.enable({ ...anyPort, tls: 'self-signed', allowedHosts: ['mesh.example'] })).fingerprint).not.toBe(fingerprint);
+  expect(
+    (await served.enable({ ...anyPort, tls: 'self-signed', allowedHosts: ['mesh.example'] })).fingerprint,
+  ).not.toBe(fingerprint);
   const file = join(directory, 'test.pem');
   expect(readFileSync(file, 'utf8')).not.toBe(selfSignedCertificate(file, ['localhost'], [], Date.now() + 821 * DAY));
 });
 
 test("the owner's certificate is served, and a key of another one is refused", async () => {
   const [cert, otherKey] = ['a', 'b'].map((name) => selfSignedCertificate(join(directory, name), ['localhost'], []));
-  expect((await endpoint().enable({ ...anyPort, tls: { cert, key: cert } })).fingerprint).toBe(new X509Certificate(cert).fingerprint256);
-  await expect(endpoint().enable({ ...anyPort, tls: { cert, key: otherKey } })).rejects.toMatchObject({ code: 'RN-HTTP-002' });
+  expect((await endpoint().enable({ ...anyPort, tls: { cert, key: cert } })).fingerprint).toBe(
+    new X509Certificate(cert).fingerprint256,
+  );
+  await expect(endpoint().enable({ ...anyPort, tls: { cert, key: otherKey } })).rejects.toMatchObject({
+    code: 'RN-HTTP-002',
+  });
 });
 
 test('options mean loopback by default, and TLS when exposed', () => {
-  const read = (listen, options = {}) => listenSettings(new Invocation([], { listen: listen && parseListen(listen).value, ...options }), 9000);
+  const read = (listen, options = {}) =>
+    listenSettings(new Invocation([], { listen: listen && parseListen(listen).value, ...options }), 9000);
   expect(read()).toEqual({ ...anyPort, port: 9000 });
   expect(read('81')).toEqual({ ...anyPort, port: 81 });
   expect(read(':81')).toMatchObject({ host: '0.0.0.0', port: 81, tls: 'self-signed' });

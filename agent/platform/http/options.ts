@@ -14,16 +14,27 @@ export function parseListen(text: string): Parsed<HostPort> {
 }
 
 function parseHostName(text: string): Parsed<string> {
-  return isHostName(text) ? parsed(text.toLowerCase()) : problem(`'${text}' is not a host name; write it without a scheme or port`);
+  return isHostName(text)
+    ? parsed(text.toLowerCase())
+    : problem(`'${text}' is not a host name; write it without a scheme or port`);
 }
 
 export function listenOptions(defaultPort: number): readonly OptionSpec[] {
   return [
-    { flags: '--listen <address>', text: `PORT, HOST:PORT, or :PORT for every interface (default: ${LOOPBACK}:${defaultPort})`, parse: parseListen },
+    {
+      flags: '--listen <address>',
+      text: `PORT, HOST:PORT, or :PORT for every interface (default: ${LOOPBACK}:${defaultPort})`,
+      parse: parseListen,
+    },
     { flags: '--tls', text: 'use HTTPS with a self-signed certificate (default unless on loopback)' },
     { flags: '--no-tls', text: 'use plain HTTP, which anyone on the network can read' },
     { flags: '--tls-cert <file>', text: 'your own certificate (PEM)' },
     { flags: '--tls-key <file>', text: 'the key of that certificate (PEM)' },
-    { flags: '--allow-host <name>', text: 'also answer to this DNS name (repeatable)', repeatable: true, parse: parseHostName },
+    {
+      flags: '--allow-host <name>',
+      text: 'also answer to this DNS name (repeatable)',
+      repeatable: true,
+      parse: parseHostName,
+    },
   ];
 }

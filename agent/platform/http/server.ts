@@ -82,26 +82,39 @@ export async function serveHttp(options: HttpOptions): Promise<HttpListener> {
   };
 }
 
-async function createServerFor({ listen, withCertificateFile }: HttpOptions): Promise<{ readonly server: Server; readonly certificate?: X509Certificate }> {
+async function createServerFor({
+  listen,
+  withCertificateFile,
+}: HttpOptions): Promise<{ readonly server: Server; readonly certificate?: X509Certificate }> {
   // Uploads may take any time; stalled ones hit the idle timeout. Keep-alive outlasts the clients' pools.
   const timeouts = { requestTimeout: 0, headersTimeout: HTTP_LIMITS.headersMsMax, keepAliveTimeout: 95_000 };
   if (listen.tls === 'off') return { server: createServer(timeouts) };
   const pair = listen.tls === 'self-signed' ? await selfSigned(listen, withCertificateFile) : listen.tls;
   const https = await import('node:https');
   try {
-    return { certificate: new X509Certificate(pair.cert), server: https.createServer({ ...timeouts, ...pair, handshakeTimeout: HTTP_LIMITS.headersMsMax }) };
+    return {
+      certificate: new X509Certificate(pair.cert),
+      server: https.createServer({ ...timeouts, ...pair, handshakeTimeout: HTTP_LIMITS.headersMsMax }),
+    };
   } catch (error) {
     throw new Fault('RN-HTTP-002', `the certificate and key cannot be used: ${messageOf(error)}`, { cause: error });
   }
 }
 
-async function selfSigned(listen: ListenSettings, withFile: HttpOptions['withCertificateFile']): Promise<{ readonly cert: string; readonly key: string }> {
+async function selfSigned(
+  listen: ListenSettings,
+  withFile: HttpOptions['withCertificateFile'],
+): Promise<{ readonly cert: string; readonly key: string }> {
   const { selfSignedCertificate } = await import('./certificate.ts');
-  const pem = withFile((file) => selfSignedCertificate(file, configuredNames(listen), [...ownNames(), LOOPBACK, '::1', ...externalAddresses()]));
+  const pem = withFile((file) =>
+    selfSignedCertificate(file, configuredNames(listen), [...ownNames(), LOOPBACK, '::1', ...externalAddresses()]),
+  );
   return { cert: pem, key: pem };
 }
 
-function guarded(options: HttpOptions): (request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean) => void {
+function guarded(
+  options: HttpOptions,
+): (request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean) => void {
   const { handler, authenticate, bodyBytesMax = HTTP_LIMITS.bodyBytesMax, formatError, onError } = options;
   const names = [...ownNames(), ...configuredNames(options.listen)];
   const isRaw = typeof handler === 'function';
@@ -109,21 +122,38 @@ function guarded(options: HttpOptions): (request: IncomingMessage, response: Ser
   const handle = isRaw ? handler : getRequestListener(handler.fetch, { overrideGlobalObjects: false });
   const tooLarge: Refusal = { status: 413, message: `the request body is larger than ${bodyBytesMax} bytes` };
 
-  const serve = async (request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): Promise<Refusal | undefined> => {
-    const refusal = checkHostAndOrigin(options.allowsOtherOrigins === true ? { host: request.headers.host } : request.headers, names);
+  const serve = async (
+    request: IncomingMessage,
+    response: ServerResponse,
+    awaitsContinue: boolean,
+  ): Promise<Refusal | undefined> => {
+    const refusal = checkHostAndOrigin(
+      options.allowsOtherOrigins === true ? { host: request.headers.host } : request.headers,
+      names,
+    );
     if (refusal !== undefined) return refusal;
     if (authenticate !== 'handler' && !(await authenticate(request)))
       return { status: 401, message: 'the token is missing or wrong; send it as "Authorization: Bearer TOKEN"' };
     if (!isRaw && Number(request.headers['content-length']) > bodyBytesMax) return tooLarge;
     if (awaitsContinue) response.writeContinue();
-    if (!isRaw && request.headers['transfer-encoding'] !== undefined && !(await bufferBody(request, bodyBytesMax))) return tooLarge;
+    if (!isRaw && request.headers['transfer-encoding'] !== undefined && !(await bufferBody(request, bodyBytesMax)))
+      return tooLarge;
     await handle(request, response);
     return undefined;
   };
   const refuse = (response: ServerResponse, refusal: Refusal): void => {
-    const { type, body } = formatError?.(refusal) ?? { type: 'text/plain; charset=utf-8', body: `${refusal.message}\n` };
+    const { type, body } = formatError?.(refusal) ?? {
+      type: 'text/plain; charset=utf-8',
+      body: `${refusal.message}\n`,
+    };
     if (refusal.status === 401) response.setHeader('www-authenticate', 'Bearer');
-    response.writeHead(refusal.status, { 'content-type': type, 'content-length': Buffer.byteLength(body), 'x-content-type-options': 'nosniff' }).end(body);
+    response
+      .writeHead(refusal.status, {
+        'content-type': type,
+        'content-length': Buffer.byteLength(body),
+        'x-content-type-options': 'nosniff',
+      })
+      .end(body);
   };
   return (request, response, awaitsContinue) => {
     serve(request, response, awaitsContinue)
@@ -157,7 +187,9 @@ function ownNames(): readonly string[] {
 }
 
 function configuredNames({ host, allowedHosts }: ListenSettings): readonly string[] {
-  return [...(WILDCARDS.includes(host) ? [] : [host.replace(/%.*/, '')]), ...allowedHosts].map((name) => name.toLowerCase().replace(/\.$/, ''));
+  return [...(WILDCARDS.includes(host) ? [] : [host.replace(/%.*/, '')]), ...allowedHosts].map((name) =>
+    name.toLowerCase().replace(/\.$/, ''),
+  );
 }
 
 function externalAddresses(): readonly string[] {
@@ -171,13 +203,19 @@ function listenFault(error: unknown, { host, port }: ListenSettings): Fault {
     new Fault('RN-HTTP-001', `cannot listen on ${formatHostPort(host, port)}: ${why}`, { next, cause: error });
   switch ((error as NodeJS.ErrnoException).code ?? '') {
     case 'EADDRINUSE':
-      return fault('the port is in use', `Stop the program that uses it (\`ss -ltnp sport = :${port}\` names it), or choose another port with --listen.`);
+      return fault(
+        'the port is in use',
+        `Stop the program that uses it (\`ss -ltnp sport = :${port}\` names it), or choose another port with --listen.`,
+      );
     case 'EACCES':
       return fault('this user may not use the port', 'Choose a port above 1023 with --listen.');
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return fault(`${hostname()} does not have that address`, `Use one of its addresses, or --listen :${port} for all of them.`);
+      return fault(
+        `${hostname()} does not have that address`,
+        `Use one of its addresses, or --listen :${port} for all of them.`,
+      );
     default:
       return fault(messageOf(error), 'Choose another address with --listen.');
   }

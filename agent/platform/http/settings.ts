@@ -53,8 +53,10 @@ export function listenSettings(invocation: Invocation, defaultPort: number): Lis
   const { host = LOOPBACK, port = defaultPort } = (invocation.value('listen') ?? {}) as Partial<HostPort>;
   const [cert, key, wantsTls] = [invocation.text('tlsCert'), invocation.text('tlsKey'), invocation.value('tls')];
   const place = { host, port, allowedHosts: invocation.texts('allowHost') };
-  if (cert === undefined && key === undefined) return { ...place, tls: (wantsTls ?? !isLoopback(host)) ? 'self-signed' : 'off' };
-  if (cert === undefined || key === undefined) throw new Fault('RN-CLI-001', '--tls-cert and --tls-key must be given together');
+  if (cert === undefined && key === undefined)
+    return { ...place, tls: (wantsTls ?? !isLoopback(host)) ? 'self-signed' : 'off' };
+  if (cert === undefined || key === undefined)
+    throw new Fault('RN-CLI-001', '--tls-cert and --tls-key must be given together');
   if (wantsTls === false) throw new Fault('RN-CLI-001', '--no-tls cannot be used with --tls-cert');
   return { ...place, tls: { cert: readPem(cert), key: readPem(key) } };
 }
@@ -66,7 +68,10 @@ function readPem(path: string): string {
 }
 
 /** What to tell the user besides the address: the fingerprint to compare, or that traffic is not encrypted. */
-export function securityNotes({ urls, fingerprint }: Pick<ListenerInfo, 'fingerprint'> & { readonly urls: readonly string[] }): readonly string[] {
+export function securityNotes({
+  urls,
+  fingerprint,
+}: Pick<ListenerInfo, 'fingerprint'> & { readonly urls: readonly string[] }): readonly string[] {
   if (fingerprint !== null) return [`Certificate fingerprint (SHA-256): ${fingerprint}`];
   const isExposed = urls.some((url) => !isLoopback(new URL(url).hostname.replace(/^\[|\]$/g, '')));
   return isExposed ? ['Warning: TLS is off, so anyone on the network can read the traffic and its credentials.'] : [];

@@ -8,7 +8,10 @@ export const COPIES = 2;
 export function rankHolders(members: readonly NodeView[], owner: string): readonly NodeView[] {
   return members
     .filter(({ aid, access }) => aid !== owner && access?.rights.host === true)
-    .map((node) => ({ node, rank: `${node.capabilities?.sleeps === true ? '1' : '0'}${hash('sha256', owner + node.aid)}` }))
+    .map((node) => ({
+      node,
+      rank: `${node.capabilities?.sleeps === true ? '1' : '0'}${hash('sha256', owner + node.aid)}`,
+    }))
     .sort((a, b) => (a.rank < b.rank ? -1 : 1))
     .map(({ node }) => node);
 }

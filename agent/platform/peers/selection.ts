@@ -14,13 +14,18 @@ export function membersOf({ nodes, self }: Pick<StatusView, 'nodes' | 'self'>): 
 /** The member of this name, fingerprint or identity. */
 export function findMember(members: readonly NodeView[], typed: string): NodeView {
   const wanted = typed.toLowerCase();
-  const found = members.find(({ aid, name, fingerprint }) => [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(wanted));
+  const found = members.find(({ aid, name, fingerprint }) =>
+    [aid, name.toLowerCase(), fingerprint.toLowerCase()].includes(wanted),
+  );
   if (found !== undefined) return found;
   const near = nearest(
     typed,
     members.map(({ name }) => name),
   );
-  throw new Fault('RN-AGENT-019', `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+  throw new Fault(
+    'RN-AGENT-019',
+    `no node is called '${typed}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
+  );
 }
 
 /** The named members, or all, that meet `needs`. They may be offline. */
@@ -33,7 +38,8 @@ export function select(
   const terms = termsOf(needs, members.map(factsOf));
   const asIfWell = (node: NodeView): NodeFacts => ({ ...factsOf(node), online: true, trusted: true, troubles: [] });
   const chosen = named.filter((node) => missesOf(asIfWell(node), terms).length === 0);
-  if (chosen.length === 0) throw nobodyFits(choose(named.map(asIfWell), { needs: terms, preferences: [], seed: '' }), named.length);
+  if (chosen.length === 0)
+    throw nobodyFits(choose(named.map(asIfWell), { needs: terms, preferences: [], seed: '' }), named.length);
   return chosen;
 }
 
@@ -55,7 +61,9 @@ export function factsOf({ aid, name, self, liveness, trust, access, capabilities
     remedy: access?.remedy ?? null,
     troubles: [
       ...(capabilities?.drain === undefined ? [] : [{ kind: 'out of service', critical: true }]),
-      ...conditions.flatMap(({ kind, severity, until }) => (until !== null || severity === 'notice' ? [] : [{ kind, critical: severity === 'critical' }])),
+      ...conditions.flatMap(({ kind, severity, until }) =>
+        until !== null || severity === 'notice' ? [] : [{ kind, critical: severity === 'critical' }],
+      ),
     ],
     busyPercent: null,
   };
@@ -69,12 +77,16 @@ export function termsOf(text: string, nodes: readonly NodeFacts[]): readonly Ter
   for (const term of terms.value) {
     if (RESOURCES.some((resource) => resource === term.what) || known.has(term.text)) continue;
     const near = nearest(term.text, [...known, ...RESOURCES]) ?? nearest(term.what, RESOURCES);
-    throw new Fault('RN-TASK-001', `no node has the skill or label '${term.text}'${near === undefined ? '' : ` (did you mean ${near}?)`}`, {
-      next:
-        term.what === 'skill'
-          ? 'Register it with `robonet config set skills.NAME PROGRAM --node NODE`. For a skill of a plugin, check `robonet plugin list`.'
-          : 'Check the spelling, or label a node with `robonet node label NODE KEY=VALUE`.',
-    });
+    throw new Fault(
+      'RN-TASK-001',
+      `no node has the skill or label '${term.text}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
+      {
+        next:
+          term.what === 'skill'
+            ? 'Register it with `robonet config set skills.NAME PROGRAM --node NODE`. For a skill of a plugin, check `robonet plugin list`.'
+            : 'Check the spelling, or label a node with `robonet node label NODE KEY=VALUE`.',
+      },
+    );
   }
   return terms.value;
 }
@@ -91,6 +103,8 @@ export function nobodyFits({ misses }: Choice, count: number): Fault {
     `no node meets all requirements. ${told.join('; ')}${more}`,
     folder === undefined
       ? {}
-      : { next: `On the intended node, add \`folders: { ${folder}: /ABSOLUTE/PATH }\` to /etc/robonet/config.yaml and restart its agent.` },
+      : {
+          next: `On the intended node, add \`folders: { ${folder}: /ABSOLUTE/PATH }\` to /etc/robonet/config.yaml and restart its agent.`,
+        },
   );
 }

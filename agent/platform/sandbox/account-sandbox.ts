@@ -11,7 +11,14 @@ import { carryOut, type Confined, memoryOf, PATH, type SandboxCommand, wordsOf }
 export function accountSandbox(order: SandboxCommand, account: Account): Confined {
   const folder = mkdtempSync(join(tmpdir(), 'robonet-task-'));
   chownSync(folder, account.uid, account.gid);
-  const argv = ['prlimit', `--data=${String(memoryOf(order))}`, '--core=0', ...becomeAccount(account), ...withVariables(order.environment), ...wordsOf(order)];
+  const argv = [
+    'prlimit',
+    `--data=${String(memoryOf(order))}`,
+    '--core=0',
+    ...becomeAccount(account),
+    ...withVariables(order.environment),
+    ...wordsOf(order),
+  ];
   const environment = { ...order.secrets, PATH, LANG: 'C.UTF-8', TMPDIR: folder, ...loginVariables(account) };
   const confined = inProcessGroup({ argv, cwd: folder, environment }, LIMITS.graceMs);
   return {

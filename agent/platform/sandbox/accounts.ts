@@ -20,7 +20,10 @@ export interface Account {
 
 export function findAccount(name: string): Account {
   const { status, stdout } = spawnSync('getent', ['passwd', name], { encoding: 'utf8', env: { PATH }, timeout: 2_000 });
-  if (status !== 0) throw new Fault('RN-TASK-003', `this node has no user '${name}'`, { next: 'Create the account there, or give another --user.' });
+  if (status !== 0)
+    throw new Fault('RN-TASK-003', `this node has no user '${name}'`, {
+      next: 'Create the account there, or give another --user.',
+    });
   const [, , uid, gid, , home = '/'] = stdout.split(':');
   return { name, uid: Number(uid), gid: Number(gid), home };
 }
@@ -37,13 +40,17 @@ export function passwdWith(uids: readonly number[], home: string): string {
 
 /** The granted devices, with a folder such as /dev/snd replaced by its entries. */
 export function deviceNodes({ devices = [] }: Grant): readonly string[] {
-  return devices.flatMap((path) => (statOf(path)?.isDirectory() === true ? readdirSync(path).map((name) => join(path, name)) : [path]));
+  return devices.flatMap((path) =>
+    statOf(path)?.isDirectory() === true ? readdirSync(path).map((name) => join(path, name)) : [path],
+  );
 }
 
 /** The groups that open the granted devices and folders, such as `video`. Never root's group. */
 export function grantedGroups(grant: Grant): readonly number[] {
   const stats = [...deviceNodes(grant), ...(grant.write ?? [])].flatMap((path) => statOf(path) ?? []);
-  return [...new Set(stats.filter(({ gid, mode }) => gid !== 0 && ((mode >> 3) & ~mode & 0o6) !== 0).map(({ gid }) => gid))];
+  return [
+    ...new Set(stats.filter(({ gid, mode }) => gid !== 0 && ((mode >> 3) & ~mode & 0o6) !== 0).map(({ gid }) => gid)),
+  ];
 }
 
 /** The first granted folder whose mode keeps the sandbox user from writing. */

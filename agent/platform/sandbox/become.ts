@@ -5,13 +5,28 @@ import { type Account, passwdWith } from './accounts.ts';
 import { refusalOf } from './group-places.ts';
 import { PATH } from './sandbox.ts';
 
-const WITH_PASSWD = ['unshare', '--mount', '--propagation=slave', '/bin/sh', '-c', 'mount -n --bind "$0" /etc/passwd && exec "$@"'] as const;
+const WITH_PASSWD = [
+  'unshare',
+  '--mount',
+  '--propagation=slave',
+  '/bin/sh',
+  '-c',
+  'mount -n --bind "$0" /etc/passwd && exec "$@"',
+] as const;
 
 let canMount: boolean | undefined;
 
 export function becomeSandboxUser(uid: number, groups: readonly number[] = []): readonly string[] {
   const membership = groups.length === 0 ? '--clear-groups' : `--groups=${groups.join(',')}`;
-  return ['setpriv', `--reuid=${String(uid)}`, `--regid=${String(uid)}`, membership, '--no-new-privs', '--inh-caps=-all', '--bounding-set=-all'];
+  return [
+    'setpriv',
+    `--reuid=${String(uid)}`,
+    `--regid=${String(uid)}`,
+    membership,
+    '--no-new-privs',
+    '--inh-caps=-all',
+    '--bounding-set=-all',
+  ];
 }
 
 export function becomeAccount({ uid, gid }: Account): readonly string[] {
@@ -20,7 +35,9 @@ export function becomeAccount({ uid, gid }: Account): readonly string[] {
 
 /** A prefix that gives a sandbox user a name, in a private /etc/passwd kept at `file`. Empty in a container that forbids mounts. */
 export function withUserName(uid: number, home: string, file: string): readonly string[] {
-  canMount ??= spawnSync(WITH_PASSWD[0], [...WITH_PASSWD.slice(1), '/etc/passwd', 'true'], { stdio: 'ignore', env: { PATH } }).status === 0;
+  canMount ??=
+    spawnSync(WITH_PASSWD[0], [...WITH_PASSWD.slice(1), '/etc/passwd', 'true'], { stdio: 'ignore', env: { PATH } })
+      .status === 0;
   if (!canMount) return [];
   // A full disk must not keep commands from running.
   const refusal = refusalOf(() => {

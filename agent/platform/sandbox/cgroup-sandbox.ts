@@ -18,7 +18,10 @@ export function cgroupSandbox(inner: Sandbox, places: readonly GroupPlace[]): Sa
       if (order.grant?.user !== undefined) group.signal('SIGKILL');
       confined.cleanUp(group.remove());
     };
-    const enter = group.create({ ...memoryLimits(memoryOf(order)), 'pids.max': LIMITS.processesMax, 'cpu.weight': 20, 'cpu.shares': 205 }, cleanUp);
+    const enter = group.create(
+      { ...memoryLimits(memoryOf(order)), 'pids.max': LIMITS.processesMax, 'cpu.weight': 20, 'cpu.shares': 205 },
+      cleanUp,
+    );
     return { ...confined, argv: [...enter, ...confined.argv], cleanUp };
   };
 }

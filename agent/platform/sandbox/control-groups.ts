@@ -14,7 +14,13 @@ const ENTER =
 type Limits = Readonly<Record<string, number | string>>;
 
 export function memoryLimits(bytes: number): Limits {
-  return { 'memory.max': bytes, 'memory.swap.max': 0, 'memory.limit_in_bytes': bytes, 'memory.memsw.limit_in_bytes': bytes, 'memory.swappiness': 0 };
+  return {
+    'memory.max': bytes,
+    'memory.swap.max': 0,
+    'memory.limit_in_bytes': bytes,
+    'memory.memsw.limit_in_bytes': bytes,
+    'memory.swappiness': 0,
+  };
 }
 
 /** Enables the controllers, and removes the groups that an earlier agent left. */
@@ -25,7 +31,8 @@ export function prepareGroups(places: readonly GroupPlace[], prefix: string): vo
     if (existsSync(handedDown)) for (const name of controllers) refusalOf(() => writeFileSync(handedDown, `+${name}`));
     for (const name of readdirSync(folder)) {
       const [, agent] = new RegExp(`^${prefix}-(\\d+)-`).exec(name) ?? [];
-      if (agent !== undefined && (Number(agent) === process.pid || !existsSync(`/proc/${agent}`))) remove(join(folder, name));
+      if (agent !== undefined && (Number(agent) === process.pid || !existsSync(`/proc/${agent}`)))
+        remove(join(folder, name));
     }
   }
 }
@@ -54,7 +61,8 @@ export class ControlGroup {
 
   limit(limits: Limits): void {
     for (const folder of this.#folders)
-      for (const [file, value] of Object.entries(limits)) if (existsSync(join(folder, file))) writeFileSync(join(folder, file), String(value));
+      for (const [file, value] of Object.entries(limits))
+        if (existsSync(join(folder, file))) writeFileSync(join(folder, file), String(value));
   }
 
   signal(signal: NodeJS.Signals, except?: number): void {

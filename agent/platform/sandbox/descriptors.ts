@@ -13,11 +13,16 @@ export function inheritedDescriptorMask(): readonly ('ignore' | number)[] {
   refusalOf(() => {
     for (const name of readdirSync('/proc/self/fdinfo'))
       refusalOf(() => {
-        const flags = Number.parseInt(/^flags:\s+(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${name}`, 'utf8'))?.[1] ?? '0', 8);
+        const flags = Number.parseInt(
+          /^flags:\s+(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${name}`, 'utf8'))?.[1] ?? '0',
+          8,
+        );
         if (Number(name) > 2 && (flags & O_CLOEXEC) === 0) inherited.push(Number(name));
       });
   });
   if (inherited.length === 0) return (replacements = []);
   const empty = openSync('/dev/null', 'r');
-  return (replacements = Array.from({ length: Math.max(...inherited) - 2 }, (_, index) => (inherited.includes(index + 3) ? empty : 'ignore')));
+  return (replacements = Array.from({ length: Math.max(...inherited) - 2 }, (_, index) =>
+    inherited.includes(index + 3) ? empty : 'ignore',
+  ));
 }

@@ -6,7 +6,10 @@ test('a command that outlives its killed launcher can still be stopped', async (
   const cleanUp = vi.fn();
   const stop = (group) => process.kill(-group, 'SIGKILL');
   const argv = ['/bin/sh', '-c', 'sleep 20 & echo started; wait'];
-  const child = spawnConfined({ argv, cwd: '/', environment: process.env, outlivesLauncher: true, stop, cleanUp }, false);
+  const child = spawnConfined(
+    { argv, cwd: '/', environment: process.env, outlivesLauncher: true, stop, cleanUp },
+    false,
+  );
   await once(child.stdout, 'data');
   process.kill(child.pid, 'SIGTERM');
   await vi.waitFor(() => expect(child.describeExit()).toBe('was killed by SIGTERM'), 10_000);

@@ -36,7 +36,12 @@ export function spawnConfined(confined: Confined, hasInput: boolean): Spawned {
     child = spawn(program, words, {
       cwd: confined.cwd,
       env: confined.environment,
-      stdio: [hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe', ...(diesWithParent ? ['pipe' as const, ...mask.slice(1)] : mask)],
+      stdio: [
+        hasInput ? 'pipe' : 'ignore',
+        'pipe',
+        'pipe',
+        ...(diesWithParent ? ['pipe' as const, ...mask.slice(1)] : mask),
+      ],
       detached: true,
     }) as typeof child;
   } catch (error) {
@@ -65,8 +70,19 @@ export function spawnConfined(confined: Confined, hasInput: boolean): Spawned {
   const stop = (): void => {
     if (child.pid !== undefined && !hasExited) confined.stop(child.pid);
   };
-  const describeExit = (): string => (child.exitCode === null ? `was killed by ${String(child.signalCode)}` : `exited with code ${String(child.exitCode)}`);
-  return { pid: child.pid ?? 0, stdin: child.stdin, stdout: child.stdout, stderr: child.stderr, exited, stop, describeExit };
+  const describeExit = (): string =>
+    child.exitCode === null
+      ? `was killed by ${String(child.signalCode)}`
+      : `exited with code ${String(child.exitCode)}`;
+  return {
+    pid: child.pid ?? 0,
+    stdin: child.stdin,
+    stdout: child.stdout,
+    stderr: child.stderr,
+    exited,
+    stop,
+    describeExit,
+  };
 }
 
 export interface ProgramOutput {
@@ -79,9 +95,14 @@ export interface ProgramOutput {
 /** Runs a program of this machine to its end, with the agent's own rights. A timeout of 0 is none. */
 export function outputOf([program = '', ...words]: readonly string[], timeoutMs = MINUTE): Promise<ProgramOutput> {
   return new Promise((resolve) => {
-    execFile(program, words, { cwd: '/', env: { PATH, LANG: 'C.UTF-8' }, timeout: timeoutMs, maxBuffer: OUTPUT_BYTES_MAX }, (error, stdout, stderr) => {
-      const code = error === null ? 0 : typeof error.code === 'number' ? error.code : null;
-      resolve({ code, stdout, stderr: code === null && stderr === '' ? (error?.message ?? '') : stderr });
-    });
+    execFile(
+      program,
+      words,
+      { cwd: '/', env: { PATH, LANG: 'C.UTF-8' }, timeout: timeoutMs, maxBuffer: OUTPUT_BYTES_MAX },
+      (error, stdout, stderr) => {
+        const code = error === null ? 0 : typeof error.code === 'number' ? error.code : null;
+        resolve({ code, stdout, stderr: code === null && stderr === '' ? (error?.message ?? '') : stderr });
+      },
+    );
   });
 }

@@ -7,7 +7,9 @@ const path = z
   .string()
   .max(200)
   .overwrite((text) => text.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
-  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u, { error: 'expected an absolute path such as /srv/clips, without "..", quotes, \\, : or %' });
+  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u, {
+    error: 'expected an absolute path such as /srv/clips, without "..", quotes, \\, : or %',
+  });
 
 export const grantSchema = z.strictObject({
   user: z
@@ -26,7 +28,10 @@ export const grantSchema = z.strictObject({
 export type Grant = Readonly<z.infer<typeof grantSchema>>;
 
 /** For example "user pi, device /dev/video0". */
-export function describeGrant({ user, devices = [], write = [], workdir }: Grant = {}, secrets: Readonly<Record<string, string>> = {}): string {
+export function describeGrant(
+  { user, devices = [], write = [], workdir }: Grant = {},
+  secrets: Readonly<Record<string, string>> = {},
+): string {
   return [
     ...(user === undefined ? [] : [`user ${user}`]),
     ...devices.map((device) => `device ${device}`),

@@ -20,9 +20,15 @@ export function groupPlaces(self = '/proc/self'): readonly GroupPlace[] {
   return [...textOf(self, 'cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)].flatMap(([, names = '', path = '']) => {
     const controllers = CONTROLLERS.filter((name) => names.split(',').includes(name));
     const [, root, top] =
-      mounts.findLast(([, , , type, options = '']) => (names === '' ? type === 'cgroup2' : controllers.some((name) => options.split(',').includes(name)))) ??
-      [];
-    if (root === undefined || top === undefined || [root, path, relative(root, path)].some((part) => part.includes('..'))) return [];
+      mounts.findLast(([, , , type, options = '']) =>
+        names === '' ? type === 'cgroup2' : controllers.some((name) => options.split(',').includes(name)),
+      ) ?? [];
+    if (
+      root === undefined ||
+      top === undefined ||
+      [root, path, relative(root, path)].some((part) => part.includes('..'))
+    )
+      return [];
     const own = { folder: join(top, relative(root, path)), controllers };
     const place = names === '' ? (delegatingGroup(own.folder, top) ?? own) : own;
     return isWritable(place.folder) ? [place] : [];
@@ -35,7 +41,9 @@ function delegatingGroup(folder: string, top: string): GroupPlace | undefined {
   const offered = textOf(folder, 'cgroup.controllers').split(' ');
   const here = { folder, controllers: mayHandDown ? CONTROLLERS.filter((name) => offered.includes(name)) : [] };
   if (here.controllers.includes('memory')) return here;
-  const isLimited = ['memory.max', 'memory.high', 'pids.max', 'cpu.max', 'cpuset.cpus', 'io.max'].some((file) => /^\d/.test(textOf(folder, file)));
+  const isLimited = ['memory.max', 'memory.high', 'pids.max', 'cpu.max', 'cpuset.cpus', 'io.max'].some((file) =>
+    /^\d/.test(textOf(folder, file)),
+  );
   const above = folder === top || isLimited ? undefined : delegatingGroup(dirname(folder), top);
   return above ?? (here.controllers.length > 0 ? here : undefined);
 }

@@ -18,8 +18,18 @@ describe('control groups of version 2 are made (K-7)', () => {
 
   it.each<readonly [string, string, Record<string, string>, readonly string[]]>([
     ['below the root', '/', {}, [`/ ${all}`]],
-    ['beside a service', '/services/agent', { ...inhabited('services'), 'services/cgroup.procs': '', ...inhabited('services/agent') }, [`/services ${all}`]],
-    ['within the limits of the agent, without any of their own', '/agent', { ...inhabited('agent'), 'agent/memory.max': '4096' }, ['/agent ']],
+    [
+      'beside a service',
+      '/services/agent',
+      { ...inhabited('services'), 'services/cgroup.procs': '', ...inhabited('services/agent') },
+      [`/services ${all}`],
+    ],
+    [
+      'within the limits of the agent, without any of their own',
+      '/agent',
+      { ...inhabited('agent'), 'agent/memory.max': '4096' },
+      ['/agent '],
+    ],
     ['without limits in a container whose top has processes', '/', inhabited('.'), ['/ ']],
     ['with the controllers that the kernel has', '/', { 'cgroup.controllers': 'cpuset io pids' }, ['/ pids']],
     ['nowhere outside of what is mounted', '/../other', {}, []],
@@ -31,7 +41,9 @@ describe('control groups of version 2 are made (K-7)', () => {
       mkdirSync(dirname(join(top, file)), { recursive: true });
       writeFileSync(join(top, file), `${text}\n`);
     }
-    expect(groupPlaces(top).map(({ folder, controllers }) => `/${relative(top, folder)} ${controllers.join(' ')}`)).toEqual(places);
+    expect(
+      groupPlaces(top).map(({ folder, controllers }) => `/${relative(top, folder)} ${controllers.join(' ')}`),
+    ).toEqual(places);
   });
 });
 
@@ -58,12 +70,15 @@ describe.runIf(places.length > 0)('a command in a control group of this machine 
   };
   const ours = `robonet-task-${String(process.pid)}-`;
 
-  it.runIf(places.some(({ controllers }) => controllers.includes('memory')))('has its memory limited for all its processes together', () => {
-    // Each holds 20 MiB of the 32, and the second fills up while the first still has its own.
-    const script = 'dd if=/dev/zero bs=20M count=1 iflag=fullblock | dd bs=20M count=1 iflag=fullblock | wc -c';
-    expect(Number(run(script, []))).toBe(20 * 2 ** 20);
-    expect(Number(run(script))).toBeLessThan(20 * 2 ** 20);
-  });
+  it.runIf(places.some(({ controllers }) => controllers.includes('memory')))(
+    'has its memory limited for all its processes together',
+    () => {
+      // Each holds 20 MiB of the 32, and the second fills up while the first still has its own.
+      const script = 'dd if=/dev/zero bs=20M count=1 iflag=fullblock | dd bs=20M count=1 iflag=fullblock | wc -c';
+      expect(Number(run(script, []))).toBe(20 * 2 ** 20);
+      expect(Number(run(script))).toBeLessThan(20 * 2 ** 20);
+    },
+  );
 
   it('is not begun where its group cannot be made', () => {
     const folder = mkdtempSync(join(tmpdir(), 'groups-'));
@@ -78,7 +93,11 @@ describe.runIf(places.length > 0)('a command in a control group of this machine 
     const leave = places.map(({ folder }) => `echo 0 > '${folder}/cgroup.procs';`).join(' ');
     const out = run(`setsid sleep 100 >/dev/null 2>&1 & ${leave} id -u; grep -c ${ours} /proc/self/cgroup`);
     expect(out.split('\n')).toEqual([expect.stringMatching(/^623\d\d$/), String(places.length), '']);
-    await expect.poll(() => places.flatMap(({ folder }) => readdirSync(folder).filter((name) => name.startsWith(ours))), { timeout: 30_000 }).toEqual([]);
+    await expect
+      .poll(() => places.flatMap(({ folder }) => readdirSync(folder).filter((name) => name.startsWith(ours))), {
+        timeout: 30_000,
+      })
+      .toEqual([]);
     expect(existsSync(old)).toBe(false);
   });
 });

@@ -42,7 +42,13 @@ describe('a command in the sandbox of systemd (K-7)', () => {
   const { argv, environment } = systemdSandbox(order, '/run/robonet');
 
   it('has a user, a group and limits of its own, and ends with the agent that asked for it', () => {
-    for (const property of ['DynamicUser=yes', 'CapabilityBoundingSet=', 'MemoryMax=67108864', 'TasksMax=128', 'RuntimeMaxSec=16'])
+    for (const property of [
+      'DynamicUser=yes',
+      'CapabilityBoundingSet=',
+      'MemoryMax=67108864',
+      'TasksMax=128',
+      'RuntimeMaxSec=16',
+    ])
       expect(argv).toContain(`--property=${property}`);
   });
 
@@ -52,7 +58,8 @@ describe('a command in the sandbox of systemd (K-7)', () => {
   });
 
   it('gets no more memory than the machine can spare, whatever was asked for', () => {
-    const [, bytes] = /MemoryMax=(\d+)/.exec(systemdSandbox({ ...order, memoryBytes: 2 ** 50 }, '/run/robonet').argv.join(' ')) ?? [];
+    const [, bytes] =
+      /MemoryMax=(\d+)/.exec(systemdSandbox({ ...order, memoryBytes: 2 ** 50 }, '/run/robonet').argv.join(' ')) ?? [];
     expect(Number(bytes)).toBeLessThan(totalmem());
   });
 
@@ -75,14 +82,30 @@ describe.runIf(process.getuid?.() === 0)('a command in the sandbox of a user of 
   ): { readonly status: number | null; readonly out: string; readonly err: string; readonly cwd: string } => {
     const confined = freshSandbox()({ ...order, command, files });
     const [program = '', ...words] = confined.argv;
-    const { status, stdout, stderr } = spawnSync(program, words, { cwd: confined.cwd, env: confined.environment, encoding: 'utf8', input });
+    const { status, stdout, stderr } = spawnSync(program, words, {
+      cwd: confined.cwd,
+      env: confined.environment,
+      encoding: 'utf8',
+      input,
+    });
     confined.cleanUp();
     return { status, out: stdout, err: stderr, cwd: confined.cwd };
   };
 
   it('is nobody, can read nothing of others, and leaves nothing', async () => {
-    const { out, status, err, cwd } = run(['sh', '-c', 'id -u; pwd; touch mine; grep -E "Cap(Eff|Bnd)|NoNew" /proc/self/status; cat /etc/shadow']);
-    expect(out.split('\n')).toEqual([String(user), cwd, 'CapEff:\t0000000000000000', 'CapBnd:\t0000000000000000', 'NoNewPrivs:\t1', '']);
+    const { out, status, err, cwd } = run([
+      'sh',
+      '-c',
+      'id -u; pwd; touch mine; grep -E "Cap(Eff|Bnd)|NoNew" /proc/self/status; cat /etc/shadow',
+    ]);
+    expect(out.split('\n')).toEqual([
+      String(user),
+      cwd,
+      'CapEff:\t0000000000000000',
+      'CapBnd:\t0000000000000000',
+      'NoNewPrivs:\t1',
+      '',
+    ]);
     expect([status, err]).toEqual([1, expect.stringContaining('Permission denied')]);
     await expect.poll(() => existsSync(cwd), CLEANED).toBe(false);
   });
@@ -123,7 +146,9 @@ describe.runIf(process.getuid?.() === 0)('a command in the sandbox of a user of 
     await new Promise((resolve) => setTimeout(resolve, 50));
     const next = sandbox({ ...order, environment: {}, command: ['sleep', '1.2'] });
     const [program = '', ...words] = next.argv;
-    const code = await new Promise((resolve) => spawn(program, words, { cwd: next.cwd, env: next.environment }).on('close', resolve));
+    const code = await new Promise((resolve) =>
+      spawn(program, words, { cwd: next.cwd, env: next.environment }).on('close', resolve),
+    );
     expect([next.argv.includes(`--reuid=${String(user)}`), code]).toEqual([true, 0]);
     next.cleanUp();
   });

@@ -13,7 +13,9 @@ export interface SandboxCommand {
   /** Null for the default share of the machine's memory. */
   readonly memoryBytes: number | null;
   /** Read from the start of standard input into the working directory. */
-  readonly files?: readonly { readonly name: string; readonly bytes: number; readonly isExecutable: boolean }[] | undefined;
+  readonly files?:
+    | readonly { readonly name: string; readonly bytes: number; readonly isExecutable: boolean }[]
+    | undefined;
   /** The caller has checked that it is approved. */
   readonly grant?: Grant | undefined;
   /** Runs it in this loaded image, without a grant or secrets. `needsFolder` gives it an empty working directory. */
@@ -73,15 +75,26 @@ export function grantWords({ devices = [], write = [], workdir }: Grant = {}): r
 }
 
 /** The argument list to run once privileges are dropped. */
-export function wordsOf({ command, files = [], grant }: Pick<SandboxCommand, 'command' | 'files' | 'grant'>): readonly string[] {
+export function wordsOf({
+  command,
+  files = [],
+  grant,
+}: Pick<SandboxCommand, 'command' | 'files' | 'grant'>): readonly string[] {
   if (files.length === 0) return [...SHELL, ...grantWords(grant), ...command];
-  const announced = files.flatMap(({ name, bytes, isExecutable }) => [String(bytes), name, isExecutable ? '700' : '600']);
+  const announced = files.flatMap(({ name, bytes, isExecutable }) => [
+    String(bytes),
+    name,
+    isExecutable ? '700' : '600',
+  ]);
   return [...SHELL, ...grantWords(grant), '/bin/sh', '-c', TAKE_FILES, 'sh', ...announced, '--', ...command];
 }
 
 /** The command's memory limit on this machine. */
 export function memoryOf({ memoryBytes }: Pick<SandboxCommand, 'memoryBytes'>): number {
-  return Math.min(memoryBytes ?? Infinity, Math.floor(totalmem() * (memoryBytes === null ? LIMITS.memoryShareDefault : LIMITS.memoryShareMax)));
+  return Math.min(
+    memoryBytes ?? Infinity,
+    Math.floor(totalmem() * (memoryBytes === null ? LIMITS.memoryShareDefault : LIMITS.memoryShareMax)),
+  );
 }
 
 /** Runs a program of this machine, and discards its output. */

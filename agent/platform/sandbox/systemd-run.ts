@@ -54,11 +54,23 @@ export function systemdRun(
   { name, description, mode, properties = [], variables = {}, command }: TransientUnit,
   version = systemdVersion(),
 ): readonly string[] {
-  const supported = properties.filter((property) => (INTRODUCED[property.slice(0, property.indexOf('='))] ?? 0) <= version);
+  const supported = properties.filter(
+    (property) => (INTRODUCED[property.slice(0, property.indexOf('='))] ?? 0) <= version,
+  );
   return [
-    ...['systemd-run', '--quiet', '--collect', `--description=${description}`, ...(name === undefined ? [] : [`--unit=${name}`])],
-    ...(mode === 'attached' ? ['--pipe', '--wait', ...(version >= TYPE_EXEC_VERSION ? ['--service-type=exec'] : [])] : []),
-    ...[...supported, ...(mode === 'supervised' ? [] : ['RefuseManualStop=yes'])].map((property) => `--property=${property}`),
+    ...[
+      'systemd-run',
+      '--quiet',
+      '--collect',
+      `--description=${description}`,
+      ...(name === undefined ? [] : [`--unit=${name}`]),
+    ],
+    ...(mode === 'attached'
+      ? ['--pipe', '--wait', ...(version >= TYPE_EXEC_VERSION ? ['--service-type=exec'] : [])]
+      : []),
+    ...[...supported, ...(mode === 'supervised' ? [] : ['RefuseManualStop=yes'])].map(
+      (property) => `--property=${property}`,
+    ),
     ...Object.entries(variables).map(([variable, value]) => `--setenv=${variable}=${value}`),
     '--',
     // systemd expands variables in a command, and reads `$$` as `$`.
@@ -84,7 +96,14 @@ export function unitKiller(name: string, whom: 'all' | 'main', graceMs: number, 
 
 /** The names of the units that match the pattern and have not ended. */
 export async function listUnits(pattern: string): Promise<readonly string[]> {
-  const { code, stdout, stderr } = await outputOf(['systemctl', 'list-units', '--plain', '--no-legend', '--full', pattern]);
+  const { code, stdout, stderr } = await outputOf([
+    'systemctl',
+    'list-units',
+    '--plain',
+    '--no-legend',
+    '--full',
+    pattern,
+  ]);
   if (code !== 0) throw new Error(`systemctl failed: ${stderr.trim()}`);
   return stdout.match(/robonet-\S+\.service(?= +loaded)/g) ?? [];
 }

@@ -16,7 +16,12 @@ import { sandboxedUnit, writePasswd } from './systemd-unit.ts';
 const HOME = '/tmp';
 const PASSWD_FILE = 'task-passwd';
 
-const PROPERTIES = [`TasksMax=${String(LIMITS.processesMax)}`, 'CPUWeight=20', 'OOMPolicy=continue', `TimeoutStopSec=${String(LIMITS.graceMs)}ms`];
+const PROPERTIES = [
+  `TasksMax=${String(LIMITS.processesMax)}`,
+  'CPUWeight=20',
+  'OOMPolicy=continue',
+  `TimeoutStopSec=${String(LIMITS.graceMs)}ms`,
+];
 
 /** Resolves once the commands that an earlier agent left have ended. */
 export async function openSystemdSandbox(runDirectory: string, hasMemoryController: boolean): Promise<Sandbox> {
@@ -27,19 +32,36 @@ export async function openSystemdSandbox(runDirectory: string, hasMemoryControll
 }
 
 /** Exported for its test. */
-export function systemdSandbox(order: SandboxCommand, runDirectory: string, hasMemoryController: boolean = true): Confined {
+export function systemdSandbox(
+  order: SandboxCommand,
+  runDirectory: string,
+  hasMemoryController: boolean = true,
+): Confined {
   // A task's id gives access to its result, and any user can list unit names.
   const unit = `robonet-task-${createHash('sha256').update(order.id).digest('hex').slice(0, 16)}.service`;
   // systemd enforces the timeout even if the agent is killed.
   const secondsMax = Math.ceil((order.timeoutMs + LIMITS.graceMs) / SECOND) + 5;
   const properties = [...PROPERTIES, `RuntimeMaxSec=${String(secondsMax)}`];
   const secretsFile = join(runDirectory, `${unit}.env`);
-  const confined = sandboxedUnit({ ...order, home: HOME, passwdFile: join(runDirectory, PASSWD_FILE), secretsFile, hasMemoryController, properties });
-  return attachedUnit({ ...confined, name: unit, description: 'a command of the mesh', command: wordsOf(order) }, order.secrets && secretsFile);
+  const confined = sandboxedUnit({
+    ...order,
+    home: HOME,
+    passwdFile: join(runDirectory, PASSWD_FILE),
+    secretsFile,
+    hasMemoryController,
+    properties,
+  });
+  return attachedUnit(
+    { ...confined, name: unit, description: 'a command of the mesh', command: wordsOf(order) },
+    order.secrets && secretsFile,
+  );
 }
 
 /** The command must begin with the shell of `wordsOf`: when that exits, systemd stops the other processes. */
-export function attachedUnit(unit: Omit<TransientUnit, 'mode'> & { readonly name: string }, secretsFile: string | undefined): Confined {
+export function attachedUnit(
+  unit: Omit<TransientUnit, 'mode'> & { readonly name: string },
+  secretsFile: string | undefined,
+): Confined {
   let hasEnded = false;
   return {
     argv: systemdRun({ ...unit, mode: 'attached' }),

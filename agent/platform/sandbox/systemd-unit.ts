@@ -1,6 +1,14 @@
 /** The properties that the transient units of tasks and services share. */
 import { chmodSync, renameSync, writeFileSync } from 'node:fs';
-import { deviceNodes, DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, passwdWith, SANDBOX_USER } from './accounts.ts';
+import {
+  deviceNodes,
+  DYNAMIC_UIDS,
+  findAccount,
+  grantedGroups,
+  loginVariables,
+  passwdWith,
+  SANDBOX_USER,
+} from './accounts.ts';
 import { memoryOf, type SandboxCommand } from './sandbox.ts';
 import type { TransientUnit } from './systemd-run.ts';
 
@@ -77,7 +85,10 @@ function isolation({ grant = {}, passwdFile, aliasOf = String }: Unit): readonly
 
 /** Names every uid that systemd may choose. Without libnss-systemd, a dynamic user has no name. */
 export function writePasswd(file: string, home: string): void {
-  const uids = Array.from({ length: DYNAMIC_UIDS.last - DYNAMIC_UIDS.first + 1 }, (_, index) => DYNAMIC_UIDS.first + index);
+  const uids = Array.from(
+    { length: DYNAMIC_UIDS.last - DYNAMIC_UIDS.first + 1 },
+    (_, index) => DYNAMIC_UIDS.first + index,
+  );
   writeFileSync(`${file}.new`, passwdWith(uids, home));
   chmodSync(`${file}.new`, 0o644);
   renameSync(`${file}.new`, file);

@@ -29,10 +29,21 @@ export function confinementHere(): Confinement {
   const missing = ['setpriv', 'prlimit'].filter((program) => !hasProgram(program));
   if (mayBecomeOthers() && missing.length === 0) return { kind: 'own-user', places: groupPlaces() };
   if (version !== undefined && version < SYSTEMD_VERSION_MIN)
-    return { kind: 'none', why: `systemd ${String(version)} is too old`, next: `Upgrade to systemd ${String(SYSTEMD_VERSION_MIN)} or later, as in Debian 10.` };
+    return {
+      kind: 'none',
+      why: `systemd ${String(version)} is too old`,
+      next: `Upgrade to systemd ${String(SYSTEMD_VERSION_MIN)} or later, as in Debian 10.`,
+    };
   if (version !== undefined)
-    return { kind: 'none', why: 'systemd runs without D-Bus', next: 'Run `apt install dbus` and `systemctl start dbus` on that node.' };
-  const why = missing.length === 0 ? 'the agent is not root' : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;
+    return {
+      kind: 'none',
+      why: 'systemd runs without D-Bus',
+      next: 'Run `apt install dbus` and `systemctl start dbus` on that node.',
+    };
+  const why =
+    missing.length === 0
+      ? 'the agent is not root'
+      : `${missing.join(' and ')} of util-linux ${missing.length === 1 ? 'is' : 'are'} missing`;
   return { kind: 'none', why: `there is no systemd, and ${why}` };
 }
 
@@ -40,13 +51,21 @@ export function confinementHere(): Confinement {
 export async function openSandbox(runDirectory: string): Promise<Sandbox> {
   const here = confinementHere();
   // The remedy is part of the message, because a refusal reaches the submitting node without its next step.
-  if (here.kind === 'none') throw new Fault('RN-TASK-004', `this node cannot sandbox commands: ${here.why}${here.next === undefined ? '' : `. ${here.next}`}`);
-  if (here.kind === 'systemd') return (await import('./systemd-sandbox.ts')).openSystemdSandbox(runDirectory, here.hasMemoryController);
+  if (here.kind === 'none')
+    throw new Fault(
+      'RN-TASK-004',
+      `this node cannot sandbox commands: ${here.why}${here.next === undefined ? '' : `. ${here.next}`}`,
+    );
+  if (here.kind === 'systemd')
+    return (await import('./systemd-sandbox.ts')).openSystemdSandbox(runDirectory, here.hasMemoryController);
   return (ownUserSandbox ??= openOwnUserSandbox(here.places));
 }
 
 async function openOwnUserSandbox(places: readonly GroupPlace[]): Promise<Sandbox> {
-  const [{ cgroupSandbox }, { openUserSandbox }] = await Promise.all([import('./cgroup-sandbox.ts'), import('./user-sandbox.ts')]);
+  const [{ cgroupSandbox }, { openUserSandbox }] = await Promise.all([
+    import('./cgroup-sandbox.ts'),
+    import('./user-sandbox.ts'),
+  ]);
   return cgroupSandbox(await openUserSandbox(), places);
 }
 

@@ -41,7 +41,8 @@ function endProcesses(isMeant: (user: number) => boolean): boolean {
     if (!/^\d+$/.test(name)) continue;
     try {
       // Not the owner of the folder: a process can make that root.
-      const [, state, user] = /^State:\s+(\S)[^]*^Uid:\s+(\d+)/m.exec(readFileSync(`/proc/${name}/status`, 'latin1')) ?? [];
+      const [, state, user] =
+        /^State:\s+(\S)[^]*^Uid:\s+(\d+)/m.exec(readFileSync(`/proc/${name}/status`, 'latin1')) ?? [];
       if (state === 'Z' || !isMeant(Number(user))) continue;
       found = true;
       process.kill(Number(name), 'SIGKILL');
@@ -89,9 +90,22 @@ export function userSandbox(first: number): Sandbox {
     const limits = [`--nproc=${String(LIMITS.processesMax)}`, `--data=${String(memoryOf(order))}`, '--core=0'];
     const passwd = `${folder}.passwd`;
     return {
-      argv: [...withUserName(user, folder, passwd), 'prlimit', ...limits, ...become, ...withVariables(order.environment), ...wordsOf(order)],
+      argv: [
+        ...withUserName(user, folder, passwd),
+        'prlimit',
+        ...limits,
+        ...become,
+        ...withVariables(order.environment),
+        ...wordsOf(order),
+      ],
       cwd: folder,
-      environment: { ...order.secrets, PATH, LANG: 'C.UTF-8', TMPDIR: folder, ...loginVariables({ name: SANDBOX_USER, home: folder }) },
+      environment: {
+        ...order.secrets,
+        PATH,
+        LANG: 'C.UTF-8',
+        TMPDIR: folder,
+        ...loginVariables({ name: SANDBOX_USER, home: folder }),
+      },
       stop: () => {
         signal('TERM');
         setTimeout(

@@ -87,9 +87,11 @@ export class StateDatabase extends DatabaseSync {
       const applied = this.#connect(bavail * bsize < SHARED_MEMORY_FREE_BYTES_MIN ? 'EXCLUSIVE' : 'NORMAL');
       const { migrations, skipsCheck = false, pragmas = '' } = this.#options;
       if (existed && isExpected && applied === 0 && migrations.length > 0) throw new DamageError('it is empty');
-      const verdict = existed && !skipsCheck ? String(super.prepare('PRAGMA quick_check(1)').get()?.['quick_check']) : 'ok';
+      const verdict =
+        existed && !skipsCheck ? String(super.prepare('PRAGMA quick_check(1)').get()?.['quick_check']) : 'ok';
       if (verdict !== 'ok') throw new DamageError(verdict.replaceAll('\n', ' '));
-      for (const [index, sql] of migrations.entries()) if (index >= applied) super.exec(`BEGIN; ${sql}; PRAGMA user_version = ${String(index + 1)}; COMMIT`);
+      for (const [index, sql] of migrations.entries())
+        if (index >= applied) super.exec(`BEGIN; ${sql}; PRAGMA user_version = ${String(index + 1)}; COMMIT`);
       // The schema must be durable before the file is marked as expected.
       if (applied === 0) super.exec('PRAGMA wal_checkpoint');
       super.exec(pragmas);
@@ -104,10 +106,16 @@ export class StateDatabase extends DatabaseSync {
   #connect(lockingMode: 'EXCLUSIVE' | 'NORMAL'): number {
     super.open();
     try {
-      super.exec(`PRAGMA locking_mode = ${lockingMode}; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = ON; ${SMALL_LOG}`);
+      super.exec(
+        `PRAGMA locking_mode = ${lockingMode}; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = ON; ${SMALL_LOG}`,
+      );
       return Number(super.prepare('PRAGMA user_version').get()?.['user_version']);
     } catch (error) {
-      if (lockingMode !== 'NORMAL' || ![SQLITE.ioError, SQLITE.full, SQLITE.cannotOpen].some((code) => code === codeOf(error))) throw error;
+      if (
+        lockingMode !== 'NORMAL' ||
+        ![SQLITE.ioError, SQLITE.full, SQLITE.cannotOpen].some((code) => code === codeOf(error))
+      )
+        throw error;
       super.close();
       return this.#connect('EXCLUSIVE');
     }
@@ -116,7 +124,9 @@ export class StateDatabase extends DatabaseSync {
   #salvage(): void {
     const { asidePath } = this.file;
     if (this.#options.salvages !== true || asidePath === undefined) return;
-    const tables = super.prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite_%'").all();
+    const tables = super
+      .prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite_%'")
+      .all();
     super.exec('BEGIN');
     // Reading from both ends leaves out only the rows between the first and the last damaged page.
     for (const { name } of tables) for (const order of ['ASC', 'DESC']) this.#copyRows(asidePath, String(name), order);
@@ -130,7 +140,9 @@ export class StateDatabase extends DatabaseSync {
       let insert: StatementSync | undefined;
       for (const row of source.prepare(`SELECT rowid AS _rowid_, * FROM ${table} ORDER BY rowid ${order}`).iterate()) {
         const columns = Object.keys(row);
-        insert ??= super.prepare(`INSERT OR IGNORE INTO ${table} (${columns.join()}) VALUES (${columns.map(() => '?').join()})`);
+        insert ??= super.prepare(
+          `INSERT OR IGNORE INTO ${table} (${columns.join()}) VALUES (${columns.map(() => '?').join()})`,
+        );
         insert.run(...Object.values(row));
       }
     } catch (error) {
@@ -187,7 +199,9 @@ const isDamage = (error: unknown): boolean => codeOf(error) === SQLITE.corrupt |
 
 /** SQLite's primary result code. */
 function codeOf(error: unknown): number | undefined {
-  return error instanceof Error && 'errcode' in error && typeof error.errcode === 'number' ? error.errcode & 0xff : undefined;
+  return error instanceof Error && 'errcode' in error && typeof error.errcode === 'number'
+    ? error.errcode & 0xff
+    : undefined;
 }
 
 function isWritable(path: string): boolean {

@@ -37,10 +37,12 @@ export class HistoryDatabase {
 
   /** A failure is tried again on the next use. */
   #open(): Promise<StateDatabase> {
-    this.#opening ??= this.#state.database({ migrations: this.#options.migrations, pragmas: PRAGMAS, skipsCheck: true }).catch((error: unknown) => {
-      this.#opening = undefined;
-      throw error;
-    });
+    this.#opening ??= this.#state
+      .database({ migrations: this.#options.migrations, pragmas: PRAGMAS, skipsCheck: true })
+      .catch((error: unknown) => {
+        this.#opening = undefined;
+        throw error;
+      });
     return this.#opening;
   }
 
@@ -59,7 +61,11 @@ export class HistoryDatabase {
         return;
       } catch (error) {
         if (database.isTransaction) database.exec('ROLLBACK');
-        if (attempt === ATTEMPTS_MAX || !(error instanceof Error && 'errcode' in error && error.errcode === SQLITE_FULL)) throw error;
+        if (
+          attempt === ATTEMPTS_MAX ||
+          !(error instanceof Error && 'errcode' in error && error.errcode === SQLITE_FULL)
+        )
+          throw error;
         this.#options.dropOldest(database);
       }
     }

@@ -22,7 +22,11 @@ export class Retention {
   readonly #periods: Period[];
   #savedAt: Millis;
 
-  constructor(clock: { now(): Instant }, saved: RetentionRecord = { elapsed: 0, periods: [] }, save: (record: RetentionRecord) => void = () => undefined) {
+  constructor(
+    clock: { now(): Instant },
+    saved: RetentionRecord = { elapsed: 0, periods: [] },
+    save: (record: RetentionRecord) => void = () => undefined,
+  ) {
     this.#clock = clock;
     this.#save = save;
     this.#base = saved.elapsed - clock.now().mono;

@@ -8,7 +8,15 @@ import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { ensureDirectory, moveAside, openForAppend, readWholeFile, removeFile, replaceFile, STATE_FOLDER_MODE } from '#core/node/disk.ts';
+import {
+  ensureDirectory,
+  moveAside,
+  openForAppend,
+  readWholeFile,
+  removeFile,
+  replaceFile,
+  STATE_FOLDER_MODE,
+} from '#core/node/disk.ts';
 import { unlessRefused } from '#mesh/driver/disk/reserve.ts';
 
 export const MARKERS_FOLDER = 'markers';
@@ -149,7 +157,8 @@ export class StateFile {
     // The marker comes first: after a power cut, a fresh file must not pass for a complete one.
     if (!this.#isCache) this.#mark(this.#lossMarker(kind));
     const aside = `${this.path}.damaged-${String(this.#asideCount() + 1)}`;
-    for (const suffix of SQLITE_SUFFIXES) if (existsSync(this.path + suffix)) renameSync(this.path + suffix, aside + suffix);
+    for (const suffix of SQLITE_SUFFIXES)
+      if (existsSync(this.path + suffix)) renameSync(this.path + suffix, aside + suffix);
     if (kind === 'damaged' && existsSync(this.path)) moveAside(this.path, aside);
     unlessRefused(() => this.#unmark(this.#existence));
     this.#log('error', `${this.path} ${text}${kind === 'damaged' ? `; it was kept as ${aside}` : ''}`);

@@ -1,4 +1,14 @@
-import { closeSync, existsSync, mkdtempSync, openSync, rmSync, statSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -14,13 +24,18 @@ function setUp() {
   const folder = mkdtempSync(join(tmpdir(), 'state-'));
   const registry = new StateRegistry(folder, { now: () => ({ mono: 0, wall: NOW }) }, () => undefined);
   onTestFinished(() => (registry.stop(), rmSync(folder, { recursive: true })));
-  return { state: registry.forFeature('sample'), codes: () => registry.losses().map((loss) => lossProblem(loss, 'attic').code) };
+  return {
+    state: registry.forFeature('sample'),
+    codes: () => registry.losses().map((loss) => lossProblem(loss, 'attic').code),
+  };
 }
 
 async function filled(state, options = {}) {
   const database = await state.database({ migrations, ...options });
   expect(database.condition).toBe('new');
-  database.exec("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) INSERT INTO notes SELECT i, printf('%100d', i) FROM n");
+  database.exec(
+    "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) INSERT INTO notes SELECT i, printf('%100d', i) FROM n",
+  );
   database.close();
   return database.file.path;
 }
@@ -45,7 +60,9 @@ test.each([
   const path = await filled(state);
   mishap(path);
   const database = await state.database({ migrations });
-  expect([database.condition, count(database), codes()]).toEqual(condition === 'intact' ? [condition, 1000, []] : [condition, 0, ['STATE_LOST']]);
+  expect([database.condition, count(database), codes()]).toEqual(
+    condition === 'intact' ? [condition, 1000, []] : [condition, 0, ['STATE_LOST']],
+  );
   expect(existsSync(`${path}.damaged-1`)).toBe(condition === 'damaged');
 });
 

@@ -48,7 +48,8 @@ export class StateRegistry {
   start(): void {
     const tick = (): void => {
       this.#openRetention().elapsed();
-      for (const marker of this.#unwritten) if (this.#tryWrite(() => writeMarker(marker))) this.#unwritten.delete(marker);
+      for (const marker of this.#unwritten)
+        if (this.#tryWrite(() => writeMarker(marker))) this.#unwritten.delete(marker);
     };
     tick();
     // A feature that starts only when its file exists would never notice the loss.
@@ -71,12 +72,16 @@ export class StateRegistry {
   }
 
   forFeature(feature: string): FeatureState {
-    const file = (spec: FileSpec): StateFile => new StateFile(this.#directory, feature, spec, this.#log, this.#unwritten);
+    const file = (spec: FileSpec): StateFile =>
+      new StateFile(this.#directory, feature, spec, this.#log, this.#unwritten);
     const retention = (): Retention => this.#openRetention();
     return {
       file,
       database: async (options) => {
-        const database = new (await import('./database.ts')).StateDatabase(file({ name: DATABASE_NAME, ...options }), options);
+        const database = new (await import('./database.ts')).StateDatabase(
+          file({ name: DATABASE_NAME, ...options }),
+          options,
+        );
         const { path } = database.file;
         this.#databases.set(path, [...(this.#databases.get(path) ?? []).filter(({ isOpen }) => isOpen), database]);
         return database;
@@ -102,22 +107,41 @@ export class StateRegistry {
     return this.#markers().flatMap((marker): Loss[] => {
       const [, feature, name, rebuilding, kind] = /^([^.]+)\.(.+)\.(rebuilding-)?(damaged|absent)$/.exec(marker) ?? [];
       if (feature === undefined || name === undefined) return [];
-      return [{ feature, name: decodeURIComponent(name), kind: kind as Loss['kind'], isRebuilding: rebuilding !== undefined, marker: join(folder, marker) }];
+      return [
+        {
+          feature,
+          name: decodeURIComponent(name),
+          kind: kind as Loss['kind'],
+          isRebuilding: rebuilding !== undefined,
+          marker: join(folder, marker),
+        },
+      ];
     });
   }
 
   #markers(): string[] {
     const folder = join(this.#directory, MARKERS_FOLDER);
-    return [...new Set([...(existsSync(folder) ? readdirSync(folder) : []), ...[...this.#unwritten].map((path) => basename(path))])];
+    return [
+      ...new Set([
+        ...(existsSync(folder) ? readdirSync(folder) : []),
+        ...[...this.#unwritten].map((path) => basename(path)),
+      ]),
+    ];
   }
 
   /** Losing the count only delays deletions, so it is not reported. */
   #openRetention(): Retention {
     if (this.#retention !== undefined) return this.#retention;
-    const file = this.forFeature('agent').file({ name: 'running-time', path: join(this.#directory, 'running-time.json'), isCache: true });
+    const file = this.forFeature('agent').file({
+      name: 'running-time',
+      path: join(this.#directory, 'running-time.json'),
+      isCache: true,
+    });
     let saved: RetentionRecord | undefined;
     this.#tryWrite(() => (saved = file.readJson(parseRetention).value));
-    return (this.#retention = new Retention(this.#clock, saved, (record) => this.#tryWrite(() => file.writeJson(record))));
+    return (this.#retention = new Retention(this.#clock, saved, (record) =>
+      this.#tryWrite(() => file.writeJson(record)),
+    ));
   }
 
   /** A disk that refuses writes is a problem of its own. */
@@ -134,6 +158,7 @@ export class StateRegistry {
 
 function parseRetention(json: unknown): RetentionRecord {
   const record = json as RetentionRecord;
-  if (![record.elapsed, ...record.periods.flatMap(([from, offset]) => [from, offset])].every(Number.isFinite)) throw new TypeError('not a number');
+  if (![record.elapsed, ...record.periods.flatMap(([from, offset]) => [from, offset])].every(Number.isFinite))
+    throw new TypeError('not a number');
   return record;
 }

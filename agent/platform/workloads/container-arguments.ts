@@ -21,7 +21,8 @@ export const RUN_OPTIONS = [
 /** A service's name has no dot. */
 export const podmanName = (service: string, container: string): string => `robonet-${service}.${container}`;
 export const networkName = (service: string): string => `robonet-${service}`;
-export const quoted = (words: readonly string[]): string => words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+export const quoted = (words: readonly string[]): string =>
+  words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
 
 type Resolve = (value: ContainerValue) => string;
 
@@ -30,7 +31,8 @@ export function resolverOf(secrets: Readonly<Record<string, string>>): Resolve {
     if (typeof value === 'string') return value;
     const whole = Object.hasOwn(secrets, value.secret) ? secrets[value.secret] : undefined;
     const found = whole === undefined || value.key === undefined ? whole : fieldOf(whole, value.key);
-    if (found === undefined) throw new Error(`the secret ${value.secret} has no value${value.key === undefined ? '' : ` for ${value.key}`}`);
+    if (found === undefined)
+      throw new Error(`the secret ${value.secret} has no value${value.key === undefined ? '' : ` for ${value.key}`}`);
     return found;
   };
 }
@@ -46,11 +48,22 @@ function fieldOf(json: string, key: string): string | undefined {
 }
 
 /** The container's own settings, then the image's. */
-export function healthCheckOf({ healthCheck: own = {} }: ContainerSpec, { healthCheck: given = {} }: LoadedImage, resolve: Resolve): HealthCheck | undefined {
+export function healthCheckOf(
+  { healthCheck: own = {} }: ContainerSpec,
+  { healthCheck: given = {} }: LoadedImage,
+  resolve: Resolve,
+): HealthCheck | undefined {
   const command = own.command?.map(resolve) ?? given.command ?? [];
-  const setting = (key: keyof typeof CHECK): number => [own[key], given[key]].find((value) => value !== undefined && value > 0) ?? CHECK[key];
+  const setting = (key: keyof typeof CHECK): number =>
+    [own[key], given[key]].find((value) => value !== undefined && value > 0) ?? CHECK[key];
   if (command.length === 0) return undefined;
-  return { command, intervalMs: setting('intervalMs'), timeoutMs: setting('timeoutMs'), startPeriodMs: setting('startPeriodMs'), retries: setting('retries') };
+  return {
+    command,
+    intervalMs: setting('intervalMs'),
+    timeoutMs: setting('timeoutMs'),
+    startPeriodMs: setting('startPeriodMs'),
+    retries: setting('retries'),
+  };
 }
 
 interface Placement {
@@ -63,13 +76,24 @@ interface Placement {
 }
 
 /** All but the mounts and the environment. The image and the command come last. */
-export function containerArguments(spec: ContainerSpec, digest: string, placement: Placement, resolve: Resolve): readonly string[] {
-  const option = (name: string, value: string | number | undefined): string[] => (value === undefined ? [] : [`--${name}=${String(value)}`]);
+export function containerArguments(
+  spec: ContainerSpec,
+  digest: string,
+  placement: Placement,
+  resolve: Resolve,
+): readonly string[] {
+  const option = (name: string, value: string | number | undefined): string[] =>
+    value === undefined ? [] : [`--${name}=${String(value)}`];
   const each = (name: string, values: readonly string[] = []): string[] => values.map((value) => `--${name}=${value}`);
   const flag = (name: string, isSet: boolean | undefined): string[] => (isSet === true ? [`--${name}`] : []);
-  const pairs = <Value>(record: Readonly<Record<string, Value>> | undefined, format: (key: string, value: Value) => string): string[] =>
-    Object.entries(record ?? {}).map(([key, value]) => format(key, value));
-  const securityOptions = [...(spec.unconfined ?? []).map((kind) => `${kind}=unconfined`), ...(spec.noNewPrivileges === true ? ['no-new-privileges'] : [])];
+  const pairs = <Value>(
+    record: Readonly<Record<string, Value>> | undefined,
+    format: (key: string, value: Value) => string,
+  ): string[] => Object.entries(record ?? {}).map(([key, value]) => format(key, value));
+  const securityOptions = [
+    ...(spec.unconfined ?? []).map((kind) => `${kind}=unconfined`),
+    ...(spec.noNewPrivileges === true ? ['no-new-privileges'] : []),
+  ];
   return [
     ...networkArguments(spec, placement),
     ...option('user', spec.user),
@@ -97,13 +121,18 @@ export function containerArguments(spec: ContainerSpec, digest: string, placemen
       'ulimit',
       pairs(spec.ulimits, (key, { soft, hard }) => `${key}=${String(soft)}:${String(hard)}`),
     ),
-    ...(placement.hasMemoryController ? [...option('memory', spec.memoryBytes), ...option('memory-reservation', spec.memoryReservationBytes)] : []),
+    ...(placement.hasMemoryController
+      ? [...option('memory', spec.memoryBytes), ...option('memory-reservation', spec.memoryReservationBytes)]
+      : []),
     ...option('shm-size', spec.shmBytes),
     ...option('cpus', spec.cpus),
     ...option('cpu-shares', spec.cpuShares),
     ...option('pids-limit', spec.processesMax),
     ...option('stop-signal', spec.stopSignal),
-    ...option('entrypoint', spec.entrypoint?.length === 0 ? '' : spec.entrypoint && JSON.stringify(spec.entrypoint.map(resolve))),
+    ...option(
+      'entrypoint',
+      spec.entrypoint?.length === 0 ? '' : spec.entrypoint && JSON.stringify(spec.entrypoint.map(resolve)),
+    ),
     '--',
     localImage(digest),
     ...(spec.command ?? []).map(resolve),
@@ -118,15 +147,27 @@ function networkArguments(spec: ContainerSpec, { service, name, hosts }: Placeme
     ...dns.map((server) => `--dns=${server}`),
     ...dnsSearch.map((domain) => `--dns-search=${domain}`),
     ...Object.entries({ ...Object.fromEntries(hosts.map((host) => [host, 'host-gateway'])), ...extraHosts }).map(
-      ([host, address]) => `--add-host=${host}:${address === 'host-gateway' && network === 'host' ? '127.0.0.1' : address}`,
+      ([host, address]) =>
+        `--add-host=${host}:${address === 'host-gateway' && network === 'host' ? '127.0.0.1' : address}`,
     ),
   ];
   if (network === 'host') return ['--network=host', ...names];
   const published = ports.map(({ host, container, count = 1, protocol = 'tcp', address }) => {
-    const range = (first: number): string => (count === 1 ? String(first) : `${String(first)}-${String(first + count - 1)}`);
+    const range = (first: number): string =>
+      count === 1 ? String(first) : `${String(first)}-${String(first + count - 1)}`;
     const outside = host === undefined ? '' : range(host);
-    const prefix = address === undefined ? (host === undefined ? '' : `${outside}:`) : `${isIPv6(address) ? `[${address}]` : address}:${outside}:`;
+    const prefix =
+      address === undefined
+        ? host === undefined
+          ? ''
+          : `${outside}:`
+        : `${isIPv6(address) ? `[${address}]` : address}:${outside}:`;
     return `--publish=${prefix}${range(container)}/${protocol}`;
   });
-  return [`--network=${networkName(service)}`, ...[...new Set([name, ...aliases])].map((alias) => `--network-alias=${alias}`), ...published, ...names];
+  return [
+    `--network=${networkName(service)}`,
+    ...[...new Set([name, ...aliases])].map((alias) => `--network-alias=${alias}`),
+    ...published,
+    ...names,
+  ];
 }

@@ -8,7 +8,16 @@ import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 import { systemdHasController } from '../sandbox/this-machine.ts';
 import type { CommandResult, Driver, ProcessState, ServiceWorkload } from '../workloads.ts';
 import { podmanName } from './container-arguments.ts';
-import { bindTo, containerUnit, hasEnded, hostPortsOf, launchErrorOf, type Plan, portLabel, serviceFiles } from './container-files.ts';
+import {
+  bindTo,
+  containerUnit,
+  hasEnded,
+  hostPortsOf,
+  launchErrorOf,
+  type Plan,
+  portLabel,
+  serviceFiles,
+} from './container-files.ts';
 import { isInTheWay, listenersOf, whyUnreachable } from './listening.ts';
 import { execInContainer, installPodman, loadedImages, loadImage, runAsRoot, unloadImage } from './podman.ts';
 import { resultOf } from './probes.ts';
@@ -31,7 +40,9 @@ interface Checks {
   state: 'starting' | 'healthy' | 'unhealthy';
 }
 
-export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'> {
+export class ContainerDriver
+  implements ContainerEngine, Pick<Driver, 'exec' | 'inspect' | 'ownsPort' | 'start' | 'stop'>
+{
   readonly install = installPodman;
   readonly images = loadedImages;
   readonly load = loadImage;
@@ -49,7 +60,10 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
 
   async start(spec: ServiceWorkload): Promise<void> {
     const folder = join(this.#root, spec.name);
-    const files = serviceFiles(spec, spec.group as ContainerGroup, { folder, hasMemoryController: systemdHasController('memory') });
+    const files = serviceFiles(spec, spec.group as ContainerGroup, {
+      folder,
+      hasMemoryController: systemdHasController('memory'),
+    });
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     for (const { path, mode, content } of files) {
@@ -57,13 +71,25 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       mkdirSync(content === null ? target : dirname(target), { recursive: true });
       if (content !== null) writeFileSync(target, content, 'base64');
       // The agent's umask hides files from a container's other users.
-      for (let parent = dirname(target); parent.length > folder.length; parent = dirname(parent)) chmodSync(parent, 0o755);
+      for (let parent = dirname(target); parent.length > folder.length; parent = dirname(parent))
+        chmodSync(parent, 0o755);
       chmodSync(target, content === null ? mode | 0o700 : mode);
     }
     const script = ['/bin/sh', join(folder, 'start')];
-    const properties = ['RemainAfterExit=yes', 'LogLevelMax=notice', `ExecStopPost=${script.join(' ')} down`, ...bindTo(spec.volumes?.fence)];
+    const properties = [
+      'RemainAfterExit=yes',
+      'LogLevelMax=notice',
+      `ExecStopPost=${script.join(' ')} down`,
+      ...bindTo(spec.volumes?.fence),
+    ];
     await run(
-      systemdRun({ name: unitOf(spec.name), description: DESCRIPTION_PREFIX + spec.version, mode: 'supervised', properties, command: [...script, 'up'] }),
+      systemdRun({
+        name: unitOf(spec.name),
+        description: DESCRIPTION_PREFIX + spec.version,
+        mode: 'supervised',
+        properties,
+        command: [...script, 'up'],
+      }),
     );
   }
 
@@ -71,11 +97,20 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
   async inspect(service: string): Promise<ProcessState | undefined> {
     const { containers } = this.#planOf(service);
     const replaced = new Set(this.#restarting);
-    const keys = 'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
-    const shown = await run(['systemctl', 'show', `--property=${keys}`, unitOf(service), ...containers.map(({ name }) => containerUnit(service, name))]);
+    const keys =
+      'LoadState,SubState,Job,Description,MainPID,ExecMainPID,NRestarts,ActiveEnterTimestampMonotonic,CPUUsageNSec,MemoryCurrent';
+    const shown = await run([
+      'systemctl',
+      'show',
+      `--property=${keys}`,
+      unitOf(service),
+      ...containers.map(({ name }) => containerUnit(service, name)),
+    ]);
     const [parent = {}, ...units] = shown
       .split('\n\n')
-      .map((block): Unit => Object.fromEntries([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key = '', value]) => [key, value])));
+      .map((block): Unit =>
+        Object.fromEntries([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key = '', value]) => [key, value])),
+      );
     const failure = this.#read(service, 'failure');
     if (parent['LoadState'] !== 'loaded' || failure !== undefined) {
       await this.stop(service);
@@ -89,10 +124,15 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
         : this.#stateOf(service, each, units[index] ?? {}),
     }));
     // Somebody has stopped its unit, which systemd does not undo.
-    if (statuses.some(({ state }, index) => containers[index]?.isPermanent === true && (state === 'failed' || state === 'completed')))
+    if (
+      statuses.some(
+        ({ state }, index) => containers[index]?.isPermanent === true && (state === 'failed' || state === 'completed'),
+      )
+    )
       return this.stop(service).then(() => undefined);
     // An unknown figure is "[not set]" or 2^64 - 1.
-    const sum = (key: string): number => units.reduce((total, unit) => total + (Number(unit[key]) < 2 ** 63 ? Number(unit[key]) : 0), 0);
+    const sum = (key: string): number =>
+      units.reduce((total, unit) => total + (Number(unit[key]) < 2 ** 63 ? Number(unit[key]) : 0), 0);
     const down = statuses.find(({ state }) => state === 'restarting' || state === 'failed');
     const unready = statuses.find(({ state }) => state === 'waiting' || state === 'starting' || state === 'unhealthy');
     const [how, status = ''] = (this.#read(service, `${down?.name ?? ''}.exit`) ?? '').split(' ');
@@ -139,7 +179,12 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
     return taken.map(portLabel).filter((label) => !own.includes(label));
   }
 
-  attach(service: string, container: string | undefined, command: readonly string[], options: ExecOptions = {}): Spawned {
+  attach(
+    service: string,
+    container: string | undefined,
+    command: readonly string[],
+    options: ExecOptions = {},
+  ): Spawned {
     return spawnConfined(execInContainer(podmanName(service, this.#find(service, container)), command, options), true);
   }
 
@@ -153,10 +198,14 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       const isKept = (await run(['systemctl', 'show', '--value', '--property=LoadState', unit])).trim() === 'loaded';
       if (isKept) await outputOf(['systemctl', 'reset-failed', unit]);
       for (const stale of ['exit', 'error']) rmSync(join(this.#root, service, `${name}.${stale}`), { force: true });
-      const launch = isKept ? ['systemctl', 'start', unit] : ['/bin/sh', join(this.#root, service, `${name}.sh`), 'launch'];
+      const launch = isKept
+        ? ['systemctl', 'start', unit]
+        : ['/bin/sh', join(this.#root, service, `${name}.sh`), 'launch'];
       const { code, stderr } = await outputOf(launch, 10 * MINUTE);
       if (code === 0) return;
-      throw new Error(`container ${name} cannot start: ${launchErrorOf(`${stderr}\n${this.#read(service, `${name}.error`) ?? ''}`)}`);
+      throw new Error(
+        `container ${name} cannot start: ${launchErrorOf(`${stderr}\n${this.#read(service, `${name}.error`) ?? ''}`)}`,
+      );
     } finally {
       this.#restarting.delete(unit);
     }
@@ -168,7 +217,8 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
       return exit === undefined ? 'waiting' : exit === 'exited 0' ? 'completed' : 'failed';
     }
     if (unit['SubState']?.startsWith('auto-restart') === true) return 'restarting';
-    const upMs = Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
+    const upMs =
+      Number(process.hrtime.bigint() / 1_000n) / 1_000 - Number(unit['ActiveEnterTimestampMonotonic']) / 1_000;
     // The unit's main process, conmon, outlives the container while Podman cleans up.
     const isAlive = existsSync(`/proc/${this.#read(service, `${name}.pid`) || '0'}`);
     if (unit['SubState'] !== 'running' || !isAlive || upMs < UPTIME_MS_MIN) return 'starting';
@@ -180,12 +230,19 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
     if (checks.dueAt > now) return checks.state;
     checks.dueAt = Infinity;
     const record = (hasPassed: boolean): void => {
-      const isExcused = checks.state === 'starting' && now - checks.since < check.startPeriodMs + check.retries * check.intervalMs;
+      const isExcused =
+        checks.state === 'starting' && now - checks.since < check.startPeriodMs + check.retries * check.intervalMs;
       checks.failures = hasPassed || isExcused ? 0 : checks.failures + 1;
       if (hasPassed || checks.failures >= check.retries) checks.state = hasPassed ? 'healthy' : 'unhealthy';
-      checks.dueAt = performance.now() + (checks.state === 'healthy' ? check.intervalMs : Math.min(check.intervalMs, FIRST_CHECKS_MS));
+      checks.dueAt =
+        performance.now() +
+        (checks.state === 'healthy' ? check.intervalMs : Math.min(check.intervalMs, FIRST_CHECKS_MS));
     };
-    runAsRoot('health check', ['/bin/sh', join(this.#root, service, `${name}.sh`), 'check'], check.timeoutMs + 10 * SECOND).then(
+    runAsRoot(
+      'health check',
+      ['/bin/sh', join(this.#root, service, `${name}.sh`), 'check'],
+      check.timeoutMs + 10 * SECOND,
+    ).then(
       () => record(true),
       () => record(false),
     );
@@ -193,7 +250,11 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
   }
 
   /** Podman accepts a published port whether or not the container uses it. */
-  #unreachable(service: string, containers: Plan['containers'], statuses: readonly ContainerStatus[]): string | undefined {
+  #unreachable(
+    service: string,
+    containers: Plan['containers'],
+    statuses: readonly ContainerStatus[],
+  ): string | undefined {
     for (const [index, { name, published = [] }] of containers.entries()) {
       if (published.length === 0) continue;
       if (statuses[index]?.state === 'completed') return `container ${name} has exited, so its ports are closed`;
@@ -207,7 +268,11 @@ export class ContainerDriver implements ContainerEngine, Pick<Driver, 'exec' | '
     const names = this.#planOf(service).containers.map(({ name }) => name);
     const found = container === undefined && names.length === 1 ? names[0] : names.find((name) => name === container);
     if (found !== undefined) return found;
-    throw new Error(names.length === 0 ? `service ${service} has no containers on this node` : `name one of its containers: ${names.join(', ')}`);
+    throw new Error(
+      names.length === 0
+        ? `service ${service} has no containers on this node`
+        : `name one of its containers: ${names.join(', ')}`,
+    );
   }
 
   #planOf(service: string): Plan {

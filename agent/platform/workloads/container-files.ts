@@ -5,7 +5,14 @@ import { SECOND } from '#core/time/time.ts';
 import { type BundledFile, type ContainerGroup, type HealthCheck } from '../containers.ts';
 import { systemdRun } from '../sandbox/systemd-run.ts';
 import type { ServiceWorkload } from '../workloads.ts';
-import { containerArguments, healthCheckOf, podmanName, quoted, resolverOf, RUN_OPTIONS } from './container-arguments.ts';
+import {
+  containerArguments,
+  healthCheckOf,
+  podmanName,
+  quoted,
+  resolverOf,
+  RUN_OPTIONS,
+} from './container-arguments.ts';
 import { type PublishedPort, publishedPorts, startOrder } from '../container-spec.ts';
 import { bundlePath, file, MOUNT_FUNCTIONS, mountsOf } from './container-mounts.ts';
 import { networkScript } from './container-network.ts';
@@ -15,9 +22,11 @@ import { CONTAINER_DATA, unitOf } from './systemd-driver.ts';
 /** Podman reads longer lines of an environment file wrongly. */
 const LINE_BYTES_MAX = 60_000;
 
-export const containerUnit = (service: string, container: string): string => `robonet-container-${service}.${container}.service`;
+export const containerUnit = (service: string, container: string): string =>
+  `robonet-container-${service}.${container}.service`;
 
-export const bindTo = (unit: string | undefined): readonly string[] => (unit === undefined ? [] : [`BindsTo=${unit}`, `After=${unit}`]);
+export const bindTo = (unit: string | undefined): readonly string[] =>
+  unit === undefined ? [] : [`BindsTo=${unit}`, `After=${unit}`];
 
 /** Takes the output of `systemctl show`. An ended unit stays loaded while another is ordered after it. */
 export function hasEnded({ LoadState, SubState, Job = '' }: Readonly<Partial<Record<string, string>>>): boolean {
@@ -25,7 +34,8 @@ export function hasEnded({ LoadState, SubState, Job = '' }: Readonly<Partial<Rec
 }
 
 /** The last line that is neither a warning of Podman nor systemd's advice. */
-export const launchErrorOf = (output: string): string => output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';
+export const launchErrorOf = (output: string): string =>
+  output.split('\n').findLast((line) => !/^$|level=warning|^Job for|^See /.test(line)) ?? '';
 
 /** What a later agent needs to know of a running service. */
 export interface Plan {
@@ -62,18 +72,22 @@ export function serviceFiles(service: ServiceWorkload, group: ContainerGroup, ho
       name,
       isPermanent: (spec.restart ?? 'always') === 'always' && spec.restartsMax === undefined,
       check: check && { ...check, command: undefined },
-      published: (spec.network === undefined ? (spec.ports ?? []) : []).map(({ container, count = 1, protocol = 'tcp' }) => ({
-        first: container,
-        count,
-        protocol,
-      })),
+      published: (spec.network === undefined ? (spec.ports ?? []) : []).map(
+        ({ container, count = 1, protocol = 'tcp' }) => ({
+          first: container,
+          count,
+          protocol,
+        }),
+      ),
     })),
     ports: hostPortsOf(group).map(portLabel),
   };
   return [
     file('plan.json', JSON.stringify(plan)),
     file('start', startScript(service.name, ordered, host)),
-    ...Object.entries(group.bundles).flatMap(([digest, files]) => files.map((each) => ({ ...each, path: join(bundlePath(digest), each.path) }))),
+    ...Object.entries(group.bundles).flatMap(([digest, files]) =>
+      files.map((each) => ({ ...each, path: join(bundlePath(digest), each.path) })),
+    ),
     ...ordered.flatMap((container) => containerFiles(service, container, host)),
   ];
 }
@@ -91,7 +105,8 @@ function startScript(service: string, ordered: readonly Named[], { folder }: Hos
       if (condition === 'started') return [];
       if (condition === 'completed') return [`await_completed ${other}`];
       const { check } = ordered.find((each) => each.name === other) ?? {};
-      if (check === undefined) throw new Error(`container ${name} waits for ${other} to be healthy, but ${other} has no health check`);
+      if (check === undefined)
+        throw new Error(`container ${name} waits for ${other} to be healthy, but ${other} has no health check`);
       return [`await_healthy ${other} ${seconds(check.startPeriodMs + (check.retries + 1) * check.intervalMs)}`];
     }),
     `echo 'container ${name} is starting' >waiting`,
@@ -122,28 +137,50 @@ rm waiting
 `;
 }
 
-function containerFiles(service: ServiceWorkload, { name, spec, image, check }: Named, host: Host): readonly BundledFile[] {
+function containerFiles(
+  service: ServiceWorkload,
+  { name, spec, image, check }: Named,
+  host: Host,
+): readonly BundledFile[] {
   const { folder, hasMemoryController } = host;
   const resolve = resolverOf(service.secrets ?? {});
   const container = podmanName(service.name, name);
   const mounts = mountsOf(service, { name, spec, image }, folder);
   // An inherited variable would also be Podman's, and an environment file has no line breaks.
-  const variables = Object.entries(spec.environment ?? {}).map(([variable, value]) => ({ variable, value: resolve(value) }));
-  const isPlain = ({ value }: { value: string }): boolean => !/[\r\n]/.test(value) && Buffer.byteLength(value) < LINE_BYTES_MAX;
+  const variables = Object.entries(spec.environment ?? {}).map(([variable, value]) => ({
+    variable,
+    value: resolve(value),
+  }));
+  const isPlain = ({ value }: { value: string }): boolean =>
+    !/[\r\n]/.test(value) && Buffer.byteLength(value) < LINE_BYTES_MAX;
   const stored = variables
     .filter((each) => !isPlain(each))
     .map((each) => ({ ...each, id: `robonet-${hash('sha256', `${container} ${each.variable}`).slice(0, 32)}` }));
   const options = [
-    ...['--detach', ...RUN_OPTIONS, '--sdnotify=conmon', `--name=${container}`, '--log-driver=journald', `--log-opt=tag=${unitOf(service.name)}`],
+    ...[
+      '--detach',
+      ...RUN_OPTIONS,
+      '--sdnotify=conmon',
+      `--name=${container}`,
+      '--log-driver=journald',
+      `--log-opt=tag=${unitOf(service.name)}`,
+    ],
     `--env-file=${name}.env`,
     `--pidfile=${join(folder, `${name}.pid`)}`,
     ...stored.map(({ id, variable }) => `--secret=${id},type=env,target=${variable}`),
     ...mounts.map((mount) => mount.option),
-    ...containerArguments(spec, image.digest, { service: service.name, name, hosts: service.hosts ?? [], hasMemoryController }, resolve),
+    ...containerArguments(
+      spec,
+      image.digest,
+      { service: service.name, name, hosts: service.hosts ?? [], hasMemoryController },
+      resolve,
+    ),
   ];
   // Podman 4 does not know `host-gateway`.
   const withGateway = (word: string): string =>
-    /^--add-host=.*:host-gateway$/.test(word) ? `${quoted([word.slice(0, -'host-gateway'.length)])}"$(cat gateway)"` : quoted([word]);
+    /^--add-host=.*:host-gateway$/.test(word)
+      ? `${quoted([word.slice(0, -'host-gateway'.length)])}"$(cat gateway)"`
+      : quoted([word]);
   const stopMs = spec.stopTimeoutMs ?? service.stopTimeoutMs;
   const script = ['/bin/sh', join(folder, `${name}.sh`)];
   const launch = systemdRun(
@@ -152,14 +189,28 @@ function containerFiles(service: ServiceWorkload, { name, spec, image, check }: 
       description: `roboNet container ${name} of service ${service.name}`,
       mode: 'supervised',
       properties: [
-        ...['Type=notify', 'NotifyAccess=all', 'KillMode=mixed', 'Delegate=yes', 'CPUAccounting=yes', 'TimeoutStartSec=10min', 'OOMPolicy=continue'],
+        ...[
+          'Type=notify',
+          'NotifyAccess=all',
+          'KillMode=mixed',
+          'Delegate=yes',
+          'CPUAccounting=yes',
+          'TimeoutStartSec=10min',
+          'OOMPolicy=continue',
+        ],
         ...bindTo(unitOf(service.name)),
         ...bindTo(service.volumes?.fence),
         // They stop in the reverse order.
         ...Object.keys(spec.dependsOn ?? {}).map((other) => `After=${containerUnit(service.name, other)}`),
         ...[`Restart=${spec.restart ?? 'always'}`, `RestartSec=${String(service.restartMs)}ms`],
-        ...(spec.restartsMax === undefined ? ['StartLimitIntervalSec=0'] : ['StartLimitIntervalSec=1y', `StartLimitBurst=${String(spec.restartsMax + 1)}`]),
-        ...[`ExecStop=${script.join(' ')} stop`, `ExecStopPost=${script.join(' ')} exited`, `TimeoutStopSec=${String(stopMs + 20 * SECOND)}ms`],
+        ...(spec.restartsMax === undefined
+          ? ['StartLimitIntervalSec=0']
+          : ['StartLimitIntervalSec=1y', `StartLimitBurst=${String(spec.restartsMax + 1)}`]),
+        ...[
+          `ExecStop=${script.join(' ')} stop`,
+          `ExecStopPost=${script.join(' ')} exited`,
+          `TimeoutStopSec=${String(stopMs + 20 * SECOND)}ms`,
+        ],
         `LogExtraFields=ROBONET_VERSION=${service.version}`,
       ],
       command: [...script, 'run'],

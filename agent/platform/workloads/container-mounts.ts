@@ -7,7 +7,11 @@ import type { ServiceWorkload } from '../workloads.ts';
 import { quoted, resolverOf } from './container-arguments.ts';
 import { CONTAINER_DATA } from './systemd-driver.ts';
 
-export const file = (path: string, content: string, mode = 0o600): BundledFile => ({ path, mode, content: Buffer.from(content).toString('base64') });
+export const file = (path: string, content: string, mode = 0o600): BundledFile => ({
+  path,
+  mode,
+  content: Buffer.from(content).toString('base64'),
+});
 export const bundlePath = (digest: string): string => join('bundles', digest.slice('sha256:'.length));
 
 /**
@@ -68,7 +72,11 @@ interface Mounted {
 }
 
 /** No source lies inside another, so a container cannot replace one with a link. */
-export function mountsOf(service: ServiceWorkload, { name, spec: { mounts = [], user = '' }, image }: Named, folder: string): readonly Mounted[] {
+export function mountsOf(
+  service: ServiceWorkload,
+  { name, spec: { mounts = [], user = '' }, image }: Named,
+  folder: string,
+): readonly Mounted[] {
   const resolve = resolverOf(service.secrets ?? {});
   const unnamed = image.volumes
     .filter((target) => !mounts.some((mount) => `${target}/`.startsWith(`${mount.target}/`)))
@@ -88,9 +96,13 @@ export function mountsOf(service: ServiceWorkload, { name, spec: { mounts = [], 
         const steps = [
           ...(given === undefined ? [`mkdir -p ${path}`] : []),
           `if is_new ${path}; then was_new=true; else was_new=false; fi`,
-          ...(mount.files === undefined ? [] : [`if is_empty ${path}; then cp -a ${bundlePath(mount.files)}/. ${path}; fi`]),
+          ...(mount.files === undefined
+            ? []
+            : [`if is_empty ${path}; then cp -a ${bundlePath(mount.files)}/. ${path}; fi`]),
           ...(mount.noCopy === true ? [] : [`fill ${quoted([source, localImage(image.digest), mount.target])}`]),
-          ...(mount.readOnly === true ? [] : [`if $was_new; then give ${quoted([source, localImage(image.digest), user])}; fi`]),
+          ...(mount.readOnly === true
+            ? []
+            : [`if $was_new; then give ${quoted([source, localImage(image.digest), user])}; fi`]),
         ];
         return { option: bind(source, 'nosuid', 'nodev'), steps };
       }
@@ -104,17 +116,27 @@ export function mountsOf(service: ServiceWorkload, { name, spec: { mounts = [], 
       }
       case 'tmpfs': {
         const size = mount.sizeBytes === undefined ? '' : `,size=${String(mount.sizeBytes)}`;
-        return { option: `--tmpfs=${mount.target}:rw,nosuid,nodev,mode=${(mount.mode ?? 0o1777).toString(8)}${size}`, steps: [] };
+        return {
+          option: `--tmpfs=${mount.target}:rw,nosuid,nodev,mode=${(mount.mode ?? 0o1777).toString(8)}${size}`,
+          steps: [],
+        };
       }
       case 'files': {
         // /run is small and noexec.
         const parent = join(CONTAINER_DATA, '.files', service.name);
         const copy = join(parent, `${name}.${String(index)}`);
-        return { option: bind(copy, 'nosuid', 'nodev'), steps: [`mkdir -p ${parent}; rm -rf ${copy}; cp -a ${bundlePath(mount.source)} ${copy}`] };
+        return {
+          option: bind(copy, 'nosuid', 'nodev'),
+          steps: [`mkdir -p ${parent}; rm -rf ${copy}; cp -a ${bundlePath(mount.source)} ${copy}`],
+        };
       }
       case 'text': {
         const path = `${name}.${String(index)}.text`;
-        return { option: bind(join(folder, path), 'nosuid', 'nodev'), steps: [], files: [file(path, resolve(mount.content), mount.mode ?? 0o444)] };
+        return {
+          option: bind(join(folder, path), 'nosuid', 'nodev'),
+          steps: [],
+          files: [file(path, resolve(mount.content), mount.mode ?? 0o444)],
+        };
       }
     }
   });

@@ -18,7 +18,9 @@ export function networkScript(service: string): { readonly up: string; readonly 
   // Podman's own isolation also blocks the published ports of the node's other services, so it is only the fallback.
   const table = `inet ${network.replaceAll('-', '_')}`;
   const isolation = `table ${table}; delete table ${table}; table ${table} { chain forward { type filter hook forward priority -1; oifname $bridge iifname != $bridge ct state new ct status & dnat == 0 drop; }; }`;
-  const allow = FORWARDING.map((rule) => `{ iptables -w -C FORWARD ${rule} || iptables -w -A FORWARD ${rule}; }`).join(' && ');
+  const allow = FORWARDING.map((rule) => `{ iptables -w -C FORWARD ${rule} || iptables -w -A FORWARD ${rule}; }`).join(
+    ' && ',
+  );
   return {
     up: `${MOVE_DNS_PORT}
 isolate=true; if command -v nft; then isolate=false; fi

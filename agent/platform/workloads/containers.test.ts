@@ -23,15 +23,36 @@ test.each([
 ])('%j is refused', (fields) => expect(containerSpec.safeParse({ image: 'a', ...fields }).success).toBe(false));
 
 test('a command cannot become an option of Podman, and reaches it unchanged', () => {
-  const words = fc.sample(fc.oneof(fc.string(), fc.constantFrom('--privileged', "'", '$(id)', '\n')), { seed: 1, numRuns: 200 });
-  const all = containerArguments({ image: 'a', command: words, entrypoint: words }, image.digest, placement, resolverOf({}));
-  expect(all.slice(0, all.indexOf('--')).map((word) => word.split('=')[0])).toEqual(['--network', '--network-alias', '--entrypoint']);
-  expect(spawnSync('sh', ['-c', `printf '%s\\0' ${quoted(all)}`], { encoding: 'utf8' }).stdout.split('\0')).toEqual([...all, '']);
+  const words = fc.sample(fc.oneof(fc.string(), fc.constantFrom('--privileged', "'", '$(id)', '\n')), {
+    seed: 1,
+    numRuns: 200,
+  });
+  const all = containerArguments(
+    { image: 'a', command: words, entrypoint: words },
+    image.digest,
+    placement,
+    resolverOf({}),
+  );
+  expect(all.slice(0, all.indexOf('--')).map((word) => word.split('=')[0])).toEqual([
+    '--network',
+    '--network-alias',
+    '--entrypoint',
+  ]);
+  expect(spawnSync('sh', ['-c', `printf '%s\\0' ${quoted(all)}`], { encoding: 'utf8' }).stdout.split('\0')).toEqual([
+    ...all,
+    '',
+  ]);
 });
 
 test('secret variables are in no script', () => {
   const spec = { image: 'a', environment: { A: { secret: 'S', key: 'a' }, B: { secret: 'S', key: 'b' } } };
-  const service = { name: 'web', version: '1', secrets: { S: '{"a":"horse","b":"horse\\nhorse"}' }, stopTimeoutMs: 1, restartMs: 1 };
+  const service = {
+    name: 'web',
+    version: '1',
+    secrets: { S: '{"a":"horse","b":"horse\\nhorse"}' },
+    stopTimeoutMs: 1,
+    restartMs: 1,
+  };
   const files = serviceFiles(
     service as never,
     { containers: { main: { spec, image } }, bundles: {} },
@@ -45,8 +66,17 @@ test('secret variables are in no script', () => {
 });
 
 test('access to the node is a grant, and a path or device binds to it', () => {
-  const clock = { image: 'a', mounts: [{ type: 'host', source: '/etc/localtime', target: '/etc/localtime', readOnly: true }] } as const;
-  const rest = { image: 'a', network: 'host', privileged: true, addCapabilities: ['NET_ADMIN'], devices: [{ source: '/dev/dri' }] } as const;
+  const clock = {
+    image: 'a',
+    mounts: [{ type: 'host', source: '/etc/localtime', target: '/etc/localtime', readOnly: true }],
+  } as const;
+  const rest = {
+    image: 'a',
+    network: 'host',
+    privileged: true,
+    addCapabilities: ['NET_ADMIN'],
+    devices: [{ source: '/dev/dri' }],
+  } as const;
   expect(containerGrants({ clock, rest })).toEqual([
     'host path /etc/localtime (read-only)',
     'device /dev/dri',
@@ -59,7 +89,11 @@ test('access to the node is a grant, and a path or device binds to it', () => {
 
 test('containers start after those they need', () => {
   const needing = (other) => ({ image: 'a', dependsOn: { [other]: 'started' as const } });
-  expect(startOrder({ a: needing('b'), b: { image: 'a', network: { container: 'c' } }, c: { image: 'a' } })).toEqual(['c', 'b', 'a']);
+  expect(startOrder({ a: needing('b'), b: { image: 'a', network: { container: 'c' } }, c: { image: 'a' } })).toEqual([
+    'c',
+    'b',
+    'a',
+  ]);
   expect(() => startOrder({ a: needing('b'), b: needing('a') })).toThrow('a -> b -> a');
   expect(() => startOrder({ a: needing('constructor') })).toThrow('does not exist');
 });
@@ -99,5 +133,7 @@ test.each([
 ])('the unit %j has ended: %s', (unit, expected) => expect(hasEnded(unit)).toBe(expected));
 
 test('a warning does not hide why a container cannot start', () => {
-  expect(launchErrorOf('Error: no space\ntime="1" level=warning msg="cgroups"\nSee "systemctl status"\n')).toBe('Error: no space');
+  expect(launchErrorOf('Error: no space\ntime="1" level=warning msg="cgroups"\nSee "systemctl status"\n')).toBe(
+    'Error: no space',
+  );
 });

@@ -54,16 +54,23 @@ function mayHost(node: NodeView): boolean {
 /** A node as the routing engine sees it for one kind of workload. */
 export function factsFor(node: NodeView, kind: WorkloadKind): NodeFacts {
   const facts = factsOf(node);
-  const failed = hasFailedFeature(node, FEATURES[kind]) ? [{ kind: `its ${FEATURES[kind]} feature failed to start`, critical: true }] : [];
+  const failed = hasFailedFeature(node, FEATURES[kind])
+    ? [{ kind: `its ${FEATURES[kind]} feature failed to start`, critical: true }]
+    : [];
   return { ...facts, troubles: [...(isMaintenance(kind) ? [] : facts.troubles), ...failed] };
 }
 
-export function eligibility(node: NodeView, { kind = 'service', on, needs, prohibitions: given = [] }: Constraints): Eligibility {
+export function eligibility(
+  node: NodeView,
+  { kind = 'service', on, needs, prohibitions: given = [] }: Constraints,
+): Eligibility {
   const terms = parseTerms(needs);
   const facts = factsFor(node, kind);
   const prohibitions = [
     ...(!mayHost(node) && !isMaintenance(kind) ? [`may not run work; see \`robonet node ${node.name}\``] : []),
-    ...(terms.kind === 'problem' ? [] : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(facts) ?? []) : []))),
+    ...(terms.kind === 'problem'
+      ? []
+      : terms.value.flatMap((term) => (term.what === 'trust' ? (term.miss(facts) ?? []) : []))),
     ...given,
   ];
   if (on.length > 0 && !on.includes(node.aid)) return { obstacles: ['not named by --on'], prohibitions };

@@ -61,10 +61,22 @@ export class Fence {
     const script = `${this.#file}.sh`;
     writeFileSync(script, SCRIPT);
     rmSync(`${this.#file}.stopping`, { force: true });
-    const properties = ['After=robonet.service dbus.service', `RequiresMountsFor=${mount}`, 'KillMode=mixed', 'TimeoutStopSec=60s', 'OOMScoreAdjust=-1000'];
+    const properties = [
+      'After=robonet.service dbus.service',
+      `RequiresMountsFor=${mount}`,
+      'KillMode=mixed',
+      'TimeoutStopSec=60s',
+      'OOMScoreAdjust=-1000',
+    ];
     const command = ['/bin/bash', script, this.#file, this.#service];
     const { code, stderr } = await outputOf(
-      systemdRun({ name: this.unit, description: `roboNet fence of ${this.#service}`, mode: 'supervised', properties, command }),
+      systemdRun({
+        name: this.unit,
+        description: `roboNet fence of ${this.#service}`,
+        mode: 'supervised',
+        properties,
+        command,
+      }),
     );
     if (code !== 0) throw new Error(`the fence did not start: ${stderr.trim()}`);
   }
@@ -72,7 +84,11 @@ export class Fence {
   /** Resolves once the fence and the service are gone. Nothing may extend the deadline meanwhile. */
   async revoke(): Promise<void> {
     this.setDeadline(0);
-    for (const pattern of [this.unit, `robonet-service-${this.#service}.service`, `robonet-container-${this.#service}.*`])
+    for (const pattern of [
+      this.unit,
+      `robonet-service-${this.#service}.service`,
+      `robonet-container-${this.#service}.*`,
+    ])
       for (let polls = 0; (await listUnits(pattern)).length > 0; polls += 1) {
         if (polls === POLLS_MAX) throw new Error(`${pattern} does not stop`);
         await sleep(POLL_MS);

@@ -49,7 +49,11 @@ export async function runFilter({ command, inputs, timeoutMs }: Filter, signal: 
       const fail = (why: string): void => reject(new Error(`${command[0] ?? ''} ${why}`));
       child.stderr?.on('data', (chunk: Buffer) => (log = (log + chunk.toString()).slice(-1_000)));
       child.on('error', (error) => fail(`did not run: ${error.message}`));
-      child.on('close', (code) => (code === 0 ? resolve() : fail(code === null ? 'was stopped' : `ended with ${code}: ${log.trim().split('\n').at(-1)}`)));
+      child.on('close', (code) =>
+        code === 0
+          ? resolve()
+          : fail(code === null ? 'was stopped' : `ended with ${code}: ${log.trim().split('\n').at(-1)}`),
+      );
     });
     const result = Buffer.alloc(fstatSync(output).size);
     readSync(output, result, 0, result.length, 0);
@@ -60,8 +64,14 @@ export async function runFilter({ command, inputs, timeoutMs }: Filter, signal: 
 }
 
 /** systemd passes on only the standard streams, so a shell splits standard input into files on a tmpfs that ends with the unit. */
-function asTransientUnit(command: readonly string[], inputs: readonly Uint8Array[], timeoutMs: number): readonly string[] {
-  const split = inputs.map(({ length }, index) => `head -c ${length} >/dev/shm/${index}; exec ${4 + index}</dev/shm/${index}`);
+function asTransientUnit(
+  command: readonly string[],
+  inputs: readonly Uint8Array[],
+  timeoutMs: number,
+): readonly string[] {
+  const split = inputs.map(
+    ({ length }, index) => `head -c ${length} >/dev/shm/${index}; exec ${4 + index}</dev/shm/${index}`,
+  );
   const script = [...split, 'exec "$@" 3>&1'].join('; ');
   const properties = [
     ...ISOLATION,
@@ -73,7 +83,13 @@ function asTransientUnit(command: readonly string[], inputs: readonly Uint8Array
     'LogLevelMax=notice',
   ];
   const words = ['/bin/sh', '-ec', script, 'sh', ...command];
-  return systemdRun({ description: `roboNet ${command[0] ?? ''}`, mode: 'attached', properties, variables: { LC_ALL: 'C.UTF-8' }, command: words });
+  return systemdRun({
+    description: `roboNet ${command[0] ?? ''}`,
+    mode: 'attached',
+    properties,
+    variables: { LC_ALL: 'C.UTF-8' },
+    command: words,
+  });
 }
 
 /** The programs need seekable files. These live in memory and lose their name before they hold data, so even a crash leaves nothing. */

@@ -25,12 +25,14 @@ const WAITING = { tcp: '0A', udp: '07' };
 const LOOPBACK = /^(?:(?:0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/;
 
 export function listenersIn(table: string, protocol: Protocol): readonly Listener[] {
-  return [...table.matchAll(new RegExp(`^ *\\d+: (\\w+):(\\w{4}) \\S+ ${WAITING[protocol]} `, 'gm'))].map(([, address = '', port = '']) => ({
-    port: Number.parseInt(port, 16),
-    protocol,
-    isLoopback: LOOPBACK.test(address),
-    address,
-  }));
+  return [...table.matchAll(new RegExp(`^ *\\d+: (\\w+):(\\w{4}) \\S+ ${WAITING[protocol]} `, 'gm'))].map(
+    ([, address = '', port = '']) => ({
+      port: Number.parseInt(port, 16),
+      protocol,
+      isLoopback: LOOPBACK.test(address),
+      address,
+    }),
+  );
 }
 
 /** `process` is a process ID or `self`. */
@@ -61,7 +63,9 @@ export function whyUnreachable(published: readonly PortRange[], listeners: reado
   const matching = listeners.filter(isPublished);
   if (published.length === 0 || matching.some(({ isLoopback }) => !isLoopback)) return undefined;
   if (matching[0] !== undefined) return `listens on port ${String(matching[0].port)} only at its loopback address`;
-  const others = listeners.flatMap(({ port, protocol, isLoopback }) => (protocol === 'tcp' && !isLoopback ? [port] : []));
+  const others = listeners.flatMap(({ port, protocol, isLoopback }) =>
+    protocol === 'tcp' && !isLoopback ? [port] : [],
+  );
   const shown = (ports: readonly number[]): string => [...new Set(ports)].slice(0, 3).join(' or ');
   return `does not listen on port ${shown(published.map(({ first }) => first))}${others.length === 0 ? '' : `, but on ${shown(others)}`}`;
 }

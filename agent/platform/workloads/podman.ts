@@ -16,9 +16,16 @@ import { inTerminal } from './terminal.ts';
 const QUIET_PODMAN = ['podman', '--log-level=error'];
 
 /** Returns the output, or throws with the last line of the errors. */
-export async function runAsRoot(description: string, command: readonly string[], timeoutMs = 2 * MINUTE): Promise<string> {
+export async function runAsRoot(
+  description: string,
+  command: readonly string[],
+  timeoutMs = 2 * MINUTE,
+): Promise<string> {
   const properties = ['LogLevelMax=notice', `RuntimeMaxSec=${String(timeoutMs)}ms`];
-  const { code, stdout, stderr } = await outputOf(systemdRun({ description: `roboNet ${description}`, mode: 'attached', properties, command }), 0);
+  const { code, stdout, stderr } = await outputOf(
+    systemdRun({ description: `roboNet ${description}`, mode: 'attached', properties, command }),
+    0,
+  );
   if (code === 0) return stdout;
   throw new Error(stderr.trim().split('\n').at(-1) || `${description} ended with code ${String(code)}`);
 }
@@ -29,7 +36,11 @@ export async function installPodman(): Promise<void> {
 
 export async function loadedImages(): Promise<readonly string[]> {
   const listed = await runAsRoot('list of images', ['podman', 'images', '--format={{.Repository}}:{{.Tag}}']);
-  return listed.split('\n').flatMap((name) => (name.startsWith(`${IMAGE_REPOSITORY}:`) ? [`sha256:${name.slice(IMAGE_REPOSITORY.length + 1)}`] : []));
+  return listed
+    .split('\n')
+    .flatMap((name) =>
+      name.startsWith(`${IMAGE_REPOSITORY}:`) ? [`sha256:${name.slice(IMAGE_REPOSITORY.length + 1)}`] : [],
+    );
 }
 
 export async function loadImage(layout: string, digest: string): Promise<void> {
@@ -41,10 +52,20 @@ podman untag "$id" "localhost/$name" 2>/dev/null || true`;
 
 export async function unloadImage(digest: string): Promise<void> {
   // Podman exits with 2 if a container uses it.
-  await runAsRoot('removal of an image', ['/bin/sh', '-c', 'podman rmi --ignore "$1" || [ $? = 2 ]', 'sh', localImage(digest)]);
+  await runAsRoot('removal of an image', [
+    '/bin/sh',
+    '-c',
+    'podman rmi --ignore "$1" || [ $? = 2 ]',
+    'sh',
+    localImage(digest),
+  ]);
 }
 
-export function execInContainer(container: string, command: readonly string[], { user, terminal }: ExecOptions): Confined {
+export function execInContainer(
+  container: string,
+  command: readonly string[],
+  { user, terminal }: ExecOptions,
+): Confined {
   const name = `robonet-task-${randomBytes(8).toString('hex')}.service`;
   // Podman would take Ctrl-P as the start of its sequence for detaching.
   const options = [
@@ -53,14 +74,30 @@ export function execInContainer(container: string, command: readonly string[], {
   ];
   const exec = [...QUIET_PODMAN, 'exec', '--interactive', ...options, '--', container, ...command];
   const words = wordsOf({ command: terminal === undefined ? exec : inTerminal(exec, terminal) });
-  return attachedUnit({ name, description: `roboNet command in ${container}`, properties: ['LogLevelMax=notice'], command: words }, undefined);
+  return attachedUnit(
+    { name, description: `roboNet command in ${container}`, properties: ['LogLevelMax=notice'], command: words },
+    undefined,
+  );
 }
 
 /** A task in a container of its own. Files arrive through the image's shell, in an empty working directory. */
-export function taskInContainer(task: SandboxCommand, { digest, needsFolder }: NonNullable<SandboxCommand['container']>): Confined {
+export function taskInContainer(
+  task: SandboxCommand,
+  { digest, needsFolder }: NonNullable<SandboxCommand['container']>,
+): Confined {
   const id = `robonet-task-${hash('sha256', task.id).slice(0, 16)}`;
   const command = [
-    ...[...QUIET_PODMAN, 'run', ...RUN_OPTIONS, `--name=${id}`, '--interactive', '--init', '--log-driver=none', '--sdnotify=ignore', '--entrypoint='],
+    ...[
+      ...QUIET_PODMAN,
+      'run',
+      ...RUN_OPTIONS,
+      `--name=${id}`,
+      '--interactive',
+      '--init',
+      '--log-driver=none',
+      '--sdnotify=ignore',
+      '--entrypoint=',
+    ],
     ...(systemdHasController('memory') ? [`--memory=${String(memoryOf(task))}`] : []),
     `--pids-limit=${String(SANDBOX_LIMITS.processesMax)}`,
     ...(needsFolder ? ['--mount=type=tmpfs,destination=/robonet,exec,tmpfs-mode=1777', '--workdir=/robonet'] : []),
@@ -78,7 +115,10 @@ export function taskInContainer(task: SandboxCommand, { digest, needsFolder }: N
     `RuntimeMaxSec=${String(task.timeoutMs + SANDBOX_LIMITS.graceMs + 5 * SECOND)}ms`,
     `ExecStopPost=-${removal.map((word) => `"${word}"`).join(' ')}`,
   ];
-  const unit = attachedUnit({ name: `${id}.service`, description: 'a command of the mesh', properties, command }, undefined);
+  const unit = attachedUnit(
+    { name: `${id}.service`, description: 'a command of the mesh', properties, command },
+    undefined,
+  );
   let wasStopped = false;
   return {
     ...unit,

@@ -19,7 +19,13 @@ export interface Binding {
 }
 export type Bound = Server | Socket;
 
-const BINDER = ['CapabilityBoundingSet=CAP_NET_BIND_SERVICE', 'NoNewPrivileges=yes', 'ProtectSystem=strict', 'ProtectHome=read-only', 'RuntimeMaxSec=30'];
+const BINDER = [
+  'CapabilityBoundingSet=CAP_NET_BIND_SERVICE',
+  'NoNewPrivileges=yes',
+  'ProtectSystem=strict',
+  'ProtectHome=read-only',
+  'RuntimeMaxSec=30',
+];
 
 export async function openPort(binding: Binding): Promise<Bound> {
   try {
@@ -30,7 +36,10 @@ export async function openPort(binding: Binding): Promise<Bound> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const port = `port ${String(binding.port)}/${binding.protocol}`;
-    throw new Error(code === 'EADDRINUSE' ? `another program uses ${port}` : `${port} cannot be opened (${code ?? message})`, { cause: error });
+    throw new Error(
+      code === 'EADDRINUSE' ? `another program uses ${port}` : `${port} cannot be opened (${code ?? message})`,
+      { cause: error },
+    );
   }
 }
 

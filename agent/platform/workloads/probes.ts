@@ -22,7 +22,9 @@ export function listenersIn(table: string, port: number): readonly Listener[] {
   return table.split('\n').flatMap((line) => {
     const [, local = '', , state, , , , uid, , inode = ''] = line.trim().split(/\s+/);
     const [address = '', hexPort = ''] = local.split(':');
-    return state === LISTEN && Number.parseInt(hexPort, 16) === port && REACHED_BY_LOOPBACK.test(address) ? [{ uid: Number(uid), inode }] : [];
+    return state === LISTEN && Number.parseInt(hexPort, 16) === port && REACHED_BY_LOOPBACK.test(address)
+      ? [{ uid: Number(uid), inode }]
+      : [];
   });
 }
 
@@ -36,14 +38,24 @@ export class PortOwners {
   }
 
   /** `sandboxUid` is a user that only this service has. A granted account is shared, so the service's open files decide. */
-  async owns(name: string, port: number, sandboxUid: number | undefined, pids: () => readonly number[]): Promise<boolean> {
-    const listeners = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) => (existsSync(file) ? listenersIn(readFileSync(file, 'latin1'), port) : []));
+  async owns(
+    name: string,
+    port: number,
+    sandboxUid: number | undefined,
+    pids: () => readonly number[],
+  ): Promise<boolean> {
+    const listeners = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) =>
+      existsSync(file) ? listenersIn(readFileSync(file, 'latin1'), port) : [],
+    );
     if (listeners.length === 0) return true;
     if (sandboxUid !== undefined) return listeners.some(({ uid }) => uid === sandboxUid);
     const [sockets, processes] = [listeners.map(({ inode }) => inode).join(), pids()];
     const known = this.#known.get(name);
     if (known?.sockets === sockets && (known.isOwn || processes.length === 0)) return known.isOwn;
-    const open = await this.#runAsRoot('for pid; do readlink /proc/"$pid"/fd/*; done 2>/dev/null | grep ^socket; true', processes.map(String));
+    const open = await this.#runAsRoot(
+      'for pid; do readlink /proc/"$pid"/fd/*; done 2>/dev/null | grep ^socket; true',
+      processes.map(String),
+    );
     const isOwn = listeners.some(({ inode }) => open.includes(`socket:[${inode}]`));
     this.#known.set(name, { sockets, isOwn });
     return isOwn;
@@ -51,7 +63,11 @@ export class PortOwners {
 }
 
 /** Measures the folders in `parents`, and names each by its path under `homes`. */
-export async function dataFolders(runAsRoot: RunAsRoot, homes: string, parents: readonly string[]): Promise<readonly DataFolder[]> {
+export async function dataFolders(
+  runAsRoot: RunAsRoot,
+  homes: string,
+  parents: readonly string[],
+): Promise<readonly DataFolder[]> {
   const script = `for parent; do for folder in "$parent"/*; do
     if [ -d "$folder" ] && [ -n "$(find "$folder/" ! -type d -print -quit)" ]; then du -skH -- "$folder" 2>/dev/null; fi
   done; done; true`;

@@ -34,7 +34,8 @@ interface Supervised {
   ended?: Promise<void>;
 }
 
-const runAsRoot: RunAsRoot = async (script, words) => (await outputOf(['/bin/sh', '-c', script, 'sh', ...words])).stdout;
+const runAsRoot: RunAsRoot = async (script, words) =>
+  (await outputOf(['/bin/sh', '-c', script, 'sh', ...words])).stdout;
 
 let areGroupsPrepared = false;
 
@@ -57,7 +58,12 @@ export class ProcessDriver implements Driver {
 
   async start(spec: ServiceWorkload): Promise<void> {
     const state = { version: spec.version, pid: 0, restarts: 0, exit: '' };
-    const supervised: Supervised = { spec, prepared: await this.#prepare(spec), state, stopping: new AbortController() };
+    const supervised: Supervised = {
+      spec,
+      prepared: await this.#prepare(spec),
+      state,
+      stopping: new AbortController(),
+    };
     this.#running.set(spec.name, supervised);
     supervised.ended = this.#keepRunning(supervised);
   }
@@ -83,7 +89,9 @@ export class ProcessDriver implements Driver {
   }
 
   logs(name: string, lines: number, after = '0'): Promise<readonly OutputLine[]> {
-    return Promise.resolve((this.#logs.get(name) ?? []).filter(({ cursor }) => Number(cursor) > Number(after)).slice(-lines));
+    return Promise.resolve(
+      (this.#logs.get(name) ?? []).filter(({ cursor }) => Number(cursor) > Number(after)).slice(-lines),
+    );
   }
 
   async exec({ name }: ServiceWorkload, command: readonly string[], timeoutMs: number): Promise<CommandResult> {
@@ -94,7 +102,9 @@ export class ProcessDriver implements Driver {
 
   ownsPort(name: string, port: number): Promise<boolean> {
     const { prepared, state } = this.#running.get(name) ?? {};
-    return this.#ports.owns(name, port, prepared?.sandboxUid, () => (state === undefined || state.pid === 0 ? [] : sessionMembers(state.pid)));
+    return this.#ports.owns(name, port, prepared?.sandboxUid, () =>
+      state === undefined || state.pid === 0 ? [] : sessionMembers(state.pid),
+    );
   }
 
   async folders(): Promise<readonly DataFolder[]> {
@@ -116,12 +126,18 @@ export class ProcessDriver implements Driver {
     const owner = statSync(home).uid;
     const uid = account?.uid ?? (owner >= FIRST_UID && owner <= DYNAMIC_UIDS.last ? owner : this.#unusedUid());
     for (const folder of [home, ...Object.values(spec.volumes?.paths ?? {})])
-      if (statSync(folder).uid !== uid) await outputOf(['chown', '-hR', `${String(uid)}:${String(account?.gid ?? uid)}`, folder], 0);
+      if (statSync(folder).uid !== uid)
+        await outputOf(['chown', '-hR', `${String(uid)}:${String(account?.gid ?? uid)}`, folder], 0);
     const limits = ['prlimit', `--data=${String(memoryOf(spec))}`, '--core=0'];
     const passwd = join(this.#runDirectory, `service-${name}.passwd`);
     const become =
       account === undefined
-        ? [...withUserName(uid, home, passwd), ...limits, `--nproc=${String(processesMax)}`, ...becomeSandboxUser(uid, grantedGroups(grant ?? {}))]
+        ? [
+            ...withUserName(uid, home, passwd),
+            ...limits,
+            `--nproc=${String(processesMax)}`,
+            ...becomeSandboxUser(uid, grantedGroups(grant ?? {})),
+          ]
         : [...limits, ...becomeAccount(account)];
     return {
       argv: [...become, ...withVariables(environment), ...grantWords(grant), '/bin/sh', '-c', 'exec "$@"', 'sh'],
@@ -141,7 +157,9 @@ export class ProcessDriver implements Driver {
 
   #spawn({ spec, prepared }: Supervised, command: readonly string[], graceMs: number): Spawned {
     const group = new ControlGroup(this.#places, GROUP_PREFIX);
-    const enter = group.create({ ...memoryLimits(memoryOf(spec)), 'pids.max': spec.processesMax }, () => group.remove());
+    const enter = group.create({ ...memoryLimits(memoryOf(spec)), 'pids.max': spec.processesMax }, () =>
+      group.remove(),
+    );
     const confined = inProcessGroup({ ...prepared, argv: [...enter, ...prepared.argv, ...command] }, graceMs);
     const cleanUp = (): void => {
       confined.cleanUp();
@@ -154,7 +172,9 @@ export class ProcessDriver implements Driver {
   async #keepRunning(supervised: Supervised): Promise<void> {
     const { signal } = supervised.stopping;
     for (let restarts = 0; !signal.aborted; restarts += 1) {
-      const exit = await this.#runOnce(supervised, restarts).catch((error: unknown) => `did not start: ${messageOf(error)}`);
+      const exit = await this.#runOnce(supervised, restarts).catch(
+        (error: unknown) => `did not start: ${messageOf(error)}`,
+      );
       supervised.state = { ...supervised.state, pid: 0, exit };
       await sleep(supervised.spec.restartMs, undefined, { signal }).catch(() => undefined); // stopped
     }

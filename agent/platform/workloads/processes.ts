@@ -33,5 +33,8 @@ export function cpuSeconds(pids: readonly number[]): number {
 }
 
 export function residentBytes(pids: readonly number[]): number {
-  return pids.reduce((sum, pid) => sum + 1024 * Number(/^VmRSS:\s+(\d+)/m.exec(readProc(`/proc/${String(pid)}/status`))?.[1] ?? 0), 0);
+  return pids.reduce(
+    (sum, pid) => sum + 1024 * Number(/^VmRSS:\s+(\d+)/m.exec(readProc(`/proc/${String(pid)}/status`))?.[1] ?? 0),
+    0,
+  );
 }

@@ -81,7 +81,14 @@ export class WorkloadRegistry implements Workloads {
         import('../sandbox/execution.ts'),
         import('./podman.ts'),
       ]);
-      return (spec) => this.#listed(spec, spawnConfined(spec.container === undefined ? sandbox(spec) : taskInContainer(spec, spec.container), spec.hasInput));
+      return (spec) =>
+        this.#listed(
+          spec,
+          spawnConfined(
+            spec.container === undefined ? sandbox(spec) : taskInContainer(spec, spec.container),
+            spec.hasInput,
+          ),
+        );
     };
     return (this.#launcher ??= open().catch((error: unknown) => {
       this.#launcher = undefined; // what is missing may be installed by the next time
@@ -95,16 +102,22 @@ export class WorkloadRegistry implements Workloads {
       import('../sandbox/execution.ts'),
     ]);
     const mechanism = strictMechanism();
-    if (mechanism.kind === 'none') throw new Fault('RN-TASK-004', `this node has no strict sandbox: ${mechanism.why}`, { next: mechanism.next });
+    if (mechanism.kind === 'none')
+      throw new Fault('RN-TASK-004', `this node has no strict sandbox: ${mechanism.why}`, { next: mechanism.next });
     const sandbox = await openStrictSandbox(mechanism, directory);
     return (spec) => {
       const confined = sandbox(spec);
-      return { ...this.#listed(spec, spawnConfined(confined, true)), limitCpu: (percent) => confined.limitCpu(percent) };
+      return {
+        ...this.#listed(spec, spawnConfined(confined, true)),
+        limitCpu: (percent) => confined.limitCpu(percent),
+      };
     };
   }
 
   containers(): Promise<ContainerDriver> {
-    return (this.#containers ??= import('./container-driver.ts').then(({ ContainerDriver }) => new ContainerDriver(this.#containerFolders())));
+    return (this.#containers ??= import('./container-driver.ts').then(
+      ({ ContainerDriver }) => new ContainerDriver(this.#containerFolders()),
+    ));
   }
 
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result> {
@@ -117,7 +130,12 @@ export class WorkloadRegistry implements Workloads {
   }
 
   list(): readonly WorkloadIdentity[] {
-    const all = [...this.#tracked, ...[...this.#supervised].map((name) => ({ kind: 'service', name, principal: this.#principals.get(name) }) as const)];
+    const all = [
+      ...this.#tracked,
+      ...[...this.#supervised].map(
+        (name) => ({ kind: 'service', name, principal: this.#principals.get(name) }) as const,
+      ),
+    ];
     return [...new Map(all.map((each) => [`${each.kind}/${each.name}`, each])).values()];
   }
 
@@ -135,7 +153,8 @@ export class WorkloadRegistry implements Workloads {
     const added = await this.#host.hooks(node).catch(unknown);
     if (!isSelf) return added;
     // Units outlive the agent, and run even if their feature has failed.
-    const failure = !this.#isAdopted || this.#supervised.size > 0 ? await this.services.adopt().then(() => [], unknown) : [];
+    const failure =
+      !this.#isAdopted || this.#supervised.size > 0 ? await this.services.adopt().then(() => [], unknown) : [];
     return holdingsOf(this.list(), [...added, ...failure]);
   }
 
@@ -171,7 +190,11 @@ export class WorkloadRegistry implements Workloads {
       const { runDirectory } = this.#host;
       if (this.#usesSystemd()) return new (await import('./systemd-driver.ts')).SystemdDriver(runDirectory);
       const here = this.#here();
-      return new (await import('./process-driver.ts')).ProcessDriver(this.#homes(), runDirectory, here.kind === 'own-user' ? here.places : []);
+      return new (await import('./process-driver.ts')).ProcessDriver(
+        this.#homes(),
+        runDirectory,
+        here.kind === 'own-user' ? here.places : [],
+      );
     };
     return (this.#driver ??= load());
   }

@@ -23,9 +23,11 @@ test('arguments stay text', async () => {
 });
 
 test('binary output arrives whole, also beside another script', async () => {
-  const read = async (bytes) => Buffer.concat(await Array.fromAsync(streamAsRoot({ script: 'head -c "$1" /dev/zero', words: [String(bytes)] })));
+  const read = async (bytes) =>
+    Buffer.concat(await Array.fromAsync(streamAsRoot({ script: 'head -c "$1" /dev/zero', words: [String(bytes)] })));
   const sizes = [0, 1, 65_536 - 40, 3_000_001];
-  for (const [index, output] of (await Promise.all(sizes.map(read))).entries()) expect(output.equals(Buffer.alloc(sizes[index]))).toBe(true);
+  for (const [index, output] of (await Promise.all(sizes.map(read))).entries())
+    expect(output.equals(Buffer.alloc(sizes[index]))).toBe(true);
 });
 
 test('a failure gives the end of standard error, or the exit code', async () => {
@@ -57,5 +59,6 @@ test('a script reads its input, and fails with it', async () => {
     if (error !== undefined) throw error;
   }
   expect(await runAsRoot({ script: 'cat', words: [], input: input() })).toBe('text');
-  for (const script of ['cat', 'cat; false']) await expect(runAsRoot({ script, words: [], input: input(new Error('cut off')) })).rejects.toThrow('cut off');
+  for (const script of ['cat', 'cat; false'])
+    await expect(runAsRoot({ script, words: [], input: input(new Error('cut off')) })).rejects.toThrow('cut off');
 });

@@ -15,10 +15,16 @@ export interface RootScript {
 /** Yields the output. Throws if the script or its input fails; leaving the loop stops the script. */
 export function streamAsRoot({ script, words, input, confinedTo }: RootScript): AsyncGenerator<Uint8Array> {
   const command = ['/bin/sh', '-euc', script, 'sh', ...words];
-  return input === undefined && confinedTo === undefined ? streamInRootShell(command) : streamInOwnUnit(command, input, confinedTo);
+  return input === undefined && confinedTo === undefined
+    ? streamInRootShell(command)
+    : streamInOwnUnit(command, input, confinedTo);
 }
 
-async function* streamInOwnUnit(command: readonly string[], input: RootScript['input'], confinedTo: string | undefined): AsyncGenerator<Uint8Array> {
+async function* streamInOwnUnit(
+  command: readonly string[],
+  input: RootScript['input'],
+  confinedTo: string | undefined,
+): AsyncGenerator<Uint8Array> {
   const { child, ended } = await startRootUnit(command, confinedTo);
   let inputFailure: { readonly error: unknown } | undefined;
   const fed = feed(child.stdin, input).catch((error: unknown) => void (inputFailure = { error }));

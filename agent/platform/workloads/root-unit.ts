@@ -32,7 +32,10 @@ export async function startRootUnit(command: readonly string[], confinedTo?: str
       leftoversKilled = undefined;
       throw error;
     });
-  const confinement = confinedTo === undefined ? [] : ['ProtectSystem=strict', `ReadWritePaths="${confinedTo}"`, 'RestrictAddressFamilies=AF_UNIX'];
+  const confinement =
+    confinedTo === undefined
+      ? []
+      : ['ProtectSystem=strict', `ReadWritePaths="${confinedTo}"`, 'RestrictAddressFamilies=AF_UNIX'];
   // Without default dependencies it can also start during a shutdown.
   const properties = ['DefaultDependencies=no', 'LogLevelMax=notice', ...confinement];
   const name = `robonet-root-${randomBytes(8).toString('hex')}.service`;
@@ -43,7 +46,9 @@ export async function startRootUnit(command: readonly string[], confinedTo?: str
     true,
   );
   let stderr = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-ERROR_CHARACTERS_MAX)));
+  child.stderr
+    .setEncoding('utf8')
+    .on('data', (text: string) => (stderr = (stderr + text).slice(-ERROR_CHARACTERS_MAX)));
   const ended = child.exited.then(
     (code) => (code === 0 ? undefined : scriptError(stderr, child.describeExit())),
     (error: unknown) => new Error(String(error)),

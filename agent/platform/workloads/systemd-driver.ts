@@ -50,7 +50,12 @@ export const unitOf = (name: string): string => `${UNIT_PREFIX}${name}.service`;
 /** The agent has given up the right to read other users' files. */
 const runAsRoot: RunAsRoot = (script, words) =>
   run(
-    systemdRun({ description: 'roboNet inspection', mode: 'attached', properties: ['LogLevelMax=notice'], command: ['/bin/sh', '-c', script, 'sh', ...words] }),
+    systemdRun({
+      description: 'roboNet inspection',
+      mode: 'attached',
+      properties: ['LogLevelMax=notice'],
+      command: ['/bin/sh', '-c', script, 'sh', ...words],
+    }),
   );
 
 export class SystemdDriver implements Driver {
@@ -78,11 +83,22 @@ export class SystemdDriver implements Driver {
       `LogExtraFields=ROBONET_VERSION=${version}`,
       ...this.#volumeProperties(spec),
     ]);
-    await run(systemdRun({ ...unit, name: unitOf(name), description: DESCRIPTION_PREFIX + version, mode: 'supervised', command: ['/bin/sh', script] }));
+    await run(
+      systemdRun({
+        ...unit,
+        name: unitOf(name),
+        description: DESCRIPTION_PREFIX + version,
+        mode: 'supervised',
+        command: ['/bin/sh', script],
+      }),
+    );
   }
 
   async inspect(name: string): Promise<ProcessState | undefined> {
-    const unit = await show(name, 'LoadState,Description,MainPID,NRestarts,Result,ExecMainCode,ExecMainStatus,ExecStart,CPUUsageNSec,MemoryCurrent');
+    const unit = await show(
+      name,
+      'LoadState,Description,MainPID,NRestarts,Result,ExecMainCode,ExecMainStatus,ExecStart,CPUUsageNSec,MemoryCurrent',
+    );
     if (unit('LoadState') !== 'loaded') return undefined;
     const pid = Number(unit('MainPID'));
     // Units of earlier agents have a `$` in their command and may be unable to start again. Each is replaced once it has exited anyway.
@@ -97,26 +113,49 @@ export class SystemdDriver implements Driver {
       exit: unit('Result') === 'oom-kill' ? 'ran out of memory' : ended,
       usage: {
         cpuSeconds: figure('CPUUsageNSec') / 1e9,
-        memoryBytes: figure('MemoryCurrent') || (pid === 0 ? 0 : residentBytes(pidsOf(await show(name, 'ControlGroup')))),
+        memoryBytes:
+          figure('MemoryCurrent') || (pid === 0 ? 0 : residentBytes(pidsOf(await show(name, 'ControlGroup')))),
       },
     };
   }
 
   async stop(name: string): Promise<void> {
     await run(['systemctl', 'stop', unitOf(name)], { acceptedCode: UNIT_NOT_LOADED, timeoutMs: 0 });
-    for (const extension of ['env', 'links', 'mounts', 'owner', 'passwd', 'sh']) rmSync(this.#fileOf(name, extension), { force: true, recursive: true });
+    for (const extension of ['env', 'links', 'mounts', 'owner', 'passwd', 'sh'])
+      rmSync(this.#fileOf(name, extension), { force: true, recursive: true });
   }
 
   async adopt(): Promise<readonly string[]> {
     return (await listUnits(unitOf('*'))).map((unit) => unit.slice(UNIT_PREFIX.length, -'.service'.length));
   }
 
-  async logs(name: string, lines: number, after: string | undefined, container?: string): Promise<readonly OutputLine[]> {
+  async logs(
+    name: string,
+    lines: number,
+    after: string | undefined,
+    container?: string,
+  ): Promise<readonly OutputLine[]> {
     const range = [`--lines=${String(lines)}`, ...(after === undefined ? [] : [`--cursor=${after}`])];
-    const own = [`_SYSTEMD_UNIT=${unitOf(name)}`, '+', `UNIT=${unitOf(name)}`, '_UID=0', ...CAUSES.map((id) => `MESSAGE_ID=${id}`)];
+    const own = [
+      `_SYSTEMD_UNIT=${unitOf(name)}`,
+      '+',
+      `UNIT=${unitOf(name)}`,
+      '_UID=0',
+      ...CAUSES.map((id) => `MESSAGE_ID=${id}`),
+    ];
     const ofContainers = [`CONTAINER_TAG=${unitOf(name)}`, '_UID=0'];
-    const matches = container === undefined ? [...own, '+', ...ofContainers] : [...ofContainers, `CONTAINER_NAME=${podmanName(name, container)}`];
-    const text = await run(['journalctl', '--quiet', '--output=json', '--output-fields=MESSAGE,ROBONET_VERSION,CONTAINER_NAME', ...range, ...matches]);
+    const matches =
+      container === undefined
+        ? [...own, '+', ...ofContainers]
+        : [...ofContainers, `CONTAINER_NAME=${podmanName(name, container)}`];
+    const text = await run([
+      'journalctl',
+      '--quiet',
+      '--output=json',
+      '--output-fields=MESSAGE,ROBONET_VERSION,CONTAINER_NAME',
+      ...range,
+      ...matches,
+    ]);
     return text
       .split('\n')
       .filter(Boolean)
@@ -138,13 +177,20 @@ export class SystemdDriver implements Driver {
       ...readProc(this.#fileOf(spec.name, 'mounts')).split('\n').filter(Boolean).map(decodeURIComponent),
       'LogLevelMax=notice',
     ]);
-    const check = { ...unit, name, description: `roboNet check of service ${spec.name}`, command: wordsOf({ command, grant: spec.grant }) };
+    const check = {
+      ...unit,
+      name,
+      description: `roboNet check of service ${spec.name}`,
+      command: wordsOf({ command, grant: spec.grant }),
+    };
     return resultOf(spawnConfined(attachedUnit(check, secretsFile), false), timeoutMs);
   }
 
   async ownsPort(name: string, port: number): Promise<boolean> {
     const unit = await show(name, 'DynamicUser,UID,ControlGroup');
-    return this.#ports.owns(name, port, unit('DynamicUser') === 'yes' ? Number(unit('UID')) : undefined, () => pidsOf(unit));
+    return this.#ports.owns(name, port, unit('DynamicUser') === 'yes' ? Number(unit('UID')) : undefined, () =>
+      pidsOf(unit),
+    );
   }
 
   async folders(): Promise<readonly DataFolder[]> {
@@ -185,7 +231,9 @@ export class SystemdDriver implements Driver {
   #volumeProperties({ name, volumes, grant }: ServiceWorkload): readonly string[] {
     if (volumes === undefined) return [];
     const home = join(grant?.user === undefined ? PRIVATE_HOMES : HOMES, name);
-    const paths = Object.entries(volumes.paths).map(([volume, path]) => [volume, this.#withoutSpaces(name, path)] as const);
+    const paths = Object.entries(volumes.paths).map(
+      ([volume, path]) => [volume, this.#withoutSpaces(name, path)] as const,
+    );
     const fence = volumes.fence === undefined ? [] : [`BindsTo=${volumes.fence}`, `After=${volumes.fence}`];
     const mounts = paths.map(([volume, path]) => `BindPaths=${path}:${join(home, volume)}`);
     writeFileSync(this.#fileOf(name, 'mounts'), mounts.map(encodeURIComponent).join('\n'));
@@ -219,7 +267,9 @@ async function show(name: string, keys: string): Promise<Properties> {
 
 function pidsOf(unit: Properties): readonly number[] {
   const group = unit('ControlGroup');
-  const file = ['/sys/fs/cgroup', '/sys/fs/cgroup/systemd'].map((root) => join(root, group, 'cgroup.procs')).find(existsSync);
+  const file = ['/sys/fs/cgroup', '/sys/fs/cgroup/systemd']
+    .map((root) => join(root, group, 'cgroup.procs'))
+    .find(existsSync);
   return group === '' || file === undefined ? [] : (readProc(file).match(/\d+/g) ?? []).map(Number);
 }
 
@@ -232,12 +282,25 @@ function parseEntry(json: string): OutputLine {
     CONTAINER_NAME: name,
   } = journalEntry.parse(JSON.parse(json));
   const text = typeof message === 'string' ? message : Buffer.from(message).toString();
-  const ofContainer = name !== undefined && { container: name.slice(name.indexOf('.') + 1), text: text.replace(/\r?\n$/, '') };
-  return { cursor, at: Math.floor(Number(micros) / 1_000), text, ...(version !== undefined && { version }), ...ofContainer };
+  const ofContainer = name !== undefined && {
+    container: name.slice(name.indexOf('.') + 1),
+    text: text.replace(/\r?\n$/, ''),
+  };
+  return {
+    cursor,
+    at: Math.floor(Number(micros) / 1_000),
+    text,
+    ...(version !== undefined && { version }),
+    ...ofContainer,
+  };
 }
 
-export async function run(command: readonly string[], { acceptedCode = 0, timeoutMs }: { acceptedCode?: number; timeoutMs?: number } = {}): Promise<string> {
+export async function run(
+  command: readonly string[],
+  { acceptedCode = 0, timeoutMs }: { acceptedCode?: number; timeoutMs?: number } = {},
+): Promise<string> {
   const { code, stdout, stderr } = await outputOf(command, timeoutMs);
-  if (code !== 0 && code !== acceptedCode) throw new Error(`${command[0] ?? ''} failed: ${stderr.trim() || String(code)}`);
+  if (code !== 0 && code !== acceptedCode)
+    throw new Error(`${command[0] ?? ''} failed: ${stderr.trim() || String(code)}`);
   return stdout;
 }

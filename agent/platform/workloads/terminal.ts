@@ -11,7 +11,10 @@ export type TerminalSize = z.infer<typeof terminalSize>;
 /** `data` is base64. */
 export const terminalInput = z.union([z.object({ data: z.base64() }), terminalSize]);
 export type TerminalInput = z.infer<typeof terminalInput>;
-export const terminalOutput = z.union([z.object({ data: z.string(), isError: z.boolean().optional() }), z.object({ code: z.int() })]);
+export const terminalOutput = z.union([
+  z.object({ data: z.string(), isError: z.boolean().optional() }),
+  z.object({ code: z.int() }),
+]);
 export type TerminalOutput = z.infer<typeof terminalOutput>;
 
 /** Only a process in the same confinement may resize the terminal, so keys and sizes share standard input, as lines. */
@@ -28,11 +31,21 @@ kill $! 2>/dev/null; rm -r "$folder"; exit $code`;
 /** Start it with input, and pass it to `driveTerminal`. */
 export function inTerminal(command: readonly string[], { rows, columns }: TerminalSize): readonly string[] {
   const words = command.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
-  return ['/bin/sh', '-c', WRAPPER, 'sh', `tty >"$ROBONET_TTY"; unset ROBONET_TTY; stty rows ${String(rows)} cols ${String(columns)}; exec ${words}`];
+  return [
+    '/bin/sh',
+    '-c',
+    WRAPPER,
+    'sh',
+    `tty >"$ROBONET_TTY"; unset ROBONET_TTY; stty rows ${String(rows)} cols ${String(columns)}; exec ${words}`,
+  ];
 }
 
 /** Ends with the exit code. The command is stopped when the signal aborts or the input fails. */
-export async function* driveTerminal(execution: Execution, input: AsyncIterable<TerminalInput>, signal: AbortSignal): AsyncGenerator<TerminalOutput> {
+export async function* driveTerminal(
+  execution: Execution,
+  input: AsyncIterable<TerminalInput>,
+  signal: AbortSignal,
+): AsyncGenerator<TerminalOutput> {
   const { stdin, stdout, stderr, exited } = execution;
   const stop = (): void => execution.stop();
   const type = async (): Promise<void> => {
@@ -62,17 +75,23 @@ export async function* driveTerminal(execution: Execution, input: AsyncIterable<
 }
 
 /** Like `driveTerminal` for a command without a terminal: bytes pass unchanged, and standard error stays apart. */
-export async function* drivePipes(execution: Execution, input: AsyncIterable<TerminalInput>, signal: AbortSignal): AsyncGenerator<TerminalOutput> {
+export async function* drivePipes(
+  execution: Execution,
+  input: AsyncIterable<TerminalInput>,
+  signal: AbortSignal,
+): AsyncGenerator<TerminalOutput> {
   const { stdin, stdout, stderr, exited } = execution;
   const stop = (): void => execution.stop();
   const feed = async (): Promise<void> => {
     for await (const each of input)
-      if ('data' in each && stdin?.writable === true) await new Promise((resolve) => stdin.write(Buffer.from(each.data, 'base64'), resolve));
+      if ('data' in each && stdin?.writable === true)
+        await new Promise((resolve) => stdin.write(Buffer.from(each.data, 'base64'), resolve));
     stdin?.end();
   };
   const output = new PassThrough({ objectMode: true });
   const copy = async (source: AsyncIterable<Buffer>, isError: boolean): Promise<void> => {
-    for await (const bytes of source) if (!output.write({ data: bytes.toString('base64'), isError })) await once(output, 'drain');
+    for await (const bytes of source)
+      if (!output.write({ data: bytes.toString('base64'), isError })) await once(output, 'drain');
   };
   // A command may exit without reading all of its input.
   stdin?.on('error', () => undefined);

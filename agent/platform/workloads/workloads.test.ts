@@ -17,7 +17,8 @@ describe('a transient unit', () => {
     properties: ['DynamicUser=yes', 'ProtectClock=yes', 'ProtectProc=invisible', 'ExecPaths=/x'],
     command: ['a'],
   };
-  const propertiesOn = (version) => systemdRun(unit, version).flatMap((word) => /^--property=(\w+)/.exec(word)?.[1] ?? []);
+  const propertiesOn = (version) =>
+    systemdRun(unit, version).flatMap((word) => /^--property=(\w+)/.exec(word)?.[1] ?? []);
 
   test('has only the properties that its systemd knows', () => {
     expect(propertiesOn(241)).toEqual(['DynamicUser', 'RefuseManualStop']);
@@ -33,13 +34,31 @@ describe('a transient unit', () => {
 });
 
 describe('eligibility', () => {
-  const capabilities = { arch: 'arm64', cpu: { cores: 4 }, memoryBytes: 2 ** 30, storage: { freeBytes: 2 ** 30 }, skills: [] };
-  const node = { aid: 'a', name: 'attic', self: false, liveness: 'up', trust: null, access: { rights: { host: true } }, capabilities, conditions: [] };
+  const capabilities = {
+    arch: 'arm64',
+    cpu: { cores: 4 },
+    memoryBytes: 2 ** 30,
+    storage: { freeBytes: 2 ** 30 },
+    skills: [],
+  };
+  const node = {
+    aid: 'a',
+    name: 'attic',
+    self: false,
+    liveness: 'up',
+    trust: null,
+    access: { rights: { host: true } },
+    capabilities,
+    conditions: [],
+  };
   const any = { on: [], needs: '' };
 
   test('a draining or mismatched node takes nothing new, but keeps what cannot move', () => {
     expect(eligibility(node, any)).toEqual({ obstacles: [], prohibitions: [] });
-    expect(eligibility({ ...node, capabilities: { ...capabilities, drain: 'tasks' } }, any)).toEqual({ obstacles: ['out of service'], prohibitions: [] });
+    expect(eligibility({ ...node, capabilities: { ...capabilities, drain: 'tasks' } }, any)).toEqual({
+      obstacles: ['out of service'],
+      prohibitions: [],
+    });
     expect(eligibility(node, { ...any, on: ['b'] })).toEqual({ obstacles: ['not named by --on'], prohibitions: [] });
   });
 
@@ -51,8 +70,12 @@ describe('eligibility', () => {
 
   test('a node does not rule itself out for trust that only the others know of', () => {
     const prohibitionsOf = (suspended) =>
-      eligibility({ ...node, self: true, role: 'member', access: { rights: { host: false }, suspended } }, any).prohibitions;
-    expect([prohibitionsOf(null), prohibitionsOf('token-reused')]).toEqual([[], [expect.stringContaining('may not run work')]]);
+      eligibility({ ...node, self: true, role: 'member', access: { rights: { host: false }, suspended } }, any)
+        .prohibitions;
+    expect([prohibitionsOf(null), prohibitionsOf('token-reused')]).toEqual([
+      [],
+      [expect.stringContaining('may not run work')],
+    ]);
   });
 
   test('an action reaches a drained and distrusted node, but not one that is offline or cannot act', () => {
@@ -60,7 +83,9 @@ describe('eligibility', () => {
     const obstaclesOf = (change) => eligibility({ ...unwell, ...change }, { ...any, kind: 'action' }).obstacles;
     expect(obstaclesOf({})).toEqual([]);
     expect(obstaclesOf({ liveness: 'down' })).toEqual(['offline']);
-    expect(obstaclesOf({ capabilities: { ...capabilities, skills: [failedFeatureSkill('actions')] } })).toEqual(['its actions feature failed to start']);
+    expect(obstaclesOf({ capabilities: { ...capabilities, skills: [failedFeatureSkill('actions')] } })).toEqual([
+      'its actions feature failed to start',
+    ]);
   });
 
   test('a failed feature keeps only its own kind away', () => {
@@ -78,7 +103,8 @@ test("a feature's description replaces the default of a workload, and a folder d
 });
 
 test('only sockets that listen for loopback connections count for a port', () => {
-  const row = (local, state, uid) => `  0: ${local} 00000000:0000 ${state} 00000000:00000000 00:00000000 00000000 ${uid} 0 77${uid} 1`;
+  const row = (local, state, uid) =>
+    `  0: ${local} 00000000:0000 ${state} 00000000:00000000 00:00000000 00000000 ${uid} 0 77${uid} 1`;
   const rows = [
     row('00000000:1F90', '0A', 1),
     row('0100007F:1F90', '01', 2),
@@ -104,9 +130,15 @@ test.runIf(process.getuid?.() === 0).each([undefined, { user: 'nobody' }])(
       await driver.close();
       rmSync(folder, { recursive: true });
     });
-    const listen = 'use IO::Socket::INET; $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1", Listen => 1); $| = 1; print $s->sockport, "\\n"; sleep';
+    const listen =
+      'use IO::Socket::INET; $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1", Listen => 1); $| = 1; print $s->sockport, "\\n"; sleep';
     const limits = { memoryBytes: null, stopTimeoutMs: 100, restartMs: 10, processesMax: 64 };
-    const command = ['sh', '-c', 'trap "" TERM; [ -e data ] || { echo "$WORD" > data; exit 3; }; exec perl -e "$0"', listen];
+    const command = [
+      'sh',
+      '-c',
+      'trap "" TERM; [ -e data ] || { echo "$WORD" > data; exit 3; }; exec perl -e "$0"',
+      listen,
+    ];
     const spec = { ...limits, name: 'db', version: 'v1', grant, environment: { WORD: 'kept' }, command };
     await driver.start(spec);
     await expect.poll(() => driver.logs('db', 10), { timeout: 20_000 }).toHaveLength(1);
@@ -114,10 +146,16 @@ test.runIf(process.getuid?.() === 0).each([undefined, { user: 'nobody' }])(
     expect(version).toBe('v1');
     expect(await driver.inspect('db')).toMatchObject({ restarts: 1, exit: 'exited with code 3' });
     expect((await driver.inspect('db')).usage.memoryBytes).toBeGreaterThan(0);
-    expect([await driver.ownsPort('db', Number(port)), await driver.ownsPort('db', other.address().port)]).toEqual([true, false]);
+    expect([await driver.ownsPort('db', Number(port)), await driver.ownsPort('db', other.address().port)]).toEqual([
+      true,
+      false,
+    ]);
     expect(await driver.exec(spec, ['sh', '-c', 'cat data; exit 4'], 20_000)).toEqual({ code: 4, output: 'kept\n' });
     expect((await driver.exec(spec, ['sleep', '60'], 50)).code).toBeNull();
     await driver.stop('db');
-    expect([await driver.adopt(), await driver.folders()]).toMatchObject([[], [{ name: 'db', path: join(folder, 'homes/db') }]]);
+    expect([await driver.adopt(), await driver.folders()]).toMatchObject([
+      [],
+      [{ name: 'db', path: join(folder, 'homes/db') }],
+    ]);
   },
 );

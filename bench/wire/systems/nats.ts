@@ -36,7 +36,8 @@ export const nats: WireSystem = {
     const { port } = address as { port: number };
     const connection = await connectPatiently(port);
     return {
-      call: async (payload) => packr.unpack((await connection.request(SUBJECT, packr.pack(payload), { timeout: 30_000 })).data) as Payload,
+      call: async (payload) =>
+        packr.unpack((await connection.request(SUBJECT, packr.pack(payload), { timeout: 30_000 })).data) as Payload,
       close: () => connection.close(),
     };
   },
@@ -56,7 +57,8 @@ async function connectPatiently(port: number): Promise<NatsConnection> {
     try {
       return await connect({ servers: `127.0.0.1:${String(port)}`, timeout: 2_000 });
     } catch (error) {
-      if (attempt >= 50) throw new Error('nats-server did not answer; is Debian’s nats-server installed?', { cause: error });
+      if (attempt >= 50)
+        throw new Error('nats-server did not answer; is Debian’s nats-server installed?', { cause: error });
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
   }

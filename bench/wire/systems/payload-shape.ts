@@ -29,7 +29,15 @@ export const payloadShape: Shape<Payload> = {
     const flags = readList(reader, LIST_MAX, readFlag);
     const text = reader.str(TEXT_BYTES_MAX);
     const readings = readList(reader, LIST_MAX, readReading);
-    if (id === undefined || node === undefined || tenths === undefined || flags === undefined || text === undefined || readings === undefined) return undefined;
+    if (
+      id === undefined ||
+      node === undefined ||
+      tenths === undefined ||
+      flags === undefined ||
+      text === undefined ||
+      readings === undefined
+    )
+      return undefined;
     return { id, node, celsius: tenths / 10, flags, text, readings };
   },
 };

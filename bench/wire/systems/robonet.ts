@@ -28,7 +28,9 @@ const payload = z.strictObject({
   text: z.string(),
   readings: z.array(z.strictObject({ at: z.int(), sensor: z.string(), celsius: z.number(), ok: z.boolean() })),
 });
-const contract: Contract = { rpc: { 'bench.echo': { summary: 'Returns its input.', access: 'read', input: payload, output: payload } } };
+const contract: Contract = {
+  rpc: { 'bench.echo': { summary: 'Returns its input.', access: 'read', input: payload, output: payload } },
+};
 const bench: Feature = {
   name: 'bench',
   requires: [],

@@ -48,16 +48,23 @@ const exitMeanings: ReadonlyMap<ExitCode, string> = new Map<ExitCode, string>([
 ]);
 
 /** Builds a new commander tree. `choose` receives the parsed command, and `writeHelp` the help text. */
-export function buildCommand(spec: ProgramSpec, choose: (chosen: Chosen) => void, writeHelp: (text: string) => void): Command {
+export function buildCommand(
+  spec: ProgramSpec,
+  choose: (chosen: Chosen) => void,
+  writeHelp: (text: string) => void,
+): Command {
   const root = new Command(spec.name);
   root.configureOutput({ writeOut: writeHelp, writeErr: () => undefined });
   // A program's default action has its own options, which its commands do not inherit.
-  const everywhere = new Set([...globalOptions, ...(spec.run === undefined ? (spec.options ?? []) : [])].map(({ flags }) => flags));
+  const everywhere = new Set(
+    [...globalOptions, ...(spec.run === undefined ? (spec.options ?? []) : [])].map(({ flags }) => flags),
+  );
   root.configureHelp({
     showGlobalOptions: true,
     sortSubcommands: false,
     helpWidth: 110,
-    visibleGlobalOptions: (command) => (command === root ? [] : root.options.filter(({ flags }) => everywhere.has(flags))),
+    visibleGlobalOptions: (command) =>
+      command === root ? [] : root.options.filter(({ flags }) => everywhere.has(flags)),
   });
   root.helpOption('-h, --help', 'show this help');
   fill(root, spec, choose);
@@ -71,7 +78,9 @@ export function buildCommand(spec: ProgramSpec, choose: (chosen: Chosen) => void
 }
 
 function fill(command: Command, spec: VerbSpec, choose: (chosen: Chosen) => void): void {
-  command.description(spec.description === undefined ? spec.summary : `${spec.summary}\n\n${spec.description}`).summary(spec.summary);
+  command
+    .description(spec.description === undefined ? spec.summary : `${spec.summary}\n\n${spec.description}`)
+    .summary(spec.summary);
   command.exitOverride((error) => {
     throw new ParseStop(error, command);
   });
@@ -83,7 +92,9 @@ function fill(command: Command, spec: VerbSpec, choose: (chosen: Chosen) => void
   for (const option of spec.options ?? []) addOption(command, option);
   for (const verb of spec.verbs ?? []) {
     if (verb.topic !== undefined) command.commandsGroup(`${verb.topic}:`);
-    const subcommand = command.command(verb.name, { hidden: verb.hidden === true }).addHelpText('after', () => helpTail(verb));
+    const subcommand = command
+      .command(verb.name, { hidden: verb.hidden === true })
+      .addHelpText('after', () => helpTail(verb));
     fill(subcommand, verb, choose);
   }
   if (spec.run !== undefined) {
@@ -104,7 +115,10 @@ function addOption(command: Command, spec: OptionSpec): void {
   if (spec.conflicts !== undefined) option.conflicts([...spec.conflicts]);
   const { parse } = spec;
   if (spec.repeatable === true) {
-    option.argParser((text: string, previous: readonly unknown[] | undefined) => [...(previous ?? []), parse === undefined ? text : read(parse, text)]);
+    option.argParser((text: string, previous: readonly unknown[] | undefined) => [
+      ...(previous ?? []),
+      parse === undefined ? text : read(parse, text),
+    ]);
   } else if (parse !== undefined) option.argParser((text: string) => read(parse, text));
   command.addOption(option);
 }
@@ -117,16 +131,27 @@ function read(parse: NonNullable<OptionSpec['parse']>, text: string): unknown {
 
 function helpTail(spec: VerbSpec): string {
   const examples = spec.examples ?? [];
-  const exits = new Map<ExitCode, string>([[EXIT.ok, 'done'], ...(spec.exits ?? []), [EXIT.usage, 'invalid command line']]);
+  const exits = new Map<ExitCode, string>([
+    [EXIT.ok, 'done'],
+    ...(spec.exits ?? []),
+    [EXIT.usage, 'invalid command line'],
+  ]);
   const lines: string[] = [];
   if (examples.length > 0) lines.push('', 'Examples:', ...helpRows(examples));
   if (spec.run !== undefined || spec.verbs === undefined) {
     lines.push(
       '',
       'Exit codes:',
-      ...[...exits].sort(([a], [b]) => a - b).map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning || (exitMeanings.get(code) ?? '')}`),
+      ...[...exits]
+        .sort(([a], [b]) => a - b)
+        .map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning || (exitMeanings.get(code) ?? '')}`),
     );
-  } else lines.push('', 'Exit codes:', ...[...exitMeanings].map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning}`));
+  } else
+    lines.push(
+      '',
+      'Exit codes:',
+      ...[...exitMeanings].map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning}`),
+    );
   return lines.join('\n');
 }
 

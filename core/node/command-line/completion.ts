@@ -21,7 +21,10 @@ export function completionVerb(program: string): VerbSpec {
     arguments: [{ form: '<shell>', text: 'which shell', choices: completionShells }],
     examples: [
       [`source <(${program} completion bash)`, 'enable completion in this shell'],
-      [`${program} completion fish > ~/.config/fish/completions/${program}.fish`, 'enable completion in every new fish shell'],
+      [
+        `${program} completion fish > ~/.config/fish/completions/${program}.fish`,
+        'enable completion in every new fish shell',
+      ],
     ],
     run: () => EXIT.ok,
   };
@@ -33,7 +36,10 @@ export async function runCompletion(spec: ProgramSpec, io: ProgramIo): Promise<E
     io.stdout.write(bashCompletion(spec.name));
     return EXIT.ok;
   }
-  const withoutOwn: ProgramSpec = { ...spec, verbs: (spec.verbs ?? []).filter((verb) => verb.name !== 'completion').map(oneLine) };
+  const withoutOwn: ProgramSpec = {
+    ...spec,
+    verbs: (spec.verbs ?? []).filter((verb) => verb.name !== 'completion').map(oneLine),
+  };
   let help = '';
   const command = buildCommand(
     withoutOwn,
@@ -71,7 +77,9 @@ function oneLine({ description: _long, ...spec }: VerbSpec): VerbSpec {
 // Finds the command being completed. Only its values are fetched, because each may need a call to the agent.
 function verbTyped(spec: VerbSpec, words: readonly string[], path = ''): readonly [path: string, verb: VerbSpec] {
   const verb = spec.verbs?.find(({ name }) => name === words[0]);
-  return verb === undefined ? [path, spec] : verbTyped(verb, words.slice(1), path === '' ? verb.name : `${path} ${verb.name}`);
+  return verb === undefined
+    ? [path, spec]
+    : verbTyped(verb, words.slice(1), path === '' ? verb.name : `${path} ${verb.name}`);
 }
 
 function offer(values: readonly string[]): (add: (value: string, text: string) => void) => void {

@@ -38,15 +38,27 @@ export function topicPage(spec: ProgramSpec, topics: readonly HelpTopic[], name:
   if (topic === undefined) {
     const names = [...topics.map((each) => each.name), ALL_TOPICS];
     const meant = nearest(name, [...names, ...visible(spec.verbs).map((verb) => verb.name)]);
-    throw new Fault('RN-CLI-001', `'${name}' is not a command or a help topic${meant === undefined ? '' : ` (did you mean ${meant}?)`}`, {
-      next: `Run \`${spec.name} help TOPIC\` with one of: ${names.join(', ')}.`,
-    });
+    throw new Fault(
+      'RN-CLI-001',
+      `'${name}' is not a command or a help topic${meant === undefined ? '' : ` (did you mean ${meant}?)`}`,
+      {
+        next: `Run \`${spec.name} help TOPIC\` with one of: ${names.join(', ')}.`,
+      },
+    );
   }
   const rows = commandsOf(spec, topic).flatMap((verb) => {
     const subcommands = visible(verb.verbs).map((each) => each.name);
-    return [[verb.name, verb.summary] as const, ...(subcommands.length === 0 ? [] : [['', `  subcommands: ${subcommands.join(', ')}`] as const])];
+    return [
+      [verb.name, verb.summary] as const,
+      ...(subcommands.length === 0 ? [] : [['', `  subcommands: ${subcommands.join(', ')}`] as const]),
+    ];
   });
-  return page([`${topic.heading}:`, ...helpRows(rows), '', `Run \`${spec.name} COMMAND --help\` for options and examples.`]);
+  return page([
+    `${topic.heading}:`,
+    ...helpRows(rows),
+    '',
+    `Run \`${spec.name} COMMAND --help\` for options and examples.`,
+  ]);
 }
 
 function commandsOf(spec: ProgramSpec, { heading }: HelpTopic): readonly VerbSpec[] {
@@ -61,7 +73,8 @@ function visible(verbs: readonly VerbSpec[] = []): readonly VerbSpec[] {
 function namesWithin(verbs: readonly VerbSpec[], columns: number): string {
   const names = verbs.map(({ name }) => name);
   let text = names.join(', ');
-  for (let count = names.length - 1; text.length > columns && count > 0; count -= 1) text = `${names.slice(0, count).join(', ')}, ...`;
+  for (let count = names.length - 1; text.length > columns && count > 0; count -= 1)
+    text = `${names.slice(0, count).join(', ')}, ...`;
   return text;
 }
 

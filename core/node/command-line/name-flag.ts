@@ -9,8 +9,13 @@ export function nameFlag(error: unknown, verb: VerbSpec | undefined, argv: reado
   if (path === undefined || problem === undefined) return error;
   const flag = flagFor(path, typedFlags(verb, argv));
   if (flag === undefined)
-    return new Fault('RN-AGENT-008', `invalid ${path.replace(/(?<=[a-z])(Ms|Bytes)$/, '')}: ${problem}`, { next: error.next, cause: error });
-  const message = problem.startsWith('expected ') ? `${flag} must be ${problem.slice('expected '.length)}` : `invalid ${flag}: ${problem}`;
+    return new Fault('RN-AGENT-008', `invalid ${path.replace(/(?<=[a-z])(Ms|Bytes)$/, '')}: ${problem}`, {
+      next: error.next,
+      cause: error,
+    });
+  const message = problem.startsWith('expected ')
+    ? `${flag} must be ${problem.slice('expected '.length)}`
+    : `invalid ${flag}: ${problem}`;
   return new Fault('RN-AGENT-008', message, { next: `Correct ${flag} and run the command again.`, cause: error });
 }
 
@@ -18,7 +23,9 @@ export function nameFlag(error: unknown, verb: VerbSpec | undefined, argv: reado
 function typedFlags(verb: VerbSpec | undefined, argv: readonly string[]): readonly string[] {
   const end = argv.indexOf('--');
   const typed = new Set((end < 0 ? argv : argv.slice(0, end)).map((word) => word.replace(/=.*/s, '')));
-  const spellings = (verb?.options ?? []).map(({ flags }) => flags.split(/[ ,]+/).filter((word) => word.startsWith('-')));
+  const spellings = (verb?.options ?? []).map(({ flags }) =>
+    flags.split(/[ ,]+/).filter((word) => word.startsWith('-')),
+  );
   return spellings.filter((names) => names.some((name) => typed.has(name))).flatMap((names) => names.slice(-1));
 }
 
@@ -27,7 +34,10 @@ function flagFor(path: string, flags: readonly string[]): string | undefined {
   return path
     .split('.')
     .toReversed()
-    .map((field) => `--${field.replace(/(?<=[a-z])((In)?Ms|Bytes)$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`)
+    .map(
+      (field) =>
+        `--${field.replace(/(?<=[a-z])((In)?Ms|Bytes)$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
+    )
     .flatMap((name) => [name, name.replace(/s$/, '')])
     .find((name) => flags.includes(name));
 }

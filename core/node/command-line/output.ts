@@ -32,7 +32,12 @@ export class Output {
   readonly #stdout: TextSink;
   readonly #stderr: TextSink;
 
-  constructor(stdout: TextSink, stderr: TextSink, options: OutputOptions, env: Readonly<Record<string, string | undefined>>) {
+  constructor(
+    stdout: TextSink,
+    stderr: TextSink,
+    options: OutputOptions,
+    env: Readonly<Record<string, string | undefined>>,
+  ) {
     this.json = options.json;
     this.quiet = options.quiet;
     this.verbose = options.verbose;
@@ -76,7 +81,8 @@ export class Output {
   async drained(signal: AbortSignal): Promise<void> {
     // An interrupt or a closed pipe only ends the wait; the program handles both itself.
     for (const sink of [this.#stdout, this.#stderr])
-      if (sink instanceof Writable && sink.writableNeedDrain) await once(sink, 'drain', { signal }).catch(() => undefined);
+      if (sink instanceof Writable && sink.writableNeedDrain)
+        await once(sink, 'drain', { signal }).catch(() => undefined);
   }
 
   /** Progress, hints and warnings on stderr; nothing with `--json` or `-q`. */
@@ -107,7 +113,10 @@ export class Output {
 
 // JSON escapes only controls below 0x20. Terminals also interpret those from 0x7f on, and bidirectional marks.
 function harmless(json: string): string {
-  return json.replace(/[\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu, (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return json.replace(
+    /[\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu,
+    (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 }
 
 function isColoured(sink: TextSink, wanted: boolean, env: Readonly<Record<string, string | undefined>>): boolean {

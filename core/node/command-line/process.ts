@@ -21,7 +21,13 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
   repairStandardStreams();
   const ending = new AbortController();
   failInputOnInterrupt(ending.signal);
-  const io: ProgramIo = { argv: processArguments(), env: process.env, stdout: process.stdout, stderr: process.stderr, signal: ending.signal };
+  const io: ProgramIo = {
+    argv: processArguments(),
+    env: process.env,
+    stdout: process.stdout,
+    stderr: process.stderr,
+    signal: ending.signal,
+  };
   const onSignal = (): void => {
     if (ending.signal.aborted) process.exit(130); // a second signal exits at once
     ending.abort('interrupted');
@@ -46,7 +52,10 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
     });
   }
   const garbled = garbledArgument(io.argv);
-  const code = garbled === undefined ? await runProgram(spec, io) : reportError(garbled, new Output(io.stdout, io.stderr, flagsOf(io.argv), io.env), spec.name);
+  const code =
+    garbled === undefined
+      ? await runProgram(spec, io)
+      : reportError(garbled, new Output(io.stdout, io.stderr, flagsOf(io.argv), io.env), spec.name);
   // Pipes and files are written synchronously on Linux; elsewhere an empty write tells when everything before it is out.
   await new Promise<void>((resolve) => {
     if (process.stdout.writableLength === 0) resolve();
@@ -64,7 +73,9 @@ export async function runProcess(spec: ProgramSpec): Promise<void> {
 function garbledArgument(argv: readonly string[]): Fault | undefined {
   const word = argv.find((each) => each.includes('\ufffd'));
   if (word === undefined || !existsSync(OWN_ARGUMENTS) || isUtf8(readFileSync(OWN_ARGUMENTS))) return undefined;
-  return new Fault('RN-CLI-001', `the argument '${word}' is not UTF-8`, { next: 'Pass such a value on standard input. For such a file, name its folder.' });
+  return new Fault('RN-CLI-001', `the argument '${word}' is not UTF-8`, {
+    next: 'Pass such a value on standard input. For such a file, name its folder.',
+  });
 }
 
 function flagsOf(argv: readonly string[]): { json: boolean; quiet: boolean; verbose: boolean; colour: boolean } {

@@ -23,7 +23,12 @@ const spec: ProgramSpec = {
       options: [
         dryRunOption,
         { flags: '--wait <duration>', text: 'how long', parse: parseDuration },
-        { flags: '--peer <address>', text: 'peers', repeatable: true, complete: () => Promise.resolve(['10.0.0.1', '10.0.0.2']) },
+        {
+          flags: '--peer <address>',
+          text: 'peers',
+          repeatable: true,
+          complete: () => Promise.resolve(['10.0.0.1', '10.0.0.2']),
+        },
         { flags: '--no-start', text: 'do not start' },
       ],
       examples: [['sample greet Ada', 'greets Ada']],
@@ -36,13 +41,22 @@ const spec: ProgramSpec = {
         return undefined;
       },
     },
-    { name: 'fail', summary: 'fail with a fault', run: () => Promise.reject(new Fault('RN-CLI-003', 'stopped half way')) },
+    {
+      name: 'fail',
+      summary: 'fail with a fault',
+      run: () => Promise.reject(new Fault('RN-CLI-003', 'stopped half way')),
+    },
     {
       name: 'repeat',
       summary: 'fail with the words of a peer',
-      run: () => Promise.reject(new Fault('RN-CLI-003', 'it said \u001b]0;owned\u0007\u009b2J', { next: 'run \u202etxt' })),
+      run: () =>
+        Promise.reject(new Fault('RN-CLI-003', 'it said \u001b]0;owned\u0007\u009b2J', { next: 'run \u202etxt' })),
     },
-    { name: 'mistakes', summary: 'fail with two lines', run: () => Promise.reject(new Fault('RN-CLI-003', 'a:1:1: one\na:2:1: two')) },
+    {
+      name: 'mistakes',
+      summary: 'fail with two lines',
+      run: () => Promise.reject(new Fault('RN-CLI-003', 'a:1:1: one\na:2:1: two')),
+    },
     { name: 'crash', summary: 'fail with a bug', run: () => Promise.reject(new TypeError('x is not a function')) },
     {
       name: 'wait',
@@ -90,7 +104,10 @@ const spec: ProgramSpec = {
   ],
 };
 
-async function run(line: string, signal = new AbortController().signal): Promise<{ code: number; out: string; err: string }> {
+async function run(
+  line: string,
+  signal = new AbortController().signal,
+): Promise<{ code: number; out: string; err: string }> {
   let out = '';
   let err = '';
   const code = await runProgram(spec, {
@@ -141,7 +158,8 @@ describe('a program', () => {
     expect((await run('paint --tone drk')).err).toContain('(did you mean dark?)');
     for (const line of ['paint green wall -a', 'paint green wall -v'])
       expect(await run(line)).toMatchObject({ code: EXIT.usage, err: expect.stringContaining('Put -- in front') });
-    for (const line of ['paint green wall --json', 'paint -v green wall', 'paint green -- wall -v']) expect((await run(line)).code, line).toBe(EXIT.ok);
+    for (const line of ['paint green wall --json', 'paint -v green wall', 'paint green -- wall -v'])
+      expect((await run(line)).code, line).toBe(EXIT.ok);
     expect((await run('greet Ada -a')).err).not.toContain('Put --');
   });
 
@@ -213,7 +231,10 @@ describe('a program', () => {
     for (const line of ['--json', 'group --json']) {
       const { code, out, err } = await run(line);
       expect([code, err]).toEqual([EXIT.usage, '']);
-      expect(JSON.parse(out)).toMatchObject({ type: 'error', error: { code: 'RN-CLI-001', message: 'a command is missing' } });
+      expect(JSON.parse(out)).toMatchObject({
+        type: 'error',
+        error: { code: 'RN-CLI-001', message: 'a command is missing' },
+      });
     }
   });
 

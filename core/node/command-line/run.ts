@@ -112,7 +112,12 @@ function flagsSeen(argv: readonly string[]): { json: boolean; quiet: boolean; ve
   const end = argv.indexOf('--');
   const words = end < 0 ? argv : argv.slice(0, end);
   const has = (...flags: readonly string[]): boolean => words.some((word) => flags.includes(word));
-  return { json: has('--json'), quiet: has('-q', '--quiet'), verbose: has('-v', '--verbose'), colour: !has('--no-color') };
+  return {
+    json: has('--json'),
+    quiet: has('-q', '--quiet'),
+    verbose: has('-v', '--verbose'),
+    colour: !has('--no-color'),
+  };
 }
 
 function outputFor(io: ProgramIo, flags: { json: boolean; quiet: boolean; verbose: boolean; colour: boolean }): Output {

@@ -3,7 +3,10 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 
 /** One line for each thing that would be done, each an infinitive: "send …", "delete …". A list of any length can be passed as an array. */
-export function sayWould({ output }: Pick<VerbContext, 'output'>, ...things: readonly (string | readonly string[])[]): undefined {
+export function sayWould(
+  { output }: Pick<VerbContext, 'output'>,
+  ...things: readonly (string | readonly string[])[]
+): undefined {
   const would = things.flat();
   for (const text of would) output.line(printable(`would ${text}`));
   output.document('dry-run', { would });

@@ -16,7 +16,9 @@ test('a folder on standard input is an error, and a file is read as usual', () =
   const script = `import { repairStandardStreams } from ${JSON.stringify(new URL('standard-streams.ts', import.meta.url).href)};
     repairStandardStreams();
     process.stdin.on('error', ({ code }) => console.log(code)).pipe(process.stdout);`;
-  const read = (path) => spawnSync(process.execPath, ['--input-type=module', '-e', script], { stdio: [opened(path, 'r')], encoding: 'utf8' }).stdout;
+  const read = (path) =>
+    spawnSync(process.execPath, ['--input-type=module', '-e', script], { stdio: [opened(path, 'r')], encoding: 'utf8' })
+      .stdout;
   expect(read(import.meta.dirname)).toBe('EISDIR\n');
   expect(read(import.meta.filename)).toBe(readFileSync(import.meta.filename, 'utf8'));
 });
@@ -30,7 +32,9 @@ test.each([
     process.on('SIGINT', () => ending.abort('interrupted'));
     failInputOnInterrupt(ending.signal);
     process.stdin.on('data', () => process.kill(process.pid, '${name}')).on('end', () => console.log('end')).on('error', ({ code }) => console.log(code));`;
-  expect(spawnSync(process.execPath, ['--input-type=module', '-e', script], { input: 'partial', encoding: 'utf8' }).stdout).toBe(`${outcome}\n`);
+  expect(
+    spawnSync(process.execPath, ['--input-type=module', '-e', script], { input: 'partial', encoding: 'utf8' }).stdout,
+  ).toBe(`${outcome}\n`);
 });
 
 test('the writer for a device writes at once, and reports a full one', async () => {

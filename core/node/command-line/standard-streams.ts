@@ -22,7 +22,8 @@ export function descriptorWriter(descriptor: number): Writable {
 export function repairStandardStreams(): void {
   if (process.platform === 'win32') return;
   const input = fstatSync(0);
-  if (input.isBlockDevice() || input.isDirectory()) Object.defineProperty(process, 'stdin', { value: createReadStream('', { fd: 0, autoClose: false }) });
+  if (input.isBlockDevice() || input.isDirectory())
+    Object.defineProperty(process, 'stdin', { value: createReadStream('', { fd: 0, autoClose: false }) });
   if (fstatSync(1).isBlockDevice()) Object.defineProperty(process, 'stdout', { value: descriptorWriter(1) });
 }
 
@@ -31,14 +32,18 @@ export function repairStandardStreams(): void {
  * partial input never looks complete. Call it before stdin is used.
  */
 export function failInputOnInterrupt(signal: AbortSignal): void {
-  const open = Object.getOwnPropertyDescriptor(process, 'stdin')?.get?.bind(process) as (() => NodeJS.ReadStream) | undefined;
+  const open = Object.getOwnPropertyDescriptor(process, 'stdin')?.get?.bind(process) as
+    | (() => NodeJS.ReadStream)
+    | undefined;
   if (open === undefined) return;
   const guarded = (): NodeJS.ReadStream => {
     const stdin = open();
     Object.defineProperty(process, 'stdin', { value: stdin });
     const push = stdin.push.bind(stdin);
     const end = (): unknown =>
-      signal.reason === 'interrupted' ? stdin.on('error', () => undefined).destroy(new Fault('RN-CLI-003', 'interrupted')) : push(null);
+      signal.reason === 'interrupted'
+        ? stdin.on('error', () => undefined).destroy(new Fault('RN-CLI-003', 'interrupted'))
+        : push(null);
     stdin.push = (chunk: unknown, encoding): boolean => {
       if (chunk !== null) return push(chunk, encoding);
       // The second turn follows a poll, which delivers pending signals.

@@ -17,9 +17,14 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
   const [sentence = stop.message, own] = stop.message.replace(/^error: (command-argument value )?/, '').split('\n');
   // Completion has a parser of its own, below the program's name.
   const path = argv[0] === 'completion' ? `${pathOf(command)} completion` : pathOf(command);
-  const topic = command.parent === null && stop.code === 'commander.unknownCommand' ? spec.topics?.find(({ name }) => name === command.args[0]) : undefined;
+  const topic =
+    command.parent === null && stop.code === 'commander.unknownCommand'
+      ? spec.topics?.find(({ name }) => name === command.args[0])
+      : undefined;
   const suggestion =
-    (topic && `help ${topic.name}`) ?? suggestionFor(stop.code, sentence, command, argv) ?? /\(Did you mean (?:one of )?([^?]+)\?\)/.exec(own ?? '')?.[1];
+    (topic && `help ${topic.name}`) ??
+    suggestionFor(stop.code, sentence, command, argv) ??
+    /\(Did you mean (?:one of )?([^?]+)\?\)/.exec(own ?? '')?.[1];
   const isForOthers = stop.code === 'commander.unknownOption' && takesForeign(verbAt(spec, command));
   const reading = `${isForOthers ? 'put -- in front of the command, or ' : ''}run \`${path} --help\``;
   const known =
@@ -29,7 +34,10 @@ export function usageFault(error: unknown, spec: ProgramSpec, argv: readonly str
           .join(', ')}`
       : '';
   return new Fault('RN-CLI-001', `${sentence}${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`, {
-    next: suggestion === undefined ? `${reading.replace(/^./, (letter) => letter.toUpperCase())} for usage${known}.` : `Try ${suggestion}, or ${reading}.`,
+    next:
+      suggestion === undefined
+        ? `${reading.replace(/^./, (letter) => letter.toUpperCase())} for usage${known}.`
+        : `Try ${suggestion}, or ${reading}.`,
     cause: spec.name,
   });
 }
@@ -57,18 +65,24 @@ function suggestionFor(code: string, sentence: string, command: Command, argv: r
   if (code !== 'commander.excessArguments') return undefined;
   // A misspelt command is reported as an excess argument if the program takes hosts, and so is a misspelt subcommand (`invite lst`).
   const [excess] = /got \d+: ([^,]+)/.exec(sentence)?.[1]?.replace(/\.$/, '').split(' ') ?? [];
-  return [excess, argv[0]].flatMap((given) => (given === undefined ? [] : [nearest(given, verbs)])).find((verb) => verb !== undefined);
+  return [excess, argv[0]]
+    .flatMap((given) => (given === undefined ? [] : [nearest(given, verbs)]))
+    .find((verb) => verb !== undefined);
 }
 
 /** Suggests `node drain` for `drain`, if at most two commands have such a subcommand. */
 function verbInside({ commands }: Command, word: string): string | undefined {
   const groups = commands.filter((group) => group.commands.some((verb) => verb.name() === word));
-  return groups.length === 0 || groups.length > 2 ? undefined : groups.map((group) => `${group.name()} ${word}`).join(' or ');
+  return groups.length === 0 || groups.length > 2
+    ? undefined
+    : groups.map((group) => `${group.name()} ${word}`).join(' or ');
 }
 
 /** Rejects a short option after the name of another program. It could belong to either, and would be dropped silently if taken as ours. */
 export function foreignFault(verb: VerbSpec, words: readonly string[], argv: readonly string[]): Fault | undefined {
-  const first = takesForeign(verb) ? words[(verb.arguments ?? []).findIndex(({ isForeign }) => isForeign === true)] : undefined;
+  const first = takesForeign(verb)
+    ? words[(verb.arguments ?? []).findIndex(({ isForeign }) => isForeign === true)]
+    : undefined;
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length;
   const from = first === undefined ? end : argv.indexOf(first);
   const word = argv.slice(from, end).find((each) => /^-\w$/.test(each));
@@ -83,7 +97,9 @@ function takesForeign(verb: VerbSpec | undefined): boolean {
 }
 
 function verbAt(spec: VerbSpec, command: Command): VerbSpec | undefined {
-  return command.parent === null ? spec : verbAt(spec, command.parent)?.verbs?.find(({ name }) => name === command.name());
+  return command.parent === null
+    ? spec
+    : verbAt(spec, command.parent)?.verbs?.find(({ name }) => name === command.name());
 }
 
 function pathOf(command: Command): string {

@@ -15,7 +15,9 @@ const PROBLEMS_SHOWN = 20;
 
 /** One `FILE:LINE:COLUMN: text` line per problem, the form that editors jump to. */
 export function formatProblems(path: string, problems: readonly FileProblem[]): string {
-  const lines = problems.slice(0, PROBLEMS_SHOWN).map(({ file = path, line, column, text }) => `${file}:${line}:${column}: ${text}`);
+  const lines = problems
+    .slice(0, PROBLEMS_SHOWN)
+    .map(({ file = path, line, column, text }) => `${file}:${line}:${column}: ${text}`);
   if (problems.length > PROBLEMS_SHOWN) lines.push(`and ${problems.length - PROBLEMS_SHOWN} more`);
   return lines.join('\n');
 }

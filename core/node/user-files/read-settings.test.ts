@@ -13,8 +13,15 @@ const schema = z.strictObject({
   enabled: z.boolean().optional(),
   command: z.array(z.string()).optional().describe('a list of words'),
   env: z.record(z.string(), z.string()).optional(),
-  login: z.strictObject({ user: z.string().describe('a user name'), password: z.string().optional().meta({ verbatim: true }) }).optional(),
-  steps: z.array(z.union([z.string(), z.strictObject({ run: z.string(), retries: z.int().describe('a count') })])).optional(),
+  login: z
+    .strictObject({
+      user: z.string().describe('a user name'),
+      password: z.string().optional().meta({ verbatim: true }),
+    })
+    .optional(),
+  steps: z
+    .array(z.union([z.string(), z.strictObject({ run: z.string(), retries: z.int().describe('a count') })]))
+    .optional(),
 });
 
 function read(text: string) {
@@ -69,7 +76,9 @@ it.each([
 });
 
 it('an unquoted verbatim value is read whole, or its line is reported', () => {
-  const typed = fc.string({ unit: fc.constantFrom(...'ab1 !&*#:,-?|>[]{}%@`~\\\'"'.split('')), minLength: 4, maxLength: 10 }).map((text) => text.trim());
+  const typed = fc
+    .string({ unit: fc.constantFrom(...'ab1 !&*#:,-?|>[]{}%@`~\\\'"'.split('')), minLength: 4, maxLength: 10 })
+    .map((text) => text.trim());
   fc.assert(
     fc.property(typed, (password) => {
       fc.pre(password.length >= 4 && !/^["']|^[|>].* #/.test(password));

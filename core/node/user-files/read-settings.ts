@@ -18,7 +18,12 @@ import { normaliseYaml, parseYaml } from './yaml-source.ts';
 
 export type SettingsReading<Value> =
   /** `locate` gives positions to the caller's own checks. */
-  | { readonly kind: 'settings'; readonly settings: Value; readonly warnings: readonly FileProblem[]; readonly locate: (path: KeyPath) => Position }
+  | {
+      readonly kind: 'settings';
+      readonly settings: Value;
+      readonly warnings: readonly FileProblem[];
+      readonly locate: (path: KeyPath) => Position;
+    }
   /** `plain` is what could still be read, not validated. */
   | { readonly kind: 'problems'; readonly problems: readonly FileProblem[]; readonly plain: unknown };
 
@@ -29,7 +34,11 @@ export interface ReadOptions {
   readonly prepare?: (plain: unknown) => unknown;
 }
 
-export function readSettings<Value>(text: string, schema: z.ZodType<Value>, { redact = false, prepare }: ReadOptions = {}): SettingsReading<Value> {
+export function readSettings<Value>(
+  text: string,
+  schema: z.ZodType<Value>,
+  { redact = false, prepare }: ReadOptions = {},
+): SettingsReading<Value> {
   const shape = Shape.of(schema);
   const source = parseYaml(quoteVerbatim(text, shape.verbatimKeys()));
   const reader = new ValueReader(source);
@@ -38,7 +47,13 @@ export function readSettings<Value>(text: string, schema: z.ZodType<Value>, { re
   const unreadable = source.errors.length > 0 ? source.errors : reader.problems;
   if (unreadable.length > 0) return { kind: 'problems', problems: unreadable, plain };
   const checked = schema.safeParse(plain, { reportInput: true, error: describeIssue });
-  if (checked.success) return { kind: 'settings', settings: checked.data, warnings: reader.warnings, locate: (path) => reader.locate(path) };
+  if (checked.success)
+    return {
+      kind: 'settings',
+      settings: checked.data,
+      warnings: reader.warnings,
+      locate: (path) => reader.locate(path),
+    };
   const problems = checked.error.issues.flatMap((issue) => explain(issue, { shape, reader, redact }));
   return { kind: 'problems', problems: problems.toSorted((a, b) => a.line - b.line), plain };
 }
@@ -46,14 +61,20 @@ export function readSettings<Value>(text: string, schema: z.ZodType<Value>, { re
 /** Quotes verbatim values that have one plausible reading, which is not YAML's: `password: !Quince2031`. */
 function quoteVerbatim(text: string, keys: readonly string[]): string {
   if (keys.length === 0) return text;
-  return normaliseYaml(text).replace(/^( *([\w-]+) *:[ \t]+)(\S.*)$/gm, (line: string, start: string, key: string, rest: string) => {
-    const value = rest.trimEnd();
-    const hasPunctuation = /^[!&*@%`|>[\]{},]|^[-?] |:( |$)/.test(value);
-    const mayBeYaml = /^["'#]|\s#|^[|>][+\d-]{0,2}$|^!!str |, *[\w-]+: /.test(value);
-    const [, sign, name = ''] = /^([&*])([\w-]+)(?: |$)/.exec(value) ?? [];
-    const isLinked = sign !== undefined && new RegExp(`[:-] +\\${sign === '&' ? '*' : '&'}${name}(?![\\w-])`).test(text);
-    return keys.includes(foldKey(key)) && hasPunctuation && !mayBeYaml && !isLinked ? `${start}'${value.replaceAll("'", "''")}'` : line;
-  });
+  return normaliseYaml(text).replace(
+    /^( *([\w-]+) *:[ \t]+)(\S.*)$/gm,
+    (line: string, start: string, key: string, rest: string) => {
+      const value = rest.trimEnd();
+      const hasPunctuation = /^[!&*@%`|>[\]{},]|^[-?] |:( |$)/.test(value);
+      const mayBeYaml = /^["'#]|\s#|^[|>][+\d-]{0,2}$|^!!str |, *[\w-]+: /.test(value);
+      const [, sign, name = ''] = /^([&*])([\w-]+)(?: |$)/.exec(value) ?? [];
+      const isLinked =
+        sign !== undefined && new RegExp(`[:-] +\\${sign === '&' ? '*' : '&'}${name}(?![\\w-])`).test(text);
+      return keys.includes(foldKey(key)) && hasPunctuation && !mayBeYaml && !isLinked
+        ? `${start}'${value.replaceAll("'", "''")}'`
+        : line;
+    },
+  );
 }
 
 interface Context {
@@ -71,20 +92,42 @@ function explain(issue: z.core.$ZodIssue, context: Context): readonly FileProble
     shape = shape.child(key);
     expected = shape.description ?? expected;
   }
-  if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => ({ ...reader.locate([...path, key], 'key'), text: unknownKey(key, shape, context) }));
+  if (issue.code === 'unrecognized_keys')
+    return issue.keys.map((key) => ({
+      ...reader.locate([...path, key], 'key'),
+      text: unknownKey(key, shape, context),
+    }));
   if (issue.code === 'invalid_union') {
-    const [only, ...others] = issue.errors.filter((issues) => !issues.some((inner) => inner.code === 'invalid_type' && inner.path.length === 0));
-    if (only !== undefined && others.length === 0) return only.flatMap((inner) => explain({ ...inner, path: [...path, ...inner.path] }, context));
+    const [only, ...others] = issue.errors.filter(
+      (issues) => !issues.some((inner) => inner.code === 'invalid_type' && inner.path.length === 0),
+    );
+    if (only !== undefined && others.length === 0)
+      return only.flatMap((inner) => explain({ ...inner, path: [...path, ...inner.path] }, context));
   }
   const at = reader.locate(path);
   if (path.length === 0)
-    return [{ ...at, text: issue.code === 'invalid_type' ? 'expected settings as `key: value` lines, with a space after the colon' : issue.message }];
+    return [
+      {
+        ...at,
+        text:
+          issue.code === 'invalid_type'
+            ? 'expected settings as `key: value` lines, with a space after the colon'
+            : issue.message,
+      },
+    ];
   const name = path.map(String).join('.');
   if (issue.code === 'custom' && issue.message !== WRONG_FORM) return [{ ...at, text: `${name}: ${issue.message}` }];
-  if (issue.code === 'invalid_key') expected = path.slice(0, -1).reduce((parent, key) => parent.child(key), context.shape).description;
+  if (issue.code === 'invalid_key')
+    expected = path.slice(0, -1).reduce((parent, key) => parent.child(key), context.shape).description;
   const advice = expected === undefined ? issue.message : `expected ${expected}`;
   return [
-    { ...at, text: issue.input === undefined ? `${name} is missing; ${advice}` : `${name}: ${redact ? 'this' : show(issue.input)} is not allowed; ${advice}` },
+    {
+      ...at,
+      text:
+        issue.input === undefined
+          ? `${name} is missing; ${advice}`
+          : `${name}: ${redact ? 'this' : show(issue.input)} is not allowed; ${advice}`,
+    },
   ];
 }
 

@@ -42,7 +42,9 @@ export class Shape {
 
   /** The words of an enumeration. */
   get choices(): readonly string[] {
-    return this.#options.flatMap((option) => option.enum ?? [option.const]).filter((choice) => typeof choice === 'string');
+    return this.#options
+      .flatMap((option) => option.enum ?? [option.const])
+      .filter((choice) => typeof choice === 'string');
   }
 
   allows(...types: readonly string[]): boolean {
@@ -56,7 +58,9 @@ export class Shape {
         this.spelling,
       );
     return new Shape(
-      this.#options.map(({ properties = {}, additionalProperties }) => (Object.hasOwn(properties, key) ? properties[String(key)] : additionalProperties)),
+      this.#options.map(({ properties = {}, additionalProperties }) =>
+        Object.hasOwn(properties, key) ? properties[String(key)] : additionalProperties,
+      ),
       this.spelling,
     );
   }
@@ -69,7 +73,9 @@ export class Shape {
 
   /** Folded spellings of the verbatim keys in this object and the objects nested in it. */
   verbatimKeys(): readonly string[] {
-    return this.keys.flatMap((key) => (this.child(key).isVerbatim ? this.#spellings(key) : this.child(key).verbatimKeys()));
+    return this.keys.flatMap((key) =>
+      this.child(key).isVerbatim ? this.#spellings(key) : this.child(key).verbatimKeys(),
+    );
   }
 
   #spellings(key: string): readonly string[] {

@@ -29,7 +29,9 @@ export class ValueReader {
   locate(path: KeyPath, part: 'key' | 'value' = 'value'): Position {
     const entry = this.#nodes.get(JSON.stringify(path));
     if (entry !== undefined) return this.#source.positionOf(entry[part] ?? entry.key);
-    return path.length === 0 ? this.#source.positionOf(this.#source.document.contents) : this.locate(path.slice(0, -1), 'key');
+    return path.length === 0
+      ? this.#source.positionOf(this.#source.document.contents)
+      : this.locate(path.slice(0, -1), 'key');
   }
 
   /** `undefined` for an empty value. */
@@ -52,10 +54,13 @@ export class ValueReader {
 
   #follow(alias: Alias, read: (target: unknown) => unknown): unknown {
     const target = this.#source.aliases.get(alias);
-    if (target === undefined) return this.#refuse(alias, `no anchor (&name) above has this name; if * is part of the value, ${QUOTE_ADVICE}`);
+    if (target === undefined)
+      return this.#refuse(alias, `no anchor (&name) above has this name; if * is part of the value, ${QUOTE_ADVICE}`);
     if (this.#aliasedValues > ALIASED_VALUES_MAX || this.#aliasDepth > DEPTH_MAX) {
       this.#aliasedValues = Infinity;
-      return this.problems.length > 0 ? UNREADABLE : this.#refuse(alias, 'the aliases (*name) repeat too much; write the values out');
+      return this.problems.length > 0
+        ? UNREADABLE
+        : this.#refuse(alias, 'the aliases (*name) repeat too much; write the values out');
     }
     this.#aliasDepth += 1;
     const value = read(target);
@@ -78,9 +83,13 @@ export class ValueReader {
     const isMerge = ({ key }: Pair): boolean => isScalar(key) && key.type === 'PLAIN' && key.source === '<<';
     const merged = new Map(node.items.filter(isMerge).flatMap((pair) => this.#merged(pair, shape, path)));
     for (const pair of node.items.filter((item) => !isMerge(item))) {
-      if (!isScalar(pair.key)) return this.#refuse(pair.key, `a key must be plain text; if the braces are part of a value, ${QUOTE_ADVICE}`);
+      if (!isScalar(pair.key))
+        return this.#refuse(pair.key, `a key must be plain text; if the braces are part of a value, ${QUOTE_ADVICE}`);
       if (node.flow === true && pair.value === null)
-        return this.#refuse(pair.key, `expected \`key: value\`; if a comma or brace is part of a value, ${QUOTE_ADVICE}`);
+        return this.#refuse(
+          pair.key,
+          `expected \`key: value\`; if a comma or brace is part of a value, ${QUOTE_ADVICE}`,
+        );
       const typed = scalarText(pair.key);
       if (typed.includes(UNDECODABLE)) return this.#refuse(pair.key, ENCODING_ADVICE);
       const known = shape.keyFor(typed);
@@ -88,12 +97,15 @@ export class ValueReader {
       const child = shape.child(key);
       merged.delete(key);
       this.#nodes.set(JSON.stringify([...path, key]), pair);
-      const value = entries.has(key) ? this.#refuse(pair.key, 'this key appears twice; remove one') : this.read(pair.value, child, [...path, key]);
+      const value = entries.has(key)
+        ? this.#refuse(pair.key, 'this key appears twice; remove one')
+        : this.read(pair.value, child, [...path, key]);
       if (value !== undefined) entries.set(key, value);
       else if (child.empty !== undefined) entries.set(key, child.empty);
       else if (known === undefined && child.allows('object')) entries.set(key, {});
       // A misspelt key whose value looks like a comment must still be reported.
-      else if (known === undefined && isScalar(pair.value) && /^#\S/.test(this.#restOfLine(pair.value))) entries.set(key, null);
+      else if (known === undefined && isScalar(pair.value) && /^#\S/.test(this.#restOfLine(pair.value)))
+        entries.set(key, null);
     }
     return Object.fromEntries([...merged, ...entries]);
   }
@@ -108,23 +120,43 @@ export class ValueReader {
       (node.anchor !== undefined && shape.isVerbatim && ![...this.#source.aliases.values()].includes(node))
     )
       return this.#refuse(node, `a leading ! or & has a meaning in YAML; ${QUOTE_ADVICE}`);
-    if (isPlain && /^[“„‘].*[”“’]$/.test(text)) return this.#refuse(node, 'these are typographic quotes; use straight ones');
+    if (isPlain && /^[“„‘].*[”“’]$/.test(text))
+      return this.#refuse(node, 'these are typographic quotes; use straight ones');
     if (isPlain && shape.isVerbatim) return this.#verbatim(node, path.map(String).join('.'));
     // In a list of words, such as a command, `null` and `~` are words.
-    if (isEmpty(node) && (text === '' || typeof path.at(-1) !== 'number')) return text !== '' && shape.allows('null') ? null : undefined;
+    if (isEmpty(node) && (text === '' || typeof path.at(-1) !== 'number'))
+      return text !== '' && shape.allows('null') ? null : undefined;
     if (typeof node.value !== 'string' && String(node.value) !== text && shape.spelling === 'keep') return text;
-    if (typeof node.value === 'number' && String(node.value) !== text && shape.spelling === 'check' && !/^-?(?:0\.\d+|[1-9]\d{0,14}\.0+)$/.test(text))
-      return this.#refuse(node, `YAML reads this as the number ${String(node.value)}; write that, or to keep it as typed, ${QUOTE_ADVICE}`);
+    if (
+      typeof node.value === 'number' &&
+      String(node.value) !== text &&
+      shape.spelling === 'check' &&
+      !/^-?(?:0\.\d+|[1-9]\d{0,14}\.0+)$/.test(text)
+    )
+      return this.#refuse(
+        node,
+        `YAML reads this as the number ${String(node.value)}; write that, or to keep it as typed, ${QUOTE_ADVICE}`,
+      );
     return convert(node, shape);
   }
 
   #verbatim(node: Scalar, name: string): unknown {
     const rest = this.#restOfLine(node);
-    if (/^#(\S|$)/.test(rest)) return this.#refuse(node, `${name}: it is unclear whether # is part of the value or starts a comment; ${QUOTE_ADVICE}`);
+    if (/^#(\S|$)/.test(rest))
+      return this.#refuse(
+        node,
+        `${name}: it is unclear whether # is part of the value or starts a comment; ${QUOTE_ADVICE}`,
+      );
     if (this.#source.text.slice(node.range?.[0], node.range?.[1]).includes('\n'))
-      return this.#refuse(node, `${name}: the next line would become part of the value; correct its indentation, or ${QUOTE_ADVICE}`);
+      return this.#refuse(
+        node,
+        `${name}: the next line would become part of the value; correct its indentation, or ${QUOTE_ADVICE}`,
+      );
     if (rest.startsWith('#'))
-      this.warnings.push({ ...this.#source.positionOf(node), text: `${name}: # starts a comment here; if it is part of the value, ${QUOTE_ADVICE}` });
+      this.warnings.push({
+        ...this.#source.positionOf(node),
+        text: `${name}: # starts a comment here; if it is part of the value, ${QUOTE_ADVICE}`,
+      });
     return scalarText(node) === '' ? undefined : scalarText(node);
   }
 
@@ -141,9 +173,11 @@ export class ValueReader {
 function convert(node: Scalar, shape: Shape): unknown {
   const text = scalarText(node);
   const wantsNumber = shape.allows('number', 'integer');
-  if ((typeof node.value === 'number' && wantsNumber) || (typeof node.value === 'boolean' && shape.allows('boolean'))) return node.value;
+  if ((typeof node.value === 'number' && wantsNumber) || (typeof node.value === 'boolean' && shape.allows('boolean')))
+    return node.value;
   if (shape.choices.includes(text)) return text;
-  if (shape.allows('string')) return shape.choices.find((choice) => choice.toLowerCase() === text.toLowerCase()) ?? text;
+  if (shape.allows('string'))
+    return shape.choices.find((choice) => choice.toLowerCase() === text.toLowerCase()) ?? text;
   if (shape.allows('boolean') && /^(true|yes|on|false|no|off)$/i.test(text)) return /^(true|yes|on)$/i.test(text);
   if (wantsNumber && /^[+-]?\d+(\.\d+)?$/.test(text)) return Number(text);
   // One word is a list of one. Several words could be one entry or several, so they are left for the schema to refuse.

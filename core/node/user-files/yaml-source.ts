@@ -1,5 +1,17 @@
 /** Parses YAML that users type. Syntax errors say how to fix the line and never quote it, since it may hold a secret. */
-import { type Alias, type Document, type ErrorCode, isAlias, isNode, isScalar, LineCounter, type Node, parseDocument, type Scalar, visit } from 'yaml';
+import {
+  type Alias,
+  type Document,
+  type ErrorCode,
+  isAlias,
+  isNode,
+  isScalar,
+  LineCounter,
+  type Node,
+  parseDocument,
+  type Scalar,
+  visit,
+} from 'yaml';
 import { splitLines } from '../text-encoding.ts';
 import type { FileProblem, Position } from './problem.ts';
 

@@ -6,7 +6,12 @@ import { type Configuration, configurationFault, isVoter, quorumFault, type Serv
 
 export type ConfigChange =
   /** Adds a learner. With `promote`, it becomes a voter once it has caught up. */
-  | { readonly kind: 'add-learner'; readonly id: ServerId; readonly promote: boolean; /** It will be a witness. */ readonly witness?: boolean }
+  | {
+      readonly kind: 'add-learner';
+      readonly id: ServerId;
+      readonly promote: boolean;
+      /** It will be a witness. */ readonly witness?: boolean;
+    }
   | { readonly kind: 'promote'; readonly id: ServerId }
   /** Makes a voter a learner. With `promote`, it votes again once it has caught up. */
   | { readonly kind: 'demote'; readonly id: ServerId; readonly promote: boolean }
@@ -15,13 +20,16 @@ export type ConfigChange =
   | { readonly kind: 'set-quorum'; readonly quorum: number | null };
 
 /** The resulting configuration, or why the change is invalid. */
-export type ChangeVerdict = { readonly kind: 'good'; readonly config: Configuration } | { readonly kind: 'bad'; readonly why: string };
+export type ChangeVerdict =
+  | { readonly kind: 'good'; readonly config: Configuration }
+  | { readonly kind: 'bad'; readonly why: string };
 
 /** Applies a change. `incarnation` is that of the affected server, or 0 if unknown. */
 export function changeConfiguration(config: Configuration, change: ConfigChange, incarnation = 0): ChangeVerdict {
   const next = changed(config, change, incarnation);
   if (typeof next === 'string') return { kind: 'bad', why: next };
-  const fault = change.kind === 'set-quorum' ? quorumFault(change.quorum, config.voters.length) : configurationFault(next);
+  const fault =
+    change.kind === 'set-quorum' ? quorumFault(change.quorum, config.voters.length) : configurationFault(next);
   return fault === undefined ? { kind: 'good', config: next } : { kind: 'bad', why: fault };
 }
 
@@ -42,11 +50,17 @@ function changed(config: Configuration, change: ConfigChange, incarnation: numbe
             change.witness === true ? [...witnesses, id] : witnesses,
           );
     case 'promote':
-      return learns ? { ...config, voters: [...config.voters, id], learners: others } : `${id} must be added as a learner and catch up first`;
+      return learns
+        ? { ...config, voters: [...config.voters, id], learners: others }
+        : `${id} must be added as a learner and catch up first`;
     case 'demote':
-      return votes || learns ? { ...config, voters, learners: [...others, { id, promote: change.promote, incarnation }] } : `${id} is not a voter or learner`;
+      return votes || learns
+        ? { ...config, voters, learners: [...others, { id, promote: change.promote, incarnation }] }
+        : `${id} is not a voter or learner`;
     case 'remove':
-      return votes || learns ? withWitnesses({ ...config, voters, learners: others }, witnesses) : `${id} is not a voter or learner`;
+      return votes || learns
+        ? withWitnesses({ ...config, voters, learners: others }, witnesses)
+        : `${id} is not a voter or learner`;
   }
 }
 

@@ -1,7 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { changeConfiguration } from './change.ts';
-import { type Configuration, configurationFault, decodeConfiguration, encodeConfiguration, majority, quorumFault, quorumOf } from './configuration.ts';
+import {
+  type Configuration,
+  configurationFault,
+  decodeConfiguration,
+  encodeConfiguration,
+  majority,
+  quorumFault,
+  quorumOf,
+} from './configuration.ts';
 import { clockJumpMsMax, TIMING_PROFILES, timingFaults } from './timing.ts';
 
 const of = (count: number, quorum: number | null = null): Configuration => ({
@@ -33,20 +41,30 @@ describe('quorums', () => {
   });
 
   test('C-16: any two quorums of one configuration meet, and so do those of two that follow each other', () => {
-    const config = fc.integer({ min: 1, max: 7 }).chain((count) => fc.record({ count: fc.constant(count), quorum: fc.option(fc.integer({ min: 1, max: 7 })) }));
+    const config = fc
+      .integer({ min: 1, max: 7 })
+      .chain((count) => fc.record({ count: fc.constant(count), quorum: fc.option(fc.integer({ min: 1, max: 7 })) }));
     let changed = 0;
     fc.assert(
-      fc.property(config, fc.constantFrom('remove', 'promote', 'quorum'), fc.integer({ min: 1, max: 7 }), ({ count, quorum }, kind, number) => {
-        const before = { ...of(count, quorum), learners: [{ id: 'new', promote: false, incarnation: 0 }] };
-        fc.pre(configurationFault(before) === undefined);
-        expect(2 * quorumOf(before)).toBeGreaterThan(count);
-        const change = kind === 'quorum' ? ({ kind: 'set-quorum', quorum: number } as const) : ({ kind, id: kind === 'promote' ? 'new' : 'v0' } as const);
-        const verdict = changeConfiguration(before, change);
-        if (verdict.kind === 'bad') return;
-        changed += 1;
-        const all = new Set([...before.voters, ...verdict.config.voters]).size;
-        expect(quorumOf(before) + quorumOf(verdict.config)).toBeGreaterThan(all);
-      }),
+      fc.property(
+        config,
+        fc.constantFrom('remove', 'promote', 'quorum'),
+        fc.integer({ min: 1, max: 7 }),
+        ({ count, quorum }, kind, number) => {
+          const before = { ...of(count, quorum), learners: [{ id: 'new', promote: false, incarnation: 0 }] };
+          fc.pre(configurationFault(before) === undefined);
+          expect(2 * quorumOf(before)).toBeGreaterThan(count);
+          const change =
+            kind === 'quorum'
+              ? ({ kind: 'set-quorum', quorum: number } as const)
+              : ({ kind, id: kind === 'promote' ? 'new' : 'v0' } as const);
+          const verdict = changeConfiguration(before, change);
+          if (verdict.kind === 'bad') return;
+          changed += 1;
+          const all = new Set([...before.voters, ...verdict.config.voters]).size;
+          expect(quorumOf(before) + quorumOf(verdict.config)).toBeGreaterThan(all);
+        },
+      ),
       { numRuns: 500 },
     );
     expect(changed).toBeGreaterThan(100);
@@ -55,11 +73,18 @@ describe('quorums', () => {
 
 describe('configurations', () => {
   test('one survives its encoding; cut bytes decode to nothing', () => {
-    const config: Configuration = { voters: ['a', 'b', 'c'], learners: [{ id: 'd', promote: true, incarnation: 7 }], quorum: 3 };
+    const config: Configuration = {
+      voters: ['a', 'b', 'c'],
+      learners: [{ id: 'd', promote: true, incarnation: 7 }],
+      quorum: 3,
+    };
     const bytes = encodeConfiguration(config);
     expect(decodeConfiguration(bytes)).toEqual(config);
-    for (let length = 0; length < bytes.length; length += 1) expect(decodeConfiguration(bytes.subarray(0, length))).toBe(undefined);
-    expect(decodeConfiguration(encodeConfiguration({ ...config, learners: [{ id: 'a', promote: true, incarnation: 7 }] }))).toBe(undefined);
+    for (let length = 0; length < bytes.length; length += 1)
+      expect(decodeConfiguration(bytes.subarray(0, length))).toBe(undefined);
+    expect(
+      decodeConfiguration(encodeConfiguration({ ...config, learners: [{ id: 'a', promote: true, incarnation: 7 }] })),
+    ).toBe(undefined);
   });
 
   test('nobody is made a voter without having been a learner, and nobody is named twice', () => {
@@ -91,6 +116,8 @@ describe('times', () => {
 
   test('C-13: what a clock may jump is less than what the lease leaves of the promise', () => {
     for (const profile of Object.values(TIMING_PROFILES))
-      expect(profile.leaseMs + clockJumpMsMax(profile)).toBeLessThanOrEqual((profile.electionMsMin * (100 - profile.clockErrorPercent)) / 100);
+      expect(profile.leaseMs + clockJumpMsMax(profile)).toBeLessThanOrEqual(
+        (profile.electionMsMin * (100 - profile.clockErrorPercent)) / 100,
+      );
   });
 });

@@ -48,12 +48,14 @@ export function quorumFault(quorum: number | null, voters: number): string | und
 /** Why a configuration is invalid, if it is. Checked when one is proposed, received and applied. */
 export function configurationFault(config: Configuration): string | undefined {
   const { voters, learners } = config;
-  if (voters.length < 1 || voters.length > LIMITS.votersMax) return `${voters.length} voters: it can be 1 to ${LIMITS.votersMax}`;
+  if (voters.length < 1 || voters.length > LIMITS.votersMax)
+    return `${voters.length} voters: it can be 1 to ${LIMITS.votersMax}`;
   if (learners.length > LIMITS.learnersMax) return `${learners.length} learners: it can be 0 to ${LIMITS.learnersMax}`;
   const all = new Set([...voters, ...learners.map(({ id }) => id)]);
   if (all.size !== voters.length + learners.length) return 'a server is named twice';
   const witnesses = config.witnesses ?? [];
-  if (new Set(witnesses).size !== witnesses.length || witnesses.some((id) => !all.has(id))) return 'a witness is not a voter or learner, or is named twice';
+  if (new Set(witnesses).size !== witnesses.length || witnesses.some((id) => !all.has(id)))
+    return 'a witness is not a voter or learner, or is named twice';
   if (voters.every((id) => witnesses.includes(id))) return 'at least one voter must not be a witness';
   return undefined;
 }
@@ -121,7 +123,12 @@ export function decodeConfiguration(body: Uint8Array): Configuration | undefined
   const quorum = reader.uint(LIMITS.votersMax);
   const witnesses = fields === 5 ? readWitnesses(reader) : undefined;
   if (quorum === undefined || (fields === 5 && witnesses === undefined) || !reader.atEnd) return undefined;
-  const config = { voters, learners, quorum: quorum === 0 ? null : quorum, ...(witnesses === undefined ? {} : { witnesses }) };
+  const config = {
+    voters,
+    learners,
+    quorum: quorum === 0 ? null : quorum,
+    ...(witnesses === undefined ? {} : { witnesses }),
+  };
   return configurationFault(config) === undefined ? config : undefined;
 }
 

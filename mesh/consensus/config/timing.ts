@@ -24,11 +24,33 @@ export interface Timing {
 /** The profiles that ship. */
 export const TIMING_PROFILES = {
   /** Wired network, disks that confirm within some milliseconds. */
-  lan: { heartbeatMs: 100, electionMsMin: 1_000, electionMsMax: 2_000, leaseMs: 700, probeMs: 5_000, clockErrorPercent: 5 },
+  lan: {
+    heartbeatMs: 100,
+    electionMsMin: 1_000,
+    electionMsMax: 2_000,
+    leaseMs: 700,
+    probeMs: 5_000,
+    clockErrorPercent: 5,
+  },
   /** Wi-Fi and SD cards, which stall for a quarter of a second now and then. */
-  sdcard: { heartbeatMs: 500, electionMsMin: 3_000, electionMsMax: 6_000, leaseMs: 2_000, probeMs: 600_000, clockErrorPercent: 5 },
+  sdcard: {
+    heartbeatMs: 500,
+    electionMsMin: 3_000,
+    electionMsMax: 6_000,
+    leaseMs: 2_000,
+    probeMs: 600_000,
+    clockErrorPercent: 5,
+  },
   /** The default: fast failover, which slows to about that of `sdcard` while disks or links stall. */
-  adaptive: { heartbeatMs: 300, electionMsMin: 1_500, electionMsMax: 2_300, leaseMs: 1_000, probeMs: 600_000, clockErrorPercent: 5, slackMsMax: 3_500 },
+  adaptive: {
+    heartbeatMs: 300,
+    electionMsMin: 1_500,
+    electionMsMax: 2_300,
+    leaseMs: 1_000,
+    probeMs: 600_000,
+    clockErrorPercent: 5,
+    slackMsMax: 3_500,
+  },
 } as const satisfies Record<string, Timing>;
 
 export type TimingProfile = keyof typeof TIMING_PROFILES;
@@ -43,18 +65,27 @@ export interface Measured {
 export function timingFaults(timing: Timing, measured: Measured | null = null): readonly string[] {
   const { heartbeatMs, electionMsMin, electionMsMax, leaseMs, probeMs, clockErrorPercent } = timing;
   const faults: string[] = [];
-  for (const [name, value] of Object.entries(timing)) if (!(value > 0 && Number.isFinite(value))) faults.push(`${name} is ${value}: it must be above 0`);
+  for (const [name, value] of Object.entries(timing))
+    if (!(value > 0 && Number.isFinite(value))) faults.push(`${name} is ${value}: it must be above 0`);
   if (faults.length > 0) return faults;
   const leaseMsMax = leaseCeiling(timing);
-  if (electionMsMin < 5 * heartbeatMs) faults.push(`electionMsMin ${electionMsMin} is below 5 × heartbeatMs = ${5 * heartbeatMs}`);
+  if (electionMsMin < 5 * heartbeatMs)
+    faults.push(`electionMsMin ${electionMsMin} is below 5 × heartbeatMs = ${5 * heartbeatMs}`);
   if (electionMsMax < 1.5 * electionMsMin)
-    faults.push(`electionMsMax ${electionMsMax} is below 1.5 × electionMsMin = ${1.5 * electionMsMin}: votes would split`);
+    faults.push(
+      `electionMsMax ${electionMsMax} is below 1.5 × electionMsMin = ${1.5 * electionMsMin}: votes would split`,
+    );
   if (leaseMs > leaseMsMax)
-    faults.push(`leaseMs ${leaseMs} is above electionMsMin · (1 − ${clockErrorPercent} %) − heartbeatMs = ${leaseMsMax}: two leaders could hold it at once`);
-  if (probeMs < electionMsMin) faults.push(`probeMs ${probeMs} is below electionMsMin ${electionMsMin}: the disk would be written to for nothing`);
+    faults.push(
+      `leaseMs ${leaseMs} is above electionMsMin · (1 − ${clockErrorPercent} %) − heartbeatMs = ${leaseMsMax}: two leaders could hold it at once`,
+    );
+  if (probeMs < electionMsMin)
+    faults.push(`probeMs ${probeMs} is below electionMsMin ${electionMsMin}: the disk would be written to for nothing`);
   if (measured === null) return faults;
-  if (heartbeatMs < 2 * measured.roundTripMs) faults.push(`heartbeatMs ${heartbeatMs} is below 2 × the round trip of ${measured.roundTripMs} ms`);
-  if (electionMsMin < 10 * measured.fsyncMs) faults.push(`electionMsMin ${electionMsMin} is below 10 × the fsync of ${measured.fsyncMs} ms`);
+  if (heartbeatMs < 2 * measured.roundTripMs)
+    faults.push(`heartbeatMs ${heartbeatMs} is below 2 × the round trip of ${measured.roundTripMs} ms`);
+  if (electionMsMin < 10 * measured.fsyncMs)
+    faults.push(`electionMsMin ${electionMsMin} is below 10 × the fsync of ${measured.fsyncMs} ms`);
   return faults;
 }
 

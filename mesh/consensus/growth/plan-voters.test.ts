@@ -17,7 +17,8 @@ const member = (id: string, more: Partial<Candidate> = {}): Candidate => ({
   place: null,
   ...more,
 });
-const members = (ids: string, more: Partial<Candidate> = {}): readonly Candidate[] => ids.split('').map((id) => member(id, more));
+const members = (ids: string, more: Partial<Candidate> = {}): readonly Candidate[] =>
+  ids.split('').map((id) => member(id, more));
 const where = (voters: string, more: Partial<SelectionInputs> = {}): SelectionInputs => ({
   voters: voters.split(''),
   coming: [],
@@ -67,7 +68,9 @@ describe('C-39: who votes', () => {
     const young = { scoreMin: 560, ageMs: HOUR, grownMs: HOUR };
     const early = { score: 600, steadyMs: 50 * MINUTE, upMs: 50 * MINUTE };
     expect(step(members('abc', early), where('a', young))).toBe('+bc');
-    expect(step([...members('ab', early), member('c', { ...early, steadyMs: 15 * MINUTE })], where('a', young))).toBe('none');
+    expect(step([...members('ab', early), member('c', { ...early, steadyMs: 15 * MINUTE })], where('a', young))).toBe(
+      'none',
+    );
   });
 
   test('prefers what does not lose its power together, then the more trusted', () => {
@@ -88,7 +91,10 @@ describe('C-39: who votes', () => {
       expect(step(list, where('abc', { coming: ['d'] }))).toBe('none');
       expect(step(list, where('abcd'))).toBe('-c');
     }
-    expect(step([...members('ab'), member('c', { upMs: 0, awayMs: MINUTE }), member('d')], where('abc')), 'not at once').toBe('none');
+    expect(
+      step([...members('ab'), member('c', { upMs: 0, awayMs: MINUTE }), member('d')], where('abc')),
+      'not at once',
+    ).toBe('none');
     expect(step([...members('ab'), member('c', gone)], where('abc')), 'never fewer than three').toBe('none');
     expect(step([...members('abc'), ...members('de', gone)], where('abcde')), 'two that are away of five').toBe('-d');
   });
@@ -106,7 +112,10 @@ describe('C-39: who votes', () => {
     expect(step([leaving, member('b')], where('a'))).toBe('+b');
     expect(step([leaving, member('b')], where('ab'))).toBe('-a');
     expect(step([leaving], where('a')), 'never the last vote').toBe('none');
-    expect(step([member('a', { isLeaving: true, upMs: 0, awayMs: MINUTE }), ...members('bcd')], where('abc')), 'unplugged too early').toBe('+d');
+    expect(
+      step([member('a', { isLeaving: true, upMs: 0, awayMs: MINUTE }), ...members('bcd')], where('abc')),
+      'unplugged too early',
+    ).toBe('+d');
   });
 
   test('who went away before it could vote makes room for the next', () => {
@@ -114,7 +123,12 @@ describe('C-39: who votes', () => {
   });
 
   test('comes to rest, with never fewer than three, whatever state the machines are in', () => {
-    const state = fc.record({ score: fc.constantFrom(0, 2_000, 7_000), awayMs: fc.constantFrom(0, 2 * HOUR), mayVote: fc.boolean(), isSound: fc.boolean() });
+    const state = fc.record({
+      score: fc.constantFrom(0, 2_000, 7_000),
+      awayMs: fc.constantFrom(0, 2 * HOUR),
+      mayVote: fc.boolean(),
+      isSound: fc.boolean(),
+    });
     fc.assert(
       fc.property(fc.array(state, { minLength: 1, maxLength: 9 }), fc.integer({ min: 1, max: 7 }), (states, count) => {
         const list = states.map((of, at) => member(String(at), { ...of, upMs: of.awayMs > 0 ? 0 : DAY }));

@@ -53,7 +53,11 @@ export interface SelectionInputs {
 }
 
 /** Votes to give or one to take, with a reason for display; null if no change is needed. */
-export type VoterStep = { readonly kind: 'give' | 'take'; readonly ids: readonly ServerId[]; readonly why: string } | null;
+export type VoterStep = {
+  readonly kind: 'give' | 'take';
+  readonly ids: readonly ServerId[];
+  readonly why: string;
+} | null;
 
 /** The next step, if any. */
 export function planVoters(members: readonly Candidate[], inputs: SelectionInputs): VoterStep {
@@ -71,7 +75,10 @@ export function planVoters(members: readonly Candidate[], inputs: SelectionInput
   };
   const count = ids.length;
   const leaving = voters.find(({ isLeaving, awayMs }) => isLeaving && awayMs === 0);
-  const handOver = leaving === undefined ? null : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, inputs, 'it is draining'));
+  const handOver =
+    leaving === undefined
+      ? null
+      : (successorOf(count, spares.length, grow) ?? farewellOf(leaving, voters, inputs, 'it is draining'));
   if (handOver !== null) return handOver;
   const alwaysOn = spares.filter(({ sleeps }) => !sleeps);
   const relief = replaceSleeper(voters, alwaysOn, inputs);
@@ -83,7 +90,8 @@ export function planVoters(members: readonly Candidate[], inputs: SelectionInput
   const [first] = lost;
   if (first !== undefined && count > 1) {
     // Add the successor first. Without one, removing two offline voters improves availability.
-    const isSpent = count > 3 && (count % 2 === 0 || count >= CONFIG_LIMITS.votersMax || (spares.length === 0 && lost.length > 1));
+    const isSpent =
+      count > 3 && (count % 2 === 0 || count >= CONFIG_LIMITS.votersMax || (spares.length === 0 && lost.length > 1));
     return isSpent ? { kind: 'take', ids: [first.id], why: `it ${first.why}` } : grow(1, `another voter ${first.why}`);
   }
   // One machine that sleeps may be the third voter; two would take the quorum with them.
@@ -96,14 +104,21 @@ export function planVoters(members: readonly Candidate[], inputs: SelectionInput
 }
 
 /** Moves a vote from a machine that sleeps to one that stays on. The successors vote first. */
-function replaceSleeper(voters: readonly Candidate[], alwaysOn: readonly Candidate[], inputs: SelectionInputs): VoterStep {
+function replaceSleeper(
+  voters: readonly Candidate[],
+  alwaysOn: readonly Candidate[],
+  inputs: SelectionInputs,
+): VoterStep {
   const sleeper = voters.find(({ id, sleeps }) => sleeps && inputs.pinned?.includes(id) !== true);
   if (sleeper === undefined) return null;
   const count = voters.length;
   const wanted = count < 3 ? 4 - count : count % 2;
   const ids = count < CONFIG_LIMITS.votersMax ? choose(alwaysOn, voters, wanted) : [];
   if (ids.length > 0) return { kind: 'give', ids, why: 'it stays on, and another voter sleeps' };
-  const hasSuccessor = count % 2 === 0 && voters.some(({ sleeps }) => !sleeps) && voters.every((voter) => voter === sleeper || voter.awayMs === 0);
+  const hasSuccessor =
+    count % 2 === 0 &&
+    voters.some(({ sleeps }) => !sleeps) &&
+    voters.every((voter) => voter === sleeper || voter.awayMs === 0);
   return hasSuccessor ? farewellOf(sleeper, voters, inputs, 'it sleeps, and other voters stay on') : null;
 }
 
@@ -114,30 +129,52 @@ function successorOf(count: number, spareCount: number, grow: (by: number, why: 
 }
 
 /** Removes a leaving voter once the others have a quorum without it. */
-function farewellOf(leaving: Candidate, voters: readonly Candidate[], { voters: ids, quorum }: SelectionInputs, why: string): VoterStep {
+function farewellOf(
+  leaving: Candidate,
+  voters: readonly Candidate[],
+  { voters: ids, quorum }: SelectionInputs,
+  why: string,
+): VoterStep {
   const rest = ids.filter((id) => id !== leaving.id);
   const up = voters.filter((voter) => voter !== leaving && voter.awayMs === 0).length;
-  return rest.length > 0 && up >= quorumOf({ voters: rest, learners: [], quorum }) ? { kind: 'take', ids: [leaving.id], why } : null;
+  return rest.length > 0 && up >= quorumOf({ voters: rest, learners: [], quorum })
+    ? { kind: 'take', ids: [leaving.id], why }
+    : null;
 }
 
 /** Whether a member may become a voter automatically. */
-export function isEligible(member: Candidate | undefined, { scoreMin, ageMs, dayMs }: Pick<SelectionInputs, 'scoreMin' | 'ageMs' | 'dayMs'>): boolean {
+export function isEligible(
+  member: Candidate | undefined,
+  { scoreMin, ageMs, dayMs }: Pick<SelectionInputs, 'scoreMin' | 'ageMs' | 'dayMs'>,
+): boolean {
   if (member === undefined) return false;
   const { mayVote, score, steadyMs, upMs, isSound, isVerified } = member;
-  return mayVote && isSound && (isVerified || (score >= scoreMin && steadyMs >= Math.min(dayMs, ageMs / 3) && upMs >= dayMs / 144));
+  return (
+    mayVote &&
+    isSound &&
+    (isVerified || (score >= scoreMin && steadyMs >= Math.min(dayMs, ageMs / 3) && upMs >= dayMs / 144))
+  );
 }
 
 /** Why a voter should be replaced, if it should. */
-function faultOf({ score, steadyMs, awayMs, isLeaving, isVerified }: Candidate, { scoreMin, dayMs }: SelectionInputs): string | undefined {
+function faultOf(
+  { score, steadyMs, awayMs, isLeaving, isVerified }: Candidate,
+  { scoreMin, dayMs }: SelectionInputs,
+): string | undefined {
   if (awayMs >= dayMs / 24) return 'has been offline for a long time';
   if (awayMs > 0 && isLeaving) return 'was switched off while drained';
-  return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs ? 'is no longer trusted' : undefined;
+  return !isVerified && score < Math.min(LIMITS.scoreMin, scoreMin) && score > 0 && steadyMs >= dayMs
+    ? 'is no longer trusted'
+    : undefined;
 }
 
 /** Prefers machines that stay on, then places without a voter, then higher trust. Ties go to the lower id. */
 function choose(spares: readonly Candidate[], voters: readonly Candidate[], count: number): readonly ServerId[] {
-  const alike = ({ place }: Candidate): number => (place === null ? 0 : voters.filter((voter) => voter.place === place).length);
-  const [best] = [...spares].sort((a, b) => Number(a.sleeps) - Number(b.sleeps) || alike(a) - alike(b) || b.score - a.score || (a.id < b.id ? -1 : 1));
+  const alike = ({ place }: Candidate): number =>
+    place === null ? 0 : voters.filter((voter) => voter.place === place).length;
+  const [best] = [...spares].sort(
+    (a, b) => Number(a.sleeps) - Number(b.sleeps) || alike(a) - alike(b) || b.score - a.score || (a.id < b.id ? -1 : 1),
+  );
   if (best === undefined || count === 0) return [];
   return [
     best.id,

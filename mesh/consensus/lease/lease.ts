@@ -72,7 +72,8 @@ export class PresenceWatch {
     this.#last = now;
     if (last === null) return null;
     const jump = now.wall - last.wall - (now.mono - last.mono);
-    if (Math.abs(jump) > clockJumpMsMax(this.#timing)) return `the wall clock moved ${Math.round(jump)} ms against the monotonic one`;
+    if (Math.abs(jump) > clockJumpMsMax(this.#timing))
+      return `the wall clock moved ${Math.round(jump)} ms against the monotonic one`;
     const late = now.mono - dueAt;
     return late > this.#timing.leaseMs / 4 ? `the node was paused for ${Math.round(late)} ms` : null;
   }

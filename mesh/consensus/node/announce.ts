@@ -24,7 +24,11 @@ export function announceCommit(replica: LogReplica): void {
     if (isRoutine && !observes) continue;
     // As much as fits into one frame; the peer fetches the rest.
     const entries = observes && first !== undefined ? replica.entriesFrom(first, linkBytes(replica, peer)) : null;
-    if (entries !== null) replica.out.send.push({ to: peer, message: { kind: 'append', entries, term: replica.term, commit: replica.commitIndex } });
+    if (entries !== null)
+      replica.out.send.push({
+        to: peer,
+        message: { kind: 'append', entries, term: replica.term, commit: replica.commitIndex },
+      });
     if (!replica.isOnlyVoter) replica.out.send.push({ to: peer, message: replica.notice });
   }
 }
@@ -33,7 +37,8 @@ export function announceCommit(replica: LogReplica): void {
 export function passOn(replica: LogReplica): void {
   const { isDoubtful } = replica.options;
   if (!replica.config.voters.every(isDoubtful)) return;
-  for (const peer of replica.linked.keys()) if (!isDoubtful(peer)) replica.out.send.push({ to: peer, message: replica.notice });
+  for (const peer of replica.linked.keys())
+    if (!isDoubtful(peer)) replica.out.send.push({ to: peer, message: replica.notice });
 }
 
 export function linkBytes(replica: LogReplica, peer: string): number {

@@ -8,7 +8,11 @@ import { believable, type CommittedNotice } from './commit-rule.ts';
 import { packHardState, unpackHardState } from './stored-log.ts';
 
 const idOf = (name: string): string => aidText(identityOf(name).established.aid);
-const votedBy = (...names: readonly string[]): Configuration => ({ voters: names.map(idOf), learners: [], quorum: null });
+const votedBy = (...names: readonly string[]): Configuration => ({
+  voters: names.map(idOf),
+  learners: [],
+  quorum: null,
+});
 const head = bytesFor('entry 10', 32);
 
 /** Entries from 11 on, each by whom it says; a configuration where one is given. */
@@ -32,11 +36,22 @@ function chain(...made: readonly (readonly [string, Configuration?])[]): readonl
   return entries;
 }
 
-const said = (pending: readonly SealedEntry[], words: Readonly<Record<string, number>>): ReadonlyMap<string, CommittedNotice> =>
-  new Map(Object.entries(words).map(([name, commit]) => [idOf(name), { commit, digest: pending[commit - 11]?.digest ?? head }]));
+const said = (
+  pending: readonly SealedEntry[],
+  words: Readonly<Record<string, number>>,
+): ReadonlyMap<string, CommittedNotice> =>
+  new Map(
+    Object.entries(words).map(([name, commit]) => [
+      idOf(name),
+      { commit, digest: pending[commit - 11]?.digest ?? head },
+    ]),
+  );
 
-const count = (config: Configuration, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>): number =>
-  believable({ index: 10, digest: head, config }, pending, notices);
+const count = (
+  config: Configuration,
+  pending: readonly SealedEntry[],
+  notices: ReadonlyMap<string, CommittedNotice>,
+): number => believable({ index: 10, digest: head, config }, pending, notices);
 
 describe('C-35: what an observer believes', () => {
   const three = votedBy('ada', 'bob', 'cy');
@@ -64,7 +79,8 @@ describe('C-35: what an observer believes', () => {
   test('not whoever writes down new voters, for their sake: neither a member that never voted nor one voter alone', () => {
     for (const name of ['dee', 'ada']) {
       const taken = chain([name, votedBy(name)], [name], [name]);
-      for (const notices of [new Map<string, CommittedNotice>(), said(taken, { [name]: 13 })]) expect(count(three, taken, notices)).toBe(0);
+      for (const notices of [new Map<string, CommittedNotice>(), said(taken, { [name]: 13 })])
+        expect(count(three, taken, notices)).toBe(0);
     }
     const moved = chain(['ada', votedBy('ada', 'eve', 'fay')], ['ada'], ['ada']);
     expect(count(three, moved, said(moved, { ada: 13, eve: 13, fay: 13 }))).toBe(0);
@@ -84,7 +100,10 @@ describe('C-35: what an observer believes', () => {
   });
 
   test('C-64: that a learner has got the vote that it was to get, by a quorum of those who vote with it', () => {
-    const learning = (promote: boolean): Configuration => ({ ...votedBy('ada', 'bob'), learners: [{ id: idOf('cy'), promote, incarnation: 1 }] });
+    const learning = (promote: boolean): Configuration => ({
+      ...votedBy('ada', 'bob'),
+      learners: [{ id: idOf('cy'), promote, incarnation: 1 }],
+    });
     const believed = (known: Configuration, next: Configuration, words: Record<string, number>): number => {
       const pending = chain(['ada', next]);
       return count(known, pending, said(pending, words));
@@ -93,8 +112,13 @@ describe('C-35: what an observer believes', () => {
     expect(believed(learning(true), three, { ada: 11 }), 'no quorum').toBe(0);
     expect(believed(learning(false), three, { ada: 11, cy: 11 }), 'it was to get none').toBe(0);
     expect(believed(learning(true), votedBy('ada', 'bob', 'eve'), { ada: 11, eve: 11 }), 'a stranger').toBe(0);
-    expect(believed(learning(true), votedBy('ada', 'cy', 'eve'), { ada: 11, cy: 11, eve: 11 }), 'bob is put out').toBe(0);
-    expect(believed(learning(true), votedBy('ada', 'bob', 'cy', 'eve'), { ada: 11, cy: 11, eve: 11 }), 'a stranger besides').toBe(0);
+    expect(believed(learning(true), votedBy('ada', 'cy', 'eve'), { ada: 11, cy: 11, eve: 11 }), 'bob is put out').toBe(
+      0,
+    );
+    expect(
+      believed(learning(true), votedBy('ada', 'bob', 'cy', 'eve'), { ada: 11, cy: 11, eve: 11 }),
+      'a stranger besides',
+    ).toBe(0);
     expect(believed({ ...learning(true), quorum: 3 }, three, { ada: 11, cy: 11 }), 'a lower quorum').toBe(0);
   });
 
@@ -104,9 +128,10 @@ describe('C-35: what an observer believes', () => {
     expect(count(votedBy('ada'), grows, new Map()), 'the only voter alone cannot say that there are two').toBe(0);
     expect(count(votedBy('ada'), grows, said(grows, { ada: 12, bob: 11 }))).toBe(1);
     const further = chain(['ada', two], ['ada', three]);
-    expect(count(votedBy('ada'), further, said(further, { ada: 12, cy: 12 })), 'bob does not speak: ada, whom it believed, and a quorum of the three do').toBe(
-      2,
-    );
+    expect(
+      count(votedBy('ada'), further, said(further, { ada: 12, cy: 12 })),
+      'bob does not speak: ada, whom it believed, and a quorum of the three do',
+    ).toBe(2);
     expect(count(votedBy('dee'), further, said(further, { ada: 12, cy: 12 })), 'nobody whom it believed').toBe(0);
     const shrinks = chain(['ada', votedBy('ada')]);
     expect(count(two, shrinks, new Map()), 'nor that it is the only one').toBe(0);
@@ -121,7 +146,8 @@ test('C-33: a hard state survives its encoding; anything else in the journal is 
   ]) {
     const record = packHardState(hard);
     expect(unpackHardState(record)).toEqual(hard);
-    for (let length = 0; length < record.length; length += 1) expect(unpackHardState(record.subarray(0, length))).toBe(undefined);
+    for (let length = 0; length < record.length; length += 1)
+      expect(unpackHardState(record.subarray(0, length))).toBe(undefined);
   }
   const [entry] = chain(['ada']);
   expect(unpackHardState(entry!.bytes)).toBe(undefined);

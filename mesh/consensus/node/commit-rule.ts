@@ -29,14 +29,23 @@ export interface CommittedEnd {
  * How many pending entries are committed. `alone` means that the last trusted voters cannot be asked. The signatures then lead from the former voters to the
  * current ones, who must be as many.
  */
-export function believable(believed: CommittedEnd, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>, alone = false): number {
+export function believable(
+  believed: CommittedEnd,
+  pending: readonly SealedEntry[],
+  notices: ReadonlyMap<string, CommittedNotice>,
+  alone = false,
+): number {
   const vouchers = vouchedFor(believed, pending, notices);
   const voicesOf = (by: Configuration, sealed: SealedEntry): number =>
-    Math.max(by.voters.filter((voter) => (vouchers.get(voter) ?? 0) >= sealed.entry.index).length, isOnly(by, sealed) ? 1 : 0);
+    Math.max(
+      by.voters.filter((voter) => (vouchers.get(voter) ?? 0) >= sealed.entry.index).length,
+      isOnly(by, sealed) ? 1 : 0,
+    );
   const trusted = believed.bridge?.config ?? believed.config;
   const voicesMin = alone ? quorumOf(trusted) : 0;
   const named = believed.bridge === undefined ? undefined : pending[believed.bridge.named - believed.index - 1];
-  if (believed.bridge !== undefined && !alone && (named === undefined || voicesOf(trusted, named) < quorumOf(trusted))) return 0;
+  if (believed.bridge !== undefined && !alone && (named === undefined || voicesOf(trusted, named) < quorumOf(trusted)))
+    return 0;
   let [before, config] = [believed.config, believed.config];
   let count = 0;
   for (const [at, sealed] of pending.entries()) {
@@ -49,7 +58,8 @@ export function believable(believed: CommittedEnd, pending: readonly SealedEntry
       [before, config] = [config, decodeConfiguration(entry.body) ?? config];
       // A configuration change must be confirmed by the previous voters, or by those this node last trusted. Otherwise anyone could name new voters and have
       // them confirm it.
-      const judges = believed.bridge === undefined && isPromotion(trusted, config) ? [before, trusted, config] : [before, trusted];
+      const judges =
+        believed.bridge === undefined && isPromotion(trusted, config) ? [before, trusted, config] : [before, trusted];
       const isSaid = judges.some((by) => voicesOf(by, sealed) >= quorumOf(by));
       if (!isSaid && !alone) break;
     }
@@ -61,7 +71,10 @@ export function believable(believed: CommittedEnd, pending: readonly SealedEntry
 
 /** Whether the only change is the promotion of a learner that was already marked for it, and so not a voter that the leader chose alone (C-64). */
 function isPromotion(known: Configuration, next: Configuration): boolean {
-  const keepsAll = next.quorum === known.quorum && next.voters.length === known.voters.length + 1 && known.voters.every((voter) => isVoter(next, voter));
+  const keepsAll =
+    next.quorum === known.quorum &&
+    next.voters.length === known.voters.length + 1 &&
+    known.voters.every((voter) => isVoter(next, voter));
   return keepsAll && known.learners.some(({ id, promote }) => promote && isVoter(next, id));
 }
 
@@ -71,7 +84,11 @@ function isOnly(config: Configuration, { entry }: SealedEntry): boolean {
 }
 
 /** For each voter, the index up to which its notice confirms this chain. A notice about another chain confirms nothing. */
-function vouchedFor(believed: CommittedEnd, pending: readonly SealedEntry[], notices: ReadonlyMap<string, CommittedNotice>): ReadonlyMap<string, number> {
+function vouchedFor(
+  believed: CommittedEnd,
+  pending: readonly SealedEntry[],
+  notices: ReadonlyMap<string, CommittedNotice>,
+): ReadonlyMap<string, number> {
   const out = new Map<string, number>();
   for (const [voter, { commit, digest }] of notices) {
     const own = commit === believed.index ? believed.digest : pending[commit - believed.index - 1]?.digest;

@@ -35,7 +35,9 @@ export interface LogState {
 
 /** The retained entries of a verified snapshot. */
 export function keptIn(crypto: CryptoPort, { bytes }: StoredSnapshot): readonly SealedEntry[] {
-  return (decodeSnapshot(bytes)?.kept ?? []).flatMap((packed) => openEntry(crypto, packed.bytes, packed.signature) ?? []);
+  return (decodeSnapshot(bytes)?.kept ?? []).flatMap(
+    (packed) => openEntry(crypto, packed.bytes, packed.signature) ?? [],
+  );
 }
 
 /** Signature and framing of an entry in the journal. */
@@ -122,7 +124,11 @@ export class CommittedLog {
 
   /** An upper estimate of the size on disk. */
   get bytes(): number {
-    return this.#bytes + RECORD_HEAD_BYTES * (this.#log.lastIndex - this.#log.base.index) + (this.#snapshot?.stored.bytes.length ?? 0);
+    return (
+      this.#bytes +
+      RECORD_HEAD_BYTES * (this.#log.lastIndex - this.#log.base.index) +
+      (this.#snapshot?.stored.bytes.length ?? 0)
+    );
   }
 
   get bytesSinceSnapshot(): number {
@@ -202,7 +208,10 @@ export class CommittedLog {
     const through = this.#log.compactionPoint(snapshot.stored.base.index, spare);
     const before = this.#log.base.index;
     for (const { bytes } of this.#log.between(before, through + 1)) this.#bytes -= bytes.length;
-    this.#bytesSinceSnapshot = this.behind(snapshot.stored.base.index).reduce((sum, { bytes }) => sum + bytes.length, 0);
+    this.#bytesSinceSnapshot = this.behind(snapshot.stored.base.index).reduce(
+      (sum, { bytes }) => sum + bytes.length,
+      0,
+    );
     this.#log.compact(through);
     this.#configs.compact(through);
     for (const index of this.#repeats) if (index <= through) this.#repeats.delete(index);

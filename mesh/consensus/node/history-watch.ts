@@ -83,7 +83,10 @@ export class HistoryWatch {
     const [length, first] = [log.lastIndex, log.snapshot?.stored.base.index ?? 0];
     // Within a snapshot only the first entry can be compared, so a history that diverges there is fetched from the start.
     const digestAt = (at: number): Uint8Array | undefined => (at === 1 || at >= first ? log.digestAt(at) : undefined);
-    return this.#ask(new OtherHistory(crypto, from, { length, digestAt, keysAfter: (count) => log.keysAfter(count) }, index), mono);
+    return this.#ask(
+      new OtherHistory(crypto, from, { length, digestAt, keysAfter: (count) => log.keysAfter(count) }, index),
+      mono,
+    );
   }
 
   #ask(history: OtherHistory, mono: Millis): HistoryStep {
@@ -106,9 +109,15 @@ export class HistoryWatch {
     const taken = history.take(entries, length);
     if (taken === 'more') return this.#ask(history, now.mono);
     this.#other = null;
-    if (taken === 'whole') return this.#compare({ from: history.from, common: history.common, theirs: history.entries, keys: history.keys }, now);
+    if (taken === 'whole')
+      return this.#compare(
+        { from: history.from, common: history.common, theirs: history.entries, keys: history.keys },
+        now,
+      );
     const why = `log entry ${history.wants} does not follow from the mesh's own, or is not signed by an authorised voter`;
-    return taken === 'forged' ? { kind: 'fault', fault: { from: history.from, why } } : { kind: 'follow', peer: history.from };
+    return taken === 'forged'
+      ? { kind: 'fault', fault: { from: history.from, why } }
+      : { kind: 'follow', peer: history.from };
   }
 
   /** Compares the histories again after the set of trusted voters has changed. */
@@ -124,7 +133,10 @@ export class HistoryWatch {
     const config = log.configAt(common);
     const believed = { index: common, digest: log.digestAt(common) ?? NO_BASE.digest, config };
     const theirs = fork.theirs.slice(0, believable(believed, fork.theirs, words()));
-    const counts = config.voters.length > 1 ? this.#chooseByQuorum(believed, fork, theirs, now) : this.#compareClaims(config.voters[0], fork, theirs);
+    const counts =
+      config.voters.length > 1
+        ? this.#chooseByQuorum(believed, fork, theirs, now)
+        : this.#compareClaims(config.voters[0], fork, theirs);
     if (counts === 'theirs') return { kind: 'replace', fork: { ...fork, theirs } };
     if (counts === 'ours') return { kind: 'tell', peer: from };
     if (counts === 'later' || this.#fork === fork) return undefined;
@@ -132,24 +144,44 @@ export class HistoryWatch {
     return { kind: 'forked', fork };
   }
 
-  #compareClaims(voter: string | undefined, fork: Fork, theirs: readonly SealedEntry[]): 'ours' | 'theirs' | 'later' | undefined {
+  #compareClaims(
+    voter: string | undefined,
+    fork: Fork,
+    theirs: readonly SealedEntry[],
+  ): 'ours' | 'theirs' | 'later' | undefined {
     const { isVoiceless, log } = this.#options;
     const b = theirs.at(-1);
     if (log.lastIndex === 0 || b === undefined) return 'later';
     const keysOf = (keys: LogKeyPort): number => (voter === undefined ? 0 : keys.keyCount(voter));
     const ours: Claim = { ...log.end, keys: keysOf(log.keys) };
-    const counts = weigh(ours, { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(fork.keys) }, isVoiceless());
+    const counts = weigh(
+      ours,
+      { index: b.entry.index, term: b.entry.term, digest: b.digest, keys: keysOf(fork.keys) },
+      isVoiceless(),
+    );
     // Once there are several voters, the owner's decision on one of them does not start a later term (C-67).
     const grown = theirs.flatMap(({ entry }) => configurationIn(entry) ?? []).at(-1);
-    return counts ?? (log.config.voters.length === 1 && grown !== undefined && grown.voters.length > 1 ? 'theirs' : undefined);
+    return (
+      counts ??
+      (log.config.voters.length === 1 && grown !== undefined && grown.voters.length > 1 ? 'theirs' : undefined)
+    );
   }
 
   /** With several voters, the history that a quorum holds wins. No single key decides. */
-  #chooseByQuorum(believed: CommittedEnd, fork: Fork, theirs: readonly SealedEntry[], { mono }: Instant): 'ours' | 'theirs' | 'later' | undefined {
+  #chooseByQuorum(
+    believed: CommittedEnd,
+    fork: Fork,
+    theirs: readonly SealedEntry[],
+    { mono }: Instant,
+  ): 'ours' | 'theirs' | 'later' | undefined {
     const { log, words } = this.#options;
-    const counts = theirs.length > 0 ? 'theirs' : believable(believed, log.behind(believed.index), words()) > 0 ? 'ours' : undefined;
+    const counts =
+      theirs.length > 0 ? 'theirs' : believable(believed, log.behind(believed.index), words()) > 0 ? 'ours' : undefined;
     const before = this.#undecided;
-    this.#undecided = counts === undefined ? { fork, since: before?.since ?? mono, lookedAt: before?.fork === fork ? before.lookedAt : mono } : null;
+    this.#undecided =
+      counts === undefined
+        ? { fork, since: before?.since ?? mono, lookedAt: before?.fork === fork ? before.lookedAt : mono }
+        : null;
     // More commit notices may still arrive.
     return counts === undefined && mono - (before?.since ?? mono) < LIMITS.undecidedMsMax ? 'later' : counts;
   }

@@ -25,7 +25,10 @@ export interface LineageOptions {
 export const OTHER_HISTORY = "it belongs to a different mesh history than this node's";
 
 /** Returns the reason if the lineage is invalid. */
-export function lineageOf(options: LineageOptions, content: SnapshotContent): { readonly keys: LogKeyPort; readonly kept: readonly SealedEntry[] } | string {
+export function lineageOf(
+  options: LineageOptions,
+  content: SnapshotContent,
+): { readonly keys: LogKeyPort; readonly kept: readonly SealedEntry[] } | string {
   const { crypto, founded, keys, own } = options;
   const kept: SealedEntry[] = [];
   let [before, config] = [founded, founded];
@@ -46,7 +49,9 @@ export function lineageOf(options: LineageOptions, content: SnapshotContent): { 
   }
   if (kept.length === 0) return 'it kept not even the genesis';
   if (!goesWith(own, kept, content.base.index)) return OTHER_HISTORY;
-  return bytesEqual(encodeConfiguration(config), encodeConfiguration(content.config)) ? { keys, kept } : 'others vote by what it kept than it says';
+  return bytesEqual(encodeConfiguration(config), encodeConfiguration(content.config))
+    ? { keys, kept }
+    : 'others vote by what it kept than it says';
 }
 
 /** Whether the snapshot retains exactly these repairs. A snapshot may not add or drop one (C-55). */

@@ -59,7 +59,12 @@ export interface Replaced {
 
 /** The events that the log handles. */
 export type LogInput =
-  | { readonly kind: 'receive'; readonly from: string; readonly message: LogMessage | ConsensusMessage; readonly bytesMax: number }
+  | {
+      readonly kind: 'receive';
+      readonly from: string;
+      readonly message: LogMessage | ConsensusMessage;
+      readonly bytesMax: number;
+    }
   | { readonly kind: 'linked'; readonly peer: string; readonly commit: number }
   | { readonly kind: 'unlinked'; readonly peer: string };
 

@@ -113,7 +113,12 @@ export class LogJournal {
     const entries = this.behind(this.#log.base.index).map((sealed) => packEntry(sealed));
     this.#hardCount = 0;
     // The rewrite includes all pending appends.
-    this.#writes = [{ kind: 'rewrite', records: [...pieces, ...entries, ...(this.#hard === null ? [] : [packHardState(this.#hard)])] }];
+    this.#writes = [
+      {
+        kind: 'rewrite',
+        records: [...pieces, ...entries, ...(this.#hard === null ? [] : [packHardState(this.#hard)])],
+      },
+    ];
   }
 
   /** Returns and clears the pending writes. */

@@ -16,7 +16,12 @@ export interface MeshLogOptions {
   readonly stored: Pick<StoredLog, 'snapshot' | 'entries' | 'hard'>;
   /** False if confirmed writes have been lost (C-22). */
   readonly intact: boolean;
-  readonly self: { readonly text: string; readonly aid: Uint8Array; readonly incarnation: number; readonly signKey: SignKey };
+  readonly self: {
+    readonly text: string;
+    readonly aid: Uint8Array;
+    readonly incarnation: number;
+    readonly signKey: SignKey;
+  };
   readonly founded: Configuration;
   /** Creates the key state before the first entry. */
   readonly keys: () => LogKeyPort;

@@ -48,7 +48,8 @@ export class LogPeer {
     const part = partOf(source, asked);
     if (isNew && part?.kind === 'append') this.#servedIndex = asked.from + part.entries.length - 1;
     else if (part !== undefined)
-      this.#servedBytes += part.kind === 'snapshot' ? part.piece.length : part.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
+      this.#servedBytes +=
+        part.kind === 'snapshot' ? part.piece.length : part.entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
     return part;
   }
 }

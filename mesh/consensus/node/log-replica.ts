@@ -144,7 +144,8 @@ export class LogReplica {
     const last = this.journal.lastConfig;
     if (last === undefined || last.entry.index <= this.log.lastIndex) return this.config;
     // Cached, because it is read often and entries are immutable.
-    if (this.#lastAppended?.sealed !== last) this.#lastAppended = { sealed: last, config: decodeConfiguration(last.entry.body) };
+    if (this.#lastAppended?.sealed !== last)
+      this.#lastAppended = { sealed: last, config: decodeConfiguration(last.entry.body) };
     return this.#lastAppended.config ?? this.config;
   }
 

@@ -117,7 +117,9 @@ export class LogView {
   /** Whether there has been no leader for longer than a winnable election takes. */
   isStranded({ mono }: Instant): boolean {
     return (
-      this.replica.machine !== null && this.replica.leaderlessSince !== null && mono >= this.replica.leaderlessSince + this.replica.options.timing.electionMsMax
+      this.replica.machine !== null &&
+      this.replica.leaderlessSince !== null &&
+      mono >= this.replica.leaderlessSince + this.replica.options.timing.electionMsMax
     );
   }
 
@@ -133,7 +135,9 @@ export class LogView {
 
   /** Whether something can be proposed here: by the leader, and by servers that are linked with it. */
   get proposes(): boolean {
-    return this.decides || (this.replica.machine !== null && this.leader !== null && this.replica.linked.has(this.leader));
+    return (
+      this.decides || (this.replica.machine !== null && this.leader !== null && this.replica.linked.has(this.leader))
+    );
   }
 
   isVoter(text: string): boolean {
@@ -163,7 +167,11 @@ export class LogView {
   /** All that the disk holds, committed or not. */
   get stored(): MeshLogOptions['stored'] {
     const { snapshot } = this.replica.log;
-    return { snapshot, entries: this.replica.journal.behind(snapshot?.stored.base.index ?? 0), hard: this.replica.journal.hard };
+    return {
+      snapshot,
+      entries: this.replica.journal.behind(snapshot?.stored.base.index ?? 0),
+      hard: this.replica.journal.hard,
+    };
   }
 
   /** How many maximum election timeouts this voter has been without a leader; null if it is not a voter. */
@@ -171,7 +179,8 @@ export class LogView {
     if (!isVoter(this.appended, this.replica.options.self.text)) return null;
     if (this.replica.machine === null || this.replica.leads) return 0;
     return (
-      (mono - Math.max(this.replica.servesSince, this.replica.machine.view.heardAt, this.replica.leaderlessSince ?? 0)) /
+      (mono -
+        Math.max(this.replica.servesSince, this.replica.machine.view.heardAt, this.replica.leaderlessSince ?? 0)) /
       this.replica.options.timing.electionMsMax
     );
   }

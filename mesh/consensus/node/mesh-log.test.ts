@@ -27,7 +27,11 @@ const genesis = sealEntry(crypto, voter.signKey, {
   voter: voter.established.aid,
 });
 
-function logOf(who: typeof voter, entries: readonly SealedEntry[] = [genesis], options: Partial<MeshLogOptions> = {}): MeshLog {
+function logOf(
+  who: typeof voter,
+  entries: readonly SealedEntry[] = [genesis],
+  options: Partial<MeshLogOptions> = {},
+): MeshLog {
   const log = new MeshLog({
     crypto,
     mesh: new Uint8Array(32),
@@ -71,7 +75,11 @@ function logOf(who: typeof voter, entries: readonly SealedEntry[] = [genesis], o
 function proposed(log: MeshLog, count: number): SealedEntry[] {
   return Array.from({ length: count }, (_, index) => {
     const output = log.propose(
-      { key: { aid: voter.established.aid, incarnation: 1, request: log.commitIndex + 1 }, kind: 'test', body: new Uint8Array(500).fill(index) },
+      {
+        key: { aid: voter.established.aid, incarnation: 1, request: log.commitIndex + 1 },
+        kind: 'test',
+        body: new Uint8Array(500).fill(index),
+      },
       at(0),
     );
     expect(output.persist).toHaveLength(1);
@@ -123,16 +131,37 @@ describe('the log with one voter', () => {
     const [ours, theirs] = [1, 2].map((byte) => {
       const log = logOf(voter, [genesis, ...common]);
       for (let count = 0; count <= byte; count += 1)
-        log.propose({ key: { aid: voter.established.aid, incarnation: byte, request: count + 1 }, kind: 'test', body: Uint8Array.of(byte) }, at(0));
+        log.propose(
+          {
+            key: { aid: voter.established.aid, incarnation: byte, request: count + 1 },
+            kind: 'test',
+            body: Uint8Array.of(byte),
+          },
+          at(0),
+        );
       return log;
     }) as [MeshLog, MeshLog];
 
     /** A member with our history hears of the other one, and asks for it until it has it. */
-    function meet(options: { readonly other: Pick<MeshLog, 'commitIndex' | 'head' | 'entriesFrom'>; readonly isVoiceless?: boolean; readonly own?: MeshLog }) {
-      const log = logOf(member, [...(options.own ?? ours).committed], { isVoiceless: () => options.isVoiceless ?? false });
+    function meet(options: {
+      readonly other: Pick<MeshLog, 'commitIndex' | 'head' | 'entriesFrom'>;
+      readonly isVoiceless?: boolean;
+      readonly own?: MeshLog;
+    }) {
+      const log = logOf(member, [...(options.own ?? ours).committed], {
+        isVoiceless: () => options.isVoiceless ?? false,
+      });
       const { commitIndex: commit, head: digest } = options.other;
       const outputs = [log.step({ kind: 'linked', peer: 'peer', commit: 0 }, at(0))];
-      let output = log.step({ kind: 'receive', from: 'peer', bytesMax: 4_096, message: { kind: 'committed', term: 1, commit, digest, leader: null } }, at(0));
+      let output = log.step(
+        {
+          kind: 'receive',
+          from: 'peer',
+          bytesMax: 4_096,
+          message: { kind: 'committed', term: 1, commit, digest, leader: null },
+        },
+        at(0),
+      );
       outputs.push(output);
       for (let turn = 0; turn < 20; turn += 1) {
         const asked = output.send.flatMap(({ message }) => (message.kind === 'fetch' ? [message.from] : []));
@@ -140,7 +169,12 @@ describe('the log with one voter', () => {
         output = log.step(append(options.other.entriesFrom(asked[0]!, 2_000), options.other.commitIndex), at(turn));
         outputs.push(output);
       }
-      return { log, outputs, replaced: outputs.flatMap(({ replaced }) => replaced), forks: outputs.flatMap(({ forks }) => forks) };
+      return {
+        log,
+        outputs,
+        replaced: outputs.flatMap(({ replaced }) => replaced),
+        forks: outputs.flatMap(({ forks }) => forks),
+      };
     }
 
     test('while nobody has said which counts it keeps its own, and blames nobody', () => {
@@ -148,7 +182,9 @@ describe('the log with one voter', () => {
       expect(outputs.flatMap(({ faults }) => faults)).toEqual([]);
       expect(replaced).toEqual([]);
       expect(forks).toMatchObject([{ from: 'peer', common: 10 }]);
-      expect(forks[0]!.theirs.map(({ digest }) => digest)).toEqual(theirs.committed.slice(10).map(({ digest }) => digest));
+      expect(forks[0]!.theirs.map(({ digest }) => digest)).toEqual(
+        theirs.committed.slice(10).map(({ digest }) => digest),
+      );
       expect(log.head).toEqual(ours.head);
       expect(log.fork).toBe(forks[0]);
     });
@@ -161,7 +197,9 @@ describe('the log with one voter', () => {
       expect(forks).toEqual([]);
       expect(replaced).toMatchObject([{ common: 10, dropped: ours.committed.slice(10) }]);
       expect(log.head).toEqual(settled.head);
-      expect(outputs.flatMap(({ persist }) => persist)).toEqual([{ kind: 'rewrite', records: settled.committed.map((sealed) => packEntry(sealed)) }]);
+      expect(outputs.flatMap(({ persist }) => persist)).toEqual([
+        { kind: 'rewrite', records: settled.committed.map((sealed) => packEntry(sealed)) },
+      ]);
       // And the other way round: who holds what was settled keeps it, and says so.
       const back = meet({ other: ours, own: settled });
       expect(back.replaced).toEqual([]);
@@ -174,13 +212,27 @@ describe('the log with one voter', () => {
       const last = theirs.committed.at(-1)!;
       const voters = [textOf(voter), 'peer'];
       const body = encodeConfiguration({ voters, learners: [], quorum: null });
-      const grown = sealEntry(crypto, voter.signKey, { ...last.entry, index: last.entry.index + 1, previous: last.digest, kind: 'raft-config', body });
+      const grown = sealEntry(crypto, voter.signKey, {
+        ...last.entry,
+        index: last.entry.index + 1,
+        previous: last.digest,
+        kind: 'raft-config',
+        body,
+      });
       const other = logOf(member, [...theirs.committed, grown]);
       const { log } = meet({ other });
       expect(log.head, 'one of the two has said so').toEqual(ours.head);
       const [from, commit] = [textOf(voter), other.commitIndex];
       log.step({ kind: 'linked', peer: from, commit: 0 }, at(30));
-      log.step({ kind: 'receive', from, bytesMax: 4_096, message: { kind: 'committed', term: 1, commit, digest: other.head, leader: from } }, at(30));
+      log.step(
+        {
+          kind: 'receive',
+          from,
+          bytesMax: 4_096,
+          message: { kind: 'committed', term: 1, commit, digest: other.head, leader: from },
+        },
+        at(30),
+      );
       for (let turn = 0; turn < 2; turn += 1) log.step({ ...append(other.committed, commit), from }, at(31));
       expect([log.head, log.fork]).toEqual([other.head, null]);
       expect(meet({ other: ours, own: other }).replaced).toEqual([]);
@@ -190,14 +242,20 @@ describe('the log with one voter', () => {
       expect(meet({ other: theirs, isVoiceless: true }).log.head).toEqual(theirs.head);
       expect(meet({ other: ours, own: theirs, isVoiceless: true }).log.head).toEqual(theirs.head);
       const even = logOf(voter, theirs.committed.slice(0, ours.commitIndex));
-      expect(meet({ other: even, isVoiceless: true }).log.head).toEqual(meet({ other: ours, own: even, isVoiceless: true }).log.head);
+      expect(meet({ other: even, isVoiceless: true }).log.head).toEqual(
+        meet({ other: ours, own: even, isVoiceless: true }).log.head,
+      );
     });
 
     test('an entry of it that the voter has not signed is a fault of whoever brings it', () => {
       const last = theirs.committed.at(-1)!;
       const forgery = forged({ ...last.entry, index: last.entry.index + 1, previous: last.digest });
       const entries = [...theirs.committed, forgery];
-      const liar = { commitIndex: entries.length, head: forgery.digest, entriesFrom: (index: number) => entries.slice(index - 1) };
+      const liar = {
+        commitIndex: entries.length,
+        head: forgery.digest,
+        entriesFrom: (index: number) => entries.slice(index - 1),
+      };
       const { log, outputs, replaced, forks } = meet({ other: liar });
       expect(outputs.flatMap(({ faults }) => faults)).toMatchObject([{ from: 'peer' }]);
       expect([replaced, forks]).toEqual([[], []]);
@@ -208,7 +266,13 @@ describe('the log with one voter', () => {
   test('C-33, C-34: a ledger of one voter is taken over as it is; the voter goes on in its term and writes nothing but decisions', () => {
     const stored = [genesis, ...proposed(logOf(voter), 2)];
     const log = logOf(voter, stored);
-    expect(log).toMatchObject({ commitIndex: 3, term: 1, decides: true, leader: textOf(voter), wakeAt: Number.POSITIVE_INFINITY });
+    expect(log).toMatchObject({
+      commitIndex: 3,
+      term: 1,
+      decides: true,
+      leader: textOf(voter),
+      wakeAt: Number.POSITIVE_INFINITY,
+    });
     expect(log.wake(at(0))).toMatchObject({ persist: [], send: [], committed: [] });
     const [next] = proposed(log, 1);
     expect(next!.entry).toMatchObject({ index: 4, term: 1, previous: stored[2]!.digest });
@@ -218,14 +282,27 @@ describe('the log with one voter', () => {
   test('C-47: a founder that has written down a second voter decides nothing alone, though nobody has confirmed that one', () => {
     const voters = [textOf(voter), textOf(member)];
     const next = (previous: SealedEntry, kind: string, body: Uint8Array): SealedEntry =>
-      sealEntry(crypto, voter.signKey, { ...previous.entry, index: previous.entry.index + 1, previous: previous.digest, kind, body });
+      sealEntry(crypto, voter.signKey, {
+        ...previous.entry,
+        index: previous.entry.index + 1,
+        previous: previous.digest,
+        kind,
+        body,
+      });
     const grown = next(genesis, 'raft-config', encodeConfiguration({ voters, learners: [], quorum: null }));
     const last = next(grown, 'test', new Uint8Array(1));
-    const stored = { snapshot: null, entries: [genesis, grown, last], hard: { term: 1, vote: null, commit: 1, damagedSince: null } };
+    const stored = {
+      snapshot: null,
+      entries: [genesis, grown, last],
+      hard: { term: 1, vote: null, commit: 1, damagedSince: null },
+    };
     const log = logOf(voter, [], { stored });
     log.step({ kind: 'linked', peer: textOf(member), commit: 1 }, at(0));
     expect(log.decides).toBe(false);
-    const { persist, answers } = log.propose({ key: { ...genesis.entry.key, request: 9 }, kind: 'test', body: new Uint8Array(1) }, at(1));
+    const { persist, answers } = log.propose(
+      { key: { ...genesis.entry.key, request: 9 }, kind: 'test', body: new Uint8Array(1) },
+      at(1),
+    );
     expect(persist).toEqual([]);
     expect(answers).toMatchObject([{ kind: 'refused', refusal: { code: 'not-leader' } }]);
   });
@@ -265,9 +342,12 @@ describe('the log with one voter', () => {
     for (const piece of pieces) {
       const bytes = encodeLogMessage(piece);
       expect(decodeLogMessage(bytes)).toEqual(piece);
-      for (let length = 0; length < bytes.length; length += 1) expect(decodeLogMessage(bytes.subarray(0, length))).toBe(undefined);
+      for (let length = 0; length < bytes.length; length += 1)
+        expect(decodeLogMessage(bytes.subarray(0, length))).toBe(undefined);
     }
-    for (let length = 0; length < message.length; length += 1) expect(decodeLogMessage(message.subarray(0, length))).toBe(undefined);
-    for (let length = 0; length < packed.length; length += 7) expect(unpackEntry(crypto, packed.subarray(0, length))).toBe(undefined);
+    for (let length = 0; length < message.length; length += 1)
+      expect(decodeLogMessage(message.subarray(0, length))).toBe(undefined);
+    for (let length = 0; length < packed.length; length += 7)
+      expect(unpackEntry(crypto, packed.subarray(0, length))).toBe(undefined);
   });
 });

@@ -45,7 +45,8 @@ export class MeshLog extends LogView {
 
   tick(now: Instant): LogOutput {
     if (this.replica.machine !== null && now.mono >= this.wakeAt) runMachine(this.replica, { kind: 'tick' }, now);
-    if (isLeaderSilent(this.replica, now)) for (const peer of this.replica.linked.keys()) maybeFetch(this.replica, peer, now);
+    if (isLeaderSilent(this.replica, now))
+      for (const peer of this.replica.linked.keys()) maybeFetch(this.replica, peer, now);
     return this.replica.take();
   }
 
@@ -60,7 +61,8 @@ export class MeshLog extends LogView {
 
   /** Raft ReadIndex: answered `readable` once this node is known to have led after the call. Call only while it {@link decides}. */
   read(id: number, now: Instant): LogOutput {
-    if (this.replica.machine?.isAlone ?? this.replica.isOnlyVoter) this.replica.out.answers.push({ kind: 'readable', id, index: this.commitIndex });
+    if (this.replica.machine?.isAlone ?? this.replica.isOnlyVoter)
+      this.replica.out.answers.push({ kind: 'readable', id, index: this.commitIndex });
     else runMachine(this.replica, { kind: 'read', id }, now);
     return this.replica.take();
   }
@@ -92,11 +94,19 @@ export class MeshLog extends LogView {
   }
 
   /** Supplies the application state after an entry marked `capture`. */
-  captured(index: number, captured: Omit<CapturedState, 'kept'>, outlives: (entry: LogEntry) => boolean, now: Instant): LogOutput {
-    const kept = this.replica.log.entries.filter(({ entry }) => entry.index <= index && (entry.kind === ENTRY_KINDS.config || outlives(entry)));
+  captured(
+    index: number,
+    captured: Omit<CapturedState, 'kept'>,
+    outlives: (entry: LogEntry) => boolean,
+    now: Instant,
+  ): LogOutput {
+    const kept = this.replica.log.entries.filter(
+      ({ entry }) => entry.index <= index && (entry.kind === ENTRY_KINDS.config || outlives(entry)),
+    );
     const whole = { ...captured, kept };
     if (this.replica.machine !== null) runMachine(this.replica, { kind: 'captured', index, captured: whole }, now);
-    else if (this.replica.taker.captured(this.replica.log.at(index), whole, RAFT_LIMITS.snapshotBytesMax)) maybeKeepSnapshot(this.replica);
+    else if (this.replica.taker.captured(this.replica.log.at(index), whole, RAFT_LIMITS.snapshotBytesMax))
+      maybeKeepSnapshot(this.replica);
     return this.replica.take();
   }
 
@@ -133,7 +143,13 @@ export class MeshLog extends LogView {
   distrust(): LogOutput {
     if (this.config.voters.length > 1 && this.isServer(this.replica.options.self.text)) {
       const { hard } = this.replica.journal;
-      this.replica.journal.setHard({ term: this.term, vote: null, ...hard, commit: this.commitIndex, damagedSince: this.replica.options.self.incarnation });
+      this.replica.journal.setHard({
+        term: this.term,
+        vote: null,
+        ...hard,
+        commit: this.commitIndex,
+        damagedSince: this.replica.options.self.incarnation,
+      });
       this.replica.journal.writeHard();
     }
     return this.replica.take();

@@ -18,7 +18,12 @@ import { writeObserved } from './persist.ts';
 import { maybeServe, retire } from './serve.ts';
 import { UNKNOWN_STATE, beginFromSnapshot, checkLineage, commitObserved, maybeKeepSnapshot } from './snapshots.ts';
 
-export function onNotice(replica: LogReplica, from: string, message: Extract<LogMessage, { kind: 'committed' }>, now: Instant): void {
+export function onNotice(
+  replica: LogReplica,
+  from: string,
+  message: Extract<LogMessage, { kind: 'committed' }>,
+  now: Instant,
+): void {
   const peer = replica.linked.get(from);
   if (peer === undefined) return;
   const { commit, digest } = message;
@@ -26,8 +31,13 @@ export function onNotice(replica: LogReplica, from: string, message: Extract<Log
   peer.commit = Math.max(peer.commit, commit);
   const known = replica.log.digestAt(commit);
   // Compacted entries cannot be compared, but a later term may be the owner's decision (C-41).
-  const isLater = known === undefined && commit < replica.commitIndex && message.term > replica.log.end.term && replica.config.voters.length === 1;
-  if (isLater || (known !== undefined && !bytesEqual(known, digest))) return followHistoryStep(replica, replica.histories.lookInto(from, commit, now), now);
+  const isLater =
+    known === undefined &&
+    commit < replica.commitIndex &&
+    message.term > replica.log.end.term &&
+    replica.config.voters.length === 1;
+  if (isLater || (known !== undefined && !bytesEqual(known, digest)))
+    return followHistoryStep(replica, replica.histories.lookInto(from, commit, now), now);
   if (known !== undefined) replica.histories.isOver(from, false);
   if (isReplicatedTo(replica, now)) return;
   const own = replica.pending[commit - replica.front.index - 1];
@@ -52,23 +62,28 @@ export function onAppend(
     if (sealed === undefined) return replica.fault({ from, why: 'a log entry does not decode' });
     opened.push(sealed);
   }
-  if (replica.histories.isAsked(from)) return followHistoryStep(replica, replica.histories.take(opened, peer?.commit ?? 0, now), now);
+  if (replica.histories.isAsked(from))
+    return followHistoryStep(replica, replica.histories.take(opened, peer?.commit ?? 0, now), now);
   let fresh = 0;
   for (const sealed of opened) {
     const { index } = sealed.entry;
     const known = replica.log.digestAt(index);
-    if (known !== undefined && !bytesEqual(known, sealed.digest)) return followHistoryStep(replica, replica.histories.lookInto(from, index, now), now);
+    if (known !== undefined && !bytesEqual(known, sealed.digest))
+      return followHistoryStep(replica, replica.histories.lookInto(from, index, now), now);
     if (index <= replica.front.index) continue;
     // Servers get entries from the leader.
     if (isReplicatedTo(replica, now)) break;
     const waiting = replica.pending[index - replica.front.index - 1];
     if (waiting !== undefined && bytesEqual(waiting.digest, sealed.digest)) continue;
     // A later leader may have overwritten the pending entries. Commit notices decide which chain is committed.
-    if (waiting !== undefined && sealed.entry.term > waiting.entry.term) replica.pending.length = index - replica.front.index - 1;
+    if (waiting !== undefined && sealed.entry.term > waiting.entry.term)
+      replica.pending.length = index - replica.front.index - 1;
     if (index !== replica.front.index + replica.pending.length + 1) break; // a gap: fetched below
     const head = replica.pending.at(-1)?.digest ?? replica.front.digest;
-    if (!bytesEqual(sealed.entry.previous, head)) return followHistoryStep(replica, replica.histories.lookInto(from, index, now), now);
-    if (!isSigned(replica, sealed)) return replica.fault({ from, why: `log entry ${index} is not signed by an authorised voter` });
+    if (!bytesEqual(sealed.entry.previous, head))
+      return followHistoryStep(replica, replica.histories.lookInto(from, index, now), now);
+    if (!isSigned(replica, sealed))
+      return replica.fault({ from, why: `log entry ${index} is not signed by an authorised voter` });
     pauseSoleVoter(replica);
     replica.pending.push(sealed);
     fresh += 1;
@@ -78,7 +93,12 @@ export function onAppend(
   maybeFetch(replica, from, now);
 }
 
-export function onSnapshotPiece(replica: LogReplica, from: string, message: Extract<LogMessage, { kind: 'snapshot' }>, now: Instant): void {
+export function onSnapshotPiece(
+  replica: LogReplica,
+  from: string,
+  message: Extract<LogMessage, { kind: 'snapshot' }>,
+  now: Instant,
+): void {
   const peer = replica.linked.get(from);
   // Accept a snapshot only from a peer that was asked for it.
   if (peer === undefined || peer.fetchedFrom === 0 || message.bytes > RAFT_LIMITS.snapshotBytesMax) return;
@@ -86,9 +106,18 @@ export function onSnapshotPiece(replica: LogReplica, from: string, message: Extr
   if (isReplicatedTo(replica, now) || message.index <= replica.front.index + replica.pending.length) return;
   const taken = replica.ferry.take(message);
   peer.fetchedAt = now.mono;
-  if (!(taken instanceof Uint8Array)) return void replica.out.send.push({ to: from, message: { kind: 'fetch-snapshot', ...taken } });
+  if (!(taken instanceof Uint8Array))
+    return void replica.out.send.push({ to: from, message: { kind: 'fetch-snapshot', ...taken } });
   const { crypto, mesh } = replica.options;
-  const judged = judgeSnapshot({ crypto, mesh, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage: (content) => checkLineage(replica, content) }, taken);
+  const judged = judgeSnapshot(
+    {
+      crypto,
+      mesh,
+      proofEntriesMax: RAFT_LIMITS.proofEntriesMax,
+      lineage: (content) => checkLineage(replica, content),
+    },
+    taken,
+  );
   if (judged === OTHER_HISTORY) return followHistoryStep(replica, replica.histories.isCovered(from), now);
   if (typeof judged === 'string') {
     replica.out.events.push({ kind: 'snapshot-refused', index: message.index, why: judged });
@@ -107,7 +136,10 @@ export function commitConfirmed(replica: LogReplica, now: Instant): void {
   if (replica.machine !== null && !isLeaderSilent(replica, now)) return;
   const ahead = replica.ahead;
   const front = { ...replica.front, config: ahead?.content.config ?? replica.config };
-  const believed = ahead === null ? front : { ...front, bridge: { config: replica.trusted, named: front.index + ahead.stored.proof.length } };
+  const believed =
+    ahead === null
+      ? front
+      : { ...front, bridge: { config: replica.trusted, named: front.index + ahead.stored.proof.length } };
   const count = believable(believed, replica.pending, replica.words, isAlone(replica, now));
   if (count === 0 || !isOut(replica, count, front.config)) return;
   const entries = replica.pending.splice(0, count);
@@ -117,7 +149,8 @@ export function commitConfirmed(replica: LogReplica, now: Instant): void {
   writeObserved(replica, entries, ahead !== null);
   maybeKeepSnapshot(replica);
   passOn(replica);
-  replica.isNew &&= replica.pending.length > 0 || [...replica.linked.values()].some(({ commit }) => commit > replica.commitIndex);
+  replica.isNew &&=
+    replica.pending.length > 0 || [...replica.linked.values()].some(({ commit }) => commit > replica.commitIndex);
   if (!replica.isOnlyVoter) maybeServe(replica, now);
 }
 
@@ -144,7 +177,9 @@ function isAlone(replica: LogReplica, { mono }: Instant): boolean {
 }
 
 export function noteQuorumContact(replica: LogReplica, { mono }: Instant): void {
-  const linked = replica.config.voters.filter((voter) => replica.notices.has(voter) || voter === replica.options.self.text).length;
+  const linked = replica.config.voters.filter(
+    (voter) => replica.notices.has(voter) || voter === replica.options.self.text,
+  ).length;
   if (replica.heardAt === null || linked >= replica.quorum) replica.heardAt = mono;
 }
 
@@ -152,5 +187,9 @@ export function noteQuorumContact(replica: LogReplica, { mono }: Instant): void 
 function isSigned(replica: LogReplica, sealed: SealedEntry): boolean {
   // The snapshot's key state already includes its proof entries.
   const unheard = replica.pending.slice(replica.ahead?.stored.proof.length ?? 0).map(({ entry }) => entry);
-  return verifyEntry(replica.options.crypto, (replica.ahead?.keys ?? replica.log.keys).after(unheard).keyFor(sealed.entry), sealed);
+  return verifyEntry(
+    replica.options.crypto,
+    (replica.ahead?.keys ?? replica.log.keys).after(unheard).keyFor(sealed.entry),
+    sealed,
+  );
 }

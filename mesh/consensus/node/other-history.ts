@@ -35,7 +35,9 @@ export interface Claim {
  */
 export function weigh(ours: Claim, theirs: Claim, voiceless: boolean): 'ours' | 'theirs' | undefined {
   const difference =
-    theirs.keys - ours.keys || theirs.term - ours.term || (voiceless ? theirs.index - ours.index || compareBytes(ours.digest, theirs.digest) : 0);
+    theirs.keys - ours.keys ||
+    theirs.term - ours.term ||
+    (voiceless ? theirs.index - ours.index || compareBytes(ours.digest, theirs.digest) : 0);
   return difference === 0 ? undefined : difference > 0 ? 'theirs' : 'ours';
 }
 

@@ -9,11 +9,16 @@ import type { LogReplica } from './log-replica.ts';
 import { beginFromSnapshot, keepSnapshot } from './snapshots.ts';
 
 /** Writes the hard state first, with a commit index no later than the preceding entries, so that every prefix of the journal is valid. */
-export function writeNow(replica: LogReplica, { truncateFrom, append, hard, snapshot }: Write, isInstalled: boolean): void {
+export function writeNow(
+  replica: LogReplica,
+  { truncateFrom, append, hard, snapshot }: Write,
+  isInstalled: boolean,
+): void {
   const journal = replica.journal;
   // A sole voter needs no hard state unless it has voted for another server.
   const hasPromised = hard !== null && hard.vote !== null && hard.vote !== replica.options.self.text;
-  const keeps = hasPromised || journal.hard !== null || !replica.isOnlyVoter || replica.machine?.view.config.voters.length !== 1;
+  const keeps =
+    hasPromised || journal.hard !== null || !replica.isOnlyVoter || replica.machine?.view.config.voters.length !== 1;
   if (snapshot !== null && isInstalled) return install(replica, snapshot, append, keeps ? hard : null);
   if (truncateFrom !== null) replica.out.discarded.push(...journal.cut(truncateFrom));
   if (hard !== null && keeps) {
@@ -30,10 +35,13 @@ export function writeInBackground(replica: LogReplica, { id, truncateFrom, appen
   if (replica.options.groupCommit !== true || truncateFrom !== null || snapshot !== null) return false;
   if (append.length === 0 || !append.every(({ entry }) => entry.kind === STORE_ENTRY)) return false;
   // A sole voter's signature commits an entry, so no learner may see one that a power cut could still take back.
-  if (replica.isOnlyVoter && (serversOf(replica.appended).length > 1 || serversOf(replica.config).length > 1)) return false;
+  if (replica.isOnlyVoter && (serversOf(replica.appended).length > 1 || serversOf(replica.config).length > 1))
+    return false;
   const stored = replica.journal.hard;
   const isSameVote =
-    stored === null ? replica.isOnlyVoter : hard?.term === stored.term && hard.vote === stored.vote && hard.damagedSince === stored.damagedSince;
+    stored === null
+      ? replica.isOnlyVoter
+      : hard?.term === stored.term && hard.vote === stored.vote && hard.damagedSince === stored.damagedSince;
   if (!isSameVote) return false;
   const ticket = { id };
   replica.tickets.add(ticket);
@@ -52,7 +60,12 @@ export function recordCommit(replica: LogReplica): void {
 }
 
 /** Replaces the log with a snapshot from the leader. */
-function install(replica: LogReplica, snapshot: StoredSnapshot, append: readonly SealedEntry[], hard: HardState | null): void {
+function install(
+  replica: LogReplica,
+  snapshot: StoredSnapshot,
+  append: readonly SealedEntry[],
+  hard: HardState | null,
+): void {
   const journal = replica.journal;
   replica.out.discarded.push(...journal.behind(replica.log.lastIndex));
   beginFromSnapshot(replica, snapshot);

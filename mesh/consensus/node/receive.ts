@@ -6,11 +6,19 @@ import type { LogReplica } from './log-replica.ts';
 import { onAppend, onNotice, onSnapshotPiece } from './observe.ts';
 import { electsTooShort, onProposal, runMachine } from './serve.ts';
 
-export function receive(replica: LogReplica, from: string, message: LogMessage | ConsensusMessage, bytesMax: number, now: Instant): void {
+export function receive(
+  replica: LogReplica,
+  from: string,
+  message: LogMessage | ConsensusMessage,
+  bytesMax: number,
+  now: Instant,
+): void {
   switch (message.kind) {
     case 'fetch':
     case 'fetch-snapshot': {
-      const answer = replica.linked.get(from)?.answer(message, { log: replica.log, ferry: replica.ferry, term: replica.term, bytesMax }, now.mono);
+      const answer = replica.linked
+        .get(from)
+        ?.answer(message, { log: replica.log, ferry: replica.ferry, term: replica.term, bytesMax }, now.mono);
       if (answer !== undefined) replica.out.send.push({ to: from, message: answer });
       return;
     }
@@ -23,7 +31,12 @@ export function receive(replica: LogReplica, from: string, message: LogMessage |
     case 'propose':
       return onProposal(replica, from, message, now);
     case 'refused':
-      if (from === replica.leader) replica.out.answers.push({ kind: 'refused', key: message.key, refusal: { code: 'busy', why: message.why, leader: from } });
+      if (from === replica.leader)
+        replica.out.answers.push({
+          kind: 'refused',
+          key: message.key,
+          refusal: { code: 'busy', why: message.why, leader: from },
+        });
       return;
     default:
       if (electsTooShort(replica, message, now)) return;

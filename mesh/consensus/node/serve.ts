@@ -68,10 +68,12 @@ export function runMachine(replica: LogReplica, input: ConsensusInput, now: Inst
   const isForked = (event: ConsensusEvent): boolean => event.kind === 'snapshot-refused' && event.why === OTHER_HISTORY;
   const write = output.write !== null && writeInBackground(replica, output.write) ? null : output.write;
   perform(replica, { ...output, write, events: output.events.filter((event) => !isForked(event)) });
-  if (input.kind === 'receive' && output.events.some(isForked)) replica.onHistoryStep(replica.histories.isCovered(input.from), now);
+  if (input.kind === 'receive' && output.events.some(isForked))
+    replica.onHistoryStep(replica.histories.isCovered(input.from), now);
   // The leader's log conflicts with committed entries here, so one of the two has lost entries.
   for (const event of output.events)
-    if (event.kind === 'peer-misbehaved') replica.onHistoryStep(replica.histories.lookInto(event.from, replica.commitIndex, now), now);
+    if (event.kind === 'peer-misbehaved')
+      replica.onHistoryStep(replica.histories.lookInto(event.from, replica.commitIndex, now), now);
   if (output.committed.some(({ sealed }) => CHANGES_STORE.has(sealed.entry.kind))) replica.storeCommitAt = now.mono;
   if (write !== null) return runMachine(replica, { kind: 'persisted', upTo: write.id }, now);
   if (now.mono - replica.storeCommitAt >= replica.options.timing.electionMsMin) recordCommit(replica);
@@ -103,14 +105,26 @@ function perform(replica: LogReplica, { write, send, restore, committed, answers
 export function submit(replica: LogReplica, input: ConsensusInput, key: ProposalKey, now: Instant): void {
   if (replica.isOnlyVoter) maybeServe(replica, now);
   if (replica.machine !== null) return runMachine(replica, input, now);
-  replica.out.answers.push({ kind: 'refused', key, refusal: { code: 'not-leader', why: 'this node is not a voter', leader: replica.leader } });
+  replica.out.answers.push({
+    kind: 'refused',
+    key,
+    refusal: { code: 'not-leader', why: 'this node is not a voter', leader: replica.leader },
+  });
 }
 
 /** Handles a forwarded proposal. It is valid only in the term for which it was sent. */
-export function onProposal(replica: LogReplica, from: string, { term, proposal }: Extract<LogMessage, { kind: 'propose' }>, now: Instant): void {
+export function onProposal(
+  replica: LogReplica,
+  from: string,
+  { term, proposal }: Extract<LogMessage, { kind: 'propose' }>,
+  now: Instant,
+): void {
   if (!replica.isServer(from)) return;
   const refuse = (why: string): void => {
-    replica.out.send.push({ to: from, message: { kind: 'refused', term, key: proposal.key, why: why.slice(0, LIMITS.refusalBytesMax / 4) } });
+    replica.out.send.push({
+      to: from,
+      message: { kind: 'refused', term, key: proposal.key, why: why.slice(0, LIMITS.refusalBytesMax / 4) },
+    });
   };
   if (term !== replica.term || !replica.leads) return refuse('another leader was elected meanwhile');
   const { length } = replica.out.answers;
@@ -128,7 +142,8 @@ export function onProposal(replica: LogReplica, from: string, { term, proposal }
  */
 export function electsTooShort(replica: LogReplica, message: ConsensusMessage, { mono }: Instant): boolean {
   if (mono - replica.servesSince >= WARY_ELECTIONS * replica.options.timing.electionMsMax) return false;
-  const isShort = (index: number): boolean => [...replica.words].some(([server, { commit }]) => commit > index && replica.isVoter(server));
+  const isShort = (index: number): boolean =>
+    [...replica.words].some(([server, { commit }]) => commit > index && replica.isVoter(server));
   if (message.kind === 'pre-vote-reply') return message.granted && isShort(replica.journal.lastIndex);
   return (message.kind === 'pre-vote-request' || message.kind === 'vote-request') && isShort(message.end.index);
 }

@@ -13,7 +13,11 @@ export class SnapshotTransfer {
   #incoming: { readonly index: number; readonly bytes: Uint8Array; offset: number } | null = null;
 
   /** A piece of the local snapshot; undefined if there is none to serve. */
-  piece(snapshot: StoredSnapshot | undefined, wanted: { readonly index: number; readonly offset: number }, bytesMax: number): Piece | undefined {
+  piece(
+    snapshot: StoredSnapshot | undefined,
+    wanted: { readonly index: number; readonly offset: number },
+    bytesMax: number,
+  ): Piece | undefined {
     if (snapshot === undefined || snapshot.proof.length === 0) return undefined;
     if (this.#packed?.of !== snapshot) this.#packed = { of: snapshot, bytes: packSnapshot(snapshot) };
     const { bytes } = this.#packed;
@@ -26,7 +30,8 @@ export class SnapshotTransfer {
 
   /** Adds a received piece. Returns the next position to request, or the complete snapshot. */
   take({ index, bytes, offset, piece }: Piece): { readonly index: number; readonly offset: number } | Uint8Array {
-    if (this.#incoming?.index !== index || this.#incoming.bytes.length !== bytes) this.#incoming = { index, bytes: new Uint8Array(bytes), offset: 0 };
+    if (this.#incoming?.index !== index || this.#incoming.bytes.length !== bytes)
+      this.#incoming = { index, bytes: new Uint8Array(bytes), offset: 0 };
     const incoming = this.#incoming;
     if (offset === incoming.offset && offset + piece.length <= bytes) {
       incoming.bytes.set(piece, offset);

@@ -49,7 +49,8 @@ export function unpackHardState(record: Uint8Array): HardState | undefined {
   const vote = reader.nil() ? null : reader.str(CONFIG_LIMITS.idBytesMax);
   const commit = reader.uint();
   const damagedSince = reader.nil() ? null : reader.uint();
-  if (term === undefined || vote === undefined || commit === undefined || damagedSince === undefined || !reader.atEnd) return undefined;
+  if (term === undefined || vote === undefined || commit === undefined || damagedSince === undefined || !reader.atEnd)
+    return undefined;
   return { term, vote, commit, damagedSince };
 }
 
@@ -88,10 +89,16 @@ export interface StoredLog {
 export const EMPTY_LOG: StoredLog = { snapshot: null, entries: [], hard: null, broken: null };
 
 /** Reads and verifies a journal, up to the first invalid record. */
-export function readStoredLog(crypto: CryptoPort, founded: Configuration, founders: () => LogKeyPort, records: readonly Uint8Array[]): StoredLog {
+export function readStoredLog(
+  crypto: CryptoPort,
+  founded: Configuration,
+  founders: () => LogKeyPort,
+  records: readonly Uint8Array[],
+): StoredLog {
   const { pieces, isWhole } = leadingPieces(records);
   const opened = pieces.length === 0 ? null : openStored(crypto, founded, founders(), concat(...pieces));
-  if (pieces.length > 0 && (opened === null || !isWhole)) return { ...EMPTY_LOG, broken: { record: 0, what: 'its snapshot' } };
+  if (pieces.length > 0 && (opened === null || !isWhole))
+    return { ...EMPTY_LOG, broken: { record: 0, what: 'its snapshot' } };
   const keys = founders();
   for (const { entry } of opened?.kept ?? []) keys.took(entry);
   const base = opened?.stored.base ?? NO_BASE;
@@ -107,7 +114,8 @@ export function readStoredLog(crypto: CryptoPort, founded: Configuration, founde
     }
     const sealed = unpackEntry(crypto, record);
     const index = base.index + entries.length + 1;
-    const isNext = sealed?.entry.index === index && bytesEqual(sealed.entry.previous, entries.at(-1)?.digest ?? base.digest);
+    const isNext =
+      sealed?.entry.index === index && bytesEqual(sealed.entry.previous, entries.at(-1)?.digest ?? base.digest);
     if (sealed === undefined || !isNext || !verifyEntry(crypto, keys.keyInWhole(sealed.entry), sealed)) {
       broken = { record: at, what: `entry ${index}` };
       break;
@@ -132,7 +140,10 @@ export function snapshotIn(records: readonly Uint8Array[]): SnapshotContent | un
   return isWhole ? decodeSnapshot(concat(...pieces)) : undefined;
 }
 
-function leadingPieces(records: readonly Uint8Array[]): { readonly pieces: readonly Uint8Array[]; readonly isWhole: boolean } {
+function leadingPieces(records: readonly Uint8Array[]): {
+  readonly pieces: readonly Uint8Array[];
+  readonly isWhole: boolean;
+} {
   const pieces: Uint8Array[] = [];
   for (const record of records) {
     const piece = unpackPiece(record);
@@ -143,15 +154,25 @@ function leadingPieces(records: readonly Uint8Array[]): { readonly pieces: reado
   return { pieces, isWhole: false };
 }
 
-function openStored(crypto: CryptoPort, founded: Configuration, keys: LogKeyPort, bytes: Uint8Array): OpenSnapshot | null {
+function openStored(
+  crypto: CryptoPort,
+  founded: Configuration,
+  keys: LogKeyPort,
+  bytes: Uint8Array,
+): OpenSnapshot | null {
   const content = decodeSnapshot(bytes);
   const lineage = content === undefined ? 'none' : lineageOf({ crypto, founded, keys, own: [] }, content);
   if (content === undefined || typeof lineage === 'string') return null;
-  return { stored: { base: content.base, bytes, digest: snapshotDigest(crypto, bytes), proof: [] }, kept: lineage.kept };
+  return {
+    stored: { base: content.base, bytes, digest: snapshotDigest(crypto, bytes), proof: [] },
+    kept: lineage.kept,
+  };
 }
 
 /** Attaches the entries that prove the snapshot's digest was committed. Without them, the snapshot is not served to peers. */
 function withProof({ stored, kept }: OpenSnapshot, entries: readonly SealedEntry[]): OpenSnapshot {
-  const last = entries.findIndex(({ entry }) => entry.kind === ENTRY_KINDS.digest && decodeNamedState(entry.body)?.index === stored.base.index);
+  const last = entries.findIndex(
+    ({ entry }) => entry.kind === ENTRY_KINDS.digest && decodeNamedState(entry.body)?.index === stored.base.index,
+  );
   return { stored: { ...stored, proof: entries.slice(0, last + 1) }, kept };
 }

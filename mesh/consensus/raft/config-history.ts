@@ -9,7 +9,12 @@ import type { LogEntry, SealedEntry } from '../log.ts';
 import { DIGEST_ENTRY } from '../snapshot/named-state.ts';
 
 /** The entry kinds that Raft handles itself. */
-export const ENTRY_KINDS = { noop: 'raft-noop', config: 'raft-config', digest: DIGEST_ENTRY, repair: 'raft-repair' } as const;
+export const ENTRY_KINDS = {
+  noop: 'raft-noop',
+  config: 'raft-config',
+  digest: DIGEST_ENTRY,
+  repair: 'raft-repair',
+} as const;
 
 /** The configuration that an entry sets, if any. A repair makes its signer the sole voter (C-54). */
 export function configurationIn({ kind, body, voter }: LogEntry): Configuration | undefined {

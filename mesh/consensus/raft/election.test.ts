@@ -2,7 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { Group, LONG, type Seat, TIMING } from '#test/kit/consensus-group.ts';
 import type { ConsensusMessage } from './messages.ts';
 
-const of = <Kind extends ConsensusMessage['kind']>(seat: Seat, kind: Kind): Extract<ConsensusMessage, { kind: Kind }>[] =>
+const of = <Kind extends ConsensusMessage['kind']>(
+  seat: Seat,
+  kind: Kind,
+): Extract<ConsensusMessage, { kind: Kind }>[] =>
   seat.sent.filter((message): message is Extract<ConsensusMessage, { kind: Kind }> => message.kind === kind);
 
 describe('elections', () => {
@@ -67,7 +70,11 @@ describe('elections', () => {
     const { term } = leader.view;
     const end = { index: 99, term: term + 4 };
     const ask = (transfer: boolean): void =>
-      void group.input(bob!, { kind: 'receive', from: cyd!.id, message: { kind: 'vote-request', term: term + 5, end, transfer } });
+      void group.input(bob!, {
+        kind: 'receive',
+        from: cyd!.id,
+        message: { kind: 'vote-request', term: term + 5, end, transfer },
+      });
     const before = bob!.sent.length;
     ask(false);
     expect(bob!.view.term).toBe(term);
@@ -97,7 +104,9 @@ describe('elections', () => {
     group.passes = (_, to) => to !== leader;
     group.pass(TIMING.electionMsMin + 2 * TIMING.heartbeatMs);
     expect(leader.view.role).not.toBe('leader');
-    expect(leader.events.some((event) => event.kind === 'stepped-down' && /no quorum responded/.test(event.why))).toBe(true);
+    expect(leader.events.some((event) => event.kind === 'stepped-down' && /no quorum responded/.test(event.why))).toBe(
+      true,
+    );
   });
 
   test('C-8: one vote a term; the same candidate may have it again, nobody else', () => {
@@ -107,14 +116,26 @@ describe('elections', () => {
     group.passes = () => false;
     const end = { index: 0, term: 0 };
     for (const from of [bob!, cyd!, bob!])
-      group.input(ada!, { kind: 'receive', from: from.id, message: { kind: 'vote-request', term: 7, end, transfer: false } });
+      group.input(ada!, {
+        kind: 'receive',
+        from: from.id,
+        message: { kind: 'vote-request', term: 7, end, transfer: false },
+      });
     // A grant is told to both others, so that either can remind the voter; a refusal to the one that asked.
     expect(of(ada!, 'vote-reply').map(({ vote }) => vote !== null)).toEqual([true, true, false, true, true]);
     group.restart(ada!);
     group.now += TIMING.electionMsMin;
-    group.input(ada!, { kind: 'receive', from: bob!.id, message: { kind: 'recover-reply', term: 0, nonce: ada!.incarnation, vote: null } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: bob!.id,
+      message: { kind: 'recover-reply', term: 0, nonce: ada!.incarnation, vote: null },
+    });
     const before = of(ada!, 'vote-reply').length;
-    group.input(ada!, { kind: 'receive', from: cyd!.id, message: { kind: 'vote-request', term: 7, end, transfer: false } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: cyd!.id,
+      message: { kind: 'vote-request', term: 7, end, transfer: false },
+    });
     expect(of(ada!, 'vote-reply').slice(before)).toEqual([{ kind: 'vote-reply', term: 7, vote: null }]);
   });
 
@@ -146,13 +167,21 @@ describe('elections', () => {
     const stranger = group.add('eve');
     const [ada] = group.seats;
     const end = { index: 0, term: 0 };
-    group.input(ada!, { kind: 'receive', from: stranger.id, message: { kind: 'vote-request', term: 9, end, transfer: false } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: stranger.id,
+      message: { kind: 'vote-request', term: 9, end, transfer: false },
+    });
     expect(of(ada!, 'vote-reply').at(-1)?.vote).toBe(null);
     // To itself eve is no voter; a candidate that knows better is answered.
     group.now += TIMING.electionMsMin;
     group.pass(TIMING.heartbeatMs * 2);
     group.passes = () => false;
-    group.input(stranger, { kind: 'receive', from: ada!.id, message: { kind: 'vote-request', term: 50, end: { index: 5, term: 40 }, transfer: true } });
+    group.input(stranger, {
+      kind: 'receive',
+      from: ada!.id,
+      message: { kind: 'vote-request', term: 50, end: { index: 5, term: 40 }, transfer: true },
+    });
     expect(of(stranger, 'vote-reply').some(({ vote }) => vote !== null)).toBe(true);
   });
 });
@@ -168,9 +197,15 @@ describe('votes after a restart', () => {
       void group.input(bob!, {
         kind: 'receive',
         from: cyd!.id,
-        message: { kind: 'vote-request', term: leader.view.term + 9, end: { index: 99, term: leader.view.term }, transfer: true },
+        message: {
+          kind: 'vote-request',
+          term: leader.view.term + 9,
+          end: { index: 99, term: leader.view.term },
+          transfer: true,
+        },
       });
-    const grants = (): number => of(bob!, 'vote-reply').filter(({ vote, term }) => vote !== null && term > leader.view.term).length;
+    const grants = (): number =>
+      of(bob!, 'vote-reply').filter(({ vote, term }) => vote !== null && term > leader.view.term).length;
     expect(bob!.view.recovered).toBe(true);
     group.now += TIMING.electionMsMin - 1;
     ask();
@@ -199,10 +234,18 @@ describe('votes after a restart', () => {
     const group = new Group(['ada', 'bob', 'cyd', 'dee']);
     group.pass(TIMING.electionMsMin);
     const [ada, bob] = group.seats;
-    group.input(ada!, { kind: 'receive', from: bob!.id, message: { kind: 'vote-request', term: 3, end: { index: 0, term: 0 }, transfer: false } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: bob!.id,
+      message: { kind: 'vote-request', term: 3, end: { index: 0, term: 0 }, transfer: false },
+    });
     const vote = of(ada!, 'vote-reply').at(-1)!.vote;
     expect(vote).not.toBe(null);
-    group.input(ada!, { kind: 'receive', from: bob!.id, message: { kind: 'recover-reply', term: 3, nonce: ada!.incarnation, vote } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: bob!.id,
+      message: { kind: 'recover-reply', term: 3, nonce: ada!.incarnation, vote },
+    });
     expect(ada!.view.damaged).toBe(false);
   });
 
@@ -213,7 +256,11 @@ describe('votes after a restart', () => {
     const before = ada!.stored;
     const end = { index: 0, term: 0 };
     group.passes = (_, __, { kind }) => kind === 'vote-reply';
-    group.input(ada!, { kind: 'receive', from: bob!.id, message: { kind: 'vote-request', term: 3, end, transfer: false } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: bob!.id,
+      message: { kind: 'vote-request', term: 3, end, transfer: false },
+    });
     expect(ada!.stored.hard).toMatchObject({ term: 3, vote: bob!.id });
     group.passes = (_, __, { kind }) => kind === 'recover-request' || kind === 'recover-reply';
     group.restart(ada!, before);
@@ -221,7 +268,11 @@ describe('votes after a restart', () => {
     expect(ada!.events.some((event) => event.kind === 'damaged' && event.why.includes('term 3'))).toBe(true);
     group.now += TIMING.electionMsMin;
     const count = of(ada!, 'vote-reply').length;
-    group.input(ada!, { kind: 'receive', from: cyd!.id, message: { kind: 'vote-request', term: 3, end, transfer: false } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: cyd!.id,
+      message: { kind: 'vote-request', term: 3, end, transfer: false },
+    });
     expect(
       of(ada!, 'vote-reply')
         .slice(count)
@@ -236,14 +287,26 @@ describe('votes after a restart', () => {
     const end = { index: 0, term: 0 };
     const before = ada!.stored;
     group.passes = (from, to, { kind }) => kind === 'vote-reply' && from === ada && to === bob;
-    group.input(ada!, { kind: 'receive', from: bob!.id, message: { kind: 'vote-request', term: 3, end, transfer: false } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: bob!.id,
+      message: { kind: 'vote-request', term: 3, end, transfer: false },
+    });
     // A copy of the same life votes for somebody else.
     ada!.incarnation -= 1;
     group.restart(ada!, before);
     for (const from of [bob!, cyd!])
-      group.input(ada!, { kind: 'receive', from: from.id, message: { kind: 'recover-reply', term: 0, nonce: ada!.incarnation, vote: null } });
+      group.input(ada!, {
+        kind: 'receive',
+        from: from.id,
+        message: { kind: 'recover-reply', term: 0, nonce: ada!.incarnation, vote: null },
+      });
     group.now += TIMING.electionMsMin;
-    group.input(ada!, { kind: 'receive', from: cyd!.id, message: { kind: 'vote-request', term: 3, end, transfer: false } });
+    group.input(ada!, {
+      kind: 'receive',
+      from: cyd!.id,
+      message: { kind: 'vote-request', term: 3, end, transfer: false },
+    });
     const found = bob!.events.find((event) => event.kind === 'voted-twice');
     expect(found).toMatchObject({
       voter: ada!.id,
@@ -259,7 +322,12 @@ describe('votes after a restart', () => {
     const leader = group.elect();
     const [bob, cyd] = group.seats.filter((seat) => seat !== leader);
     group.propose(leader);
-    group.restart(bob!, { ...bob!.stored, entries: [], intact: false, hard: { term: 0, vote: null, commit: 0, damagedSince: null } });
+    group.restart(bob!, {
+      ...bob!.stored,
+      entries: [],
+      intact: false,
+      hard: { term: 0, vote: null, commit: 0, damagedSince: null },
+    });
     expect(bob!.view).toMatchObject({ damaged: true, votes: false });
     // With the third away nothing is committed: the damaged one gets the entries, and does not count.
     group.passes = (from, to) => from !== cyd && to !== cyd;

@@ -101,7 +101,8 @@ export function onVoteRequest(node: RaftNode, from: ServerId, { term, end, trans
   node.setTerm(term, from);
   resetElection(node);
   const vote = node.options.votes.sign({ term, candidate: from });
-  for (const voter of new Set([from, ...node.config.voters])) if (voter !== node.self) node.promise(voter, { kind: 'vote-reply', term, vote });
+  for (const voter of new Set([from, ...node.config.voters]))
+    if (voter !== node.self) node.promise(voter, { kind: 'vote-reply', term, vote });
 }
 
 export function onVoteReply(node: RaftNode, from: ServerId, { term, vote }: VoteReply): void {
@@ -110,7 +111,8 @@ export function onVoteReply(node: RaftNode, from: ServerId, { term, vote }: Vote
     return;
   }
   const opened = node.options.votes.open(from, vote);
-  if (opened === undefined || opened.term !== term) return node.event({ kind: 'peer-misbehaved', from, why: 'a vote is not signed by its sender' });
+  if (opened === undefined || opened.term !== term)
+    return node.event({ kind: 'peer-misbehaved', from, why: 'a vote is not signed by its sender' });
   const twice = node.book.take(opened);
   if (twice !== undefined) node.event({ kind: 'voted-twice', voter: from, votes: twice });
   if (node.role !== 'candidate' || term !== node.term || opened.candidate !== node.self) return;

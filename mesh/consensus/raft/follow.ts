@@ -25,7 +25,11 @@ export function heed(node: RaftNode, from: ServerId, term: number): boolean {
     return false;
   }
   if (term === node.term && (node.role === 'leader' || (node.leader !== null && node.leader !== from))) {
-    node.event({ kind: 'peer-misbehaved', from, why: `it leads term ${term}, which ${node.leader ?? 'another'} leads` });
+    node.event({
+      kind: 'peer-misbehaved',
+      from,
+      why: `it leads term ${term}, which ${node.leader ?? 'another'} leads`,
+    });
     return false;
   }
   if (term > node.term || node.role !== 'follower') becomeFollower(node, term, from);
@@ -49,7 +53,10 @@ export function onAppendRequest(node: RaftNode, from: ServerId, message: AppendR
   const match = previous.index + entries.length;
   // A message that only commits store entries needs no reply. Every heartbeat starts a new round, and gets one.
   const onlyCommits =
-    entries.length === 0 && round === node.answeredRound && Math.min(commit, match) > node.commit && log.at(match)?.entry.kind === STORE_ENTRY;
+    entries.length === 0 &&
+    round === node.answeredRound &&
+    Math.min(commit, match) > node.commit &&
+    log.at(match)?.entry.kind === STORE_ENTRY;
   node.answeredRound = round;
   if (Math.min(commit, match) > node.commit) node.commit = Math.min(commit, match);
   applyCommitted(node);
@@ -71,7 +78,8 @@ function take(node: RaftNode, { previous, digest: head, entries }: AppendRequest
       continue;
     }
     if (typeof sealed === 'string') return sealed;
-    if (digest !== undefined && !bytesEqual(sealed.entry.previous, digest)) return `entry ${index} does not continue the chain`;
+    if (digest !== undefined && !bytesEqual(sealed.entry.previous, digest))
+      return `entry ${index} does not continue the chain`;
     digest = sealed.digest;
     const own = log.at(index);
     if (fresh.length === 0 && own !== undefined && bytesEqual(own.digest, sealed.digest)) continue;
@@ -79,7 +87,8 @@ function take(node: RaftNode, { previous, digest: head, entries }: AppendRequest
     const uncommitted = [...log.between(node.commit, index - fresh.length), ...fresh];
     if (!verifyEntry(node.options.crypto, node.options.keyOf(sealed.entry.voter, sealed.entry, uncommitted), sealed))
       return `entry ${index} is not signed by a voter`;
-    if (sealed.entry.kind === ENTRY_KINDS.digest && !isProperlyNamed(node, sealed, uncommitted)) return `entry ${index} names a state that no quorum has`;
+    if (sealed.entry.kind === ENTRY_KINDS.digest && !isProperlyNamed(node, sealed, uncommitted))
+      return `entry ${index} names a state that no quorum has`;
     fresh.push(sealed);
   }
   const [first] = fresh;
@@ -100,9 +109,21 @@ function open(node: RaftNode, { bytes, signature }: PackedEntry, index: number):
   return sealed.entry.index === index ? sealed : `entry ${sealed.entry.index} in the place of ${index}`;
 }
 
-function reply(node: RaftNode, to: ServerId, round: number, verdict: Pick<AppendReply, 'accepted' | 'match' | 'hint'>): void {
+function reply(
+  node: RaftNode,
+  to: ServerId,
+  round: number,
+  verdict: Pick<AppendReply, 'accepted' | 'match' | 'hint'>,
+): void {
   const { incarnation } = node.options.self;
-  node.promise(to, { kind: 'append-reply', term: node.term, round, ...verdict, incarnation, damaged: node.damagedSince !== null });
+  node.promise(to, {
+    kind: 'append-reply',
+    term: node.term,
+    round,
+    ...verdict,
+    incarnation,
+    damaged: node.damagedSince !== null,
+  });
 }
 
 /** Leadership transfer: start an election at once, marked as a transfer so that other servers do not refuse it (C-11). */

@@ -78,7 +78,15 @@ export interface Committed {
 
 /** Why a proposal, a change or a read was refused; the state is as it was. */
 export interface Refusal {
-  readonly code: 'not-leader' | 'not-ready' | 'busy' | 'transferring' | 'disk-full' | 'too-large' | 'change-pending' | 'bad-change';
+  readonly code:
+    | 'not-leader'
+    | 'not-ready'
+    | 'busy'
+    | 'transferring'
+    | 'disk-full'
+    | 'too-large'
+    | 'change-pending'
+    | 'bad-change';
   readonly why: string;
   readonly leader: ServerId | null;
 }
@@ -99,7 +107,12 @@ export type ConsensusEvent =
   | { readonly kind: 'recovered'; readonly floor: number }
   | { readonly kind: 'damaged'; readonly why: string }
   | { readonly kind: 'restored'; readonly index: number }
-  | { readonly kind: 'configuration'; readonly index: number; readonly voters: readonly ServerId[]; readonly quorum: number }
+  | {
+      readonly kind: 'configuration';
+      readonly index: number;
+      readonly voters: readonly ServerId[];
+      readonly quorum: number;
+    }
   /** An automatic configuration change is not possible now. Reported once. */
   | { readonly kind: 'change-waits'; readonly id: ServerId; readonly why: string }
   | { readonly kind: 'voted-twice'; readonly voter: ServerId; readonly votes: readonly [SignedVote, SignedVote] }

@@ -4,7 +4,14 @@
  */
 import { NEVER } from '#core/time/time.ts';
 import { changeConfiguration, type ConfigChange } from '../config/change.ts';
-import { type Configuration, encodeConfiguration, isVoter, isWitness, quorumOf, type ServerId } from '../config/configuration.ts';
+import {
+  type Configuration,
+  encodeConfiguration,
+  isVoter,
+  isWitness,
+  quorumOf,
+  type ServerId,
+} from '../config/configuration.ts';
 import { CONFIG_LIMITS } from '../config/limits.ts';
 import type { ProposalKey } from '../log.ts';
 import { applyCommitted } from './apply.ts';
@@ -19,7 +26,13 @@ import { nameState } from './take-snapshot.ts';
 import { reachedBy } from './tally.ts';
 
 /** One progress value per voter: `own` for this server, and 0 for a voter that does not count. */
-function valuesOf(node: RaftNode, leading: Leading, config: Configuration, own: number, of: (progress: Progress) => number): readonly number[] {
+function valuesOf(
+  node: RaftNode,
+  leading: Leading,
+  config: Configuration,
+  own: number,
+  of: (progress: Progress) => number,
+): readonly number[] {
   return config.voters.map((voter) => {
     if (voter === node.self) return own;
     const progress = leading.progress.get(voter);
@@ -38,7 +51,8 @@ export function maybeCommit(node: RaftNode): void {
     );
   const { newest, previous } = node.configs;
   // One of two voters cannot remove the other alone: until that change commits, both must have the entry.
-  const needsBoth = newest.index > node.commit && previous.config.voters.length === 2 && newest.config.voters.length === 1;
+  const needsBoth =
+    newest.index > node.commit && previous.config.voters.length === 2 && newest.config.voters.length === 1;
   const index = needsBoth ? Math.min(reached(newest.config), reached(previous.config)) : reached(newest.config);
   if (index <= node.commit || node.log.termAt(index) !== node.term) return;
   const wasReady = isReady(node);
@@ -83,7 +97,8 @@ export function releaseReads(node: RaftNode): void {
   if (leading === null || leading.reads.length === 0 || !isReady(node)) return;
   const round = quorumRound(node, leading);
   const isReadable = (read: Leading['reads'][number]): boolean => read.round <= round && read.index <= node.applied;
-  for (const read of leading.reads) if (isReadable(read)) node.answer({ kind: 'readable', id: read.id, index: read.index });
+  for (const read of leading.reads)
+    if (isReadable(read)) node.answer({ kind: 'readable', id: read.id, index: read.index });
   leading.reads = leading.reads.filter((read) => !isReadable(read));
 }
 
@@ -148,7 +163,8 @@ export function tickLeader(node: RaftNode): void {
   if (since === Number.POSITIVE_INFINITY) return stepDown(node, 'too few voters are eligible for a quorum');
   if (since >= timeoutMs) return stepDown(node, `no quorum responded for ${Math.round(since)} ms`);
   if (leading.transfer !== null && mono >= leading.transfer.until) endTransfer(node, leading);
-  if (node.storage.fullness === 'full' && leading.transfer === null && !maybeTransferAway(node, leading)) return stepDown(node, 'its disk is full');
+  if (node.storage.fullness === 'full' && leading.transfer === null && !maybeTransferAway(node, leading))
+    return stepDown(node, 'its disk is full');
   if (mono >= leading.heartbeatAt) {
     // Probe the disk periodically, even with nothing to write.
     if (node.storage.waitingSince === NEVER && mono - node.storage.freshAt >= timing.probeMs) node.probe();
@@ -169,15 +185,21 @@ export function changeNow(
   key: ProposalKey | null = null,
 ): { readonly code: 'not-ready' | 'change-pending' | 'bad-change'; readonly why: string } | undefined {
   const { leading } = node;
-  if (leading === null || !isReady(node)) return { code: 'not-ready', why: 'the leader has not committed an entry in its term yet' };
-  if (node.configs.newest.index > node.commit) return { code: 'change-pending', why: `the change at entry ${node.configs.newest.index} is not committed yet` };
+  if (leading === null || !isReady(node))
+    return { code: 'not-ready', why: 'the leader has not committed an entry in its term yet' };
+  if (node.configs.newest.index > node.commit)
+    return { code: 'change-pending', why: `the change at entry ${node.configs.newest.index} is not committed yet` };
   const id = change.kind === 'set-quorum' ? null : change.id;
   const progress = id === null ? undefined : leading.progress.get(id);
-  if (change.kind === 'promote' && !hasCaughtUp(node, progress)) return { code: 'bad-change', why: `${change.id} has not caught up with the log yet` };
+  if (change.kind === 'promote' && !hasCaughtUp(node, progress))
+    return { code: 'bad-change', why: `${change.id} has not caught up with the log yet` };
   const verdict = changeConfiguration(node.config, change, progress?.incarnation ?? 0);
   if (verdict.kind === 'bad') return { code: 'bad-change', why: verdict.why };
-  const present = valuesOf(node, leading, verdict.config, 1, ({ heardAt }) => (node.now.mono - heardAt < node.timing.electionMsMin ? 1 : 0));
-  if (reachedBy(quorumOf(verdict.config), present) === 0) return { code: 'bad-change', why: 'the remaining voters would have no reachable quorum' };
+  const present = valuesOf(node, leading, verdict.config, 1, ({ heardAt }) =>
+    node.now.mono - heardAt < node.timing.electionMsMin ? 1 : 0,
+  );
+  if (reachedBy(quorumOf(verdict.config), present) === 0)
+    return { code: 'bad-change', why: 'the remaining voters would have no reachable quorum' };
   appendOwn(node, ENTRY_KINDS.config, encodeConfiguration(verdict.config), key);
   syncProgress(node);
   spread(node);
@@ -185,19 +207,28 @@ export function changeNow(
 }
 
 function hasCaughtUp(node: RaftNode, progress: Progress | undefined): boolean {
-  return progress !== undefined && !progress.damaged && progress.caughtUpSince !== null && node.now.mono - progress.caughtUpSince >= CONFIG_LIMITS.promoteMs;
+  return (
+    progress !== undefined &&
+    !progress.damaged &&
+    progress.caughtUpSince !== null &&
+    node.now.mono - progress.caughtUpSince >= CONFIG_LIMITS.promoteMs
+  );
 }
 
 /** Learners that could vote now. */
 export function caughtUp(node: RaftNode): readonly ServerId[] {
   const { leading } = node;
-  return leading === null ? [] : node.config.learners.map(({ id }) => id).filter((id) => hasCaughtUp(node, leading.progress.get(id)));
+  return leading === null
+    ? []
+    : node.config.learners.map(({ id }) => id).filter((id) => hasCaughtUp(node, leading.progress.get(id)));
 }
 
 /** Demotes a damaged voter, or promotes a learner that has caught up. One change at a time. */
 function maybeChangeByItself(node: RaftNode, leading: Leading): void {
   for (const progress of leading.progress.values()) {
-    const isNear = node.log.lastIndex - progress.match <= CONFIG_LIMITS.promoteEntriesMax && node.now.mono - progress.heardAt < node.timing.electionMsMin;
+    const isNear =
+      node.log.lastIndex - progress.match <= CONFIG_LIMITS.promoteEntriesMax &&
+      node.now.mono - progress.heardAt < node.timing.electionMsMin;
     // In a short log, even a server that has accepted nothing or refuses the snapshot is only a few entries behind.
     if (!isNear || progress.match === 0 || progress.pace === 'snapshot') progress.caughtUpSince = null;
     else progress.caughtUpSince ??= node.now.mono;
@@ -236,7 +267,8 @@ export function beginTransfer(node: RaftNode, leading: Leading, to: ServerId): v
 /** Tells the successor to start an election once it has caught up. */
 function maybeHandOver(node: RaftNode): void {
   const transfer = node.leading?.transfer;
-  if (transfer == null || transfer.sent || (node.leading?.progress.get(transfer.to)?.match ?? 0) < node.log.lastIndex) return;
+  if (transfer == null || transfer.sent || (node.leading?.progress.get(transfer.to)?.match ?? 0) < node.log.lastIndex)
+    return;
   transfer.sent = true;
   node.tell(transfer.to, { kind: 'timeout-now', term: node.term });
 }
@@ -252,13 +284,21 @@ function endTransfer(node: RaftNode, leading: Leading): void {
 export function giveWay(node: RaftNode): void {
   const { leading } = node;
   if (leading === null || leading.transfer !== null) return;
-  const present = valuesOf(node, leading, node.config, 0, ({ heardAt }) => (node.now.mono - heardAt < node.timing.electionMsMin ? 1 : 0));
+  const present = valuesOf(node, leading, node.config, 0, ({ heardAt }) =>
+    node.now.mono - heardAt < node.timing.electionMsMin ? 1 : 0,
+  );
   if (reachedBy(node.quorum, present) > 0) maybeTransferAway(node, leading);
 }
 
 /** A witness transfers leadership as soon as another voter has caught up (C-42). */
 function maybeYield(node: RaftNode, leading: Leading): void {
-  if (!isWitness(node.config, node.self) || leading.transfer !== null || !isReady(node) || node.now.mono < leading.yieldAt) return;
+  if (
+    !isWitness(node.config, node.self) ||
+    leading.transfer !== null ||
+    !isReady(node) ||
+    node.now.mono < leading.yieldAt
+  )
+    return;
   // If the successor loses, leave time to commit entries before the next attempt.
   leading.yieldAt = node.now.mono + 4 * node.timing.electionMsMax;
   maybeTransferAway(node, leading);
@@ -267,7 +307,11 @@ function maybeYield(node: RaftNode, leading: Leading): void {
 /** Transfers leadership to the most up-to-date voter that is not a witness. Returns false if there is none. */
 function maybeTransferAway(node: RaftNode, leading: Leading): boolean {
   const heirs = [...leading.progress].filter(
-    ([id, { heardAt, damaged }]) => isVoter(node.config, id) && !isWitness(node.config, id) && !damaged && node.now.mono - heardAt < node.timing.electionMsMin,
+    ([id, { heardAt, damaged }]) =>
+      isVoter(node.config, id) &&
+      !isWitness(node.config, id) &&
+      !damaged &&
+      node.now.mono - heardAt < node.timing.electionMsMin,
   );
   const [best] = heirs.sort(([, a], [, b]) => b.match - a.match);
   if (best === undefined) return false;

@@ -5,10 +5,28 @@
 import type { Instant, Millis } from '#core/time/time.ts';
 import { type Configuration, type ServerId } from '../config/configuration.ts';
 import { applyCommitted } from './apply.ts';
-import { beginTerm, campaign, onOwnVote, onPreVoteReply, onPreVoteRequest, onVoteReply, onVoteRequest } from './election.ts';
+import {
+  beginTerm,
+  campaign,
+  onOwnVote,
+  onPreVoteReply,
+  onPreVoteRequest,
+  onVoteReply,
+  onVoteRequest,
+} from './election.ts';
 import { onAppendRequest, onTimeoutNow } from './follow.ts';
 import type { ConsensusInput, ConsensusOutput, HeldLease, Present } from './inputs.ts';
-import { caughtUp, giveWay, isReady, leaseAt, maybeCommit, onAppendReply, onSnapshotReply, releaseReads, tickLeader } from './lead.ts';
+import {
+  caughtUp,
+  giveWay,
+  isReady,
+  leaseAt,
+  maybeCommit,
+  onAppendReply,
+  onSnapshotReply,
+  releaseReads,
+  tickLeader,
+} from './lead.ts';
 import type { ConsensusMessage } from './messages.ts';
 import { type ConsensusOptions, RaftNode, type Role } from './node.ts';
 import { onChange, onPropose, onRead, onTransfer } from './propose.ts';

@@ -5,7 +5,14 @@ import { crypto } from '#test/kit/identities.ts';
 import type { ConfigChange } from '../config/change.ts';
 import { sealEntry } from '../entry-codec.ts';
 import { decodeNamedState, encodeNamedState } from '../snapshot/named-state.ts';
-import { decodeSnapshot, encodeProposals, encodeSnapshot, packSnapshot, signSnapshot, snapshotDigest } from '../snapshot/snapshot.ts';
+import {
+  decodeSnapshot,
+  encodeProposals,
+  encodeSnapshot,
+  packSnapshot,
+  signSnapshot,
+  snapshotDigest,
+} from '../snapshot/snapshot.ts';
 import type { CapturedState } from '../snapshot/taker.ts';
 
 const others = (group: Group, than: Seat): Seat[] => group.seats.filter((seat) => seat !== than);
@@ -22,7 +29,10 @@ describe('changes of the configuration', () => {
     group.passes = (from) => from === leader;
     change(group, leader, { kind: 'remove', id: cyd!.id });
     expect(leader.view.config.voters).not.toContain(cyd!.id);
-    expect(change(group, leader, { kind: 'set-quorum', quorum: 2 })).toMatchObject({ kind: 'refused', refusal: { code: 'change-pending' } });
+    expect(change(group, leader, { kind: 'set-quorum', quorum: 2 })).toMatchObject({
+      kind: 'refused',
+      refusal: { code: 'change-pending' },
+    });
     group.passes = () => true;
     group.pass(TIMING.heartbeatMs * 2);
     expect(leader.answers.at(-1)).toMatchObject({ kind: 'settled' });
@@ -51,7 +61,10 @@ describe('changes of the configuration', () => {
     const [bob, cyd] = others(group, leader);
     group.passes = (from, to) => from !== cyd && to !== cyd;
     group.pass(TIMING.electionMsMin + TIMING.heartbeatMs);
-    expect(change(group, leader, { kind: 'remove', id: bob!.id })).toMatchObject({ kind: 'refused', refusal: { code: 'bad-change' } });
+    expect(change(group, leader, { kind: 'remove', id: bob!.id })).toMatchObject({
+      kind: 'refused',
+      refusal: { code: 'bad-change' },
+    });
     expect(change(group, leader, { kind: 'remove', id: cyd!.id })).toMatchObject({ kind: 'settled' });
   });
 
@@ -60,8 +73,13 @@ describe('changes of the configuration', () => {
     const leader = group.elect();
     const bob = group.add('bob');
     for (let turn = 0; turn < 100; turn += 1) group.propose(leader, `${turn}`);
-    expect(change(group, leader, { kind: 'add-learner', id: bob.id, promote: true })).toMatchObject({ kind: 'settled' });
-    expect(change(group, leader, { kind: 'promote', id: bob.id })).toMatchObject({ kind: 'refused', refusal: { code: 'bad-change' } });
+    expect(change(group, leader, { kind: 'add-learner', id: bob.id, promote: true })).toMatchObject({
+      kind: 'settled',
+    });
+    expect(change(group, leader, { kind: 'promote', id: bob.id })).toMatchObject({
+      kind: 'refused',
+      refusal: { code: 'bad-change' },
+    });
     group.pass(9_500);
     expect(leader.view.config.voters).toEqual([leader.id]);
     expect(bob.view).toMatchObject({ role: 'follower', votes: false, commit: leader.view.commit });
@@ -83,7 +101,16 @@ describe('changes of the configuration', () => {
     change(group, leader, { kind: 'add-learner', id: bob.id, promote: true });
     const { term } = leader.view;
     for (let span = 0; span < 15_000; span += 500) {
-      const message = { kind: 'append-reply', term, accepted: false, match: 1, hint: { index: 0, term: 0 }, round: 0, incarnation: 1, damaged: false } as const;
+      const message = {
+        kind: 'append-reply',
+        term,
+        accepted: false,
+        match: 1,
+        hint: { index: 0, term: 0 },
+        round: 0,
+        incarnation: 1,
+        damaged: false,
+      } as const;
       group.input(leader, { kind: 'receive', from: bob.id, message });
       group.pass(500);
     }
@@ -126,7 +153,9 @@ describe('C-42: a witness', () => {
       expect(leader).not.toBe(laptop);
       group.passes = (from, to) => from !== leader && to !== leader;
       group.pass(3 * LONG);
-      expect(group.seats.filter(({ view }) => view.role === 'leader').map(({ name }) => name)).toEqual([leader.name === 'ada' ? 'bob' : 'ada']);
+      expect(group.seats.filter(({ view }) => view.role === 'leader').map(({ name }) => name)).toEqual([
+        leader.name === 'ada' ? 'bob' : 'ada',
+      ]);
       group.passes = () => true;
       group.pass(LONG);
     }
@@ -204,12 +233,22 @@ describe('snapshots', () => {
       const forged = {
         bytes: { ...whole, bytes: whole.bytes.map((byte, at) => (at === whole.bytes.length - 5 ? byte ^ 1 : byte)) },
         proof: { ...whole, proof: whole.proof.slice(0, -1) },
-        words: { ...whole, proof: [...whole.proof.slice(0, -1), sealEntry(crypto, leader.identity.signKey, { ...last.entry, body: alone })] },
+        words: {
+          ...whole,
+          proof: [
+            ...whole.proof.slice(0, -1),
+            sealEntry(crypto, leader.identity.signKey, { ...last.entry, body: alone }),
+          ],
+        },
       }[lie];
       const piece = packSnapshot(forged);
       group.passes = (from, to, message) => {
         if (to !== absent || message.kind !== 'snapshot-request') return true;
-        group.step(absent, { kind: 'receive', from: from.id, message: { ...message, bytes: piece.length, offset: 0, piece } });
+        group.step(absent, {
+          kind: 'receive',
+          from: from.id,
+          message: { ...message, bytes: piece.length, offset: 0, piece },
+        });
         return false;
       };
       group.pass(LONG);
@@ -244,10 +283,21 @@ describe('snapshots', () => {
     });
     const piece = packSnapshot({ bytes: lie, proof: [named] });
     const { term } = leader.view;
-    const message = { kind: 'snapshot-request', term, round: 1, index: base.index, bytes: piece.length, offset: 0, piece } as const;
+    const message = {
+      kind: 'snapshot-request',
+      term,
+      round: 1,
+      index: base.index,
+      bytes: piece.length,
+      offset: 0,
+      piece,
+    } as const;
     group.step(absent, { kind: 'receive', from: leader.id, message });
     expect(absent.events).toContainEqual(
-      expect.objectContaining({ kind: 'snapshot-refused', why: expect.stringContaining('fewer than two trusted voters have signed') }),
+      expect.objectContaining({
+        kind: 'snapshot-refused',
+        why: expect.stringContaining('fewer than two trusted voters have signed'),
+      }),
     );
     expect(absent.view.commit).toBeLessThan(base.index);
   });

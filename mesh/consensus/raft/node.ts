@@ -29,9 +29,18 @@ export interface ConsensusOptions {
   readonly crypto: CryptoPort;
   /** The mesh's id, 32 bytes. */
   readonly mesh: Uint8Array;
-  readonly self: { readonly id: ServerId; readonly aid: Uint8Array; readonly incarnation: number; readonly signKey: SignKey };
+  readonly self: {
+    readonly id: ServerId;
+    readonly aid: Uint8Array;
+    readonly incarnation: number;
+    readonly signKey: SignKey;
+  };
   /** The key that must have signed an entry or a state report; `undefined` if no key is valid. */
-  readonly keyOf: (signer: Uint8Array | ServerId, entry: LogEntry | null, uncommitted: readonly SealedEntry[]) => Uint8Array | undefined;
+  readonly keyOf: (
+    signer: Uint8Array | ServerId,
+    entry: LogEntry | null,
+    uncommitted: readonly SealedEntry[],
+  ) => Uint8Array | undefined;
   /** The signer keys of another server's snapshot, or why it cannot belong to this mesh. */
   readonly lineage: (content: SnapshotContent) => SignerKeys | string;
   /** Whether these signers suffice to replace this server's state. */
@@ -130,7 +139,13 @@ export class RaftNode {
   /** When this voter last reported its state to the leader. */
   toldStateAt: Millis = Number.NEGATIVE_INFINITY;
   /** Pieces of a snapshot that is arriving. */
-  incoming: { readonly from: ServerId; readonly term: number; readonly index: number; readonly bytes: Uint8Array; offset: number } | null = null;
+  incoming: {
+    readonly from: ServerId;
+    readonly term: number;
+    readonly index: number;
+    readonly bytes: Uint8Array;
+    offset: number;
+  } | null = null;
 
   #hardDirty = false;
   #truncateFrom: number | null = null;
@@ -300,7 +315,8 @@ export class RaftNode {
 
   confirmed(upTo: number): void {
     this.storage.confirm(upTo);
-    for (const { id, lastIndex } of this.#unconfirmed) if (id <= upTo) this.persisted = Math.max(this.persisted, Math.min(lastIndex, this.log.lastIndex));
+    for (const { id, lastIndex } of this.#unconfirmed)
+      if (id <= upTo) this.persisted = Math.max(this.persisted, Math.min(lastIndex, this.log.lastIndex));
     this.#unconfirmed = this.#unconfirmed.filter(({ id }) => id > upTo);
   }
 
@@ -327,11 +343,21 @@ export class RaftNode {
     const released = this.#held.filter(({ after }) => after <= confirmed);
     if (released.length > 0) this.#held = this.#held.filter(({ after }) => after > confirmed);
     // Drop replies to the leader of an earlier term.
-    for (const { to, message } of released) if (message.kind !== 'append-reply' || message.term === this.term) this.#send.push({ to, message });
+    for (const { to, message } of released)
+      if (message.kind !== 'append-reply' || message.term === this.term) this.#send.push({ to, message });
     const output =
-      write === null && this.#restore === null && this.#send.length + this.#committed.length + this.#answers.length + this.#events.length === 0
+      write === null &&
+      this.#restore === null &&
+      this.#send.length + this.#committed.length + this.#answers.length + this.#events.length === 0
         ? NOTHING
-        : { write, send: this.#send, restore: this.#restore, committed: this.#committed, answers: this.#answers, events: this.#events };
+        : {
+            write,
+            send: this.#send,
+            restore: this.#restore,
+            committed: this.#committed,
+            answers: this.#answers,
+            events: this.#events,
+          };
     this.#fresh = [];
     this.#send = [];
     this.#restore = null;

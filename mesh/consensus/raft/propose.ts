@@ -12,7 +12,8 @@ const no = (node: RaftNode, code: Refusal['code'], why: string): Refusal => ({ c
 
 /** Why this server accepts no proposal right now, or null. */
 function refusalNow(node: RaftNode, leading: Leading | null): Refusal | null {
-  if (leading === null) return no(node, 'not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
+  if (leading === null)
+    return no(node, 'not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
   if (leading.transfer !== null) return no(node, 'transferring', `leadership goes to ${leading.transfer.to}`);
   if (node.storage.fullness === 'full') return no(node, 'disk-full', "the leader's disk is full");
   if (node.log.lastIndex - node.commit >= node.limits.uncommittedEntriesMax)
@@ -24,18 +25,21 @@ export function onPropose(node: RaftNode, proposal: Proposal, importance: Propos
   const { leading } = node;
   const { key, kind, body } = proposal;
   const refused = refusalNow(node, leading) ?? refusalOf(node, proposal, importance);
-  if (leading === null || refused !== null) return refused === null ? undefined : node.answer({ kind: 'refused', key, refusal: refused });
+  if (leading === null || refused !== null)
+    return refused === null ? undefined : node.answer({ kind: 'refused', key, refusal: refused });
   const text = proposalText(key);
   if (leading.waiting.has(text)) return;
   const applied = node.proposals.indexOf(key);
-  if (applied !== undefined) return node.answer({ kind: 'settled', key, term: node.log.termAt(applied) ?? 0, index: applied });
+  if (applied !== undefined)
+    return node.answer({ kind: 'settled', key, term: node.log.termAt(applied) ?? 0, index: applied });
   leading.waiting.set(text, { key, index: appendOwn(node, kind, body, key).entry.index });
   spread(node);
   maybeCommit(node);
 }
 
 function refusalOf(node: RaftNode, { kind, body }: Proposal, importance: ProposalClass): Refusal | null {
-  if (body.length > bodyBytesMaxOf(kind)) return no(node, 'too-large', `${body.length} bytes are more than ${bodyBytesMaxOf(kind)}`);
+  if (body.length > bodyBytesMaxOf(kind))
+    return no(node, 'too-large', `${body.length} bytes are more than ${bodyBytesMaxOf(kind)}`);
   if (kind.startsWith('raft-')) return no(node, 'bad-change', `entries of the kind ${kind} are made by the log itself`);
   if (importance === 'bulk' && node.storage.fullness !== 'ample')
     return no(node, 'disk-full', "the leader's disk is nearly full, so large entries are refused");
@@ -45,7 +49,8 @@ function refusalOf(node: RaftNode, { kind, body }: Proposal, importance: Proposa
 export function onChange(node: RaftNode, key: ProposalKey, change: ConfigChange): void {
   const { leading } = node;
   const refused = refusalNow(node, leading) ?? changeNow(node, change, key);
-  if (refused !== undefined && refused !== null) return node.answer({ kind: 'refused', key, refusal: { leader: node.leader, ...refused } });
+  if (refused !== undefined && refused !== null)
+    return node.answer({ kind: 'refused', key, refusal: { leader: node.leader, ...refused } });
   if (leading === null) return;
   leading.changeKey = key;
   maybeCommit(node);
@@ -54,8 +59,10 @@ export function onChange(node: RaftNode, key: ProposalKey, change: ConfigChange)
 /** Answers after a quorum has acknowledged a heartbeat that is sent now (Ongaro §6.4). The lease is not enough: all clocks of a paused VM stand still. */
 export function onRead(node: RaftNode, id: number): void {
   const { leading } = node;
-  const refuse = (code: Refusal['code'], why: string): void => node.answer({ kind: 'unreadable', id, refusal: no(node, code, why) });
-  if (leading === null) return refuse('not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
+  const refuse = (code: Refusal['code'], why: string): void =>
+    node.answer({ kind: 'unreadable', id, refusal: no(node, code, why) });
+  if (leading === null)
+    return refuse('not-leader', node.leader === null ? 'there is no leader at the moment' : `${node.leader} leads`);
   if (!isReady(node)) return refuse('not-ready', 'the leader has not committed an entry in its term yet');
   if (leading.reads.length >= node.limits.readsMax) return refuse('busy', `${leading.reads.length} reads wait already`);
   heartbeatVoters(node, leading);
@@ -65,6 +72,13 @@ export function onRead(node: RaftNode, id: number): void {
 
 export function onTransfer(node: RaftNode, to: ServerId): void {
   const { leading } = node;
-  if (leading === null || leading.transfer !== null || to === node.self || !isVoter(node.config, to) || !leading.progress.has(to)) return;
+  if (
+    leading === null ||
+    leading.transfer !== null ||
+    to === node.self ||
+    !isVoter(node.config, to) ||
+    !leading.progress.has(to)
+  )
+    return;
   beginTransfer(node, leading, to);
 }

@@ -11,8 +11,14 @@ export function onSnapshotRequest(node: RaftNode, from: ServerId, message: Snaps
   const { index, bytes, offset, piece } = message;
   // The snapshot's entries are already committed here, so acknowledge all of it.
   if (index <= node.commit) return answer(node, from, message, bytes);
-  if (bytes > node.limits.snapshotBytesMax || offset + piece.length > bytes) return refuse(node, index, 'its size is not possible');
-  if (node.incoming === null || node.incoming.from !== from || node.incoming.term !== message.term || node.incoming.index !== index)
+  if (bytes > node.limits.snapshotBytesMax || offset + piece.length > bytes)
+    return refuse(node, index, 'its size is not possible');
+  if (
+    node.incoming === null ||
+    node.incoming.from !== from ||
+    node.incoming.term !== message.term ||
+    node.incoming.index !== index
+  )
     node.incoming = { from, term: message.term, index, bytes: new Uint8Array(bytes), offset: 0 };
   const { incoming } = node;
   if (incoming.bytes.length !== bytes) return refuse(node, index, 'its size changed');
@@ -26,7 +32,8 @@ export function onSnapshotRequest(node: RaftNode, from: ServerId, message: Snaps
   if (typeof verdict === 'string') return refuse(node, index, verdict);
   if (verdict.stored.base.index !== index) return refuse(node, index, 'it is another one');
   // Single servers wrote the snapshot's configuration. A dishonest one could name itself the only voter and sign alone.
-  if (!node.options.areTrusted(verdict.signers)) return refuse(node, index, 'fewer than two trusted voters have signed its digest');
+  if (!node.options.areTrusted(verdict.signers))
+    return refuse(node, index, 'fewer than two trusted voters have signed its digest');
   install(node, verdict);
   answer(node, from, message, bytes);
 }
@@ -38,12 +45,21 @@ function refuse(node: RaftNode, index: number, why: string): void {
 
 function answer(node: RaftNode, to: ServerId, { index, round }: SnapshotRequest, offset: number): void {
   const { incarnation } = node.options.self;
-  node.promise(to, { kind: 'snapshot-reply', term: node.term, round, index, offset, incarnation, damaged: node.damagedSince !== null });
+  node.promise(to, {
+    kind: 'snapshot-reply',
+    term: node.term,
+    round,
+    index,
+    offset,
+    incarnation,
+    damaged: node.damagedSince !== null,
+  });
 }
 
 function install(node: RaftNode, { content, stored: snapshot }: Judged<SignerKeys>): void {
   const { base, proof } = snapshot;
-  if (node.log.lastIndex > base.index) node.event({ kind: 'discarded', from: base.index + 1, through: node.log.lastIndex });
+  if (node.log.lastIndex > base.index)
+    node.event({ kind: 'discarded', from: base.index + 1, through: node.log.lastIndex });
   node.keepSnapshot(snapshot, true);
   node.configs.restart(base.index, content.config);
   node.proposals = content.proposals;

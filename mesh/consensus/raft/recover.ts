@@ -25,7 +25,12 @@ export function recover(node: RaftNode): void {
 
 export function onRecoverRequest(node: RaftNode, from: ServerId, { nonce }: RecoverRequest): void {
   const vote = node.book.of(from);
-  node.promise(from, { kind: 'recover-reply', term: Math.max(node.term, vote?.term ?? 0), nonce, vote: vote?.object ?? null });
+  node.promise(from, {
+    kind: 'recover-reply',
+    term: Math.max(node.term, vote?.term ?? 0),
+    nonce,
+    vote: vote?.object ?? null,
+  });
 }
 
 export function onRecoverReply(node: RaftNode, from: ServerId, { term, nonce, vote }: RecoverReply): void {

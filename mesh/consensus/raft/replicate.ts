@@ -31,9 +31,13 @@ export function syncProgress(node: RaftNode): void {
   if (node.leading === null) return;
   const { progress } = node.leading;
   const { newest, previous } = node.configs;
-  const servers = new Set([...serversOf(newest.config), ...(newest.index > node.commit ? serversOf(previous.config) : [])]);
+  const servers = new Set([
+    ...serversOf(newest.config),
+    ...(newest.index > node.commit ? serversOf(previous.config) : []),
+  ]);
   for (const id of progress.keys()) if (!servers.has(id)) progress.delete(id);
-  for (const id of servers) if (id !== node.self && !progress.has(id)) progress.set(id, new Progress(node.log.lastIndex + 1, node.now.mono));
+  for (const id of servers)
+    if (id !== node.self && !progress.has(id)) progress.set(id, new Progress(node.log.lastIndex + 1, node.now.mono));
 }
 
 /** Sends a heartbeat to every server, with any entries it still needs. */
@@ -51,7 +55,8 @@ export function broadcast(node: RaftNode): void {
 /** An extra heartbeat round for a read. Voters that are catching up acknowledge it with the next regular heartbeat. */
 export function heartbeatVoters(node: RaftNode, leading: Leading): void {
   leading.lease.begin(node.now);
-  for (const [id, progress] of leading.progress) if (progress.pace === 'stream' && isVoter(node.config, id)) sendTo(node, id, progress, true);
+  for (const [id, progress] of leading.progress)
+    if (progress.pace === 'stream' && isVoter(node.config, id)) sendTo(node, id, progress, true);
 }
 
 /** Sends new entries or a new commit index to every server that can accept them. */
@@ -67,7 +72,10 @@ export function sendTo(node: RaftNode, id: ServerId, progress: Progress, always:
   let spoken = !always;
   for (;;) {
     const entries = progress.maySend(limits.inflightMessagesMax)
-      ? log.from(progress.next, { entriesMax: limits.uncommittedEntriesMax, bytesMax: sizeFor(node, id, limits.appendBytesMax) })
+      ? log.from(progress.next, {
+          entriesMax: limits.uncommittedEntriesMax,
+          bytesMax: sizeFor(node, id, limits.appendBytesMax),
+        })
       : [];
     if (entries.length === 0 && spoken) return;
     const index = progress.next - 1;
@@ -98,7 +106,8 @@ function sendSnapshot(node: RaftNode, id: ServerId, progress: Progress, again: b
   if (progress.pace !== 'snapshot' || progress.snapshot === null) {
     progress.pace = 'snapshot';
     progress.snapshot = { index: snapshot.base.index, offset: 0 };
-  } else if (progress.snapshot.index !== snapshot.base.index) progress.snapshot = { index: snapshot.base.index, offset: 0 };
+  } else if (progress.snapshot.index !== snapshot.base.index)
+    progress.snapshot = { index: snapshot.base.index, offset: 0 };
   else if (!again && !progress.maySend(node.limits.inflightMessagesMax)) return;
   const { offset } = progress.snapshot;
   const piece = parcel.subarray(offset, offset + sizeFor(node, id, node.limits.snapshotPieceBytes));

@@ -36,7 +36,8 @@ describe('replication', () => {
     group.propose(first, 'old');
     const old = first.view.lastIndex;
     // It falls, and leads again, because nobody else has its entry; what it sends gets lost as before.
-    for (let turn = 0; turn < 40 && (first.view.role !== 'leader' || first.view.term === term); turn += 1) group.pass(TIMING.electionMsMin / 4);
+    for (let turn = 0; turn < 40 && (first.view.role !== 'leader' || first.view.term === term); turn += 1)
+      group.pass(TIMING.electionMsMin / 4);
     expect(first.view).toMatchObject({ role: 'leader', commit, lastIndex: old + 1 });
     const [bob] = others(group, first);
     const agree = (match: number): void => {
@@ -166,7 +167,14 @@ describe('replication', () => {
       });
     const head = bob!.committed.at(-1)!.sealed.digest;
     const append = (entries: ReturnType<typeof forged>[]): ConsensusMessage => ({
-      ...{ kind: 'append-request', term, previous: { index: lastIndex, term }, digest: head, commit: lastIndex + 1, round: 999 },
+      ...{
+        kind: 'append-request',
+        term,
+        previous: { index: lastIndex, term },
+        digest: head,
+        commit: lastIndex + 1,
+        round: 999,
+      },
       entries,
     });
     for (const entry of [forged(leader.name, head), forged('eve', head), forged(leader.name, new Uint8Array(32))]) {
@@ -258,7 +266,10 @@ describe('replication', () => {
     expect(held).toEqual([false, true, true]);
     const [bob] = others(group, leader);
     group.input(bob!, { kind: 'read', id: 3 });
-    expect(bob!.answers.at(-1)).toMatchObject({ kind: 'unreadable', refusal: { code: 'not-leader', leader: leader.id } });
+    expect(bob!.answers.at(-1)).toMatchObject({
+      kind: 'unreadable',
+      refusal: { code: 'not-leader', leader: leader.id },
+    });
   });
 
   test('C-29: a follower far off is found in as many steps as there are terms between, not entries', () => {
@@ -268,7 +279,8 @@ describe('replication', () => {
     group.passes = (from, to) => from !== bob && to !== bob;
     for (let turn = 0; turn < 150; turn += 1) group.propose(leader, `${turn}`);
     group.passes = () => true;
-    const refused = (): number => bob!.sent.filter((message) => message.kind === 'append-reply' && !message.accepted).length;
+    const refused = (): number =>
+      bob!.sent.filter((message) => message.kind === 'append-reply' && !message.accepted).length;
     const before = refused();
     group.pass(TIMING.heartbeatMs * 3);
     expect(bob!.view.commit).toBe(leader.view.commit);
@@ -301,20 +313,30 @@ describe('bounds', () => {
     expect(leader.waiting).toHaveLength(1);
     expect(leader.view.role).toBe('leader');
     group.pass(TIMING.electionMsMin + TIMING.heartbeatMs);
-    expect(leader.events.some((event) => event.kind === 'stepped-down' && event.why === 'its disk has not confirmed a write')).toBe(true);
+    expect(
+      leader.events.some(
+        (event) => event.kind === 'stepped-down' && event.why === 'its disk has not confirmed a write',
+      ),
+    ).toBe(true);
     group.pass(3 * LONG);
     expect(group.leader).toBeDefined();
     expect(group.leader).not.toBe(leader);
   });
 
   test('C-32: what is proposed and not committed is bounded, and so is what is on the way to one server', () => {
-    const group = new Group(['ada', 'bob', 'cyd'], { limits: { uncommittedEntriesMax: 20, appendBytesMax: 600, inflightMessagesMax: 3 } });
+    const group = new Group(['ada', 'bob', 'cyd'], {
+      limits: { uncommittedEntriesMax: 20, appendBytesMax: 600, inflightMessagesMax: 3 },
+    });
     const leader = group.elect();
     group.passes = (from) => from === leader;
     const before = leader.sent.length;
     for (let turn = 0; turn < 30; turn += 1) group.propose(leader, 'x'.repeat(100));
-    expect(leader.answers.filter((answer) => answer.kind === 'refused' && answer.refusal.code === 'busy')).toHaveLength(10);
-    const sent = leader.sent.slice(before).filter((message) => message.kind === 'append-request' && message.entries.length > 0);
+    expect(leader.answers.filter((answer) => answer.kind === 'refused' && answer.refusal.code === 'busy')).toHaveLength(
+      10,
+    );
+    const sent = leader.sent
+      .slice(before)
+      .filter((message) => message.kind === 'append-request' && message.entries.length > 0);
     expect(sent.length).toBeLessThanOrEqual(6);
     group.propose(leader, 'x'.repeat(4_000));
     group.passes = () => true;

@@ -12,11 +12,18 @@ export function resetElection(node: RaftNode): void {
   const { electionMsMin, electionMsMax } = node.timing;
   // A witness waits longer, so that any other voter can win first (C-42).
   const patience = (isWitness(node.config, node.self) ? electionMsMax : 0) + node.stalls.slackMs(node.now.mono);
-  node.electionAt = node.mayStand ? node.now.mono + patience + electionMsMin + node.now.chance * (electionMsMax - electionMsMin) : NEVER;
+  node.electionAt = node.mayStand
+    ? node.now.mono + patience + electionMsMin + node.now.chance * (electionMsMax - electionMsMin)
+    : NEVER;
 }
 
 /** Follow a term, and its leader if known. */
-export function becomeFollower(node: RaftNode, term: number, leader: ServerId | null, why = `term ${term} began`): void {
+export function becomeFollower(
+  node: RaftNode,
+  term: number,
+  leader: ServerId | null,
+  why = `term ${term} began`,
+): void {
   if (term > node.term) node.setTerm(term, null);
   if (node.leading !== null) endLeading(node, why);
   node.role = 'follower';
@@ -33,7 +40,8 @@ export function becomeFollower(node: RaftNode, term: number, leader: ServerId | 
 export function resume(node: RaftNode): boolean {
   const { config, log } = node;
   const isSole = node.isAlone && config.learners.length === 0 && node.damagedSince === null;
-  if (!isSole || log.lastIndex === 0 || node.term !== log.end.term || (node.vote !== null && node.vote !== node.self)) return false;
+  if (!isSole || log.lastIndex === 0 || node.term !== log.end.term || (node.vote !== null && node.vote !== node.self))
+    return false;
   node.vote = node.self;
   node.commit = log.lastIndex;
   lead(node, log.lastIndex);
@@ -83,6 +91,10 @@ function endLeading(node: RaftNode, why: string): void {
   if (leading.transfer !== null) node.event({ kind: 'transfer-ended', to: leading.transfer.to, done: true });
   for (const { key } of leading.waiting.values()) node.answer({ kind: 'unknown', key });
   if (leading.changeKey !== null) node.answer({ kind: 'unknown', key: leading.changeKey });
-  const refusal: Refusal = { code: 'not-leader', why: 'this node stopped leading before the read was confirmed', leader: null };
+  const refusal: Refusal = {
+    code: 'not-leader',
+    why: 'this node stopped leading before the read was confirmed',
+    leader: null,
+  };
   for (const { id } of leading.reads) node.answer({ kind: 'unreadable', id, refusal });
 }

@@ -28,11 +28,19 @@ export function onCaptured(node: RaftNode, index: number, captured: CapturedStat
 export function tellState(node: RaftNode): void {
   const { leader, now, self, taker, term, timing } = node;
   const { candidate } = taker;
-  if (candidate === null || leader === null || leader === self || now.mono - node.toldStateAt < timing.electionMsMin) return;
+  if (candidate === null || leader === null || leader === self || now.mono - node.toldStateAt < timing.electionMsMin)
+    return;
   if (!isVoter(node.configs.at(candidate.base.index), self) || node.damagedSince !== null) return;
   node.toldStateAt = now.mono;
   const { base, form, digest } = candidate;
-  node.tell(leader, { kind: 'state-told', term, index: base.index, form, digest, signature: signatureOf(node, digest) });
+  node.tell(leader, {
+    kind: 'state-told',
+    term,
+    index: base.index,
+    form,
+    digest,
+    signature: signatureOf(node, digest),
+  });
 }
 
 export function onStateTold(node: RaftNode, from: ServerId, message: StateReport): void {
@@ -45,15 +53,24 @@ export function onStateTold(node: RaftNode, from: ServerId, message: StateReport
 export function nameState(node: RaftNode): void {
   const { leading, log, options, self, taker } = node;
   const { candidate } = taker;
-  if (candidate === null || leading === null || node.commit < leading.firstIndex || isNamed(node, candidate.base.index)) return;
+  if (candidate === null || leading === null || node.commit < leading.firstIndex || isNamed(node, candidate.base.index))
+    return;
   const { base, digest, form } = candidate;
   const config = node.configs.at(base.index);
   const uncommitted = log.between(node.commit, log.lastIndex + 1);
   const told = [...leading.states].filter(([voter, state]) => {
     if (state.index !== base.index || state.form !== form || !isVoter(config, voter)) return false;
-    return verifySnapshot(options.crypto, options.keyOf(voter, null, uncommitted), options.mesh, state.digest, state.signature);
+    return verifySnapshot(
+      options.crypto,
+      options.keyOf(voter, null, uncommitted),
+      options.mesh,
+      state.digest,
+      state.signature,
+    );
   });
-  const words = told.flatMap(([voter, state]) => (bytesEqual(state.digest, digest) ? [{ voter, signature: state.signature }] : []));
+  const words = told.flatMap(([voter, state]) =>
+    bytesEqual(state.digest, digest) ? [{ voter, signature: state.signature }] : [],
+  );
   if (isVoter(config, self)) words.push({ voter: self, signature: signatureOf(node, digest) });
   if (words.length < quorumOf(config)) return maybeDoubt(node, base.index, config, told);
   appendOwn(node, ENTRY_KINDS.digest, encodeNamedState({ index: base.index, form, digest, words }), null);
@@ -66,11 +83,18 @@ function signatureOf({ options }: RaftNode, digest: Uint8Array): Uint8Array {
 
 function isNamed({ log }: RaftNode, index: number): boolean {
   const entries = log.between(index, log.lastIndex + 1);
-  return entries.some(({ entry }) => entry.kind === ENTRY_KINDS.digest && decodeNamedState(entry.body)?.index === index);
+  return entries.some(
+    ({ entry }) => entry.kind === ENTRY_KINDS.digest && decodeNamedState(entry.body)?.index === index,
+  );
 }
 
 /** If enough other voters agree on a different digest, the leader's own state is wrong. */
-function maybeDoubt(node: RaftNode, index: number, config: Configuration, told: readonly (readonly [ServerId, StateReport])[]): void {
+function maybeDoubt(
+  node: RaftNode,
+  index: number,
+  config: Configuration,
+  told: readonly (readonly [ServerId, StateReport])[],
+): void {
   const counts = new Map<string, number>();
   for (const [, { digest }] of told) counts.set(hex(digest), (counts.get(hex(digest)) ?? 0) + 1);
   if (Math.max(0, ...counts.values()) < quorumOf(config)) return;
@@ -85,5 +109,8 @@ export function isProperlyNamed(node: RaftNode, { entry }: SealedEntry, uncommit
   if (named === undefined || named.index >= entry.index) return false;
   const config = node.configs.behind(uncommitted).known(named.index);
   // The configuration at that index is no longer known, and a snapshot that old is never used.
-  return config === undefined || isSignedByQuorum(node.options, named, config, (voter) => node.options.keyOf(voter, null, uncommitted));
+  return (
+    config === undefined ||
+    isSignedByQuorum(node.options, named, config, (voter) => node.options.keyOf(voter, null, uncommitted))
+  );
 }

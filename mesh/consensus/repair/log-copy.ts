@@ -58,9 +58,11 @@ export class LogCopy implements WholeLog {
       if (sealed === undefined) return { why: 'an entry does not decode' };
       const { entry } = sealed;
       if (entry.index !== end.index + 1) continue;
-      if (!bytesEqual(entry.previous, end.digest) || entry.term < end.term) return { why: `entry ${entry.index} does not continue the chain` };
+      if (!bytesEqual(entry.previous, end.digest) || entry.term < end.term)
+        return { why: `entry ${entry.index} does not continue the chain` };
       if ((entry.kind === 'genesis') !== (entry.index === 1)) return { why: 'a log begins with its genesis' };
-      if (!verifyEntry(crypto, this.#keys.keyInWhole(entry), sealed)) return { why: `entry ${entry.index} is not signed by an authorised voter` };
+      if (!verifyEntry(crypto, this.#keys.keyInWhole(entry), sealed))
+        return { why: `entry ${entry.index} is not signed by an authorised voter` };
       this.#keys.took(entry);
       this.entries.push(sealed);
       this.#bytes += bytes.length + signature.length;
@@ -77,7 +79,14 @@ export class LogCopy implements WholeLog {
       this.wants = { kind: 'fetch-snapshot', ...taken };
       return 'more';
     }
-    const judged = judgeSnapshot({ ...this.#options, proofEntriesMax: RAFT_LIMITS.proofEntriesMax, lineage: (content) => this.#lineageOf(content) }, taken);
+    const judged = judgeSnapshot(
+      {
+        ...this.#options,
+        proofEntriesMax: RAFT_LIMITS.proofEntriesMax,
+        lineage: (content) => this.#lineageOf(content),
+      },
+      taken,
+    );
     if (typeof judged === 'string') return { why: `its snapshot: ${judged}` };
     this.snapshot = { stored: judged.stored, kept: keptIn(this.#options.crypto, judged.stored) };
     this.entries = [...judged.stored.proof];

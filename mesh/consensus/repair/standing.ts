@@ -41,10 +41,19 @@ export function decodeStanding(body: Uint8Array): Standing | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();
   if ((fields !== FIELDS && fields !== FIELDS + MARK_FIELDS) || reader.uint() !== KIND) return undefined;
-  const [asks, isLed, commit, index, term] = [reader.uint(1), reader.uint(1), reader.uint(), reader.uint(), reader.uint()];
-  if (asks === undefined || isLed === undefined || commit === undefined || index === undefined || term === undefined) return undefined;
+  const [asks, isLed, commit, index, term] = [
+    reader.uint(1),
+    reader.uint(1),
+    reader.uint(),
+    reader.uint(),
+    reader.uint(),
+  ];
+  if (asks === undefined || isLed === undefined || commit === undefined || index === undefined || term === undefined)
+    return undefined;
   const repair = fields === FIELDS ? null : readMark(reader);
-  return repair === undefined || !reader.atEnd ? undefined : { kind: 'standing', asks: asks === 1, isLed: isLed === 1, repair, commit, end: { index, term } };
+  return repair === undefined || !reader.atEnd
+    ? undefined
+    : { kind: 'standing', asks: asks === 1, isLed: isLed === 1, repair, commit, end: { index, term } };
 }
 
 function readMark(reader: RmpReader): RepairMark | undefined {

@@ -11,7 +11,9 @@ export type WholeLog = Pick<StoredLog, 'snapshot' | 'entries'>;
 /** Its last entry. */
 export function endOf({ snapshot, entries }: WholeLog): LogBase {
   const last = entries.at(-1);
-  return last === undefined ? (snapshot?.stored.base ?? NO_BASE) : { index: last.entry.index, term: last.entry.term, digest: last.digest };
+  return last === undefined
+    ? (snapshot?.stored.base ?? NO_BASE)
+    : { index: last.entry.index, term: last.entry.term, digest: last.digest };
 }
 
 /** Marks the whole log committed. Term and vote are preserved, so that the server cannot vote twice in a term. */
@@ -23,5 +25,9 @@ export function hardStateFor(log: WholeLog, before: HardState | null, damagedSin
 
 /** The records of `ledger.journal`. */
 export function recordsOf({ snapshot, entries }: WholeLog, hard: HardState): readonly Uint8Array[] {
-  return [...(snapshot === null ? [] : packSnapshotPieces(snapshot.stored)), ...entries.map((sealed) => packEntry(sealed)), packHardState(hard)];
+  return [
+    ...(snapshot === null ? [] : packSnapshotPieces(snapshot.stored)),
+    ...entries.map((sealed) => packEntry(sealed)),
+    packHardState(hard),
+  ];
 }

@@ -8,7 +8,13 @@ import type { ServerId } from '../config/configuration.ts';
 import { openEntry, verifyEntry } from '../entry-codec.ts';
 import type { LogEntry, SealedEntry } from '../log.ts';
 import { decodeNamedState, DIGEST_ENTRY, isSignedByQuorum, signersOf } from './named-state.ts';
-import { decodeSnapshot, type SnapshotContent, snapshotDigest, type StoredSnapshot, unpackSnapshot } from './snapshot.ts';
+import {
+  decodeSnapshot,
+  type SnapshotContent,
+  snapshotDigest,
+  type StoredSnapshot,
+  unpackSnapshot,
+} from './snapshot.ts';
 
 /** The keys that entries are signed with, as they follow from the entries before. */
 export interface SignerKeys {
@@ -37,7 +43,10 @@ export interface JudgeOptions<Keys extends SignerKeys> {
 }
 
 /** Returns the reason if the snapshot is invalid. */
-export function judgeSnapshot<Keys extends SignerKeys>(options: JudgeOptions<Keys>, packed: Uint8Array): Judged<Keys> | string {
+export function judgeSnapshot<Keys extends SignerKeys>(
+  options: JudgeOptions<Keys>,
+  packed: Uint8Array,
+): Judged<Keys> | string {
   const { crypto, lineage, proofEntriesMax } = options;
   const parts = unpackSnapshot(packed);
   const content = parts === undefined ? undefined : decodeSnapshot(parts.bytes);
@@ -49,17 +58,28 @@ export function judgeSnapshot<Keys extends SignerKeys>(options: JudgeOptions<Key
   for (const { bytes, signature } of parts.proof) {
     const sealed = openEntry(crypto, bytes, signature);
     const before = proof.at(-1)?.digest ?? content.base.digest;
-    if (sealed === undefined || sealed.entry.index !== content.base.index + 1 + proof.length || !bytesEqual(sealed.entry.previous, before))
+    if (
+      sealed === undefined ||
+      sealed.entry.index !== content.base.index + 1 + proof.length ||
+      !bytesEqual(sealed.entry.previous, before)
+    )
       return 'the entries behind it do not continue it';
-    if (!verifyEntry(crypto, keys.keyFor(sealed.entry), sealed)) return 'the entries behind it are not signed by a voter';
+    if (!verifyEntry(crypto, keys.keyFor(sealed.entry), sealed))
+      return 'the entries behind it are not signed by a voter';
     keys.took(sealed.entry);
     proof.push(sealed);
   }
   const digest = snapshotDigest(crypto, parts.bytes);
   const last = proof.at(-1)?.entry;
   const named = last?.kind === DIGEST_ENTRY ? decodeNamedState(last.body) : undefined;
-  if (named === undefined || named.index !== content.base.index || !bytesEqual(named.digest, digest)) return 'its digest was not committed';
+  if (named === undefined || named.index !== content.base.index || !bytesEqual(named.digest, digest))
+    return 'its digest was not committed';
   const keyOf = (voter: ServerId): Uint8Array | undefined => keys.keyOf(voter);
   if (!isSignedByQuorum(options, named, content.config, keyOf)) return 'too few voters have signed its digest';
-  return { stored: { base: content.base, bytes: parts.bytes, digest, proof }, content, keys, signers: signersOf(options, named, keyOf) };
+  return {
+    stored: { base: content.base, bytes: parts.bytes, digest, proof },
+    content,
+    keys,
+    signers: signersOf(options, named, keyOf),
+  };
 }

@@ -49,7 +49,8 @@ export function decodeNamedState(body: Uint8Array): NamedState | undefined {
   const [index, form] = [reader.uint(), reader.uint()];
   const digest = reader.bin(32);
   const count = reader.arrayHead();
-  if (fields !== FIELDS || index === undefined || form === undefined || digest === undefined || count === undefined) return undefined;
+  if (fields !== FIELDS || index === undefined || form === undefined || digest === undefined || count === undefined)
+    return undefined;
   if (count > 2 * CONFIG_LIMITS.votersMax || count % 2 !== 0) return undefined;
   const words: StateSignature[] = [];
   for (let at = 0; at < count; at += 2) {

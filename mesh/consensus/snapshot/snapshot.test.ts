@@ -40,6 +40,9 @@ describe('snapshots', () => {
   test.each(refused)('$rule: $name is refused by its $gate', ({ gate, bytes: altered, signature }) => {
     const [whole] = accepted;
     if (gate === 'form') expect(decodeSnapshot(bytes(altered ?? whole!.bytes))).toBeUndefined();
-    else expect(verifySnapshot(crypto, takerKey, mesh, bytes(whole!.digest), bytes(signature ?? whole!.signature))).toBe(false);
+    else
+      expect(verifySnapshot(crypto, takerKey, mesh, bytes(whole!.digest), bytes(signature ?? whole!.signature))).toBe(
+        false,
+      );
   });
 });

@@ -35,7 +35,9 @@ const VERSION = 2;
 const FIELDS = 9;
 
 /** Everything in one array; the same bytes on every server that has applied the same entries. */
-export function encodeSnapshot(content: Omit<SnapshotContent, 'proposals'> & { readonly proposals: Uint8Array }): Uint8Array {
+export function encodeSnapshot(
+  content: Omit<SnapshotContent, 'proposals'> & { readonly proposals: Uint8Array },
+): Uint8Array {
   const writer = new RmpWriter(content.state.length + content.proposals.length + 4_096);
   writer.arrayHead(FIELDS);
   writer.int(VERSION);
@@ -62,10 +64,13 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent | undefined {
   const kept = readPacked(reader);
   const form = reader.uint();
   const state = reader.bin();
-  if (index === undefined || term === undefined || digest === undefined || config === undefined || table === undefined) return undefined;
+  if (index === undefined || term === undefined || digest === undefined || config === undefined || table === undefined)
+    return undefined;
   if (kept === undefined || form === undefined || state === undefined || !reader.atEnd) return undefined;
   const proposals = ProposalTable.decodeFrom(new RmpReader(table));
-  return proposals === undefined ? undefined : { base: { index, term, digest: digest.slice() }, config, proposals, kept, form, state: state.slice() };
+  return proposals === undefined
+    ? undefined
+    : { base: { index, term, digest: digest.slice() }, config, proposals, kept, form, state: state.slice() };
 }
 
 /** Snapshot and proof as they travel, in pieces. */
@@ -78,12 +83,16 @@ export function packSnapshot({ bytes, proof }: Pick<StoredSnapshot, 'bytes' | 'p
 }
 
 /** Decodes without verifying (see judge.ts). */
-export function unpackSnapshot(packed: Uint8Array): { readonly bytes: Uint8Array; readonly proof: readonly PackedEntry[] } | undefined {
+export function unpackSnapshot(
+  packed: Uint8Array,
+): { readonly bytes: Uint8Array; readonly proof: readonly PackedEntry[] } | undefined {
   const reader = new RmpReader(packed);
   const fields = reader.arrayHead();
   const bytes = reader.bin();
   const proof = readPacked(reader);
-  return fields !== 2 || bytes === undefined || proof === undefined || !reader.atEnd ? undefined : { bytes: bytes.slice(), proof };
+  return fields !== 2 || bytes === undefined || proof === undefined || !reader.atEnd
+    ? undefined
+    : { bytes: bytes.slice(), proof };
 }
 
 function writePacked(writer: RmpWriter, entries: readonly PackedEntry[]): void {
@@ -123,6 +132,12 @@ export function signSnapshot(crypto: CryptoPort, key: SignKey, mesh: Uint8Array,
   return crypto.sign(key, LABEL, mesh, digest);
 }
 
-export function verifySnapshot(crypto: CryptoPort, key: Uint8Array | undefined, mesh: Uint8Array, digest: Uint8Array, signature: Uint8Array): boolean {
+export function verifySnapshot(
+  crypto: CryptoPort,
+  key: Uint8Array | undefined,
+  mesh: Uint8Array,
+  digest: Uint8Array,
+  signature: Uint8Array,
+): boolean {
   return key !== undefined && crypto.verify(key, signature, LABEL, mesh, digest);
 }

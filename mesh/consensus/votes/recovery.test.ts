@@ -5,7 +5,11 @@ import { VoteRecovery } from './recovery.ts';
 function isDone(voters: string, learners: string, answered: string, { isLate = true, promote = true } = {}): boolean {
   const recovery = new VoteRecovery();
   for (const from of answered) recovery.take(from, 1);
-  const config = { voters: voters.split(''), learners: learners.split('').map((id) => ({ id, promote, incarnation: 1 })), quorum: null };
+  const config = {
+    voters: voters.split(''),
+    learners: learners.split('').map((id) => ({ id, promote, incarnation: 1 })),
+    quorum: null,
+  };
   return recovery.check(config, 's', isLate);
 }
 

@@ -29,7 +29,8 @@ export class VoteRecovery {
   check(config: Configuration, self: ServerId, isLate: boolean): boolean {
     if (this.#done) return true;
     if (config.voters.length === 0) return false;
-    const lacking = (by: Configuration): number => quorumOf(by) - by.voters.filter((voter) => voter === self || this.#answered.has(voter)).length;
+    const lacking = (by: Configuration): number =>
+      quorumOf(by) - by.voters.filter((voter) => voter === self || this.#answered.has(voter)).length;
     // A learner can replace the answer of one voter only.
     this.#done = lacking(config) <= 0 || (isLate && lacking(config) === 1 && lacking(foreseen(config, self)) <= 0);
     return this.#done;
@@ -37,7 +38,9 @@ export class VoteRecovery {
 
   /** The servers that still have to be asked. */
   missing(config: Configuration, self: ServerId, isLate: boolean): readonly ServerId[] {
-    return (isLate ? foreseen(config, self) : config).voters.filter((voter) => voter !== self && !this.#answered.has(voter));
+    return (isLate ? foreseen(config, self) : config).voters.filter(
+      (voter) => voter !== self && !this.#answered.has(voter),
+    );
   }
 }
 

@@ -29,7 +29,13 @@ export interface VotePort {
 }
 
 /** Verify and decode; see {@link VotePort.open}. */
-export function openVote(crypto: CryptoPort, mesh: Uint8Array, key: Uint8Array, voter: ServerId, object: SignedObject): SignedVote | undefined {
+export function openVote(
+  crypto: CryptoPort,
+  mesh: Uint8Array,
+  key: Uint8Array,
+  voter: ServerId,
+  object: SignedObject,
+): SignedVote | undefined {
   if (!verifyObject(crypto, key, LABELS.statement, object)) return undefined;
   const statement = decodeStatement(object.body);
   if (statement?.kind !== 'vote' || aidText(statement.aid) !== voter) return undefined;

@@ -6,7 +6,9 @@ test.each([10, 3_936, 3_937, 7_840, 131_072])('a body of %i bytes crosses the sm
   const body = Uint8Array.from({ length }, (_, index) => index % 251);
   const [parts, reassembler, link] = [fragment(body, 3_936), new Reassembler(), {}];
   expect(Math.max(...parts.map((part) => part.length))).toBeLessThanOrEqual(3_936);
-  expect(parts.flatMap((part) => reassembler.take(link, part) ?? []).map((whole) => bytesEqual(whole, body))).toEqual([true]);
+  expect(parts.flatMap((part) => reassembler.take(link, part) ?? []).map((whole) => bytesEqual(whole, body))).toEqual([
+    true,
+  ]);
 });
 
 test('fragments beyond the largest message are not collected', () => {

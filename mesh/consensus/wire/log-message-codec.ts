@@ -112,7 +112,11 @@ function read(reader: RmpReader, kind: number | undefined, fields: number | unde
   return why === undefined ? undefined : { kind: 'refused', term, key, why };
 }
 
-function readSnapshot(reader: RmpReader, kind: typeof FETCH_SNAPSHOT | typeof SNAPSHOT, fields: number | undefined): LogMessage | undefined {
+function readSnapshot(
+  reader: RmpReader,
+  kind: typeof FETCH_SNAPSHOT | typeof SNAPSHOT,
+  fields: number | undefined,
+): LogMessage | undefined {
   const index = reader.uint();
   const bytes = kind === SNAPSHOT ? reader.uint(RAFT_LIMITS.snapshotBytesMax) : 0;
   const offset = reader.uint(RAFT_LIMITS.snapshotBytesMax);
@@ -151,5 +155,7 @@ function readKey(reader: RmpReader): ProposalKey | undefined {
   const aid = reader.bin(32);
   const incarnation = reader.uint();
   const request = reader.uint();
-  return aid === undefined || incarnation === undefined || request === undefined ? undefined : { aid: aid.slice(), incarnation, request };
+  return aid === undefined || incarnation === undefined || request === undefined
+    ? undefined
+    : { aid: aid.slice(), incarnation, request };
 }

@@ -23,7 +23,8 @@ describe('the bytes of consensus messages', () => {
   test.each(Object.entries(CONSENSUS_MESSAGES))('%s: survives, and cut or lengthened is nothing', (_, message) => {
     const bytes = encodeConsensusMessage(message);
     expect(decodeConsensusMessage(bytes)).toEqual(message);
-    for (let length = 0; length < bytes.length; length += 1) expect(decodeConsensusMessage(bytes.subarray(0, length))).toBe(undefined);
+    for (let length = 0; length < bytes.length; length += 1)
+      expect(decodeConsensusMessage(bytes.subarray(0, length))).toBe(undefined);
     expect(decodeConsensusMessage(Uint8Array.of(...bytes, 0))).toBe(undefined);
     expect(decodeLogMessage(bytes), 'another kind of frame').toBe(undefined);
   });
@@ -35,7 +36,8 @@ describe('the bytes of consensus messages', () => {
       expect(message, name).toMatchObject({ kind, term });
       expect(hex(encodeConsensusMessage(message!)), name).toBe(bytes);
     }
-    for (const { name, bytes } of vectors.refused) expect(decodeConsensusMessage(fromHex(bytes)!), name).toBe(undefined);
+    for (const { name, bytes } of vectors.refused)
+      expect(decodeConsensusMessage(fromHex(bytes)!), name).toBe(undefined);
   });
 
   test('what is kept does not lie in the received frame', () => {
@@ -60,7 +62,8 @@ describe('the bytes of consensus messages', () => {
   });
 
   test('entries are bounded, one by one, together and in number', () => {
-    const decodes = (sizes: readonly number[]): boolean => decodeConsensusMessage(encodeConsensusMessage(entriesOf(sizes))) !== undefined;
+    const decodes = (sizes: readonly number[]): boolean =>
+      decodeConsensusMessage(encodeConsensusMessage(entriesOf(sizes))) !== undefined;
     expect(decodes([LOG_LIMITS.entryBytesMax])).toBe(true);
     expect(decodes([LOG_LIMITS.entryBytesMax + 1])).toBe(false);
     const many = Math.floor(RAFT_LIMITS.appendBytesMax / LOG_LIMITS.entryBytesMax);

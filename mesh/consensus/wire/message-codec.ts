@@ -42,7 +42,9 @@ const FIELDS: Readonly<Record<ConsensusMessage['kind'], number>> = {
   'state-told': 6,
 };
 
-const kindOf = new Map<number, ConsensusMessage['kind']>(Object.entries(KINDS).map(([kind, number]) => [number, kind as ConsensusMessage['kind']]));
+const kindOf = new Map<number, ConsensusMessage['kind']>(
+  Object.entries(KINDS).map(([kind, number]) => [number, kind as ConsensusMessage['kind']]),
+);
 
 /** Reused by every call. */
 const scratch = new RmpWriter(1_024);
@@ -138,7 +140,11 @@ function readRest(reader: RmpReader, kind: ConsensusMessage['kind'], term: numbe
       const entries = readEntries(reader, RAFT_LIMITS.uncommittedEntriesMax);
       const commit = reader.uint();
       const round = reader.uint();
-      return previous === undefined || digest === undefined || entries === undefined || commit === undefined || round === undefined
+      return previous === undefined ||
+        digest === undefined ||
+        entries === undefined ||
+        commit === undefined ||
+        round === undefined
         ? undefined
         : { kind, term, previous, digest: digest.slice(), entries, commit, round };
     }
@@ -149,7 +155,14 @@ function readRest(reader: RmpReader, kind: ConsensusMessage['kind'], term: numbe
       const hint = readEnd(reader);
       const incarnation = reader.uint();
       const damaged = readFlag(reader);
-      if (round === undefined || accepted === undefined || match === undefined || hint === undefined || incarnation === undefined) return undefined;
+      if (
+        round === undefined ||
+        accepted === undefined ||
+        match === undefined ||
+        hint === undefined ||
+        incarnation === undefined
+      )
+        return undefined;
       return damaged === undefined ? undefined : { kind, term, round, accepted, match, hint, incarnation, damaged };
     }
     case 'snapshot-request':
@@ -157,7 +170,14 @@ function readRest(reader: RmpReader, kind: ConsensusMessage['kind'], term: numbe
     case 'snapshot-reply': {
       const [round, index, offset, incarnation] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()];
       const damaged = readFlag(reader);
-      if (round === undefined || index === undefined || offset === undefined || incarnation === undefined || damaged === undefined) return undefined;
+      if (
+        round === undefined ||
+        index === undefined ||
+        offset === undefined ||
+        incarnation === undefined ||
+        damaged === undefined
+      )
+        return undefined;
       return { kind, term, round, index, offset, incarnation, damaged };
     }
     case 'timeout-now':
@@ -174,16 +194,23 @@ function readRest(reader: RmpReader, kind: ConsensusMessage['kind'], term: numbe
     case 'state-told': {
       const [index, form] = [reader.uint(), reader.uint()];
       const [digest, signature] = [reader.bin(32), reader.bin(64)];
-      if (index === undefined || form === undefined || digest === undefined || signature === undefined) return undefined;
+      if (index === undefined || form === undefined || digest === undefined || signature === undefined)
+        return undefined;
       return { kind, term, index, form, digest: digest.slice(), signature: signature.slice() };
     }
   }
 }
 
 function readSnapshot(reader: RmpReader, term: number): SnapshotRequest | undefined {
-  const [round, index, bytes, offset] = [reader.uint(), reader.uint(), reader.uint(RAFT_LIMITS.snapshotBytesMax), reader.uint(RAFT_LIMITS.snapshotBytesMax)];
+  const [round, index, bytes, offset] = [
+    reader.uint(),
+    reader.uint(),
+    reader.uint(RAFT_LIMITS.snapshotBytesMax),
+    reader.uint(RAFT_LIMITS.snapshotBytesMax),
+  ];
   const piece = reader.bin();
-  if (round === undefined || index === undefined || bytes === undefined || offset === undefined || piece === undefined) return undefined;
+  if (round === undefined || index === undefined || bytes === undefined || offset === undefined || piece === undefined)
+    return undefined;
   if (piece.length > RAFT_LIMITS.snapshotPieceBytes) return undefined;
   return { kind: 'snapshot-request', term, round, index, bytes, offset, piece: piece.slice() };
 }

@@ -99,7 +99,11 @@ export class DiskGuard {
   #maybeResume(): void {
     const waitedMs = performance.now() - this.#attemptedAt;
     if (waitedMs > 3 * LIMITS.diskRetryMsMax) this.#attempts = 0;
-    if (waitedMs < Math.min(LIMITS.diskRetryMsMax, LIMITS.diskLookMs * (2 ** this.#attempts - 2)) || !this.#monitor.isWritable()) return;
+    if (
+      waitedMs < Math.min(LIMITS.diskRetryMsMax, LIMITS.diskLookMs * (2 ** this.#attempts - 2)) ||
+      !this.#monitor.isWritable()
+    )
+      return;
     this.#attempts += 1;
     this.#attemptedAt = performance.now();
     this.#host.resume();

@@ -7,7 +7,9 @@ import type { Persist } from '#mesh/node/state/step.ts';
  * `paused`: it stays connected, but neither follows the log nor signs a statement.
  * `offline`: it shows what is on its disk and says nothing to other nodes.
  */
-export type DiskState = { readonly mode: 'ok' | 'full' } | { readonly mode: 'paused' | 'offline'; readonly fault: Fault };
+export type DiskState =
+  | { readonly mode: 'ok' | 'full' }
+  | { readonly mode: 'paused' | 'offline'; readonly fault: Fault };
 
 export function isWriteFault(error: unknown): error is Fault {
   return (['RN-MESH-102', 'RN-MESH-103', 'RN-MESH-106'] as const).some((code) => isFault(error, code));
@@ -21,7 +23,8 @@ export class DeferredRecords {
   add(records: readonly Persist[]): boolean {
     const keys = records.map(keyOf);
     if (keys.includes(undefined)) return false;
-    for (const [index, record] of records.entries()) if (keys[index] !== null) this.#newest.set(String(keys[index]), record);
+    for (const [index, record] of records.entries())
+      if (keys[index] !== null) this.#newest.set(String(keys[index]), record);
     return true;
   }
 

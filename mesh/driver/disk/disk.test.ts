@@ -13,7 +13,8 @@ test('a write on a full disk takes what it needs from the reserve, and fails onc
   const calls = reserve.backing({
     ...fs,
     writeSync: (file, buffer, offset, length, position) => {
-      if (reserve.bytes + fs.statSync(path).size + length > 100_000) throw Object.assign(new Error('full'), { code: 'ENOSPC' });
+      if (reserve.bytes + fs.statSync(path).size + length > 100_000)
+        throw Object.assign(new Error('full'), { code: 'ENOSPC' });
       return fs.writeSync(file, buffer, offset, length, position);
     },
   });

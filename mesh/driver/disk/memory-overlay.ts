@@ -13,12 +13,21 @@ export function createMemoryOverlay(): DiskCalls {
   let descriptors = 0;
 
   const find = (path: string): File | null => {
-    if (!files.has(path)) files.set(path, fs.lstatSync(path, { throwIfNoEntry: false })?.isFile() === true ? { bytes: fs.readFileSync(path) } : null);
+    if (!files.has(path))
+      files.set(
+        path,
+        fs.lstatSync(path, { throwIfNoEntry: false })?.isFile() === true ? { bytes: fs.readFileSync(path) } : null,
+      );
     return files.get(path) ?? null;
   };
   const existing = (path: string): File => find(path) ?? fail('ENOENT');
   const opened = (descriptor: number): File => open.get(descriptor) ?? fail('EBADF');
-  const statOf = ({ bytes }: File): FileStat => ({ size: bytes.length, mtimeMs: 0, isFile: () => true, isDirectory: () => false });
+  const statOf = ({ bytes }: File): FileStat => ({
+    size: bytes.length,
+    mtimeMs: 0,
+    isFile: () => true,
+    isDirectory: () => false,
+  });
 
   return {
     openSync(path, flags) {
@@ -50,7 +59,8 @@ export function createMemoryOverlay(): DiskCalls {
     },
     fsyncSync: () => undefined,
     fdatasyncSync: () => undefined,
-    ftruncateSync: (descriptor, length) => void (opened(descriptor).bytes = opened(descriptor).bytes.subarray(0, length)),
+    ftruncateSync: (descriptor, length) =>
+      void (opened(descriptor).bytes = opened(descriptor).bytes.subarray(0, length)),
     renameSync: (path, newPath) => void files.set(newPath, existing(path)).set(path, null),
     linkSync: (path, newPath) => void files.set(newPath, find(newPath) === null ? existing(path) : fail('EEXIST')),
     unlinkSync: (path) => void files.set(path, null),

@@ -35,7 +35,8 @@ export class Reserve {
     return {
       ...calls,
       openSync: (path, flags, mode) => this.#retry(0, () => calls.openSync(path, flags, mode)),
-      writeSync: (descriptor, buffer, offset, length, position) => this.#retry(length, () => calls.writeSync(descriptor, buffer, offset, length, position)),
+      writeSync: (descriptor, buffer, offset, length, position) =>
+        this.#retry(length, () => calls.writeSync(descriptor, buffer, offset, length, position)),
       renameSync: (path, newPath) => this.#retry(0, () => calls.renameSync(path, newPath)),
       linkSync: (path, newPath) => this.#retry(0, () => calls.linkSync(path, newPath)),
     };

@@ -93,7 +93,8 @@ export class OperatorChannel extends Duplex {
   override _writev(chunks: { chunk: Uint8Array }[], done: () => void): void {
     const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk));
     let hasRoom = true;
-    for (let at = 0; at < bytes.length; at += PLAINTEXT_BYTES_MAX) hasRoom = this.send(bytes.subarray(at, at + PLAINTEXT_BYTES_MAX));
+    for (let at = 0; at < bytes.length; at += PLAINTEXT_BYTES_MAX)
+      hasRoom = this.send(bytes.subarray(at, at + PLAINTEXT_BYTES_MAX));
     if (hasRoom) done();
     else this.#onDrain = done;
   }

@@ -25,7 +25,9 @@ export type MeshContext = z.infer<typeof context>;
 export type Contexts = z.infer<typeof file>;
 
 export function readContexts(env: Environment): Contexts {
-  return withFile(env, (path) => (existsSync(path) ? file.parse(JSON.parse(readFileSync(path, 'utf8').trim())) : { current: null, contexts: [] }));
+  return withFile(env, (path) =>
+    existsSync(path) ? file.parse(JSON.parse(readFileSync(path, 'utf8').trim())) : { current: null, contexts: [] },
+  );
 }
 
 export function updateContexts(env: Environment, change: (before: Contexts) => Partial<Contexts>): void {
@@ -41,12 +43,21 @@ export function updateContexts(env: Environment, change: (before: Contexts) => P
 }
 
 /** Saves a mesh as the newest context and returns its name. Another mesh of the same name is kept. */
-export function addContext(env: Environment, mesh: { readonly id: string; readonly name: string }, members: readonly KnownMember[]): string {
+export function addContext(
+  env: Environment,
+  mesh: { readonly id: string; readonly name: string },
+  members: readonly KnownMember[],
+): string {
   const { contexts } = readContexts(env);
   const others = contexts.filter(({ meshId }) => meshId !== mesh.id);
   const isTaken = mesh.name === LOCAL_CONTEXT || others.some((other) => other.name === mesh.name);
-  const name = contexts.find(({ meshId }) => meshId === mesh.id)?.name ?? (isTaken ? `${mesh.name}-${mesh.id.slice(0, 6)}` : mesh.name);
-  updateContexts(env, () => ({ current: null, contexts: [...others, { name, meshId: mesh.id, members: [...members] }] }));
+  const name =
+    contexts.find(({ meshId }) => meshId === mesh.id)?.name ??
+    (isTaken ? `${mesh.name}-${mesh.id.slice(0, 6)}` : mesh.name);
+  updateContexts(env, () => ({
+    current: null,
+    contexts: [...others, { name, meshId: mesh.id, members: [...members] }],
+  }));
   return name;
 }
 
@@ -54,7 +65,9 @@ export function findContext({ contexts }: Contexts, name: string): MeshContext {
   const found = contexts.find((each) => each.name === name);
   if (found !== undefined) return found;
   const names = [LOCAL_CONTEXT, ...contexts.map((each) => each.name)].join(', ');
-  throw new Fault('RN-CLI-001', `there is no context '${name}'`, { next: `Use one of ${names}, or run \`robonet context add HOST\`.` });
+  throw new Fault('RN-CLI-001', `there is no context '${name}'`, {
+    next: `Use one of ${names}, or run \`robonet context add HOST\`.`,
+  });
 }
 
 function withFile<Result>(env: Environment, action: (path: string) => Result): Result {
@@ -63,7 +76,11 @@ function withFile<Result>(env: Environment, action: (path: string) => Result): R
     try {
       return action(path);
     } catch (error) {
-      throw new Fault('RN-MESH-133', `cannot use ${path}: ${error instanceof z.ZodError ? 'it is damaged' : messageOf(error)}`, { cause: error });
+      throw new Fault(
+        'RN-MESH-133',
+        `cannot use ${path}: ${error instanceof z.ZodError ? 'it is damaged' : messageOf(error)}`,
+        { cause: error },
+      );
     }
   });
 }

@@ -45,7 +45,8 @@ export class OperatorGateway {
   }
 
   closeRevoked(): void {
-    for (const [channel, key] of this.#open) if (this.#host.swarm()?.ledger?.approvals.operators.has(key) !== true) channel.destroy();
+    for (const [channel, key] of this.#open)
+      if (this.#host.swarm()?.ledger?.approvals.operators.has(key) !== true) channel.destroy();
   }
 
   close(): void {
@@ -69,7 +70,13 @@ export class OperatorGateway {
       .slice(0, LIMITS.membersMax)
       .map(({ aid, name, address, access }): KnownMember => {
         const member = swarm.ledger?.registry.members.get(aid);
-        return { aid, name, address, establishment: member === undefined ? null : hex(member.establishment), mayStartWork: access?.rights.work };
+        return {
+          aid,
+          name,
+          address,
+          establishment: member === undefined ? null : hex(member.establishment),
+          mayStartWork: access?.rights.work,
+        };
       });
     authenticated();
     reply({ mesh: { id: mesh.id, name: mesh.name }, operator: { name: operator.name, role: operator.role }, members });
@@ -87,9 +94,17 @@ export class OperatorGateway {
     const self = this.#host.swarm()?.self;
     if (first === undefined || self === undefined || !this.#handshakes.take(1, performance.now())) return undefined;
     const ephemeral = crypto.dhKey(entropy(KEY_BYTES));
-    const handshake = createHandshake(crypto, { pattern: 'XX', initiator: false, prologue: PREFACE, staticKey: self.staticKey, ephemeral });
+    const handshake = createHandshake(crypto, {
+      pattern: 'XX',
+      initiator: false,
+      prologue: PREFACE,
+      staticKey: self.staticKey,
+      ephemeral,
+    });
     if (handshake.read(first).kind !== 'ok') return undefined;
-    channel.send(handshake.write(utf8(JSON.stringify(self.established.events.map((event) => base64url(packObject(event)))))));
+    channel.send(
+      handshake.write(utf8(JSON.stringify(self.established.events.map((event) => base64url(packObject(event)))))),
+    );
     const third = await channel.receive();
     if (third === undefined || handshake.read(third).kind !== 'ok') return undefined;
     channel.useKeys(handshake.split());

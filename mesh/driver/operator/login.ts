@@ -59,8 +59,11 @@ export async function login(address: Address, options: LoginOptions): Promise<Lo
     const aid = await authenticate(channel, options);
     const answer = parse(reply, await next(channel));
     if ('refused' in answer) {
-      if (answer.refused === 'unknown-key') throw new Fault('RN-MESH-131', 'your key is not an operator of this mesh, or was revoked');
-      throw new Error(answer.refused === 'busy' ? 'you have too many connections to it' : 'it is not an active member of a mesh');
+      if (answer.refused === 'unknown-key')
+        throw new Fault('RN-MESH-131', 'your key is not an operator of this mesh, or was revoked');
+      throw new Error(
+        answer.refused === 'busy' ? 'you have too many connections to it' : 'it is not an active member of a mesh',
+      );
     }
     channel.startStream(LIMITS.memberSilenceMsMax);
     return { ...answer, channel, address, aid };
@@ -75,7 +78,13 @@ export async function login(address: Address, options: LoginOptions): Promise<Lo
 async function authenticate(channel: OperatorChannel, { signer, accepts }: LoginOptions): Promise<string> {
   const crypto = createNodeCrypto();
   const [staticKey, ephemeral] = [crypto.dhKey(randomBytes(32)), crypto.dhKey(randomBytes(32))];
-  const handshake = createHandshake(crypto, { pattern: 'XX', initiator: true, prologue: PREFACE, staticKey, ephemeral });
+  const handshake = createHandshake(crypto, {
+    pattern: 'XX',
+    initiator: true,
+    prologue: PREFACE,
+    staticKey,
+    ephemeral,
+  });
   channel.send(handshake.write());
   const second = handshake.read(await next(channel));
   if (second.kind !== 'ok') throw new Error(second.why);
@@ -83,10 +92,14 @@ async function authenticate(channel: OperatorChannel, { signer, accepts }: Login
     (text) => unpackObject(new Uint8Array(Buffer.from(text, 'base64url')), NOISE_MESSAGE_BYTES_MAX) ?? [],
   );
   const verdict = verifyEstablishment(crypto, events);
-  if (verdict.kind !== 'valid' || !bytesEqual(verdict.established.staticKey, handshake.remoteStatic ?? new Uint8Array(0)))
+  if (
+    verdict.kind !== 'valid' ||
+    !bytesEqual(verdict.established.staticKey, handshake.remoteStatic ?? new Uint8Array(0))
+  )
     throw new Error('it did not prove its identity');
   const { established } = verdict;
-  if (!accepts(established)) throw new Fault('RN-MESH-132', `the node has the unexpected fingerprint ${fingerprintOf(established.aid)}`);
+  if (!accepts(established))
+    throw new Fault('RN-MESH-132', `the node has the unexpected fingerprint ${fingerprintOf(established.aid)}`);
   channel.send(handshake.write());
   channel.useKeys(handshake.split());
   channel.send(concat(signer.publicKey, await signer.sign(loginMessage(handshake.hash))));

@@ -22,15 +22,25 @@ export function sshPublicKey(publicKey: Uint8Array): string {
 }
 
 export function encodeOpenSshKey({ publicKey, seed }: SignKey): string {
-  const secret = Buffer.concat([u32(0), u32(0), fields(TYPE, publicKey, Buffer.concat([seed, publicKey]), 'robonet operator')]);
+  const secret = Buffer.concat([
+    u32(0),
+    u32(0),
+    fields(TYPE, publicKey, Buffer.concat([seed, publicKey]), 'robonet operator'),
+  ]);
   const padding = Uint8Array.from({ length: -secret.length & 7 }, (_, index) => index + 1);
-  const body = Buffer.concat([MAGIC, fields('none', 'none', ''), u32(1), fields(fields(TYPE, publicKey), Buffer.concat([secret, padding]))]);
+  const body = Buffer.concat([
+    MAGIC,
+    fields('none', 'none', ''),
+    u32(1),
+    fields(fields(TYPE, publicKey), Buffer.concat([secret, padding])),
+  ]);
   return `-----BEGIN OPENSSH PRIVATE KEY-----\n${body.toString('base64').replaceAll(/.{1,70}/g, '$&\n')}-----END OPENSSH PRIVATE KEY-----\n`;
 }
 
 /** Reads a private key file or a public key line. */
 export function decodeOpenSshKey(text: string): OpenSshKey | undefined {
-  const [, line, armored] = /^(?:ssh-ed25519\s+(\S+)|-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END)/.exec(text.trim()) ?? [];
+  const [, line, armored] =
+    /^(?:ssh-ed25519\s+(\S+)|-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END)/.exec(text.trim()) ?? [];
   const bytes = Buffer.from(line ?? armored ?? '', 'base64');
   // The public key always follows its type in the clear. An unencrypted file repeats it before the secret.
   const publicKey = keyAfter(bytes, fields(TYPE), u32(KEY_BYTES));
@@ -43,5 +53,7 @@ export function decodeOpenSshKey(text: string): OpenSshKey | undefined {
 function keyAfter(bytes: Buffer, ...parts: readonly Uint8Array[]): Uint8Array | null {
   const prefix = Buffer.concat(parts);
   const start = bytes.indexOf(prefix) + prefix.length;
-  return start < prefix.length || start + KEY_BYTES > bytes.length ? null : new Uint8Array(bytes.subarray(start, start + KEY_BYTES));
+  return start < prefix.length || start + KEY_BYTES > bytes.length
+    ? null
+    : new Uint8Array(bytes.subarray(start, start + KEY_BYTES));
 }

@@ -52,12 +52,17 @@ async function fromAgent({ publicKey }: OpenSshKey, env: Environment): Promise<S
   const { default: ssh2 } = await import('ssh2');
   const agent = new ssh2.OpenSSHAgent(socket);
   const holdsKey = await new Promise<boolean>((resolve) => {
-    agent.getIdentities((_error, keys = []) => resolve(keys.some((key) => 'getPublicSSH' in key && key.getPublicSSH().includes(Buffer.from(publicKey)))));
+    agent.getIdentities((_error, keys = []) =>
+      resolve(keys.some((key) => 'getPublicSSH' in key && key.getPublicSSH().includes(Buffer.from(publicKey)))),
+    );
   });
   const sign = (message: Uint8Array): Promise<Uint8Array> =>
     new Promise((resolve, reject) => {
       agent.sign(sshPublicKey(publicKey), Buffer.from(message), {}, (_error, signature) => {
-        if (signature === undefined) reject(new Fault('RN-MESH-130', 'the SSH agent refused to sign', { next: 'Unlock it, and check `ssh-add -l`.' }));
+        if (signature === undefined)
+          reject(
+            new Fault('RN-MESH-130', 'the SSH agent refused to sign', { next: 'Unlock it, and check `ssh-add -l`.' }),
+          );
         else resolve(signature);
       });
     });
@@ -67,7 +72,10 @@ async function fromAgent({ publicKey }: OpenSshKey, env: Environment): Promise<S
 async function askPassphrase({ path, text, key: { publicKey } }: KeyFile): Promise<Signer> {
   const [{ default: ssh2 }, { password }] = await Promise.all([import('ssh2'), import('@clack/prompts')]);
   for (let attempt = 0; attempt < PASSPHRASE_ATTEMPTS; attempt += 1) {
-    const typed = await password({ message: `${attempt > 0 ? 'Wrong. ' : ''}Passphrase for ${path}`, output: process.stderr });
+    const typed = await password({
+      message: `${attempt > 0 ? 'Wrong. ' : ''}Passphrase for ${path}`,
+      output: process.stderr,
+    });
     if (typeof typed === 'symbol') throw new Fault('RN-CLI-003', 'interrupted');
     const key = ssh2.utils.parseKey(text, typed);
     if (key instanceof Error) continue;
@@ -75,5 +83,7 @@ async function askPassphrase({ path, text, key: { publicKey } }: KeyFile): Promi
     decrypted.set(text, signer);
     return signer;
   }
-  throw new Fault('RN-MESH-130', `wrong passphrase for ${path}`, { next: 'Try again. To replace a lost key, run `robonet operator add` on a voter.' });
+  throw new Fault('RN-MESH-130', `wrong passphrase for ${path}`, {
+    next: 'Try again. To replace a lost key, run `robonet operator add` on a voter.',
+  });
 }

@@ -54,14 +54,19 @@ export class ChangeFeed {
     try {
       while (!signal.aborted) {
         const { history, revision } = this.#state;
-        if (epoch !== this.#epoch) throw new Fault(STORE_ERRORS.compacted, `this node's copy of the store was reloaded at revision ${revision}`);
+        if (epoch !== this.#epoch)
+          throw new Fault(STORE_ERRORS.compacted, `this node's copy of the store was reloaded at revision ${revision}`);
         const changes = history.after(seen, prefix);
         if (changes === undefined)
-          throw new Fault(STORE_ERRORS.compacted, `the watch is at revision ${seen}, but this node only has the changes after revision ${history.floor}`);
+          throw new Fault(
+            STORE_ERRORS.compacted,
+            `the watch is at revision ${seen}, but this node only has the changes after revision ${history.floor}`,
+          );
         seen = Math.max(seen, revision);
         if (changes.length === 0) await woken();
         for (const [index, { key, revision: at, entry }] of changes.entries())
-          if (!signal.aborted) yield { key, revision: at, entry, ...(changes[index + 1]?.revision === at && { hasMore: true }) };
+          if (!signal.aborted)
+            yield { key, revision: at, entry, ...(changes[index + 1]?.revision === at && { hasMore: true }) };
       }
     } finally {
       this.#listeners.delete(wake);

@@ -40,7 +40,9 @@ test('a new member writes at once, in order, with many transactions in one entry
   const founder = await found();
   const { store } = await admit(founder);
   const before = founder.status().mesh!.commitIndex;
-  const results = await Promise.all(Array.from({ length: 500 }, async (_, index) => store.put('app/a', utf8(String(index)), { ifRevision: index })));
+  const results = await Promise.all(
+    Array.from({ length: 500 }, async (_, index) => store.put('app/a', utf8(String(index)), { ifRevision: index })),
+  );
   expect(results.every(({ succeeded }) => succeeded)).toBe(true);
   expect(founder.status().mesh!.commitIndex - before).toBeLessThan(5);
   expect(await founder.store.get('app/a')).toMatchObject({ value: utf8('499'), revision: 500 });
@@ -55,7 +57,8 @@ test('large writes keep the log small, end a slow watch, and survive a restart a
   const directory = folder();
   const founder = await found(directory);
   const slow = founder.store.watch('app/')[Symbol.asyncIterator]();
-  for (let index = 0; index < 200; index += 1) await founder.store.put(`app/${index % 10}`, new Uint8Array(65_536).fill(index));
+  for (let index = 0; index < 200; index += 1)
+    await founder.store.put(`app/${index % 10}`, new Uint8Array(65_536).fill(index));
   await expect(slow.next()).rejects.toMatchObject({ code: STORE_ERRORS.compacted });
   expect(statSync(join(directory, 'ledger.journal')).size).toBeLessThan(6_000_000);
   await founder.stop();
@@ -66,7 +69,9 @@ test('large writes keep the log small, end a slow watch, and survive a restart a
 
 test('a flood of writes is refused beyond the queue, and the rest commit', async () => {
   const { store } = await found();
-  const results = await Promise.allSettled(Array.from({ length: 140 }, async () => store.put('a', new Uint8Array(65_536))));
+  const results = await Promise.allSettled(
+    Array.from({ length: 140 }, async () => store.put('a', new Uint8Array(65_536))),
+  );
   expect(results.at(-1)).toMatchObject({ reason: { code: STORE_ERRORS.busy } });
   expect(store.local.get('a')?.revision).toBe(results.filter(({ status }) => status === 'fulfilled').length);
 });

@@ -10,10 +10,28 @@ import { approvalWords, approvedOutcome, stagedKey } from '#mesh/store/approved.
 import { encodeMutation } from '#mesh/store/codec.ts';
 import type { StoreRequest } from '#mesh/store/host.ts';
 import type { StoreState } from '#mesh/store/state.ts';
-import { type AppliedChange, type Change, type Check, type Committed, type Entry, type Mutation, STORE_ERRORS, type Transaction } from '#mesh/store/types.ts';
+import {
+  type AppliedChange,
+  type Change,
+  type Check,
+  type Committed,
+  type Entry,
+  type Mutation,
+  STORE_ERRORS,
+  type Transaction,
+} from '#mesh/store/types.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { holdLease } from './held-lease.ts';
-import type { Lease, Listing, ListOptions, LocalReads, PendingWrite, PutOptions, Store, WatchOptions } from './store.ts';
+import type {
+  Lease,
+  Listing,
+  ListOptions,
+  LocalReads,
+  PendingWrite,
+  PutOptions,
+  Store,
+  WatchOptions,
+} from './store.ts';
 
 /** A staged transaction outlives its request. */
 const STAGING_MS = 2 * APPROVAL_LIMITS.validityMs;
@@ -78,11 +96,19 @@ export class NodeStore implements Store {
   }
 
   put(key: string, value: Uint8Array, { ifRevision, ...expiry }: PutOptions = {}): Promise<Committed> {
-    return this.#write({ kind: 'transaction', checks: revisionChecks(key, ifRevision), writes: [{ kind: 'put', key, value, ...expiry }] });
+    return this.#write({
+      kind: 'transaction',
+      checks: revisionChecks(key, ifRevision),
+      writes: [{ kind: 'put', key, value, ...expiry }],
+    });
   }
 
   delete(key: string, { ifRevision }: { readonly ifRevision?: number } = {}): Promise<Committed> {
-    return this.#write({ kind: 'transaction', checks: revisionChecks(key, ifRevision), writes: [{ kind: 'delete', key }] });
+    return this.#write({
+      kind: 'transaction',
+      checks: revisionChecks(key, ifRevision),
+      writes: [{ kind: 'delete', key }],
+    });
   }
 
   transact(transaction: Transaction): Promise<Committed> {
@@ -101,11 +127,13 @@ export class NodeStore implements Store {
   }
 
   async #awaitApproval(request: string, id: string, signal: AbortSignal): Promise<Committed> {
-    while (['open', 'certified'].includes(this.#backend.phaseOf(request))) await sleep(APPROVAL_POLL_MS, undefined, { signal });
+    while (['open', 'certified'].includes(this.#backend.phaseOf(request)))
+      await sleep(APPROVAL_POLL_MS, undefined, { signal });
     const phase = this.#backend.phaseOf(request);
     if (phase !== 'done') throw new Fault('RN-MESH-072', `request ${request.slice(0, 8)} was not approved: ${phase}`);
     const outcome = approvedOutcome(this.#feed.state, id);
-    if (outcome === undefined) throw new Fault(STORE_ERRORS.unknownOutcome, 'the request was approved, but the store has no result for it');
+    if (outcome === undefined)
+      throw new Fault(STORE_ERRORS.unknownOutcome, 'the request was approved, but the store has no result for it');
     if ('code' in outcome) throw new Fault(outcome.code, outcome.text);
     return outcome;
   }
@@ -137,7 +165,9 @@ export class NodeStore implements Store {
 
   #write(plain: Mutation): Promise<Committed> {
     const mutation = encodeMutation(plain);
-    return mutation instanceof Uint8Array ? this.#backend.request({ kind: 'write', mutation }) : Promise.reject(new Fault(mutation.code, mutation.text));
+    return mutation instanceof Uint8Array
+      ? this.#backend.request({ kind: 'write', mutation })
+      : Promise.reject(new Fault(mutation.code, mutation.text));
   }
 }
 

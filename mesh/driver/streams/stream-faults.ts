@@ -15,7 +15,8 @@ export function encodeError(error: unknown): Uint8Array {
     ? error
     : new Fault('RN-MESH-022', error instanceof Error ? error.message : 'the handler failed');
   const writer = new RmpWriter();
-  for (const text of [code, message, effect, next, retry, String(exit)]) writer.str(Buffer.from(text.slice(0, TEXT_CHARACTERS_MAX)).toString());
+  for (const text of [code, message, effect, next, retry, String(exit)])
+    writer.str(Buffer.from(text.slice(0, TEXT_CHARACTERS_MAX)).toString());
   writer.bool(changedNothing);
   return writer.copy();
 }
@@ -23,7 +24,14 @@ export function encodeError(error: unknown): Uint8Array {
 export function decodeError(trailer: Uint8Array, peerName: string): Fault {
   const reader = new RmpReader(trailer);
   const text = (): string => printable(reader.str(3 * TEXT_CHARACTERS_MAX) ?? '');
-  const report = { code: text(), message: `${peerName}: ${text()}`, effect: text(), next: text(), retry: text(), exit: Number(text()) };
+  const report = {
+    code: text(),
+    message: `${peerName}: ${text()}`,
+    effect: text(),
+    next: text(),
+    retry: text(),
+    exit: Number(text()),
+  };
   return faultFromReport({ ...report, changedNothing: reader.flag() });
 }
 
@@ -42,12 +50,17 @@ export function closeFault(reason: CloseReason, peerName: string): Fault {
     case 'unreachable':
       return new Fault('RN-MESH-023', `there is no link to ${peerName}`);
     case 'busy':
-      return new Fault('RN-MESH-172', `${peerName} serves at most ${LIMITS.streamsPerPeerMax} streams per member and ${LIMITS.streamsMax} in total`);
+      return new Fault(
+        'RN-MESH-172',
+        `${peerName} serves at most ${LIMITS.streamsPerPeerMax} streams per member and ${LIMITS.streamsMax} in total`,
+      );
   }
 }
 
 /** The error for a segment that the peer refused. Version 1 agents report an unknown method only in the message text. */
 export function refusalFault(error: unknown, peerName: string): unknown {
   const isUnknown = isFault(error, 'RN-MESH-022') && error.message.includes('has no verb');
-  return isUnknown ? new Fault('RN-MESH-173', `the agent on ${peerName} does not support streams`, { cause: error }) : error;
+  return isUnknown
+    ? new Fault('RN-MESH-173', `the agent on ${peerName} does not support streams`, { cause: error })
+    : error;
 }

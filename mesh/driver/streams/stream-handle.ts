@@ -106,5 +106,7 @@ export class StreamHandle implements ClientStream<Uint8Array, Uint8Array> {
 
 export function checkMessageSize({ length }: Uint8Array, bytesMax: number = LIMITS.messageBytesMax): void {
   if (length > bytesMax)
-    throw new Fault('RN-MESH-025', `a message of ${length} bytes exceeds the limit of ${bytesMax}`, { next: 'Split it into several messages.' });
+    throw new Fault('RN-MESH-025', `a message of ${length} bytes exceeds the limit of ${bytesMax}`, {
+      next: 'Split it into several messages.',
+    });
 }

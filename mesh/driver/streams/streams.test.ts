@@ -19,9 +19,25 @@ let founder, device;
 
 async function start(name) {
   const tcp = createTcpTransport();
-  const transport = { ...tcp, listen: (address, accept) => tcp.listen(address, (connection) => accept(connections[connections.push(connection) - 1])) };
-  const binding = { kind: 'soft', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map([['serial', name]]) };
-  const node = createMeshNode({ stateDirectory: join(root, name), binding, name, port: 0, listenHosts: ['127.0.0.1'], transport });
+  const transport = {
+    ...tcp,
+    listen: (address, accept) =>
+      tcp.listen(address, (connection) => accept(connections[connections.push(connection) - 1])),
+  };
+  const binding = {
+    kind: 'soft',
+    digest: new Uint8Array(32),
+    secret: new Uint8Array(32),
+    facts: new Map([['serial', name]]),
+  };
+  const node = createMeshNode({
+    stateDirectory: join(root, name),
+    binding,
+    name,
+    port: 0,
+    listenHosts: ['127.0.0.1'],
+    transport,
+  });
   await node.start();
   node.streams.serve(endpoint('echo'), async (_request, stream) => {
     for await (const message of stream) await stream.write(message);
@@ -48,7 +64,10 @@ describe('topics', { timeout: 60_000 }, () => {
   it('deliver from every member, including this node', async () => {
     const publishers = [founder, device].map((node) => node.topics.declare(endpoint('news')));
     const got = {};
-    const subscription = founder.topics.subscribe(endpoint('news'), (message, { from }) => void (got[from] = message[0]));
+    const subscription = founder.topics.subscribe(
+      endpoint('news'),
+      (message, { from }) => void (got[from] = message[0]),
+    );
     await subscription.ready;
     publishers.forEach((publisher, index) => publisher.publish(Uint8Array.of(index)));
     await eventually(() => expect(got).toEqual({ [founder.status().self.aid]: 0, [device.status().self.aid]: 1 }));
@@ -59,9 +78,13 @@ describe('topics', { timeout: 60_000 }, () => {
   it('drop the oldest messages of a burst, and both ends count them', async () => {
     const publisher = device.topics.declare(endpoint('burst'));
     const got = [];
-    const subscription = founder.topics.subscribe(endpoint('burst'), (message) => void got.push(Number(Buffer.from(message))), {
-      from: () => [device.status().self.aid],
-    });
+    const subscription = founder.topics.subscribe(
+      endpoint('burst'),
+      (message) => void got.push(Number(Buffer.from(message))),
+      {
+        from: () => [device.status().self.aid],
+      },
+    );
     await subscription.ready;
     for (let index = 1; index <= 5_000; index += 1) publisher.publish(Buffer.from(String(index)));
     await eventually(() => expect(got.at(-1)).toBe(5_000));
@@ -79,7 +102,11 @@ describe('streams', { timeout: 60_000 }, () => {
     });
     const stream = founder.streams.open('device', endpoint('fail'), Uint8Array.of(7));
     expect(await stream.read()).toEqual(Uint8Array.of(7));
-    await expect(stream.read()).rejects.toMatchObject({ code: 'RN-MESH-001', message: 'device: the disk is full', next: 'Free some space.' });
+    await expect(stream.read()).rejects.toMatchObject({
+      code: 'RN-MESH-001',
+      message: 'device: the disk is full',
+      next: 'Free some space.',
+    });
   });
 
   it('abort the handler when the client cancels', async () => {
@@ -98,13 +125,19 @@ describe('streams', { timeout: 60_000 }, () => {
 
   it('refuse an unknown stream, a missing right and an oversized message', async () => {
     for (const node of ['device', 'founder'])
-      await expect(founder.streams.open(node, endpoint('nothing'), EMPTY).read()).rejects.toMatchObject({ code: 'RN-MESH-173' });
+      await expect(founder.streams.open(node, endpoint('nothing'), EMPTY).read()).rejects.toMatchObject({
+        code: 'RN-MESH-173',
+      });
     const handler = vi.fn();
     founder.streams.serve({ name: 'work', access: 'work' }, handler);
     for (const access of ['work', 'read'])
-      await expect(device.streams.open('founder', { name: 'work', access }, EMPTY).read()).rejects.toMatchObject({ code: 'RN-MESH-030' });
+      await expect(device.streams.open('founder', { name: 'work', access }, EMPTY).read()).rejects.toMatchObject({
+        code: 'RN-MESH-030',
+      });
     expect(handler).not.toHaveBeenCalled();
-    expect(() => founder.streams.open('device', endpoint('echo'), new Uint8Array(STREAM_LIMITS.messageBytesMax + 1))).toThrow(/exceeds the limit/);
+    expect(() =>
+      founder.streams.open('device', endpoint('echo'), new Uint8Array(STREAM_LIMITS.messageBytesMax + 1)),
+    ).toThrow(/exceeds the limit/);
   });
 
   it.each(['device', 'founder'])('carry 20 MB to %s and back while the connection is reset', async (node) => {

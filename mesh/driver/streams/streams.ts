@@ -64,9 +64,14 @@ export class Streams {
 
   constructor(port: StreamPort) {
     this.#port = port;
-    this.#host = { multiplexer: this.#multiplexer, schedule: () => this.#schedule(), nameOf: (aid) => port.findMember(aid)?.name ?? aid };
+    this.#host = {
+      multiplexer: this.#multiplexer,
+      schedule: () => this.#schedule(),
+      nameOf: (aid) => port.findMember(aid)?.name ?? aid,
+    };
     port.serve(REPLY, (segment, from) => this.#receive(from, null, segment), 'member');
-    for (const access of ACCESS_LEVELS) port.serve(this.#verb(access), (segment, from) => this.#receive(from, access, segment), access);
+    for (const access of ACCESS_LEVELS)
+      port.serve(this.#verb(access), (segment, from) => this.#receive(from, access, segment), access);
   }
 
   /** Open stream ends on this node. */
@@ -91,7 +96,12 @@ export class Streams {
   }
 
   /** Returns without a round trip; a refusal or an unreachable peer shows in `read` and `write`. */
-  open(aidOrName: string, { name, access }: Endpoint, request: Uint8Array, signal?: AbortSignal): ClientStream<Uint8Array, Uint8Array> {
+  open(
+    aidOrName: string,
+    { name, access }: Endpoint,
+    request: Uint8Array,
+    signal?: AbortSignal,
+  ): ClientStream<Uint8Array, Uint8Array> {
     signal?.throwIfAborted();
     const opening = new RmpWriter(name.length + request.length + 8);
     opening.str(name);
@@ -160,9 +170,12 @@ export class Streams {
   };
 
   #send({ stream: { peer, method, isClient }, segment }: Transmission): Promise<Receipt> {
-    if (peer !== this.#self) return this.#port.ask(peer, isClient ? this.#verb(method) : REPLY, segment, LIMITS.silenceMsMax / 2);
+    if (peer !== this.#self)
+      return this.#port.ask(peer, isClient ? this.#verb(method) : REPLY, segment, LIMITS.silenceMsMax / 2);
     // A full turn of the event loop, so that a local stream cannot starve timers and sockets.
-    return new Promise((resolve) => void setImmediate(() => resolve(this.#receive(peer, isClient ? method : null, segment))));
+    return new Promise(
+      (resolve) => void setImmediate(() => resolve(this.#receive(peer, isClient ? method : null, segment))),
+    );
   }
 
   #settle(transmission: Transmission, outcome: Outcome): void {
@@ -174,7 +187,8 @@ export class Streams {
     if (isFault(error, 'RN-MESH-025')) return this.#settle(transmission, 'too-large');
     const { stream } = transmission;
     const isLinkFailure = isFault(error) && LINK_FAILURES.has(error.code);
-    if (stream.closed === null && !isLinkFailure) this.#handles.get(stream)?.abort(refusalFault(error, this.#host.nameOf(stream.peer)));
+    if (stream.closed === null && !isLinkFailure)
+      this.#handles.get(stream)?.abort(refusalFault(error, this.#host.nameOf(stream.peer)));
     this.#settle(transmission, 'link-failed');
   }
 

@@ -72,7 +72,9 @@ export class Topics {
         await stream.write(EMPTY);
         while (!signal.aborted) {
           const entry = log.take(cursor);
-          await (entry === undefined ? changed.wait() : stream.write(concat(u32(Math.min(entry.dropped, 0xffff_ffff)), entry.message)));
+          await (entry === undefined
+            ? changed.wait()
+            : stream.write(concat(u32(Math.min(entry.dropped, 0xffff_ffff)), entry.message)));
         }
       } finally {
         log.unsubscribe(cursor);
@@ -88,7 +90,11 @@ export class Topics {
     };
   }
 
-  subscribe(topic: Endpoint, listener: TopicListener<Uint8Array>, { from = this.#members, onError }: SubscribeOptions = {}): Subscription {
+  subscribe(
+    topic: Endpoint,
+    listener: TopicListener<Uint8Array>,
+    { from = this.#members, onError }: SubscribeOptions = {},
+  ): Subscription {
     const sources = new Map<string, ClientStream<Uint8Array, Uint8Array>>();
     const retryAt = new Map<string, Millis>();
     let dropped = 0;
@@ -106,7 +112,8 @@ export class Topics {
         settled();
         for await (const bytes of stream) await deliver(aid, bytes).catch((error: unknown) => onError?.(error, aid));
       } catch (error) {
-        if (isFault(error, 'RN-MESH-030') || isFault(error, 'RN-MESH-173')) retryAt.set(aid, performance.now() + LIMITS.refusedRetryMs);
+        if (isFault(error, 'RN-MESH-030') || isFault(error, 'RN-MESH-173'))
+          retryAt.set(aid, performance.now() + LIMITS.refusedRetryMs);
         if (!isFault(error, 'RN-MESH-171')) onError?.(error, aid);
       } finally {
         sources.delete(aid);

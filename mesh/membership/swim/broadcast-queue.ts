@@ -48,7 +48,8 @@ export class BroadcastQueue {
 
   /** Drops all updates about or by a member. */
   forget(id: string): void {
-    for (const [key, { update }] of this.#items) if (update.id === id || ('by' in update && update.by === id)) this.#items.delete(key);
+    for (const [key, { update }] of this.#items)
+      if (update.id === id || ('by' in update && update.by === id)) this.#items.delete(key);
   }
 
   /** Whether a refutation is queued. */
@@ -59,7 +60,8 @@ export class BroadcastQueue {
 
   /** Whether there is anything for this link. @param contradictions look for these alone */
   hasFor(to: string, contradictions = false): boolean {
-    for (const { told, update } of this.#items.values()) if (!told.has(to) && (!contradictions || isContradiction(update))) return true;
+    for (const { told, update } of this.#items.values())
+      if (!told.has(to) && (!contradictions || isContradiction(update))) return true;
     return false;
   }
 

@@ -16,7 +16,9 @@ describe('M-20 bytes of presence', () => {
   });
 
   it('every kind of message has a vector that holds', () => {
-    expect(new Set(vectors.accepted.map(({ message }) => message.kind))).toEqual(new Set(['probe', 'ack', 'ask', 'nack', 'news', 'digest', 'rows']));
+    expect(new Set(vectors.accepted.map(({ message }) => message.kind))).toEqual(
+      new Set(['probe', 'ack', 'ask', 'nack', 'news', 'digest', 'rows']),
+    );
   });
 
   it('a message of rows keeps within what may be sent at once, with whole rows, and all else within the smallest frame', () => {
@@ -27,7 +29,8 @@ describe('M-20 bytes of presence', () => {
         expect(bytes.length, message.kind).toBeLessThanOrEqual(bytesMax);
         const again = decodeSwimMessage(bytes);
         expect(again?.kind).toBe(message.kind);
-        if (again?.kind === 'rows' && message.kind === 'rows') expect(again.rows).toEqual(message.rows.slice(0, again.rows.length));
+        if (again?.kind === 'rows' && message.kind === 'rows')
+          expect(again.rows).toEqual(message.rows.slice(0, again.rows.length));
       }
     const most = full.findLast((message) => message.kind === 'rows')!;
     const fits = decodeSwimMessage(encodeSwimMessage(most, 4_000));

@@ -10,7 +10,15 @@ import { SWIM_LIMITS as LIMITS } from './limits.ts';
 import type { GossipRow, SwimMessage, Update } from './messages.ts';
 import type { Version } from './version.ts';
 
-const KINDS = ['probe', 'ack', 'ask', 'nack', 'news', 'digest', 'rows'] as const satisfies readonly SwimMessage['kind'][];
+const KINDS = [
+  'probe',
+  'ack',
+  'ask',
+  'nack',
+  'news',
+  'digest',
+  'rows',
+] as const satisfies readonly SwimMessage['kind'][];
 const UPDATE_KINDS = ['alive', 'accuse', 'farewell', 'shaky'] as const satisfies readonly Update['kind'][];
 const ROW_STATES = ['here', 'down', 'stopped', 'left'] as const satisfies readonly GossipRow['state'][];
 const HASH_BYTES = 4;
@@ -85,7 +93,9 @@ function readFields(reader: RmpReader, kind: SwimMessage['kind'], fields: number
       const number = fields === 4 ? reader.uint() : undefined;
       const target = number === undefined ? undefined : readId(reader);
       const updates = target === undefined ? undefined : readUpdates(reader);
-      return number === undefined || target === undefined || updates === undefined ? undefined : { kind, number, target, updates };
+      return number === undefined || target === undefined || updates === undefined
+        ? undefined
+        : { kind, number, target, updates };
     }
     case 'news': {
       const updates = fields === 2 ? readUpdates(reader) : undefined;
@@ -98,9 +108,14 @@ function readFields(reader: RmpReader, kind: SwimMessage['kind'], fields: number
     }
     case 'rows': {
       const answer = fields === 4 ? reader.uint(1) : undefined;
-      const buckets = answer === undefined ? undefined : list(reader, LIMITS.syncBucketsPerTime, () => reader.uint(LIMITS.syncBucketsMax - 1));
+      const buckets =
+        answer === undefined
+          ? undefined
+          : list(reader, LIMITS.syncBucketsPerTime, () => reader.uint(LIMITS.syncBucketsMax - 1));
       const rows = buckets === undefined ? undefined : list(reader, LIMITS.syncRowsMax, () => readRow(reader));
-      return answer === undefined || buckets === undefined || rows === undefined ? undefined : { kind, buckets, rows, answer: answer === 1 };
+      return answer === undefined || buckets === undefined || rows === undefined
+        ? undefined
+        : { kind, buckets, rows, answer: answer === 1 };
     }
   }
 }
@@ -166,8 +181,11 @@ function readRow(reader: RmpReader): GossipRow | undefined {
   const id = reader.arrayHead() === 5 ? readId(reader) : undefined;
   const version = id === undefined ? undefined : readVersion(reader);
   const state = version === undefined ? undefined : ROW_STATES[reader.uint(ROW_STATES.length - 1) ?? ROW_STATES.length];
-  const accusers = state === undefined ? undefined : list(reader, state === 'down' ? LIMITS.rowAccusersMax : 0, () => readId(reader));
-  return id === undefined || version === undefined || state === undefined || accusers === undefined ? undefined : { id, version, state, accusers };
+  const accusers =
+    state === undefined ? undefined : list(reader, state === 'down' ? LIMITS.rowAccusersMax : 0, () => readId(reader));
+  return id === undefined || version === undefined || state === undefined || accusers === undefined
+    ? undefined
+    : { id, version, state, accusers };
 }
 
 function writeVersion(writer: RmpWriter, version: Version): void {

@@ -31,8 +31,12 @@ export class Congestion {
 
   /** The factor for timeouts and gossip intervals: the median round trip, in units of `congestionStepMs`. */
   factor(now: Millis): number {
-    const slow = this.#samples.filter(({ roundTripMs, at }) => roundTripMs > LIMITS.congestionStepMs && now - at < LIMITS.congestionMs);
-    const median = slow.map(({ roundTripMs }) => roundTripMs).sort((a, b) => b - a)[Math.floor(LIMITS.congestionSamples / 2)];
+    const slow = this.#samples.filter(
+      ({ roundTripMs, at }) => roundTripMs > LIMITS.congestionStepMs && now - at < LIMITS.congestionMs,
+    );
+    const median = slow.map(({ roundTripMs }) => roundTripMs).sort((a, b) => b - a)[
+      Math.floor(LIMITS.congestionSamples / 2)
+    ];
     return median === undefined ? 1 : Math.min(LIMITS.congestionFactorMax, Math.ceil(median / LIMITS.congestionStepMs));
   }
 }

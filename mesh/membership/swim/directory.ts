@@ -56,7 +56,9 @@ export class Directory {
   view(self: string, isGone: (id: string) => boolean): readonly string[] {
     if (this.isFull) return [...this.#ids].filter((id) => id !== self);
     const neighbours = this.neighbours(self);
-    return neighbours.some(isGone) ? [...new Set([...neighbours, ...this.#walk(self, (id) => !isGone(id))])] : neighbours;
+    return neighbours.some(isGone)
+      ? [...new Set([...neighbours, ...this.#walk(self, (id) => !isGone(id))])]
+      : neighbours;
   }
 
   /** The number of buckets into which the member table is divided for comparison. */
@@ -86,7 +88,9 @@ export class Directory {
   bucketHashes(key: string, hash: (id: string) => number): readonly number[] {
     const known = this.#hashes.get(key);
     if (known !== undefined) return known;
-    const hashes = Array.from({ length: this.bucketCount }, (_, index) => this.bucket(index).reduce((sum, id) => (sum ^ hash(id)) >>> 0, 0));
+    const hashes = Array.from({ length: this.bucketCount }, (_, index) =>
+      this.bucket(index).reduce((sum, id) => (sum ^ hash(id)) >>> 0, 0),
+    );
     this.#hashes.set(key, hashes);
     return hashes;
   }
@@ -129,7 +133,8 @@ function placeIn(ring: readonly string[], index: number, id: string): number {
 /** Mixes well enough to spread identities, which are digests already; not a secret. */
 export function hashOf(text: string, salt: number): number {
   let value = (0x811c9dc5 ^ Math.imul(salt + 1, 0x9e3779b1)) >>> 0;
-  for (let index = 0; index < text.length; index += 1) value = Math.imul(value ^ text.charCodeAt(index), 0x01000193) >>> 0;
+  for (let index = 0; index < text.length; index += 1)
+    value = Math.imul(value ^ text.charCodeAt(index), 0x01000193) >>> 0;
   value = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   value = Math.imul(value ^ (value >>> 13), 0xc2b2ae35);
   return (value ^ (value >>> 16)) >>> 0;

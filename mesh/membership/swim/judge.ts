@@ -121,7 +121,12 @@ export class Judge {
       const news = row.own === 'nothing';
       if (row.own !== 'refused') row.own = own;
       row.accusers = [...new Set([...row.accusers, ...witnesses])];
-      this.#suspect(id, row, now, own === 'refused' ? 'connection lost and refused again' : 'no answer, directly or through others');
+      this.#suspect(
+        id,
+        row,
+        now,
+        own === 'refused' ? 'connection lost and refused again' : 'no answer, directly or through others',
+      );
       if (news) this.#verdicts.news.push({ kind: 'accuse', id, version: row.version, by: this.#self });
     });
   }
@@ -131,7 +136,8 @@ export class Judge {
     if (update.id === this.#self) return this.#aboutUs(update, from, now);
     const row = this.#table.peek(update.id);
     const direct = from === update.id;
-    if (!direct && !isPlausibleRise(row.version, update.version) && compareVersions(update.version, row.version) > 0) return false;
+    if (!direct && !isPlausibleRise(row.version, update.version) && compareVersions(update.version, row.version) > 0)
+      return false;
     switch (update.kind) {
       case 'alive':
         return this.#onAlive(update.id, update.version, direct, now);
@@ -187,9 +193,16 @@ export class Judge {
   #expireSuspicion(id: string, row: Row, now: Millis): void {
     const seconds = ((now - row.suspectAt) / 1_000).toFixed(1);
     // Direct contact outweighs reports. The member refutes them itself.
-    if (row.own === 'nothing' && now - row.heardAt < LIMITS.heardMs) return this.#become(id, row, 'up', now, 'heard directly, whatever others say');
+    if (row.own === 'nothing' && now - row.heardAt < LIMITS.heardMs)
+      return this.#become(id, row, 'up', now, 'heard directly, whatever others say');
     if (row.own !== 'nothing') row.accusers = [...new Set([...row.accusers, this.#self])];
-    this.#become(id, row, 'down', now, `suspect for ${seconds} s, by ${row.accusers.length} members, without an answer`);
+    this.#become(
+      id,
+      row,
+      'down',
+      now,
+      `suspect for ${seconds} s, by ${row.accusers.length} members, without an answer`,
+    );
   }
 
   #onAlive(id: string, version: Version, direct: boolean, now: Millis): boolean {
@@ -212,7 +225,11 @@ export class Judge {
     const order = compareVersions(version, known.version);
     // Ignore stale accusations, self-accusations, this node's own, and those by absent members.
     if (order < 0 || by === id || by === this.#self || !this.#isHere(by)) return false;
-    if (order === 0 && (known.state === 'down' || known.state === 'stopped' || known.state === 'left' || known.accusers.includes(by))) return false;
+    if (
+      order === 0 &&
+      (known.state === 'down' || known.state === 'stopped' || known.state === 'left' || known.accusers.includes(by))
+    )
+      return false;
     if (order === 0 && known.accusers.length > LIMITS.confirmationsMax) return false;
     this.#table.change(id, (row) => {
       if (order > 0) {
@@ -221,7 +238,11 @@ export class Judge {
       }
       row.accusers = [...row.accusers, by];
       this.#verdicts.lookInto.push(id);
-      if (row.own === 'nothing' && now - row.heardAt < LIMITS.heardMs && isSuspicious({ others: row.accusers.length, own: row.own })) {
+      if (
+        row.own === 'nothing' &&
+        now - row.heardAt < LIMITS.heardMs &&
+        isSuspicious({ others: row.accusers.length, own: row.own })
+      ) {
         // It was heard recently. Watch it, and suspect it if it stays silent.
         this.#watched.add(id);
         return;
@@ -231,7 +252,12 @@ export class Judge {
     return true;
   }
 
-  #onLeave({ id, version, forGood }: Extract<Update, { kind: 'farewell' }>, from: string, direct: boolean, now: Millis): boolean {
+  #onLeave(
+    { id, version, forGood }: Extract<Update, { kind: 'farewell' }>,
+    from: string,
+    direct: boolean,
+    now: Millis,
+  ): boolean {
     const known = this.#table.peek(id);
     const order = compareVersions(version, known.version);
     if (order < 0 || (order === 0 && (known.state === 'left' || (known.state === 'stopped' && !forGood)))) return false;
@@ -286,11 +312,15 @@ export class Judge {
     if (update.kind === 'shaky') return false;
     const order = compareVersions(update.version, this.#version);
     // Ignore stale updates, and those with a counter too high to refute (M-14, M-20).
-    if (order < 0 || (update.kind === 'alive' && order === 0) || update.version.counter >= LIMITS.counterMax) return false;
+    if (order < 0 || (update.kind === 'alive' && order === 0) || update.version.counter >= LIMITS.counterMax)
+      return false;
     this.#version = versionAbove(update.version);
     this.#setOwn();
     // Count repeated accusations from one member once, or it could slow every node's failure detection.
-    if (update.kind === 'accuse' && now - (this.#accusedAt.get(from) ?? Number.NEGATIVE_INFINITY) >= LIMITS.unstableMs) {
+    if (
+      update.kind === 'accuse' &&
+      now - (this.#accusedAt.get(from) ?? Number.NEGATIVE_INFINITY) >= LIMITS.unstableMs
+    ) {
       this.#accusedAt.set(from, now);
       this.#health.bad();
     }
@@ -327,7 +357,9 @@ export class Judge {
   }
 
   #countRefutation(id: string, row: Row, now: Millis): void {
-    row.refutedAt = [...row.refutedAt.filter((at) => now - at < LIMITS.unstableMs), now].slice(-LIMITS.unstableRefutations);
+    row.refutedAt = [...row.refutedAt.filter((at) => now - at < LIMITS.unstableMs), now].slice(
+      -LIMITS.unstableRefutations,
+    );
     if (row.refutedAt.length < LIMITS.unstableRefutations) return;
     this.#makeUnstable(id, row, now);
   }

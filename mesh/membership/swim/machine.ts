@@ -137,7 +137,12 @@ export class Swim {
 
   #nextTimer(): Millis {
     if (this.#gone || this.#directory.size < 2) return NEVER;
-    const earliest = Math.min(this.#judge.wakeAt, this.#prober.wakeAt, this.#relays.wakeAt, this.#sync.wakeAt(this.#links.size > 0));
+    const earliest = Math.min(
+      this.#judge.wakeAt,
+      this.#prober.wakeAt,
+      this.#relays.wakeAt,
+      this.#sync.wakeAt(this.#links.size > 0),
+    );
     if (this.#news.isEmpty) return earliest;
     if (earliest > this.#contradictionsAt && this.#isDue(true)) return Math.min(earliest, this.#contradictionsAt);
     return earliest <= this.#newsAt || !this.#isDue(false) ? earliest : Math.min(earliest, this.#newsAt);
@@ -151,7 +156,8 @@ export class Swim {
       if (!this.#gone) this.#advance(now);
     }
     const out = this.#out;
-    for (const { to, message } of out.send) if (message.kind === 'probe') this.#congestion.probed(to, message.number, now);
+    for (const { to, message } of out.send)
+      if (message.kind === 'probe') this.#congestion.probed(to, message.number, now);
     this.#out = nothing();
     return out;
   }
@@ -161,7 +167,8 @@ export class Swim {
       case 'tick':
         return;
       case 'receive':
-        if (this.#directory.has(input.from) && input.from !== this.#self) this.#onMessage(input.from, input.message, now);
+        if (this.#directory.has(input.from) && input.from !== this.#self)
+          this.#onMessage(input.from, input.message, now);
         return;
       case 'heard':
         return this.#onHeard(input.from, now);
@@ -180,7 +187,10 @@ export class Swim {
         this.#gone = true;
         const version = this.#table.version(this.#self);
         for (const to of this.#links)
-          this.#out.send.push({ to, message: { kind: 'news', updates: [{ kind: 'farewell', id: this.#self, version, forGood: input.forGood }] } });
+          this.#out.send.push({
+            to,
+            message: { kind: 'news', updates: [{ kind: 'farewell', id: this.#self, version, forGood: input.forGood }] },
+          });
         return;
       }
     }
@@ -194,7 +204,8 @@ export class Swim {
     const { steps, failures } = this.#prober.tick(now, this.#view, (id) => this.#heardAt(id), this.#multiplier);
     for (const step of steps) this.#probe(step, now);
     for (const failure of failures) this.#onFailure(failure, now);
-    for (const { asker, number } of this.#relays.tick(now)) this.#sendWithUpdates(asker, { kind: 'nack', number, updates: [] });
+    for (const { asker, number } of this.#relays.tick(now))
+      this.#sendWithUpdates(asker, { kind: 'nack', number, updates: [] });
     this.#settle(now);
     const comparison = this.#sync.tick(now, this.#links, this.#directory);
     if (comparison !== undefined) this.#out.send.push(comparison);
@@ -204,8 +215,10 @@ export class Swim {
   /** Turns the judge's effects into gossip, state changes and probes. */
   #settle(now: Millis): void {
     const { changes, unstable, news, lookInto } = this.#judge.take();
-    for (const update of news) if (update.kind !== 'accuse' || !this.#isolation.holds(now)) this.#news.add(update, null);
-    for (const id of lookInto) if (this.#watches(id) && this.#table.peek(id).own === 'nothing') this.#prober.begin(id, now, true);
+    for (const update of news)
+      if (update.kind !== 'accuse' || !this.#isolation.holds(now)) this.#news.add(update, null);
+    for (const id of lookInto)
+      if (this.#watches(id) && this.#table.peek(id).own === 'nothing') this.#prober.begin(id, now, true);
     for (const change of changes) if (!this.#isHere(change.id)) this.#prober.drop(change.id);
     this.#out.changes.push(...changes);
     this.#out.unstable.push(...unstable);
@@ -243,7 +256,11 @@ export class Swim {
         }
         if (message.answer) {
           const buckets = message.buckets.slice(0, LIMITS.syncBucketsPerTime);
-          this.#sendRows(from, { kind: 'rows', buckets, rows: this.#sync.rowsOf(buckets, this.#directory), answer: false }, now);
+          this.#sendRows(
+            from,
+            { kind: 'rows', buckets, rows: this.#sync.rowsOf(buckets, this.#directory), answer: false },
+            now,
+          );
         }
         // If nothing was learned, the two nodes may have different member lists, which only the log can reconcile.
         if (learnt) this.#sync.found(from, now);
@@ -267,7 +284,8 @@ export class Swim {
     if (!this.#directory.has(from)) return;
     this.#isolation.heard(now);
     if (this.#prober.heard(from)) this.#health.good();
-    for (const { asker, number } of this.#relays.answered(from, undefined)) this.#sendWithUpdates(asker, { kind: 'ack', number, updates: [] });
+    for (const { asker, number } of this.#relays.answered(from, undefined))
+      this.#sendWithUpdates(asker, { kind: 'ack', number, updates: [] });
     this.#judge.heard(from, now);
     if (this.#isolation.holds(now) && this.#view.every((id) => this.#table.state(id) === 'up')) this.#isolation.end();
   }
@@ -288,7 +306,8 @@ export class Swim {
     this.#links.delete(id);
     this.#congestion.unlinked(id);
     if (!this.#directory.has(id)) return;
-    if (how === 'stopped' || how === 'left') this.#onUpdate({ kind: 'farewell', id, version: this.#table.version(id), forGood: how === 'left' }, id, now);
+    if (how === 'stopped' || how === 'left')
+      this.#onUpdate({ kind: 'farewell', id, version: this.#table.version(id), forGood: how === 'left' }, id, now);
     else if (how === 'closed') this.#endedAt.set(id, { at: now, inOrder: true });
     else if (this.#isHere(id)) {
       this.#endedAt.set(id, { at: now, inOrder: false });
@@ -299,7 +318,8 @@ export class Swim {
 
   #onDialFailed(id: string, refused: boolean, now: Millis): void {
     if (!refused || this.#links.has(id) || !this.#directory.has(id)) return;
-    for (const { asker, number } of this.#relays.refused(id)) this.#sendWithUpdates(asker, { kind: 'nack', number, updates: [] });
+    for (const { asker, number } of this.#relays.refused(id))
+      this.#sendWithUpdates(asker, { kind: 'nack', number, updates: [] });
     // Handle only the first refusal.
     if (!this.#isHere(id) || this.#table.peek(id).own === 'refused') return;
     this.#prober.begin(id, now);
@@ -339,7 +359,12 @@ export class Swim {
   #onFailure({ target, wasIndirect, witnesses, refused, isSlow }: ProbeFailure, now: Millis): void {
     // Allow time for a handshake on a slow link, if the link was just closed gracefully, or broke and no other member has missed the target.
     const ended = this.#endedAt.get(target);
-    if (!refused && ended !== undefined && now - ended.at < LIMITS.heardMs && (ended.inOrder || isSlow || witnesses.length === 0))
+    if (
+      !refused &&
+      ended !== undefined &&
+      now - ended.at < LIMITS.heardMs &&
+      (ended.inOrder || isSlow || witnesses.length === 0)
+    )
       return this.#prober.begin(target, now);
     // Any nack shows that this node's network works. If all helpers are silent, the fault may be local.
     if (wasIndirect && witnesses.length === 0) {
@@ -362,7 +387,8 @@ export class Swim {
     if (target === this.#self || !this.#directory.has(target)) return;
     const own = this.#relays.add(asker, number, target, now, this.#multiplier);
     if (own === undefined) return;
-    if (this.#links.has(target)) this.#sendWithUpdates(target, { kind: 'probe', number: own, updates: this.#against(target, now) });
+    if (this.#links.has(target))
+      this.#sendWithUpdates(target, { kind: 'probe', number: own, updates: this.#against(target, now) });
     else this.#out.dial.push(target);
   }
 
@@ -400,12 +426,15 @@ export class Swim {
       return;
     }
     this.#newsAt = now + LIMITS.newsPeriodMs * this.congestion;
-    for (const to of shuffled(due, this.#rng).slice(0, LIMITS.newsFanout)) this.#sendWithUpdates(to, { kind: 'news', updates: [] });
+    for (const to of shuffled(due, this.#rng).slice(0, LIMITS.newsFanout))
+      this.#sendWithUpdates(to, { kind: 'news', updates: [] });
   }
 
   /** The links that have unsent updates. */
   #due(urgent: boolean): readonly string[] {
-    return this.#news.isEmpty || (urgent && !this.#news.hasContradiction) ? [] : [...this.#links].filter((id) => this.#news.hasFor(id, urgent));
+    return this.#news.isEmpty || (urgent && !this.#news.hasContradiction)
+      ? []
+      : [...this.#links].filter((id) => this.#news.hasFor(id, urgent));
   }
 
   #isDue(urgent: boolean): boolean {
@@ -441,7 +470,8 @@ export class Swim {
     const view = this.#directory.view(this.#self, (id) => !this.#isHere(id));
     if (view.length === this.#view.length && view.every((id, index) => this.#view[index] === id)) return;
     // A replacement neighbour may have failed together with its predecessor, so probe it at once.
-    for (const id of view) if (!this.#view.includes(id) && !this.#links.has(id) && this.#isHere(id)) this.#prober.begin(id, now);
+    for (const id of view)
+      if (!this.#view.includes(id) && !this.#links.has(id) && this.#isHere(id)) this.#prober.begin(id, now);
     this.#view = view;
     this.#prober.viewChanged(view);
     this.#out.view = view;

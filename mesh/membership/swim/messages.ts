@@ -31,4 +31,9 @@ export type SwimMessage =
   /** The hashes of the sender's table, by bucket. */
   | { readonly kind: 'digest'; readonly members: number; readonly hashes: readonly number[] }
   /** The rows of some parts; `answer` asks for the same rows back. */
-  | { readonly kind: 'rows'; readonly buckets: readonly number[]; readonly rows: readonly GossipRow[]; readonly answer: boolean };
+  | {
+      readonly kind: 'rows';
+      readonly buckets: readonly number[];
+      readonly rows: readonly GossipRow[];
+      readonly answer: boolean;
+    };

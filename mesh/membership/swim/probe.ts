@@ -173,7 +173,8 @@ export class Prober {
       this.#nextAt = now + LIMITS.probePeriodMs * multiplier;
       const target = this.#nextTarget(view, heardAt, now);
       if (target !== undefined) {
-        if ((this.#asked.get(target)?.number ?? ANSWERED) !== ANSWERED) this.#lateness.answered(target, Number.POSITIVE_INFINITY);
+        if ((this.#asked.get(target)?.number ?? ANSWERED) !== ANSWERED)
+          this.#lateness.answered(target, Number.POSITIVE_INFINITY);
         this.begin(target, now);
         this.#asked.set(target, { number: this.#number, at: now });
       }
@@ -184,10 +185,20 @@ export class Prober {
       if (now < round.nextAt) continue;
       if (round.steps === STEPS) {
         this.#rounds.delete(target);
-        failures.push({ target, wasIndirect: round.helpers.size > 0, witnesses: [...round.nacks], refused: round.refused, isSlow: round.isSlow });
+        failures.push({
+          target,
+          wasIndirect: round.helpers.size > 0,
+          witnesses: [...round.nacks],
+          refused: round.refused,
+          isSlow: round.isSlow,
+        });
         continue;
       }
-      steps.push({ target, number: round.number, indirect: round.steps >= STEPS / 2 && (!round.confirms || round.refused) });
+      steps.push({
+        target,
+        number: round.number,
+        indirect: round.steps >= STEPS / 2 && (!round.confirms || round.refused),
+      });
       round.steps += 1;
       // Wait 1.5 round trips, so that a distant member is not probed twice each time.
       const wait = Math.max(LIMITS.probeStepMs / (round.confirms ? 2 : 1), 1.5 * (this.#roundTrips.get(target) ?? 0));
@@ -200,7 +211,8 @@ export class Prober {
   viewChanged(view: readonly string[]): void {
     const present = new Set(view);
     this.#lateness.keep(present);
-    for (const known of [this.#asked, this.#roundTrips]) for (const id of known.keys()) if (!present.has(id)) known.delete(id);
+    for (const known of [this.#asked, this.#roundTrips])
+      for (const id of known.keys()) if (!present.has(id)) known.delete(id);
   }
 
   /** In random order, so that members that start together do not all choose the same helper. */
@@ -242,7 +254,10 @@ export function shuffled(ids: readonly string[], rng: Rng): string[] {
 
 /** Probes made for others. */
 export class Relays {
-  readonly #relays = new Map<number, { readonly asker: string; readonly number: number; readonly target: string; nackAt: Millis; readonly until: Millis }>();
+  readonly #relays = new Map<
+    number,
+    { readonly asker: string; readonly number: number; readonly target: string; nackAt: Millis; readonly until: Millis }
+  >();
   #number = 1;
 
   get wakeAt(): Millis {
@@ -263,7 +278,9 @@ export class Relays {
 
   /** The requesters to notify that `from` answered probe `number`, or sent anything (undefined). */
   answered(from: string, number: number | undefined): readonly { readonly asker: string; readonly number: number }[] {
-    const found = [...this.#relays].filter(([own, { target }]) => target === from && (number === undefined || own === number));
+    const found = [...this.#relays].filter(
+      ([own, { target }]) => target === from && (number === undefined || own === number),
+    );
     for (const [own] of found) this.#relays.delete(own);
     return found.map(([, { asker, number: theirs }]) => ({ asker, number: theirs }));
   }

@@ -15,11 +15,15 @@ import { isPlausibleRise } from './version.ts';
 
 const V1 = { incarnation: 1, counter: 0 };
 const SETTLED = { version: V1, state: 'up' } as const;
-const ids = (count: number): string[] => Array.from({ length: count }, (_, index) => `n${String(index).padStart(4, '0')}`);
+const ids = (count: number): string[] =>
+  Array.from({ length: count }, (_, index) => `n${String(index).padStart(4, '0')}`);
 
 /** A machine among `count` members, linked with all of its view. */
 function machine(count: number, options: { readonly linked?: boolean } = {}): Swim {
-  const swim = new Swim({ self: 'n0000', incarnation: 1, rng: createRng('rules'), directory: Directory.of(ids(count)), assumed: SETTLED }, 0);
+  const swim = new Swim(
+    { self: 'n0000', incarnation: 1, rng: createRng('rules'), directory: Directory.of(ids(count)), assumed: SETTLED },
+    0,
+  );
   if (options.linked !== false) for (const id of swim.view) swim.step({ kind: 'linked', id, incarnation: 1 }, 0);
   return swim;
 }
@@ -29,7 +33,12 @@ function receive(swim: Swim, from: string, updates: readonly Update[], now: numb
 }
 
 /** Let time pass, tick by tick; everything that comes out. */
-function pass(swim: Swim, from: number, until: number, answer: (to: string, message: SwimMessage) => SwimMessage | undefined = () => undefined): SwimOutput[] {
+function pass(
+  swim: Swim,
+  from: number,
+  until: number,
+  answer: (to: string, message: SwimMessage) => SwimMessage | undefined = () => undefined,
+): SwimOutput[] {
   const outs: SwimOutput[] = [];
   for (let now = from; now <= until; now = Math.max(now + 1, Math.min(swim.wakeAt, until + 1))) {
     const out = swim.step({ kind: 'tick' }, now);
@@ -59,7 +68,9 @@ describe('probing', () => {
     for (const round of rounds) expect([...round].sort()).toEqual(view.slice(1));
     const quiet = new Prober(createRng('1'), 0);
     expect(quiet.tick(1_000, view, () => 1_000, 1).steps).toEqual([]);
-    expect(quiet.tick(9_000, view, (id) => (id === 'n0004' ? 3_000 : 5_000), 1).steps).toMatchObject([{ target: 'n0004' }]);
+    expect(quiet.tick(9_000, view, (id) => (id === 'n0004' ? 3_000 : 5_000), 1).steps).toMatchObject([
+      { target: 'n0004' },
+    ]);
   });
 
   it('M-2 who does not answer is asked twice directly and then through helpers; a helper that gets an answer saves it', () => {
@@ -70,7 +81,9 @@ describe('probing', () => {
     });
     const sent = all(outs, (out) => out.send);
     expect(sent.filter(({ message }) => message.kind === 'ask').length).toBeGreaterThanOrEqual(LIMITS.helpersMax);
-    expect(sent.filter(({ to, message }) => to === 'n0005' && message.kind === 'probe').length).toBeGreaterThanOrEqual(3);
+    expect(sent.filter(({ to, message }) => to === 'n0005' && message.kind === 'probe').length).toBeGreaterThanOrEqual(
+      3,
+    );
     expect(swim.state('n0005')).toBe('up');
   });
 
@@ -103,9 +116,12 @@ describe('probing', () => {
     const asks = [...broken.send, ...refused.send].filter(({ message }) => message.kind === 'ask');
     expect(asks.length).toBeGreaterThanOrEqual(LIMITS.helpersMax);
     for (const { to, message } of asks)
-      if (message.kind === 'ask') swim.step({ kind: 'receive', from: to, message: { kind: 'nack', number: message.number, updates: [] } }, 102);
+      if (message.kind === 'ask')
+        swim.step({ kind: 'receive', from: to, message: { kind: 'nack', number: message.number, updates: [] } }, 102);
     expect(swim.state('n0003')).toBe('suspect');
-    pass(swim, 103, 103 + LIMITS.refusedMs, (_, message) => (message.kind === 'probe' ? { kind: 'ack', number: message.number, updates: [] } : undefined));
+    pass(swim, 103, 103 + LIMITS.refusedMs, (_, message) =>
+      message.kind === 'probe' ? { kind: 'ack', number: message.number, updates: [] } : undefined,
+    );
     expect(swim.state('n0003')).toBe('down');
   });
 
@@ -115,7 +131,11 @@ describe('probing', () => {
     const refused = swim.step({ kind: 'dial-failed', id: 'n0003', refused: true }, 101);
     const [ask] = [...broken.send, ...refused.send].filter(({ message }) => message.kind === 'ask');
     expect(ask?.message.kind).toBe('ask');
-    if (ask?.message.kind === 'ask') swim.step({ kind: 'receive', from: ask.to, message: { kind: 'ack', number: ask.message.number, updates: [] } }, 102);
+    if (ask?.message.kind === 'ask')
+      swim.step(
+        { kind: 'receive', from: ask.to, message: { kind: 'ack', number: ask.message.number, updates: [] } },
+        102,
+      );
     expect(swim.state('n0003')).toBe('up');
   });
 });
@@ -165,7 +185,9 @@ describe('suspicion', () => {
     const well = machine(6);
     pass(well, 10, 6_000, (to, message) => {
       if (message.kind === 'ask') return { kind: 'nack', number: message.number, updates: [] };
-      return message.kind === 'probe' && to !== 'n0005' ? { kind: 'ack', number: message.number, updates: [] } : undefined;
+      return message.kind === 'probe' && to !== 'n0005'
+        ? { kind: 'ack', number: message.number, updates: [] }
+        : undefined;
     });
     expect(well.health).toBe(0);
   });
@@ -197,7 +219,8 @@ describe('suspicion', () => {
     const swim = machine(40, { linked: false });
     const target = ids(40).findLast((id) => !swim.view.includes(id))!;
     const by = (who: string): Update => ({ kind: 'accuse', id: target, version: V1, by: who });
-    for (let now = 1_000; now < 3_000; now += 100) receive(swim, 'n0001', [by('n0001'), by(target), by('stranger'), by('n0000')], now);
+    for (let now = 1_000; now < 3_000; now += 100)
+      receive(swim, 'n0001', [by('n0001'), by(target), by('stranger'), by('n0000')], now);
     expect(swim.state(target)).toBe('up');
     expect(isSuspicious({ others: 1, own: 'nothing' })).toBe(false);
     receive(swim, 'n0002', [by('n0002')], 3_000);
@@ -266,17 +289,24 @@ describe('telling', () => {
       return found!.message;
     };
     const from = a.view[0]!;
-    expect(b.step({ kind: 'receive', from, message: digest(machine(400)) }, 1).send.filter(({ message }) => message.kind === 'rows')).toEqual([]);
-    for (const id of ids(400).slice(1)) receive(a, from, [{ kind: 'alive', id, version: { incarnation: 1, counter: 1 } }], 1);
-    const rows = b.step({ kind: 'receive', from, message: digest(a) }, 100_000).send.filter(({ message }) => message.kind === 'rows');
+    expect(
+      b
+        .step({ kind: 'receive', from, message: digest(machine(400)) }, 1)
+        .send.filter(({ message }) => message.kind === 'rows'),
+    ).toEqual([]);
+    for (const id of ids(400).slice(1))
+      receive(a, from, [{ kind: 'alive', id, version: { incarnation: 1, counter: 1 } }], 1);
+    const rows = b
+      .step({ kind: 'receive', from, message: digest(a) }, 100_000)
+      .send.filter(({ message }) => message.kind === 'rows');
     expect(rows).toHaveLength(1);
     const [answer] = rows;
     if (answer?.message.kind === 'rows') expect(answer.message.rows.length).toBeLessThanOrEqual(LIMITS.syncRowsMax);
     const directory = Directory.of(ids(400));
     const sync = new Sync(new MemberTable(directory, SETTLED), createRng('1'), 0);
-    expect(directory.bucket(0).length + directory.bucket(1).length + directory.bucket(2).length + directory.bucket(3).length).toBeGreaterThan(
-      LIMITS.syncRowsMax,
-    );
+    expect(
+      directory.bucket(0).length + directory.bucket(1).length + directory.bucket(2).length + directory.bucket(3).length,
+    ).toBeGreaterThan(LIMITS.syncRowsMax);
     expect(sync.rowsOf([0, 1, 2, 3], directory)).toHaveLength(LIMITS.syncRowsMax);
   });
 
@@ -296,12 +326,19 @@ describe('telling', () => {
   it('M-12 nothing about strangers and forgotten members is taken up or passed on', () => {
     const swim = machine(6);
     swim.step({ kind: 'members', directory: Directory.of(ids(5)) }, 1_000);
-    const out = receive(swim, 'n0001', [{ kind: 'alive', id: 'n0005', version: { incarnation: 9, counter: 0 } }], 2_000);
+    const out = receive(
+      swim,
+      'n0001',
+      [{ kind: 'alive', id: 'n0005', version: { incarnation: 9, counter: 0 } }],
+      2_000,
+    );
     const told = out.send.flatMap(({ message }) => ('updates' in message ? message.updates : []));
     expect(told.filter(({ id }) => id === 'n0005')).toEqual([]);
     expect(out.changes).toEqual([]);
     expect(swim.view).not.toContain('n0005');
-    expect(receive(swim, 'n0005', [{ kind: 'accuse', id: 'n0001', version: V1, by: 'n0005' }], 3_000).changes).toEqual([]);
+    expect(receive(swim, 'n0005', [{ kind: 'accuse', id: 'n0001', version: V1, by: 'n0005' }], 3_000).changes).toEqual(
+      [],
+    );
   });
 
   it('M-13 who contradicts again and again is unstable for a minute, and its suspicions last longer', () => {
@@ -310,7 +347,12 @@ describe('telling', () => {
     const flips: boolean[] = [];
     for (let counter = 1; counter <= LIMITS.unstableRefutations; counter += 1)
       flips.push(
-        ...receive(swim, 'n0001', [{ kind: 'alive', id: target, version: { incarnation: 1, counter } }], counter * 1_000).unstable.map((flip) => flip.unstable),
+        ...receive(
+          swim,
+          'n0001',
+          [{ kind: 'alive', id: target, version: { incarnation: 1, counter } }],
+          counter * 1_000,
+        ).unstable.map((flip) => flip.unstable),
       );
     expect(flips).toEqual([true]);
     expect(swim.isUnstable(target, 10_000)).toBe(true);
@@ -324,12 +366,21 @@ describe('telling', () => {
     expect(isPlausibleRise(V1, { incarnation: 2 + LIMITS.riseMax, counter: 0 })).toBe(false);
     expect(isPlausibleRise(V1, { incarnation: 1, counter: LIMITS.riseMax + 1 })).toBe(false);
     const swim = machine(6);
-    const out = receive(swim, 'n0002', [{ kind: 'alive', id: 'n0000', version: { incarnation: 7, counter: 3 } }], 1_000);
+    const out = receive(
+      swim,
+      'n0002',
+      [{ kind: 'alive', id: 'n0000', version: { incarnation: 7, counter: 3 } }],
+      1_000,
+    );
     const said = out.send.flatMap(({ message }) => ('updates' in message ? message.updates : []));
     expect(said).toContainEqual({ kind: 'alive', id: 'n0000', version: { incarnation: 7, counter: 4 } });
     const last = { incarnation: 7, counter: LIMITS.counterMax };
     const lie = receive(swim, 'n0002', [{ kind: 'alive', id: 'n0000', version: last }], 2_000);
-    expect(lie.send.flatMap(({ message }) => ('updates' in message ? message.updates : [])).filter(({ version }) => version.counter > 4)).toEqual([]);
+    expect(
+      lie.send
+        .flatMap(({ message }) => ('updates' in message ? message.updates : []))
+        .filter(({ version }) => version.counter > 4),
+    ).toEqual([]);
   });
 
   it('M-15 small meshes are full; in large ones both ends want the same links, few of them, and replace the dead', () => {
@@ -362,14 +413,17 @@ describe('a bad line', () => {
     const swim = machine(6);
     const target = 'n0003';
     const shaky = (by: string): Update => ({ kind: 'shaky', id: target, version: V1, by });
-    for (let now = 1_000; now < 1_500; now += 50) expect(receive(swim, 'n0001', [shaky('n0001'), shaky(target), shaky('stranger')], now).unstable).toEqual([]);
+    for (let now = 1_000; now < 1_500; now += 50)
+      expect(receive(swim, 'n0001', [shaky('n0001'), shaky(target), shaky('stranger')], now).unstable).toEqual([]);
     const out = receive(swim, 'n0002', [shaky('n0002')], 1_500);
     expect(out.unstable).toEqual([{ id: target, unstable: true }]);
     expect(swim.state(target)).toBe('up');
     const told = out.send.flatMap(({ message }) => ('updates' in message ? message.updates : []));
     expect(told).toContainEqual(shaky('n0002'));
     expect(
-      receive(swim, 'n0002', [{ ...shaky('n0002'), id: 'n0000' }], 1_600).send.flatMap(({ message }) => ('updates' in message ? message.updates : [])),
+      receive(swim, 'n0002', [{ ...shaky('n0002'), id: 'n0000' }], 1_600).send.flatMap(({ message }) =>
+        'updates' in message ? message.updates : [],
+      ),
     ).not.toContainEqual(expect.objectContaining({ kind: 'alive' }));
   });
 });

@@ -39,14 +39,20 @@ export class Sync {
   }
 
   /** The peer to compare tables with, if that is due. */
-  tick(now: Millis, links: ReadonlySet<string>, directory: Directory): { readonly to: string; readonly message: Digest } | undefined {
+  tick(
+    now: Millis,
+    links: ReadonlySet<string>,
+    directory: Directory,
+  ): { readonly to: string; readonly message: Digest } | undefined {
     if (now < this.#nextAt || links.size === 0) return undefined;
     const partners = [...links];
     const wanted = this.#partner;
     const to = wanted !== null && links.has(wanted) ? wanted : partners[Math.floor(this.#rng.next() * partners.length)];
     this.#partner = null;
     this.#nextAt = now + LIMITS.syncPeriodMs * (0.75 + this.#rng.next() / 2);
-    return to === undefined ? undefined : { to, message: { kind: 'digest', members: directory.size, hashes: this.#table.hashes.slice() } };
+    return to === undefined
+      ? undefined
+      : { to, message: { kind: 'digest', members: directory.size, hashes: this.#table.hashes.slice() } };
   }
 
   /** Our rows of the first parts that differ; undefined where none does, or where we have just answered. */

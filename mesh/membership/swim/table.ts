@@ -59,7 +59,9 @@ export class MemberTable {
     const struck = [...this.#rows.keys()].filter((id) => !directory.has(id));
     for (const id of struck) this.#rows.delete(id);
     // The assumption applies only to the initial members. A new one is unheard.
-    if (this.#assumed !== UNHEARD) for (const id of directory.ids()) if (!this.#directory.has(id)) this.#rows.set(id, { ...this.#fresh(), ...UNHEARD });
+    if (this.#assumed !== UNHEARD)
+      for (const id of directory.ids())
+        if (!this.#directory.has(id)) this.#rows.set(id, { ...this.#fresh(), ...UNHEARD });
     this.#directory = directory;
     this.#rehash();
     return struck;
@@ -98,7 +100,12 @@ export class MemberTable {
   /** A row in the form that is gossiped. */
   told(id: string): GossipRow {
     const row = this.peek(id);
-    return { id, version: row.version, state: hereOr(row.state), accusers: row.state === 'down' ? row.accusers.slice(0, LIMITS.rowAccusersMax) : [] };
+    return {
+      id,
+      version: row.version,
+      state: hereOr(row.state),
+      accusers: row.state === 'down' ? row.accusers.slice(0, LIMITS.rowAccusersMax) : [],
+    };
   }
 
   /** The number of rows held in memory. */
@@ -143,5 +150,10 @@ const STATE_SALT: Readonly<Record<GossipRow['state'], number>> = { here: 11, dow
 /** Suspicions are transient, and excluded from the hash. */
 function rowHash(id: string, { version, state }: Pick<Row, 'version' | 'state'>): number {
   const salted = hashOf(id, STATE_SALT[hereOr(state)]);
-  return Math.imul(salted ^ Math.imul(version.incarnation, 0x27d4eb2f) ^ Math.imul(version.counter + 1, 0x165667b1), 0x9e3779b1) >>> 0;
+  return (
+    Math.imul(
+      salted ^ Math.imul(version.incarnation, 0x27d4eb2f) ^ Math.imul(version.counter + 1, 0x165667b1),
+      0x9e3779b1,
+    ) >>> 0
+  );
 }

@@ -106,7 +106,8 @@ export class Admissions {
         lobby: this.lobby,
         now: this.#node.now,
         // A member with an approved vote cannot be suspended (C-62).
-        levelOf: (aid) => (mesh.ledger.approvers.granted.has(aidText(aid)) ? 2 : this.#deps.access.levelOf(this.#node.peerOf(aid))),
+        levelOf: (aid) =>
+          mesh.ledger.approvers.granted.has(aidText(aid)) ? 2 : this.#deps.access.levelOf(this.#node.peerOf(aid)),
       },
     );
     switch (decision.kind) {
@@ -173,9 +174,13 @@ export class Admissions {
     if (mesh === null) return rejection('MESH_MISMATCH', 'this node belongs to no mesh');
     const known = this.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
     const told = context.payload?.name ?? '';
-    const sameMachine = known === undefined ? this.lobby.entries.filter(({ machine }) => machine === context.machine).length : 0;
+    const sameMachine =
+      known === undefined ? this.lobby.entries.filter(({ machine }) => machine === context.machine).length : 0;
     if (sameMachine >= ADMISSION_LIMITS.lobbyPerMachineMax)
-      return rejection('LOBBY_FULL', `${sameMachine} identities from the machine ${context.machine} are already waiting`);
+      return rejection(
+        'LOBBY_FULL',
+        `${sameMachine} identities from the machine ${context.machine} are already waiting`,
+      );
     const request = {
       aid: peer.aid,
       name: known?.name ?? (isNodeName(told) ? told : nodeNameOf(told)),
@@ -185,7 +190,11 @@ export class Admissions {
       capabilities: known?.capabilities ?? new Uint8Array(0),
     };
     const standing = this.lobby.enter(request, this.#node.now);
-    if (standing.kind === 'full') return { ...rejection('LOBBY_FULL', 'too many machines are already waiting'), retryAfterMs: standing.retryAfterMs };
+    if (standing.kind === 'full')
+      return {
+        ...rejection('LOBBY_FULL', 'too many machines are already waiting'),
+        retryAfterMs: standing.retryAfterMs,
+      };
     context.lobby = 'host';
     // Keep only an identity's newest connection, because the earlier one may be dead.
     const former = this.lobbySessions.get(peer.text);
@@ -252,7 +261,14 @@ export class Admissions {
     const decision = decidePromotion(mesh.registry, candidates, Math.floor(this.#node.now.wall));
     if (decision.kind === 'promote')
       this.#deps.proposals.commit(
-        promotion(this.#node.crypto, this.#node.self.signKey, mesh.registry, decision.member, this.#node.self.aid, Math.floor(this.#node.now.wall)),
+        promotion(
+          this.#node.crypto,
+          this.#node.self.signKey,
+          mesh.registry,
+          decision.member,
+          this.#node.self.aid,
+          Math.floor(this.#node.now.wall),
+        ),
       );
   }
 
@@ -269,12 +285,21 @@ export class Admissions {
   invite(id: number, options: InviteOptions, by: Aid, mesh: MeshState): void {
     const tooOld = versionRefusal(mesh.version, 2, 'an unattended invitation');
     if (options.unattended === true && tooOld !== undefined) return this.#node.refuse(id, tooOld.code, tooOld.text);
-    const unattended = tooOld === undefined && (options.unattended === true || admissionGivenBy(mesh.registry, by) === 'unattended');
+    const unattended =
+      tooOld === undefined && (options.unattended === true || admissionGivenBy(mesh.registry, by) === 'unattended');
     const [own, ...ownOthers] = this.#node.addresses;
     // Any voter can admit, so list one address of each.
     const voters = mesh.log.config.voters.flatMap((voter) => this.#node.dials.addressesOf(voter).slice(0, 1));
     const peers = [...(own === undefined ? [] : [own]), ...voters, ...ownOthers].map(addressText);
-    const order = { role: options.role, uses: options.uses, expiresInMs: options.expiresInMs, label: options.label, hardware: null, peers, unattended };
+    const order = {
+      role: options.role,
+      uses: options.uses,
+      expiresInMs: options.expiresInMs,
+      label: options.label,
+      hardware: null,
+      peers,
+      unattended,
+    };
     const outcome = makeInvitation(
       this.#node.crypto,
       mesh.registry,
@@ -291,13 +316,28 @@ export class Admissions {
     const answer = (failed: Refusal | undefined, request: string | null): void => {
       if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
       // An invitation that awaits approval is not in the ledger yet.
-      const token = mesh.registry.tokens.get(tokenId) ?? { ...change, text: tokenId, madeAt: this.#node.now.wall, revokedAt: null, usedBy: [], unattended };
-      this.#node.fx.reply({ id, kind: 'done', value: { token: text, ...invitationView(token, mesh, this.#node.now.wall), request } });
+      const token = mesh.registry.tokens.get(tokenId) ?? {
+        ...change,
+        text: tokenId,
+        madeAt: this.#node.now.wall,
+        revokedAt: null,
+        usedBy: [],
+        unattended,
+      };
+      this.#node.fx.reply({
+        id,
+        kind: 'done',
+        value: { token: text, ...invitationView(token, mesh, this.#node.now.wall), request },
+      });
     };
     if (governedAs(change) === null) return this.#deps.proposals.commit(change, (failed) => answer(failed, null));
     // The requester must sign a voter invitation itself, so it cannot be forwarded.
     if (id < 0 && mesh.electorate.voters.length > 1)
-      return this.#node.refuse(id, 'RN-MESH-030', `only a voter can invite a voter: run the command on ${this.#node.nameOf(this.#node.self.text)}`);
+      return this.#node.refuse(
+        id,
+        'RN-MESH-030',
+        `only a voter can invite a voter: run the command on ${this.#node.nameOf(this.#node.self.text)}`,
+      );
     // A forwarded command does not count as a manual approval on this node (ADR 0020).
     this.#deps.requests.propose(orderOf(change, 'token-voter'), '', { person: id >= 0, done: answer });
   }
@@ -312,12 +352,20 @@ export class Admissions {
         `closing ${old.name} needs the approval of other voters: first run \`robonet node close ${old.name} --replaced-by\` with the identity of the waiting machine`,
       );
     if (old !== null && id < 0)
-      return this.#node.refuse(id, 'RN-MESH-027', `closing ${old.name} must be done on ${this.#node.nameOf(this.#node.self.text)}: approve the machine there`);
+      return this.#node.refuse(
+        id,
+        'RN-MESH-027',
+        `closing ${old.name} must be done on ${this.#node.nameOf(this.#node.self.text)}: approve the machine there`,
+      );
     const closable = old === null ? null : decideClosing(mesh.registry, old.aid, null, this.#node.self.aid);
     if (closable?.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', closable.why);
     const suspended = findSuspended(mesh.registry, typed);
     if (suspended !== undefined && old !== null)
-      return this.#node.refuse(id, 'RN-MESH-027', `${suspended.name} is already a member; close the other one with \`robonet node close\``);
+      return this.#node.refuse(
+        id,
+        'RN-MESH-027',
+        `${suspended.name} is already a member; close the other one with \`robonet node close\``,
+      );
     if (suspended !== undefined) {
       const request = {
         fingerprint: suspended.fingerprint,
@@ -334,27 +382,43 @@ export class Admissions {
     const decision = this.lobby.approve(typed, mesh.version >= 2 ? by : this.#node.self.aid, this.#node.now);
     if (decision.kind === 'incomplete') return this.#node.refuse(id, 'RN-MESH-026', decision.why);
     if (decision.kind === 'mismatch') {
-      this.#node.event('APPROVAL_MISMATCH', 'warning', `${decision.fingerprint} was approved, but no waiting machine has this fingerprint`, null, null, {
-        fingerprint: decision.fingerprint,
-        waiting: decision.waiting,
-      });
+      this.#node.event(
+        'APPROVAL_MISMATCH',
+        'warning',
+        `${decision.fingerprint} was approved, but no waiting machine has this fingerprint`,
+        null,
+        null,
+        {
+          fingerprint: decision.fingerprint,
+          waiting: decision.waiting,
+        },
+      );
       return this.#node.refuse(id, 'RN-MESH-018', decision.why);
     }
     const { entry } = decision;
     const established = this.lobbySessions.get(aidText(entry.aid))?.peer?.established;
     if (old === null) return this.#admitFromLobby(id, entry, established);
     // Close the old identity first, so that the new one can take its name.
-    this.#deps.proposals.commit({ kind: 'close', aid: old.aid, successor: entry.aid, by: this.#node.self.aid }, (failed) => {
-      if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
-      this.#admitFromLobby(id, entry, established);
-    });
+    this.#deps.proposals.commit(
+      { kind: 'close', aid: old.aid, successor: entry.aid, by: this.#node.self.aid },
+      (failed) => {
+        if (failed !== undefined) return this.#node.refuse(id, failed.code, failed.text);
+        this.#admitFromLobby(id, entry, established);
+      },
+    );
   }
 
   #admitFromLobby(id: number, entry: LobbyEntry, established: Established | undefined): void {
     const { mesh } = this.#node;
     if (mesh === null) return;
     const view = requestView(entry);
-    this.#node.event('ADMIT_APPROVED', 'notice', `${entry.name} (${entry.fingerprint}) was approved`, aidText(entry.aid), entry.address);
+    this.#node.event(
+      'ADMIT_APPROVED',
+      'notice',
+      `${entry.name} (${entry.fingerprint}) was approved`,
+      aidText(entry.aid),
+      entry.address,
+    );
     // The lobby remembers the approval, so a machine that has disconnected is admitted when it returns.
     if (established === undefined) return this.#node.fx.reply({ id, kind: 'done', value: view });
     const draft = {
@@ -365,7 +429,14 @@ export class Admissions {
       name: entry.name,
       way: { kind: 'approval' as const, by: entry.approvedBy ?? this.#node.self.aid },
     };
-    const change = admission(this.#node.crypto, this.#node.self.signKey, mesh.registry, draft, this.#node.self.aid, Math.floor(this.#node.now.wall));
+    const change = admission(
+      this.#node.crypto,
+      this.#node.self.signKey,
+      mesh.registry,
+      draft,
+      this.#node.self.aid,
+      Math.floor(this.#node.now.wall),
+    );
     this.#deps.proposals.commit(change, (failed) => {
       if (failed === undefined) return this.#node.fx.reply({ id, kind: 'done', value: view });
       this.lobby.reopen(entry.aid);
@@ -379,7 +450,13 @@ export class Admissions {
     if (decision.kind === 'mismatch') return this.#node.refuse(id, 'RN-MESH-018', decision.why);
     const { entry } = decision;
     const text = aidText(entry.aid);
-    this.#node.event('APPROVAL_DENIED', 'notice', `${entry.name} (${entry.fingerprint}) was denied: ${reason}`, text, entry.address);
+    this.#node.event(
+      'APPROVAL_DENIED',
+      'notice',
+      `${entry.name} (${entry.fingerprint}) was denied: ${reason}`,
+      text,
+      entry.address,
+    );
     const session = this.lobbySessions.get(text);
     this.lobbySessions.delete(text);
     if (session !== undefined) {
@@ -406,19 +483,22 @@ export class Admissions {
   requests(): readonly AdmissionRequest[] {
     const known = new Map(this.#waitingHere().map((request) => [request.aid, request]));
     for (const [voter, requests] of this.#remoteRequests)
-      if (this.#node.mesh?.isVoter(voter) === true) for (const request of requests) if (!known.has(request.aid)) known.set(request.aid, request);
+      if (this.#node.mesh?.isVoter(voter) === true)
+        for (const request of requests) if (!known.has(request.aid)) known.set(request.aid, request);
     return [...known.values()];
   }
 
   /** The voter that must run the command, usually the one where its applicant waits; null if the leader runs it. */
   hostOf(command: Command): AidText | null {
     // The requester signs a voter invitation itself, and any voter can store the secret.
-    if (command.kind === 'invite' && command.options.role === 'voter') return this.#node.mesh?.log.proposes === true ? this.#node.self.text : null;
+    if (command.kind === 'invite' && command.options.role === 'voter')
+      return this.#node.mesh?.log.proposes === true ? this.#node.self.text : null;
     if (command.kind !== 'approve' && command.kind !== 'deny') return null;
     const wanted = parseFingerprint(command.fingerprint);
     const isMeant = ({ fingerprint }: AdmissionRequest): boolean => fingerprint === wanted;
     if (this.#waitingHere().some(isMeant)) return this.#node.self.text;
-    for (const [voter, requests] of this.#remoteRequests) if (this.#node.mesh?.isVoter(voter) === true && requests.some(isMeant)) return voter;
+    for (const [voter, requests] of this.#remoteRequests)
+      if (this.#node.mesh?.isVoter(voter) === true && requests.some(isMeant)) return voter;
     return null;
   }
 
@@ -428,7 +508,8 @@ export class Admissions {
   }
 
   #sendRequests(session: Session): void {
-    if (this.#node.mesh?.isVoter(this.#node.self.text) === true) this.#deps.gossip.send(session, GOSSIP_TOPIC.MEMBERSHIP, encodeRequests(this.#waitingHere()));
+    if (this.#node.mesh?.isVoter(this.#node.self.text) === true)
+      this.#deps.gossip.send(session, GOSSIP_TOPIC.MEMBERSHIP, encodeRequests(this.#waitingHere()));
   }
 
   /** Raises one alert for all attempts of one machine (A11). */
@@ -441,7 +522,14 @@ export class Admissions {
       `${identities} unknown identities asked to join from ${from}; ${turnedAway} attempts were refused. None was admitted. Approve only a fingerprint that you have read on the machine itself`,
       null,
       addresses[0] ?? null,
-      { mac, identities, turnedAway, firstAt: Math.floor(firstAt), lastAt: Math.floor(lastAt), addresses: addresses.join(' ') },
+      {
+        mac,
+        identities,
+        turnedAway,
+        firstAt: Math.floor(firstAt),
+        lastAt: Math.floor(lastAt),
+        addresses: addresses.join(' '),
+      },
     );
   }
 
@@ -452,10 +540,17 @@ export class Admissions {
 
   tick(): void {
     for (const context of this.#node.contexts.values())
-      if (context.lobby === 'host' && context.session.peer !== null) this.lobby.renew(context.session.peer.aid, this.#node.now);
+      if (context.lobby === 'host' && context.session.peer !== null)
+        this.lobby.renew(context.session.peer.aid, this.#node.now);
     this.#maybeCloseLobby();
     for (const entry of this.lobby.expire(this.#node.now)) {
-      this.#node.event('ADMIT_EXPIRED', 'notice', `${entry.name} (${entry.fingerprint}) is no longer waiting`, aidText(entry.aid), entry.address);
+      this.#node.event(
+        'ADMIT_EXPIRED',
+        'notice',
+        `${entry.name} (${entry.fingerprint}) is no longer waiting`,
+        aidText(entry.aid),
+        entry.address,
+      );
       this.gossipRequests();
     }
     for (const group of this.#deps.connections.strangers.tick(this.#node.now)) this.#onStrangers(group);

@@ -42,7 +42,8 @@ export class ConflictResolver {
       // Its history may be frozen only on other nodes, so this voter's view of it is irrelevant.
       return this.#decide(id, member, null, null);
     }
-    if (contest === undefined) return this.#node.refuse(id, 'RN-MESH-047', `no node has seen ${member.name} on two machines`);
+    if (contest === undefined)
+      return this.#node.refuse(id, 'RN-MESH-047', `no node has seen ${member.name} on two machines`);
     const holder = findHolder(contest, copy);
     if (holder === undefined)
       return this.#node.refuse(
@@ -53,7 +54,11 @@ export class ConflictResolver {
     const original = contest.holders.find((other) => other !== holder) ?? holder;
     const machines = { copy: holder.digest, original: original.digest };
     if (member.text === this.#node.self.text && this.#deps.copies.weAre(machines) === 'copy')
-      return this.#node.refuse(id, 'RN-MESH-046', 'this machine would be the copy; run the command on the machine that you want to keep');
+      return this.#node.refuse(
+        id,
+        'RN-MESH-046',
+        'this machine would be the copy; run the command on the machine that you want to keep',
+      );
     this.#decide(id, member, machines, { name: member.name, copy: bootName(holder.meaning) });
   }
 
@@ -65,6 +70,7 @@ export class ConflictResolver {
     if (mesh !== null && mesh.electorate.voters.length > 1) return this.#deps.requests.decide(id, change, value);
     // A sole voter's decision is one entry, which it can show to nodes that have no ledger.
     this.#deps.proposals.decide(id, change, { request: null, value });
-    if (mesh !== null && member.text === self.text && mesh.log.commitIndex > before) this.#deps.replica.onLog(mesh.log.assertOwn(now));
+    if (mesh !== null && member.text === self.text && mesh.log.commitIndex > before)
+      this.#deps.replica.onLog(mesh.log.assertOwn(now));
   }
 }

@@ -21,7 +21,9 @@ import type { Session } from '#mesh/session/session.ts';
 /** A machine that is not admitted yet, which must be named by its full identity. */
 function waiting(text: string): Pick<Member, 'aid' | 'text' | 'fingerprint' | 'name'> | undefined {
   const aid = parseAid(text.trim());
-  return aid === undefined ? undefined : { aid, text: aidText(aid), fingerprint: fingerprintOf(aid), name: fingerprintOf(aid) };
+  return aid === undefined
+    ? undefined
+    : { aid, text: aidText(aid), fingerprint: fingerprintOf(aid), name: fingerprintOf(aid) };
 }
 
 const LEAVE_METHOD = 'mesh.leave';
@@ -52,7 +54,10 @@ export class Departures {
     this.#deps = deps;
     this.#hooks = hooks;
     deps.rpc.handle(LEAVE_METHOD, (session, peer, wireId, body) => this.#onLeaveCall(session, peer, wireId, body));
-    deps.rpc.addCaller({ onResponse: (id) => this.#onLeaveConfirmed(id), onFailure: (id, code) => this.#onLeaveFailed(id, code) });
+    deps.rpc.addCaller({
+      onResponse: (id) => this.#onLeaveConfirmed(id),
+      onFailure: (id, code) => this.#onLeaveFailed(id, code),
+    });
   }
 
   forget(id: number, who: string, mesh: MeshState): void {
@@ -60,7 +65,11 @@ export class Departures {
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const decision = decideRemoval(mesh.registry, member.aid, this.#node.self.aid);
     if (decision.kind === 'refuse' || member.text === this.#node.self.text)
-      return this.#node.refuse(id, 'RN-MESH-027', decision.kind === 'refuse' ? decision.why : 'use `robonet leave` for this node itself');
+      return this.#node.refuse(
+        id,
+        'RN-MESH-027',
+        decision.kind === 'refuse' ? decision.why : 'use `robonet leave` for this node itself',
+      );
     const peer = this.#node.peers.get(member.text);
     const view = peer === undefined ? null : this.#hooks.describe(peer);
     this.#deps.requests.decide(id, decision.change, view);
@@ -75,15 +84,27 @@ export class Departures {
     const decision = decideClosing(mesh.registry, member.aid, successor?.aid ?? null, this.#node.self.aid);
     if (decision.kind === 'refuse') return this.#node.refuse(id, 'RN-MESH-027', decision.why);
     const { text, fingerprint, name } = member;
-    const by = successor === null ? null : { aid: successor.text, fingerprint: successor.fingerprint, name: successor.name };
-    this.#deps.requests.decide(id, decision.change, { aid: text, fingerprint, name, closedAt: Math.floor(this.#node.now.wall), successor: by });
+    const by =
+      successor === null ? null : { aid: successor.text, fingerprint: successor.fingerprint, name: successor.name };
+    this.#deps.requests.decide(id, decision.change, {
+      aid: text,
+      fingerprint,
+      name,
+      closedAt: Math.floor(this.#node.now.wall),
+      successor: by,
+    });
   }
 
   /** Bans an identity. */
   bar(id: number, who: string, reason: string, mesh: MeshState): void {
     const member = mesh.find(who);
     const aid = member?.aid ?? parseAid(who.trim());
-    if (aid === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"; for a non-member, give the full identity (rn1…)`);
+    if (aid === undefined)
+      return this.#node.refuse(
+        id,
+        'RN-MESH-020',
+        `no member is called "${who}"; for a non-member, give the full identity (rn1…)`,
+      );
     const text = aidText(aid);
     const binding = this.#node.peers.get(text)?.established?.binding;
     this.#deps.requests.decide(
@@ -93,7 +114,8 @@ export class Departures {
         aid,
         cause: 'owner',
         evidence: this.#deps.evidence.proofOf(text) ?? null,
-        binding: binding?.kind === 'otp' || binding?.kind === 'tpm' ? { kind: binding.kind, digest: binding.digest } : null,
+        binding:
+          binding?.kind === 'otp' || binding?.kind === 'tpm' ? { kind: binding.kind, digest: binding.digest } : null,
         reason: cutReason(reason),
         by: this.#node.self.aid,
         certificate: null,
@@ -106,17 +128,24 @@ export class Departures {
     const wanted = who.trim();
     const found = [...mesh.registry.removed.values()].filter(
       ({ aid, name, fingerprint, bar }) =>
-        bar !== null && (nameKey(name) === nameKey(wanted) || fingerprint === parseFingerprint(wanted) || aidText(aid) === wanted),
+        bar !== null &&
+        (nameKey(name) === nameKey(wanted) || fingerprint === parseFingerprint(wanted) || aidText(aid) === wanted),
     );
     const [barred] = found;
     if (barred === undefined || found.length > 1)
       return this.#node.refuse(
         id,
         'RN-MESH-020',
-        barred === undefined ? `no banned node is called "${who}"` : `${found.length} banned identities are called "${who}"; give a fingerprint`,
+        barred === undefined
+          ? `no banned node is called "${who}"`
+          : `${found.length} banned identities are called "${who}"; give a fingerprint`,
       );
     const value = { aid: aidText(barred.aid), name: barred.name, fingerprint: barred.fingerprint };
-    this.#deps.requests.decide(id, { kind: 'unbar', aid: barred.aid, by: this.#node.self.aid, certificate: null }, value);
+    this.#deps.requests.decide(
+      id,
+      { kind: 'unbar', aid: barred.aid, by: this.#node.self.aid, certificate: null },
+      value,
+    );
   }
 
   leave(id: number, votersLost: boolean, mesh: MeshState): void {
@@ -125,7 +154,11 @@ export class Departures {
     if (votersLost) return this.#abandon(id, mesh);
     const others = mesh.registry.members.size - 1;
     if (mesh.log.isVoter(this.#node.self.text) && mesh.log.config.voters.length > 1)
-      return this.#node.refuse(id, 'RN-MESH-027', 'this node is a voter; first run `robonet node drain` or `robonet voters remove` for it');
+      return this.#node.refuse(
+        id,
+        'RN-MESH-027',
+        'this node is a voter; first run `robonet node drain` or `robonet voters remove` for it',
+      );
     if (mesh.log.decides) {
       if (others > 0)
         return this.#node.refuse(
@@ -145,14 +178,22 @@ export class Departures {
     const wireId = this.#deps.rpc.table.open(id, session.peer?.text ?? '', this.#node.now.mono, 10_000);
     const change = { kind: 'remove', aid: this.#node.self.aid, how: 'leave', by: this.#node.self.aid } as const;
     const body = encodeRequestEntry(this.#deps.requests.sign(orderOf(change, 'member-leave'), '', mesh));
-    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: LEAVE_METHOD, timeoutMs: 10_000, body });
+    session.send({
+      kind: 'req',
+      id: wireId,
+      key: this.#node.entropy(16),
+      method: LEAVE_METHOD,
+      timeoutMs: 10_000,
+      body,
+    });
     this.#node.touched.add(session);
   }
 
   /** No member can record the departure. The mesh shows this node as down until a user removes it. */
   /** Leaves a mesh that has permanently lost its quorum, and so cannot record the departure. */
   #abandon(id: number, mesh: MeshState): void {
-    if (this.#deps.proposals.hasQuorum(mesh)) return this.#node.refuse(id, 'RN-MESH-027', 'enough voters are reachable; leave without `--voters-lost`');
+    if (this.#deps.proposals.hasQuorum(mesh))
+      return this.#node.refuse(id, 'RN-MESH-027', 'enough voters are reachable; leave without `--voters-lost`');
     this.#leftUnrecorded(id, `the owner declared its voters lost (${this.#deps.proposals.noLeaderWords(mesh)})`);
   }
 
@@ -173,7 +214,8 @@ export class Departures {
     const mesh = this.#node.mesh;
     const entry = decodeRequestEntry(this.#node.crypto, body);
     const refuse = (code: string, text: string): void => void session.send({ kind: 'err', id: wireId, code, text });
-    if (mesh === null || !mesh.log.decides) return refuse('QUORUM_UNREACHABLE', 'no leader is ready to record the departure; try again in a few seconds');
+    if (mesh === null || !mesh.log.decides)
+      return refuse('QUORUM_UNREACHABLE', 'no leader is ready to record the departure; try again in a few seconds');
     if (entry?.order.operation !== 'member-leave' || !bytesEqual(entry.request.initiator, peer.aid))
       return refuse('NOT_PERMITTED', 'a departure must be signed by the node that leaves');
     session.send({ kind: 'res', id: wireId, body: new Uint8Array(0) });
@@ -194,7 +236,13 @@ export class Departures {
     this.#node.setMesh(null);
     this.#node.peers.clear();
     this.#node.health.markStopping();
-    this.#node.event('LEFT', 'notice', 'left the mesh; this machine continues with a new identity', this.#node.self.text, null);
+    this.#node.event(
+      'LEFT',
+      'notice',
+      'left the mesh; this machine continues with a new identity',
+      this.#node.self.text,
+      null,
+    );
     this.#node.fx.persist({ kind: 'forget-mesh' });
     this.#node.fx.reply({ id, kind: 'done', value: null });
   }

@@ -27,8 +27,14 @@ export class Founding {
   }
 
   found(id: number, options: FoundOptions): void {
-    if (this.#node.mesh !== null) return this.#node.refuse(id, 'RN-MESH-004', `this node belongs to the mesh "${this.#node.mesh.mesh.genesis.name}"`);
-    if (this.#deps.joining.joiner !== null) this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'a mesh was created instead' });
+    if (this.#node.mesh !== null)
+      return this.#node.refuse(
+        id,
+        'RN-MESH-004',
+        `this node belongs to the mesh "${this.#node.mesh.mesh.genesis.name}"`,
+      );
+    if (this.#deps.joining.joiner !== null)
+      this.#deps.joining.endJoin({ code: 'RN-MESH-032', text: 'a mesh was created instead' });
     const { self } = this.#node;
     const choices = {
       name: options.name,
@@ -62,9 +68,18 @@ export class Founding {
     this.#node.fx.persist({
       kind: 'document',
       name: 'membership',
-      record: encodeMessage({ kind: 'welcome', meshId: mesh.id, role: 'voter', genesis: mesh.bytes, record: new Uint8Array(0) }),
+      record: encodeMessage({
+        kind: 'welcome',
+        meshId: mesh.id,
+        role: 'voter',
+        genesis: mesh.bytes,
+        record: new Uint8Array(0),
+      }),
     });
-    this.#node.event('MESH_FOUNDED', 'notice', `founded the mesh "${mesh.genesis.name}"`, self.text, null, { mesh: hex(mesh.id), tag: hex(mesh.tag) });
+    this.#node.event('MESH_FOUNDED', 'notice', `founded the mesh "${mesh.genesis.name}"`, self.text, null, {
+      mesh: hex(mesh.id),
+      tag: hex(mesh.tag),
+    });
     this.#node.fx.reply({ id, kind: 'done', value: null });
   }
 }

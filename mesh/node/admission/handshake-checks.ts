@@ -67,7 +67,8 @@ export class HandshakeChecks {
     const log = this.#node.mesh?.log;
     if (log === undefined) return { term: 0, commit: 0 };
     // The stored commit index lags until the next entry. Entries that this node signed for and still holds count as committed.
-    const signedFor = log.storedIndex > log.commitIndex ? Math.min(log.storedIndex, this.#deps.statements.ledgerExpected()) : 0;
+    const signedFor =
+      log.storedIndex > log.commitIndex ? Math.min(log.storedIndex, this.#deps.statements.ledgerExpected()) : 0;
     return { term: log.term, commit: Math.max(log.commitIndex, signedFor) };
   }
 
@@ -85,17 +86,25 @@ export class HandshakeChecks {
   }
 
   establishedByHead(head: Uint8Array): Established | undefined {
-    for (const peer of this.#node.peers.values()) if (peer.established !== null && bytesEqual(peer.established.head, head)) return peer.established;
+    for (const peer of this.#node.peers.values())
+      if (peer.established !== null && bytesEqual(peer.established.head, head)) return peer.established;
     return undefined;
   }
 
   maySpendHandshake(session: Session): boolean {
-    if (session.mode === 1 && session.peer === null && this.#admissionsUnderWay >= ADMISSION_LIMITS.concurrentAdmissionsMax) return false;
+    if (
+      session.mode === 1 &&
+      session.peer === null &&
+      this.#admissionsUnderWay >= ADMISSION_LIMITS.concurrentAdmissionsMax
+    )
+      return false;
     return this.#node.gate.spend(this.#node.isKnownHost(session.remote.host), this.#node.now.mono);
   }
 
   get #admissionsUnderWay(): number {
-    return [...this.#node.contexts.values()].filter(({ session }) => session.mode === 1 && session.state === 'opening' && session.peer !== null).length;
+    return [...this.#node.contexts.values()].filter(
+      ({ session }) => session.mode === 1 && session.state === 'opening' && session.peer !== null,
+    ).length;
   }
 
   /** Rejects a repeated per-handshake random value, which indicates a replay or a reflection. */
@@ -104,12 +113,21 @@ export class HandshakeChecks {
     if (known === undefined) return undefined;
     const where = addressText(session.remote);
     if (known.kind === 'reflected') {
-      this.#node.incident('HANDSHAKE_REFLECTED', 'warning', `${where} reflected this node's own handshake; it was refused`, session.source, null);
+      this.#node.incident(
+        'HANDSHAKE_REFLECTED',
+        'warning',
+        `${where} reflected this node's own handshake; it was refused`,
+        session.source,
+        null,
+      );
       return rejection('HS_FAIL', 'our own handshake came back to us');
     }
     const { at, source } = known.first;
     const text = `refused a replayed handshake from ${where}; it was first made with ${source} ${Math.round((this.#node.now.wall - at) / 1_000)} s ago`;
-    this.#node.incident('HANDSHAKE_REPLAYED', 'warning', text, session.source, null, { firstAt: Math.floor(at), firstSource: source });
+    this.#node.incident('HANDSHAKE_REPLAYED', 'warning', text, session.source, null, {
+      firstAt: Math.floor(at),
+      firstSource: source,
+    });
     return rejection('HS_FAIL', 'a recorded handshake is replayed');
   }
 
@@ -122,7 +140,10 @@ export class HandshakeChecks {
     const why = session.initiator
       ? `${who} answered at ${session.remote.host}, but saw the connection come from ${seenAt} instead of this node (${local.host}): something is relaying the handshake`
       : `${who} dialled ${seenAt} instead of this node (${local.host}), and arrives from ${session.remote.host}: something is relaying the handshake`;
-    this.#node.incident('RELAY_SUSPECTED', 'warning', `${why}; the connection was refused`, session.source, peer.text, { seenAt, local: local.host });
+    this.#node.incident('RELAY_SUSPECTED', 'warning', `${why}; the connection was refused`, session.source, peer.text, {
+      seenAt,
+      local: local.host,
+    });
     return why;
   }
 
@@ -132,16 +153,19 @@ export class HandshakeChecks {
     if (mesh === null) return { kind: 'go', psk: null, answerTag: ZERO_TAG };
     const meshTag = mesh.tag;
     const anyMesh = hello.mode === 2 && bytesEqual(hello.meshTag, ZERO_TAG);
-    if (!anyMesh && !bytesEqual(hello.meshTag, meshTag)) return rejection('MESH_MISMATCH', `it asks for mesh ${hex(hello.meshTag)}, this is ${hex(meshTag)}`);
+    if (!anyMesh && !bytesEqual(hello.meshTag, meshTag))
+      return rejection('MESH_MISMATCH', `it asks for mesh ${hex(hello.meshTag)}, this is ${hex(meshTag)}`);
     const outdated = this.#checkVersion(session);
     if (outdated !== undefined) return outdated;
     if (hello.mode !== 1) return { kind: 'go', psk: null, answerTag: meshTag };
-    if (!this.#deps.admission.mayAdmit) return rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can accept an invitation');
+    if (!this.#deps.admission.mayAdmit)
+      return rejection('QUORUM_UNREACHABLE', 'only a voter connected to the leader can accept an invitation');
     const judged = judgeTokenNumber(mesh.registry, hello.tokenId ?? new Uint8Array(8), this.#node.now.wall);
     if (judged.kind === 'refuse') return rejection(judged.code, judged.why);
     const psk = this.#deps.secrets.of(judged.token.text);
     // Another voter may have the secret, so the applicant keeps trying.
-    if (psk === undefined) return rejection('QUORUM_UNREACHABLE', 'this voter does not have the secret of that invitation');
+    if (psk === undefined)
+      return rejection('QUORUM_UNREACHABLE', 'this voter does not have the secret of that invitation');
     void session;
     return { kind: 'go', psk, answerTag: meshTag };
   }
@@ -154,14 +178,19 @@ export class HandshakeChecks {
         ? this.#checkVersion(session)
         : rejection('MESH_MISMATCH', `mesh ${hex(hello.meshTag)} answers, ${hex(expected)} was expected`);
     if (this.#deps.joining.joiner === null) return rejection('MESH_MISMATCH', 'this node no longer looks for a mesh');
-    return this.#deps.joining.joiner.acceptsTag(hello.meshTag) ? undefined : rejection('MESH_MISMATCH', tagText(hello.meshTag));
+    return this.#deps.joining.joiner.acceptsTag(hello.meshTag)
+      ? undefined
+      : rejection('MESH_MISMATCH', tagText(hello.meshTag));
   }
 
   /** An outdated agent may not join. An outdated member may connect to fetch an update, except at version 1, which skips entries it cannot read. */
   #checkVersion({ peerVersion, mode }: Session): Rejection | undefined {
     const version = this.#node.mesh?.version ?? 1;
     if (peerVersion >= version || (mode === 0 && peerVersion > 1)) return undefined;
-    return rejection('VERSION_FLOOR', `its agent supports mesh version ${peerVersion}, and this mesh is at version ${version}: upgrade the agent there`);
+    return rejection(
+      'VERSION_FLOOR',
+      `its agent supports mesh version ${peerVersion}, and this mesh is at version ${version}: upgrade the agent there`,
+    );
   }
 
   /** Whether this join connection is obsolete because another one has completed the join (A-47). */
@@ -171,10 +200,16 @@ export class HandshakeChecks {
 
   /** Whether this node has presented itself to a voter and awaits the answer. */
   #isApplying(): boolean {
-    return [...this.#node.contexts.values()].some(({ session, ourBlock }) => session.initiator && session.state === 'opening' && ourBlock !== null);
+    return [...this.#node.contexts.values()].some(
+      ({ session, ourBlock }) => session.initiator && session.state === 'opening' && ourBlock !== null,
+    );
   }
 
-  onResponder(session: Session, peer: PeerIdentity, payload: HandshakePayload): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection {
+  onResponder(
+    session: Session,
+    peer: PeerIdentity,
+    payload: HandshakePayload,
+  ): { readonly kind: 'go'; readonly resume: ResumeBlock | null } | Rejection {
     const context = this.#node.contextOf(session);
     if (this.#isObsolete(session)) return OVERTAKEN;
     context.payload = payload;
@@ -184,13 +219,17 @@ export class HandshakeChecks {
       const expect = this.#deps.joining.joiner?.intent.expect ?? null;
       const pins = this.#deps.joining.joiner?.intent.token?.pins ?? [];
       if (expect !== null && fingerprintOf(peer.aid) !== expect)
-        return rejection('IDENTITY_BAD', `the member there has the fingerprint ${fingerprintOf(peer.aid)}, not ${expect}`);
+        return rejection(
+          'IDENTITY_BAD',
+          `the member there has the fingerprint ${fingerprintOf(peer.aid)}, not ${expect}`,
+        );
       if (pins.length > 0 && !pins.some((pin) => bytesEqual(pin, peer.aid)))
         return rejection('IDENTITY_BAD', 'the member there is not among those the invitation names');
       const duplicate = this.#checkDuplicate(session, peer);
       if (duplicate !== undefined) return duplicate;
       // Only a holder of the invitation's secret gets this far, so a stranger cannot block other attempts.
-      if (session.mode === 1 && this.#isApplying()) return rejection('DUP_CONN', 'another voter is deciding about this node');
+      if (session.mode === 1 && this.#isApplying())
+        return rejection('DUP_CONN', 'another voter is deciding about this node');
       // The shared history is empty unless the nodes have met before.
       context.ourBlock = this.#deps.history.blockFor(this.#node.peers.get(peer.text));
       return { kind: 'go', resume: context.ourBlock };
@@ -221,7 +260,8 @@ export class HandshakeChecks {
         peer.text,
         peer.text,
       );
-    if (removal !== undefined) return rejection('IDENTITY_BARRED', `${removal.name} (${removal.fingerprint}) ${removalWords(removal)}`);
+    if (removal !== undefined)
+      return rejection('IDENTITY_BARRED', `${removal.name} (${removal.fingerprint}) ${removalWords(removal)}`);
     const known = mesh.member(peer.text);
     if (known === undefined && session.mode !== 0) {
       const verdict = this.#deps.admission.judgeApplicant(context, peer, payload);
@@ -234,7 +274,13 @@ export class HandshakeChecks {
     if (payload.settlement !== undefined) this.#deps.resolutions.onWord(peer, payload.settlement);
     const duplicate = this.#checkDuplicate(session, peer);
     if (duplicate !== undefined) return duplicate;
-    return this.#deps.history.resume(context, peer, payload.resume, session.mode === 0 ? null : mesh.welcomeFor(peer.text), null);
+    return this.#deps.history.resume(
+      context,
+      peer,
+      payload.resume,
+      session.mode === 0 ? null : mesh.welcomeFor(peer.text),
+      null,
+    );
   }
 
   /** Records an unknown identity, unless it was admitted by invitation or by an open mesh. */
@@ -252,7 +298,8 @@ export class HandshakeChecks {
     if (this.#node.mesh === null) {
       const joiner = this.#deps.joining.joiner;
       if (joiner === null) return rejection('MESH_MISMATCH', 'this node no longer looks for a mesh');
-      if (joiner.mode === 2 && accept.role === 'lobby') return this.#deps.joining.enterLobbyAsGuest(context, peer, accept, joiner);
+      if (joiner.mode === 2 && accept.role === 'lobby')
+        return this.#deps.joining.enterLobbyAsGuest(context, peer, accept, joiner);
       const refusal = this.#deps.joining.believeWelcome(accept.proof, peer);
       if (refusal !== undefined) return refusal;
     }
@@ -270,19 +317,31 @@ export class HandshakeChecks {
         ...rejection('EQUIVOCATION', `${this.#node.nameOf(peer.text)} is banned for signing conflicting statements`),
         evidence: this.#deps.evidence.shown(peer.text),
       };
-    if (standing?.restriction === 'disconnect') return rejection('RATE_LIMIT', disconnectReason(this.#node.nameOf(peer.text)));
+    if (standing?.restriction === 'disconnect')
+      return rejection('RATE_LIMIT', disconnectReason(this.#node.nameOf(peer.text)));
     const pause = (standing?.pausedUntil ?? 0) - this.#node.now.mono;
     if (pause > 0)
       return {
-        ...rejection('RATE_LIMIT', `${this.#node.nameOf(peer.text)} broke the protocol and is blocked for another ${Math.ceil(pause / 1_000)} s`),
+        ...rejection(
+          'RATE_LIMIT',
+          `${this.#node.nameOf(peer.text)} broke the protocol and is blocked for another ${Math.ceil(pause / 1_000)} s`,
+        ),
         retryAfterMs: pause,
       };
     const copy = this.#deps.resolutions.refusalFor(peer);
     if (copy !== undefined) return copy;
     const verdict = judgePresentedRecord(this.#node.crypto, mesh.registry, peer.established, payload.record, voterKeys);
-    if (verdict.kind === 'refuse' && verdict.code === 'IDENTITY_STALE') this.#deps.rotations.onOldKey(session, peer.aid, verdict.why);
-    if (verdict.kind === 'refuse' && verdict.code === 'NOT_PERMITTED' && !mesh.registry.members.has(this.#node.self.text))
-      return rejection('QUORUM_UNREACHABLE', 'this node has not received the log up to its own admission, so it cannot verify members yet');
+    if (verdict.kind === 'refuse' && verdict.code === 'IDENTITY_STALE')
+      this.#deps.rotations.onOldKey(session, peer.aid, verdict.why);
+    if (
+      verdict.kind === 'refuse' &&
+      verdict.code === 'NOT_PERMITTED' &&
+      !mesh.registry.members.has(this.#node.self.text)
+    )
+      return rejection(
+        'QUORUM_UNREACHABLE',
+        'this node has not received the log up to its own admission, so it cannot verify members yet',
+      );
     if (verdict.kind === 'refuse') return rejection(verdict.code, verdict.why);
     if (verdict.by === 'ledger' || payload.record === null) return undefined;
     const record = verifyMembershipRecord(this.#node.crypto, payload.record, mesh.id, voterKeys);
@@ -304,7 +363,10 @@ export class HandshakeChecks {
   #checkTarget(context: Connection, peer: PeerIdentity): Rejection | undefined {
     const { target } = context;
     if (target?.kind !== 'member' || target.id === peer.text) return undefined;
-    return rejection('IDENTITY_BAD', `${this.#node.nameOf(peer.text)} answers where ${this.#node.nameOf(target.id)} was expected`);
+    return rejection(
+      'IDENTITY_BAD',
+      `${this.#node.nameOf(peer.text)} answers where ${this.#node.nameOf(target.id)} was expected`,
+    );
   }
 
   /**
@@ -315,13 +377,17 @@ export class HandshakeChecks {
     for (const { session: other } of [...this.#node.contexts.values()]) {
       if (other === session || other.state === 'closed' || other.peer?.text !== peer.text) continue;
       const sameProcess = bytesEqual(other.peer.boot.nonce, peer.boot.nonce);
-      if (session.initiator && other.initiator) return rejection('DUP_CONN', 'this node is already connected to it, or about to be');
+      if (session.initiator && other.initiator)
+        return rejection('DUP_CONN', 'this node is already connected to it, or about to be');
       if (other.initiator === session.initiator || !sameProcess) continue;
-      if (other.state === 'open' && !session.initiator && this.#node.now.mono - other.openedAt >= SIMULTANEOUS_MS) continue;
+      if (other.state === 'open' && !session.initiator && this.#node.now.mono - other.openedAt >= SIMULTANEOUS_MS)
+        continue;
       const keepOther = other.initiator === this.#node.self.text < peer.text;
       // Never withdraw an acceptance in flight: the peer might already have refused this connection for it, and both would be lost.
-      const isAccepted = other.state === 'open' || (session.initiator && this.#node.peers.get(peer.text)?.judged === other);
-      if (keepOther || isAccepted) return rejection('DUP_CONN', 'both ends dialled at once; the other connection is kept');
+      const isAccepted =
+        other.state === 'open' || (session.initiator && this.#node.peers.get(peer.text)?.judged === other);
+      if (keepOther || isAccepted)
+        return rejection('DUP_CONN', 'both ends dialled at once; the other connection is kept');
       other.refuse(rejection('DUP_CONN', 'both ends dialled at once; the other connection is kept'));
       this.#node.touched.add(other);
     }
@@ -330,5 +396,7 @@ export class HandshakeChecks {
 }
 
 function tagText(tag: Uint8Array): string {
-  return tag.every((byte) => byte === 0) ? 'the node there belongs to no mesh' : `the node there belongs to mesh ${hex(tag)}`;
+  return tag.every((byte) => byte === 0)
+    ? 'the node there belongs to no mesh'
+    : `the node there belongs to mesh ${hex(tag)}`;
 }

@@ -62,7 +62,8 @@ export class InvitationSecrets {
   keep(id: string, psk: Uint8Array): void {
     this.#psks.set(id, psk);
     this.#hasNew = true;
-    for (const peer of this.#node.peers.values()) if (peer.session !== null) this.#sendSecrets(peer.session, peer, [[id, psk]]);
+    for (const peer of this.#node.peers.values())
+      if (peer.session !== null) this.#sendSecrets(peer.session, peer, [[id, psk]]);
   }
 
   #forget(id: string): void {
@@ -93,7 +94,14 @@ export class InvitationSecrets {
   /** Secrets go only from voter to voter. Any holder could use them to admit machines. */
   #sendSecrets(session: Session, peer: Peer, secrets: Secrets): void {
     const { mesh, self } = this.#node;
-    if (secrets.length === 0 || mesh === null || !mesh.isVoter(peer.text) || !mesh.isVoter(self.text) || !this.#isClear(peer)) return;
+    if (
+      secrets.length === 0 ||
+      mesh === null ||
+      !mesh.isVoter(peer.text) ||
+      !mesh.isVoter(self.text) ||
+      !this.#isClear(peer)
+    )
+      return;
     for (let at = 0; at < secrets.length; at += LIMITS.secretsPerMessageMax) {
       const body = encodeSecrets(secrets.slice(at, at + LIMITS.secretsPerMessageMax));
       session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.INVITATION, origin: self.aid, serial: 0, body });
@@ -109,7 +117,8 @@ export class InvitationSecrets {
     const { mesh, self } = this.#node;
     if (mesh === null || !mesh.isVoter(peer.text) || !mesh.isVoter(self.text)) return;
     const { size } = this.#psks;
-    for (const [id, psk] of readSecrets(body) ?? []) if (!this.#psks.has(id) && this.#psks.size < ADMISSION_LIMITS.tokensKeptMax) this.#psks.set(id, psk);
+    for (const [id, psk] of readSecrets(body) ?? [])
+      if (!this.#psks.has(id) && this.#psks.size < ADMISSION_LIMITS.tokensKeptMax) this.#psks.set(id, psk);
     if (this.#psks.size !== size) this.#hasNew = true;
   }
 
@@ -122,7 +131,12 @@ export class InvitationSecrets {
       const since = this.#doubtful.get(id) ?? now.mono;
       if (token === undefined) this.#doubtful.set(id, since);
       else this.#doubtful.delete(id);
-      if (token === undefined ? now.mono - since <= APPROVAL_LIMITS.validityMs : now.wall < token.expiresAt && token.revokedAt === null) continue;
+      if (
+        token === undefined
+          ? now.mono - since <= APPROVAL_LIMITS.validityMs
+          : now.wall < token.expiresAt && token.revokedAt === null
+      )
+        continue;
       this.#psks.delete(id);
       this.#doubtful.delete(id);
     }
@@ -132,7 +146,11 @@ export class InvitationSecrets {
   #store(): void {
     this.#hasNew = false;
     this.#hasStale = false;
-    this.#node.fx.persist({ kind: 'document', name: 'token-secrets', record: this.#psks.size === 0 ? null : encodeSecrets([...this.#psks]) });
+    this.#node.fx.persist({
+      kind: 'document',
+      name: 'token-secrets',
+      record: this.#psks.size === 0 ? null : encodeSecrets([...this.#psks]),
+    });
   }
 }
 

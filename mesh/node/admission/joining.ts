@@ -65,7 +65,11 @@ export class Joining {
     if (meshName !== null && verdict.mesh.genesis.name !== meshName)
       return rejection('MESH_MISMATCH', `the mesh there is called "${verdict.mesh.genesis.name}", not "${meshName}"`);
     context.lobby = 'guest';
-    this.#lobbyMesh = { name: verdict.mesh.genesis.name, member: fingerprintOf(peer.aid), firstUse: joiner.intent.expect === null };
+    this.#lobbyMesh = {
+      name: verdict.mesh.genesis.name,
+      member: fingerprintOf(peer.aid),
+      firstUse: joiner.intent.expect === null,
+    };
     const own: Accept = {
       kind: 'accept',
       meshId: null,
@@ -98,14 +102,22 @@ export class Joining {
     });
     if (verdict.kind === 'refuse') return rejection(verdict.code, verdict.why);
     const { genesis } = verdict.mesh;
-    if (meshName !== null && genesis.name !== meshName) return rejection('MESH_MISMATCH', `the mesh there is called "${genesis.name}", not "${meshName}"`);
+    if (meshName !== null && genesis.name !== meshName)
+      return rejection('MESH_MISMATCH', `the mesh there is called "${genesis.name}", not "${meshName}"`);
     this.#deps.replica.becomeMember(verdict.mesh, verdict.recordBytes, { ...EMPTY_LOG, intact: true });
     this.#node.mesh?.believeHost(peer.aid, peer.established.head, Math.floor(this.#node.now.wall));
     this.#node.fx.persist({ kind: 'document', name: 'membership', record: encodeMessage({ ...message }) });
     this.#node.fx.persist({ kind: 'document', name: 'intent', record: null });
-    this.#node.event('JOINED', 'notice', `joined the mesh "${genesis.name}" through ${fingerprintOf(peer.aid)}`, this.#node.self.text, null, {
-      mesh: hex(verdict.mesh.id),
-    });
+    this.#node.event(
+      'JOINED',
+      'notice',
+      `joined the mesh "${genesis.name}" through ${fingerprintOf(peer.aid)}`,
+      this.#node.self.text,
+      null,
+      {
+        mesh: hex(verdict.mesh.id),
+      },
+    );
     // Reply when the ledger has arrived, so that the user sees this node in the member list.
     this.#awaitsLedger = { command: joiner.command, until: this.#node.now.mono + LIMITS.firstLedgerMsMax };
     this.#joiner = null;
@@ -116,7 +128,8 @@ export class Joining {
   #maybeAnswerJoin(): void {
     const waiting = this.#awaitsLedger;
     if (waiting === null) return;
-    if (this.#node.mesh?.registry.members.has(this.#node.self.text) !== true && this.#node.now.mono < waiting.until) return;
+    if (this.#node.mesh?.registry.members.has(this.#node.self.text) !== true && this.#node.now.mono < waiting.until)
+      return;
     this.#awaitsLedger = null;
     // A member of a partial mesh dials only the members that it needs.
     if (this.#node.mesh?.isPartial === true) this.#node.dials.clearHints();
@@ -163,7 +176,8 @@ export class Joining {
     const joiner = this.#joiner;
     if (joiner === null) return;
     const named = [...joiner.intent.options.peers, ...(joiner.intent.token?.peers ?? [])];
-    if (named.some((text) => addressTextOf(text, this.#node.options.port) === where)) this.#node.dials.queueAt(where, this.#node.now.mono);
+    if (named.some((text) => addressTextOf(text, this.#node.options.port) === where))
+      this.#node.dials.queueAt(where, this.#node.now.mono);
   }
 
   #joinAmbiguous(): void {
@@ -177,7 +191,10 @@ export class Joining {
     if (joiner === null || joiner.command === null || this.#node.now.mono < joiner.until) return;
     const { command } = joiner;
     joiner.command = null;
-    const refusal = joiner.refusal ?? { code: 'RN-MESH-011' as const, text: `no member of the mesh answered within ${LIMITS.joinMsMax / 1_000} s` };
+    const refusal = joiner.refusal ?? {
+      code: 'RN-MESH-011' as const,
+      text: `no member of the mesh answered within ${LIMITS.joinMsMax / 1_000} s`,
+    };
     this.#node.refuse(command, refusal.code, refusal.text);
   }
 
@@ -192,16 +209,26 @@ export class Joining {
   #joinAttemptEnded(context: Connection, target: DialTarget, ending: Ending, code: RefusalCode | null): void {
     const joiner = this.#joiner;
     if (joiner === null) return;
-    const typed = target.kind === 'hint' && joiner.intent.options.peers.some((text) => addressTextOf(text, this.#node.options.port) === target.key);
+    const typed =
+      target.kind === 'hint' &&
+      joiner.intent.options.peers.some((text) => addressTextOf(text, this.#node.options.port) === target.key);
     const where = addressText(context.session.remote);
     if (code !== 'HS_TIMEOUT') this.#node.dials.leaveQueue(where);
-    if (code === null) return this.#joinFailed(target, { code: 'RN-MESH-035', text: `${where} closed the connection: ${ending.why}` }, false);
+    if (code === null)
+      return this.#joinFailed(
+        target,
+        { code: 'RN-MESH-035', text: `${where} closed the connection: ${ending.why}` },
+        false,
+      );
     const known = JOIN_REFUSALS[code] ?? { code: 'RN-MESH-035' as const, final: false };
     // A refusal before key exchange is unauthenticated. It counts only for an address that a waiting user typed, and never deletes stored state.
     const proven = ending.by === 'us' || ending.reject?.sealed === true || (typed && joiner.command !== null);
     const refusal = { code: known.code, final: known.final && proven };
     const why = ending.by === 'us' ? ending.why : refusalText(code);
-    const code2 = code === 'IDENTITY_BAD' && ending.by === 'us' && joiner.intent.expect !== null ? ('RN-MESH-017' as const) : refusal.code;
+    const code2 =
+      code === 'IDENTITY_BAD' && ending.by === 'us' && joiner.intent.expect !== null
+        ? ('RN-MESH-017' as const)
+        : refusal.code;
     // While a user waits, do not retry this address, and report the refusal when no other remains. An unattended join keeps retrying, so that a false refusal
     // on the LAN cannot end it.
     const person = joiner.command !== null;
@@ -214,9 +241,17 @@ export class Joining {
       }
     }
     if (target.kind === 'hint' && code === 'QUORUM_UNREACHABLE') joiner.undecided.add(target.key);
-    if (joiner.refusal !== null && joiner.isRefusalFinal && this.#node.dials.hints.every((key) => joiner.undecided.has(key)))
+    if (
+      joiner.refusal !== null &&
+      joiner.isRefusalFinal &&
+      this.#node.dials.hints.every((key) => joiner.undecided.has(key))
+    )
       return this.endJoin(joiner.refusal);
-    this.#joinFailed(target, { code: code2, text: `${where}: ${why}` }, refusal.final || (typed && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017')));
+    this.#joinFailed(
+      target,
+      { code: code2, text: `${where}: ${why}` },
+      refusal.final || (typed && (code === 'MESH_MISMATCH' || code2 === 'RN-MESH-017')),
+    );
   }
 
   /** Replies to the join command once this node is a member or waits in a lobby. */
@@ -253,7 +288,8 @@ export class Joining {
       this.#joiner.onSighted(addressText(address), mono);
       this.#node.dials.addHint(address, mono);
     } else if (meshTag !== null) this.#discoveredTags.set(meshTag, { address, at: mono });
-    if (meshTag === null && this.#joiner === null) this.#discoveredTags.set(addressText(address), { address, at: mono });
+    if (meshTag === null && this.#joiner === null)
+      this.#discoveredTags.set(addressText(address), { address, at: mono });
     if (this.#discoveredTags.size > 512) this.#discoveredTags.clear();
   }
 

@@ -78,7 +78,14 @@ export class LobbyProtocol {
       const before = this.#deps.admission.lobby.entries.find((entry) => bytesEqual(entry.aid, peer.aid));
       const capabilities = message.capabilities.slice();
       this.#deps.admission.lobby.enter(
-        { aid: peer.aid, name, role: 'member', address: addressText(session.remote), machine: context.machine, capabilities },
+        {
+          aid: peer.aid,
+          name,
+          role: 'member',
+          address: addressText(session.remote),
+          machine: context.machine,
+          capabilities,
+        },
         this.#node.now,
       );
       if (before === undefined || before.name !== name) this.#deps.admission.gossipRequests();
@@ -99,7 +106,10 @@ export class LobbyProtocol {
       this.#node.dials.addressOf(peer.text, remote, this.#node.now.mono);
       this.#node.dials.broken(peer.text, this.#node.now.mono);
     } else if (message.kind === 'admit-status' && (message.state === 'denied' || message.state === 'expired')) {
-      const text = message.state === 'denied' ? `the request was denied: ${message.reason ?? 'no reason given'}` : 'the request expired';
+      const text =
+        message.state === 'denied'
+          ? `the request was denied: ${message.reason ?? 'no reason given'}`
+          : 'the request expired';
       this.#node.event('APPROVAL_DENIED', 'warning', text, peer.text, context.source);
       this.#node.health.markRefused(text);
       this.#deps.joining.endJoin({ code: 'RN-MESH-013', text });

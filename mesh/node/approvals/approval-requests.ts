@@ -4,13 +4,27 @@ import type { FaultCode } from '#core/errors/fault.ts';
 import { type Millis, NEVER } from '#core/time/time.ts';
 import { applyDecision, type EntryEffect } from '#mesh/admission/apply-entry.ts';
 import type { LedgerChange } from '#mesh/admission/entries.ts';
-import { APPROVAL_ENTRIES, type ApprovalEffect, neededForRequest, requestFault, validityEntries } from '#mesh/approvals/apply.ts';
+import {
+  APPROVAL_ENTRIES,
+  type ApprovalEffect,
+  neededForRequest,
+  requestFault,
+  validityEntries,
+} from '#mesh/approvals/apply.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { hasSay } from '#mesh/approvals/certificate.ts';
 import type { Electorate } from '#mesh/approvals/electorate.ts';
 import { quorumLoss } from '#mesh/approvals/judge.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
-import { argsBytesMax, decodeRequestEntry, encodeRequestEntry, makeRequest, type Order, REQUEST_ID_BYTES, type RequestEntry } from '#mesh/approvals/request.ts';
+import {
+  argsBytesMax,
+  decodeRequestEntry,
+  encodeRequestEntry,
+  makeRequest,
+  type Order,
+  REQUEST_ID_BYTES,
+  type RequestEntry,
+} from '#mesh/approvals/request.ts';
 import { isPending, type RequestState } from '#mesh/approvals/state.ts';
 import { LOG_LIMITS } from '#mesh/consensus/limits.ts';
 import { type Aid, aidText } from '#mesh/hcth/identity-text.ts';
@@ -82,7 +96,12 @@ export class ApprovalRequests {
     const { mesh } = this.#node;
     if (operation === null || mesh === null) return this.#deps.proposals.decide(id, change, value);
     // Do not request approval for a change that would have no effect.
-    const trial = { index: mesh.registry.index, kind: change.kind, body: new Uint8Array(0), at: Math.floor(this.#node.now.wall) };
+    const trial = {
+      index: mesh.registry.index,
+      kind: change.kind,
+      body: new Uint8Array(0),
+      at: Math.floor(this.#node.now.wall),
+    };
     const { effect } = applyDecision(this.#node.crypto, mesh.registry, change, trial);
     if (effect.kind === 'void') return this.#node.refuse(id, 'RN-MESH-030', effect.why);
     this.order(id, orderOf(change, operation), value, reason);
@@ -93,7 +112,11 @@ export class ApprovalRequests {
     if (id === this.#dryRunId && mesh !== null) {
       const entry = this.#prepare(order, reason, mesh);
       if ('code' in entry) return this.#node.refuse(id, entry.code, entry.text);
-      return this.#node.fx.reply({ id, kind: 'done', value: previewOrder(mesh.ledger, entry, this.#node.now.wall, (aid) => this.isUp(aid)) });
+      return this.#node.fx.reply({
+        id,
+        kind: 'done',
+        value: previewOrder(mesh.ledger, entry, this.#node.now.wall, (aid) => this.isUp(aid)),
+      });
     }
     this.propose(order, reason, {
       person,
@@ -110,7 +133,12 @@ export class ApprovalRequests {
     const entry = this.#prepare(order, reason, mesh);
     if ('code' in entry) return options.done(entry, '');
     const number = hex(entry.request.id);
-    this.#asked.set(number, { ...options, until: this.#node.now.mono + LIMITS.decisionMsMax + 2_000, stands: false, void: null });
+    this.#asked.set(number, {
+      ...options,
+      until: this.#node.now.mono + LIMITS.decisionMsMax + 2_000,
+      stands: false,
+      void: null,
+    });
     if (options.person) this.#personal.add(number);
     if (mesh.log.decides)
       return this.#enter(entry, mesh, (failed) => {
@@ -119,7 +147,8 @@ export class ApprovalRequests {
     this.forwarding.emit(entry, mesh);
     this.#deps.forwarder.ask({ kind: 'submit', entry: encodeRequestEntry(entry) }, mesh, (reply) => {
       // If only the response was lost, the log will show the result.
-      if (reply.kind === 'refused' && !UNKNOWN.has(reply.refusal.code)) this.#fail(number, reply.refusal.code, reply.refusal.text);
+      if (reply.kind === 'refused' && !UNKNOWN.has(reply.refusal.code))
+        this.#fail(number, reply.refusal.code, reply.refusal.text);
     });
   }
 
@@ -144,20 +173,28 @@ export class ApprovalRequests {
     const tooOld = versionRefusal(mesh.ledger.version, operationOf(order.operation)?.since ?? 1, 'this command');
     if (tooOld !== undefined) return tooOld;
     const bytesMax = argsBytesMax(order.operation);
-    if (order.args.length > bytesMax) return invalid(`the arguments have ${order.args.length} bytes; the limit is ${bytesMax}`);
-    if (order.targets.length > APPROVAL_LIMITS.targetsMax) return invalid(`one request takes at most ${APPROVAL_LIMITS.targetsMax} nodes`);
+    if (order.args.length > bytesMax)
+      return invalid(`the arguments have ${order.args.length} bytes; the limit is ${bytesMax}`);
+    if (order.targets.length > APPROVAL_LIMITS.targetsMax)
+      return invalid(`one request takes at most ${APPROVAL_LIMITS.targetsMax} nodes`);
     const entry = this.sign(order, reason, mesh);
-    if (encodeRequestEntry(entry).length > LOG_LIMITS.bodyBytesMax) return invalid('the request is too large for one log entry; name fewer nodes at a time');
+    if (encodeRequestEntry(entry).length > LOG_LIMITS.bodyBytesMax)
+      return invalid('the request is too large for one log entry; name fewer nodes at a time');
     // This node's current key may not be in the log yet. The leader adds it.
     const { keyOf, ...rest } = mesh.electorate;
-    const electorate: Electorate = { ...rest, keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)) };
+    const electorate: Electorate = {
+      ...rest,
+      keyOf: (aid) => (bytesEqual(aid, self.aid) ? self.signKey.publicKey : keyOf(aid)),
+    };
     // The basis is ahead of the local log while that catches up.
     const fault = requestFault(crypto, mesh.approvals, electorate, entry, entry.request.basis + 1);
     if (fault !== undefined) return invalid(fault);
     const missing = this.#shortfall(mesh, electorate, entry);
     if (missing !== undefined) return { code: 'RN-MESH-071', text: missing };
     const lost = order.operation === 'member-convict' ? undefined : quorumLoss(electorate, entry);
-    return lost?.says === 'refuse' ? { code: 'RN-MESH-072', text: `the mesh would lose quorum: ${lost.why.join('; ')}` } : entry;
+    return lost?.says === 'refuse'
+      ? { code: 'RN-MESH-072', text: `the mesh would lose quorum: ${lost.why.join('; ')}` }
+      : entry;
   }
 
   /** Creates and signs a request. */
@@ -165,9 +202,22 @@ export class ApprovalRequests {
     const { crypto, entropy, self } = this.#node;
     // The local log may lag, so also use the commit indexes that peers have reported.
     let basis = mesh.log.commitIndex;
-    for (const { session, payload } of this.#node.contexts.values()) if (session.state === 'open') basis = Math.max(basis, payload?.ledger.commit ?? 0);
-    const terms = { meshId: mesh.id, id: entropy(REQUEST_ID_BYTES), initiator: self.aid, host: self.aid, reason, basis };
-    return makeRequest(crypto, self.signKey, { ...terms, notAfterIndex: basis + validityEntries(mesh.electorate) }, order);
+    for (const { session, payload } of this.#node.contexts.values())
+      if (session.state === 'open') basis = Math.max(basis, payload?.ledger.commit ?? 0);
+    const terms = {
+      meshId: mesh.id,
+      id: entropy(REQUEST_ID_BYTES),
+      initiator: self.aid,
+      host: self.aid,
+      reason,
+      basis,
+    };
+    return makeRequest(
+      crypto,
+      self.signKey,
+      { ...terms, notAfterIndex: basis + validityEntries(mesh.electorate) },
+      order,
+    );
   }
 
   /** Whether a user made the request on this node, in this run. */
@@ -189,7 +239,12 @@ export class ApprovalRequests {
   /** On the leader, handles a member's signed request. */
   submit(id: number, body: Uint8Array, mesh: MeshState): void {
     const entry = decodeRequestEntry(this.#node.crypto, body);
-    if (entry === undefined) return this.#node.refuse(id, 'RN-MESH-070', 'the request cannot be read; check that both agents are the same version');
+    if (entry === undefined)
+      return this.#node.refuse(
+        id,
+        'RN-MESH-070',
+        'the request cannot be read; check that both agents are the same version',
+      );
     this.#enter(entry, mesh, (failed) => {
       if (failed !== undefined) this.#node.refuse(id, failed.code, failed.text);
       else this.#node.fx.reply({ id, kind: 'done', value: null });
@@ -255,7 +310,11 @@ export class ApprovalRequests {
   tick(): void {
     for (const [number, { until, stands }] of [...this.#asked])
       if (!stands && this.#node.now.mono >= until)
-        this.#fail(number, 'RN-MESH-037', 'the request may or may not have been recorded; check `robonet requests` before you try again');
+        this.#fail(
+          number,
+          'RN-MESH-037',
+          'the request may or may not have been recorded; check `robonet requests` before you try again',
+        );
   }
 }
 
@@ -263,5 +322,7 @@ export class ApprovalRequests {
 function failureOf({ phase }: RequestState, why: string | null): string | undefined {
   if (phase === 'vetoed') return 'it was denied';
   if (phase === 'expired') return 'too few voters approved it in time';
-  return phase === 'stopped' ? `it was approved, but changed nothing: ${why ?? 'a machine did not carry it out'}` : undefined;
+  return phase === 'stopped'
+    ? `it was approved, but changed nothing: ${why ?? 'a machine did not carry it out'}`
+    : undefined;
 }

@@ -5,7 +5,13 @@ import { APPROVAL_ENTRIES, type ApprovalEffect } from '#mesh/approvals/apply.ts'
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import { hasSay } from '#mesh/approvals/certificate.ts';
 import { DecisionCollector } from '#mesh/approvals/collector.ts';
-import { type Decision, encodeDecisions, makeDecision, packDecision, unpackDecision } from '#mesh/approvals/decision.ts';
+import {
+  type Decision,
+  encodeDecisions,
+  makeDecision,
+  packDecision,
+  unpackDecision,
+} from '#mesh/approvals/decision.ts';
 import { voterOf } from '#mesh/approvals/electorate.ts';
 import { adminsNeeded, confirmedBy, signersOf } from '#mesh/approvals/endorsement.ts';
 import { judgeRequest, type VoterJudgement } from '#mesh/approvals/judge.ts';
@@ -82,7 +88,8 @@ export class Approver {
     if (mesh === null || effects.length === 0) return;
     for (const effect of effects) {
       if (effect.kind === 'requested') this.#heardAt.set(hex(effect.state.request.id), this.#node.now.mono);
-      else if (effect.kind !== 'void' && effect.kind !== 'confirmed') this.#heardAt.delete(hex(effect.state.request.id));
+      else if (effect.kind !== 'void' && effect.kind !== 'confirmed')
+        this.#heardAt.delete(hex(effect.state.request.id));
       this.#recordEvent(effect, mesh);
     }
     this.#consider(mesh);
@@ -104,13 +111,15 @@ export class Approver {
     this.#wakeAt = NEVER;
     this.#proposed.clear();
     if (mesh === null) return;
-    for (const decision of this.#collector.all()) if (bytesEqual(decision.voter, this.#node.self.aid)) this.#spread(decision, mesh, null);
+    for (const decision of this.#collector.all())
+      if (bytesEqual(decision.voter, this.#node.self.aid)) this.#spread(decision, mesh, null);
     this.#consider(mesh);
   }
 
   #consider(mesh: MeshState): void {
     const open = openRequests(mesh.approvals);
-    for (const number of this.#waiting.keys()) if (mesh.approvals.requests.get(number)?.phase !== 'open') this.#waiting.delete(number);
+    for (const number of this.#waiting.keys())
+      if (mesh.approvals.requests.get(number)?.phase !== 'open') this.#waiting.delete(number);
     if (open.length === 0) return;
     this.#wakeAt = Math.min(this.#wakeAt, this.#node.now.mono + LIMITS.approvalRepeatMs);
     for (const state of open) this.#decideByPolicy(state, mesh);
@@ -121,7 +130,12 @@ export class Approver {
     const { self } = this.#node;
     const { electorate } = mesh;
     const { request, order } = state;
-    if (voterOf(electorate, self.aid) === undefined || !hasSay(order, self.aid, electorate) || this.#ownDecision(state, mesh) !== undefined) return;
+    if (
+      voterOf(electorate, self.aid) === undefined ||
+      !hasSay(order, self.aid, electorate) ||
+      this.#ownDecision(state, mesh) !== undefined
+    )
+      return;
     const isOwn = bytesEqual(request.host, self.aid);
     if (isOwn && adminsNeeded(mesh.approvals) === 1 && this.#deps.requests.isPersonal(request.id))
       return this.#signDecision(state, true, true, 'asked here', mesh);
@@ -131,17 +145,23 @@ export class Approver {
       initiatorLevel: bytesEqual(request.initiator, self.aid) ? null : this.#initiatorLevel(request.initiator),
       initiatorHeld: this.#isDoubted(request.initiator),
       verdictOpen: mesh.log.leader !== null && this.#isDoubtedText(mesh.log.leader),
-      personElsewhere: this.#collector.of(state, electorate).some(({ approves, person, voter }) => approves && person && !this.#isAsking(state, voter)),
+      personElsewhere: this.#collector
+        .of(state, electorate)
+        .some(({ approves, person, voter }) => approves && person && !this.#isAsking(state, voter)),
       isUp: (target) => !bytesEqual(target, self.aid) && this.#deps.presence.livenessOf(aidText(target)) === 'up',
-      mayVote: (target) => bytesEqual(target, self.aid) || permits(this.#levelOf(target), 'voter') || this.#hooks.mayVote(aidText(target)),
+      mayVote: (target) =>
+        bytesEqual(target, self.aid) || permits(this.#levelOf(target), 'voter') || this.#hooks.mayVote(aidText(target)),
       isProven: (target) => this.#deps.evidence.proofOf(aidText(target)) !== undefined,
       wall: this.#node.now.wall,
     });
     const number = hex(request.id);
     const operator = confirmedBy(mesh.approvals, state);
-    if (says === 'approve' && operator !== undefined) return this.#signDecision(state, true, true, `signed by ${operator}`, mesh);
+    if (says === 'approve' && operator !== undefined)
+      return this.#signDecision(state, true, true, `signed by ${operator}`, mesh);
     const signatureDueAt =
-      operator === undefined && hasAdmin(mesh.approvals.operators) ? (this.#heardAt.get(number) ?? -Infinity) + SIGNATURE_WAIT_MS : -Infinity;
+      operator === undefined && hasAdmin(mesh.approvals.operators)
+        ? (this.#heardAt.get(number) ?? -Infinity) + SIGNATURE_WAIT_MS
+        : -Infinity;
     if (says !== 'approve' && this.#node.now.mono < signatureDueAt) {
       this.#wakeAt = Math.min(this.#wakeAt, signatureDueAt);
       return;
@@ -192,7 +212,14 @@ export class Approver {
 
   #signDecision({ request }: RequestState, approves: boolean, person: boolean, why: string, mesh: MeshState): void {
     const { crypto, self } = this.#node;
-    const decision = makeDecision(crypto, self.signKey, { id: request.id, digest: request.digest, voter: self.aid, approves, person, why });
+    const decision = makeDecision(crypto, self.signKey, {
+      id: request.id,
+      digest: request.digest,
+      voter: self.aid,
+      approves,
+      person,
+      why,
+    });
     if (!this.#collector.add(decision, mesh.electorate)) return;
     this.#waiting.delete(hex(request.id));
     this.#spread(decision, mesh, null);
@@ -224,7 +251,13 @@ export class Approver {
   #onDecision(from: string, body: Uint8Array): void {
     const { mesh } = this.#node;
     const decision = mesh === null ? undefined : unpackDecision(body.slice());
-    if (mesh === null || decision === undefined || this.#isRestricted(decision.voter) || !this.#collector.add(decision, mesh.electorate)) return;
+    if (
+      mesh === null ||
+      decision === undefined ||
+      this.#isRestricted(decision.voter) ||
+      !this.#collector.add(decision, mesh.electorate)
+    )
+      return;
     this.#spread(decision, mesh, from);
     this.#consider(mesh);
   }
@@ -243,7 +276,13 @@ export class Approver {
   }
 
   #send(session: Session, decision: Decision): void {
-    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.DECISION, origin: decision.voter, serial: 0, body: packDecision(decision) });
+    session.send({
+      kind: 'gossip',
+      topic: GOSSIP_TOPIC.DECISION,
+      origin: decision.voter,
+      serial: 0,
+      body: packDecision(decision),
+    });
     this.#node.touched.add(session);
   }
 
@@ -260,11 +299,20 @@ export class Approver {
   }
 
   #reasons({ decided }: RequestState): string {
-    return (decided?.set.decisions ?? []).map(({ voter, why }) => `${this.#node.nameOf(aidText(voter))}${why === '' ? '' : ` (${why})`}`).join(', ');
+    return (decided?.set.decisions ?? [])
+      .map(({ voter, why }) => `${this.#node.nameOf(aidText(voter))}${why === '' ? '' : ` (${why})`}`)
+      .join(', ');
   }
 
   #recordEvent(effect: ApprovalEffect, mesh: MeshState): void {
-    if (effect.kind === 'void') return this.#node.event('LEDGER_IGNORED', 'warning', `a log entry (${effect.entry}) had no effect: ${effect.why}`, null, null);
+    if (effect.kind === 'void')
+      return this.#node.event(
+        'LEDGER_IGNORED',
+        'warning',
+        `a log entry (${effect.entry}) had no effect: ${effect.why}`,
+        null,
+        null,
+      );
     const { request, order, decided } = effect.state;
     const by = aidText(request.initiator);
     // A sole voter's commands and a member's commands about itself are reported through their effects.
@@ -277,7 +325,14 @@ export class Approver {
     const { cancellation } = effect.state;
     if (cancellation !== null && effect.kind !== 'confirmed') {
       const text = `cancelled by ${cancellation.operator ?? this.#node.nameOf(by)}: ${what}`;
-      return this.#node.event(effect.kind === 'vetoed' ? 'COMMAND_VETOED' : 'COMMAND_STOPPED', 'notice', text, by, null, data);
+      return this.#node.event(
+        effect.kind === 'vetoed' ? 'COMMAND_VETOED' : 'COMMAND_STOPPED',
+        'notice',
+        text,
+        by,
+        null,
+        data,
+      );
     }
     switch (effect.kind) {
       case 'confirmed':
@@ -287,9 +342,23 @@ export class Approver {
       case 'certified':
         return this.#node.event('COMMAND_APPROVED', 'notice', `approved by ${names}: ${what}`, by, null, data);
       case 'vetoed':
-        return this.#node.event('COMMAND_VETOED', 'notice', `denied by ${this.#reasons(effect.state)}, nothing runs: ${what}`, by, null, data);
+        return this.#node.event(
+          'COMMAND_VETOED',
+          'notice',
+          `denied by ${this.#reasons(effect.state)}, nothing runs: ${what}`,
+          by,
+          null,
+          data,
+        );
       case 'expired':
-        return this.#node.event('COMMAND_EXPIRED', 'notice', `not approved in time, nothing runs: ${what}`, by, null, data);
+        return this.#node.event(
+          'COMMAND_EXPIRED',
+          'notice',
+          `not approved in time, nothing runs: ${what}`,
+          by,
+          null,
+          data,
+        );
       case 'done':
         return this.#node.event('COMMAND_DONE', 'notice', `done: ${what}`, by, null, data);
       case 'stopped':
@@ -297,7 +366,14 @@ export class Approver {
       case 'outcome': {
         const { executor, result, why } = effect.outcome;
         const text = `${this.#node.nameOf(aidText(executor))}: ${result}${why === '' ? '' : ` (${why})`}: ${what}`;
-        return this.#node.event('COMMAND_OUTCOME', result === 'done' ? 'info' : 'warning', text, aidText(executor), null, data);
+        return this.#node.event(
+          'COMMAND_OUTCOME',
+          result === 'done' ? 'info' : 'warning',
+          text,
+          aidText(executor),
+          null,
+          data,
+        );
       }
     }
   }
@@ -317,15 +393,19 @@ export class Approver {
   #answerable(typed: string, approves: boolean, mesh: MeshState): RequestState | Refusal {
     const state = findRequest(mesh.approvals, typed);
     if (state === undefined) return { code: 'RN-MESH-073', text: `no request begins with "${typed}"` };
-    if (state === 'several') return { code: 'RN-MESH-073', text: `several requests begin with "${typed}"; give more of the id` };
+    if (state === 'several')
+      return { code: 'RN-MESH-073', text: `several requests begin with "${typed}"; give more of the id` };
     const { electorate } = mesh;
     const phase = phaseAt(state, this.#openFor(state.request.id));
     const number = requestText(state.request.id);
     const no = (text: string): Refusal => ({ code: 'RN-MESH-074', text });
     if (phase !== 'open') return no(`request ${number} is no longer open: ${PHASE_WORDS[phase]}`);
     if (voterOf(electorate, this.#node.self.aid) === undefined)
-      return no(`this node is not a voter; answer on ${electorate.voters.map(({ aid }) => this.#node.nameOf(aidText(aid))).join(', ')}`);
-    if (!hasSay(state.order, this.#node.self.aid, electorate)) return no(`request ${number} is against this node, which cannot vote on it`);
+      return no(
+        `this node is not a voter; answer on ${electorate.voters.map(({ aid }) => this.#node.nameOf(aidText(aid))).join(', ')}`,
+      );
+    if (!hasSay(state.order, this.#node.self.aid, electorate))
+      return no(`request ${number} is against this node, which cannot vote on it`);
     const own = this.#decisionsOn(state, mesh).find(({ voter }) => bytesEqual(voter, this.#node.self.aid));
     if (own === undefined || (own.approves && !approves)) return state;
     if (!own.approves) return no(`request ${number} was denied here already`);

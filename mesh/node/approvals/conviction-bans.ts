@@ -33,7 +33,10 @@ export class ConvictionBans {
     for (const [text, { proof, digest, place }] of this.#deps.evidence.convictions) {
       const member = mesh.registry.members.get(text);
       const isAsked = [...mesh.approvals.requests.values()].some(
-        ({ phase, order }) => phase === 'open' && order.operation === 'member-convict' && order.targets.some((target) => bytesEqual(target, proof.aid)),
+        ({ phase, order }) =>
+          phase === 'open' &&
+          order.operation === 'member-convict' &&
+          order.targets.some((target) => bytesEqual(target, proof.aid)),
       );
       if (member === undefined || member.voter || isAsked) continue;
       const { binding } = this.#node.peers.get(text)?.established ?? { binding: null };
@@ -42,12 +45,18 @@ export class ConvictionBans {
         aid: proof.aid,
         cause: 'equivocation',
         evidence: digest,
-        binding: binding !== null && (binding.kind === 'otp' || binding.kind === 'tpm') ? { kind: binding.kind, digest: binding.digest } : null,
+        binding:
+          binding !== null && (binding.kind === 'otp' || binding.kind === 'tpm')
+            ? { kind: binding.kind, digest: binding.digest }
+            : null,
         reason: `it signed two different things for ${place}`,
         by: this.#node.self.aid,
         certificate: null,
       } as const;
-      this.#deps.requests.propose(orderOf(change, 'member-convict'), change.reason, { person: false, done: () => undefined });
+      this.#deps.requests.propose(orderOf(change, 'member-convict'), change.reason, {
+        person: false,
+        done: () => undefined,
+      });
     }
   }
 }

@@ -5,7 +5,13 @@
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Millis, NEVER, SECOND } from '#core/time/time.ts';
 import { APPROVAL_ENTRIES } from '#mesh/approvals/apply.ts';
-import { decodeEndorsement, encodeEndorsement, endorse, type Endorsement, signEndorsement } from '#mesh/approvals/endorsement.ts';
+import {
+  decodeEndorsement,
+  encodeEndorsement,
+  endorse,
+  type Endorsement,
+  signEndorsement,
+} from '#mesh/approvals/endorsement.ts';
 import { findRequest, type RequestState } from '#mesh/approvals/state.ts';
 import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
 import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
@@ -38,8 +44,13 @@ export class Endorsements {
   /** Cancels a request that this node issued. */
   cancel(id: number, typed: string, mesh: MeshState): void {
     const state = findRequest(mesh.approvals, typed);
-    if (state === undefined || state === 'several') return this.#node.refuse(id, 'RN-MESH-073', `no request, or more than one, begins with "${typed}"`);
-    this.submit(id, encodeEndorsement(signEndorsement(this.#node.crypto, this.#node.self.signKey, 'cancel', state.request.digest)), mesh);
+    if (state === undefined || state === 'several')
+      return this.#node.refuse(id, 'RN-MESH-073', `no request, or more than one, begins with "${typed}"`);
+    this.submit(
+      id,
+      encodeEndorsement(signEndorsement(this.#node.crypto, this.#node.self.signKey, 'cancel', state.request.digest)),
+      mesh,
+    );
   }
 
   /** Replies once the endorsement is verified; the request shows when the log has it. */
@@ -60,7 +71,9 @@ export class Endorsements {
   }
 
   isCancelled({ request }: RequestState): boolean {
-    return [...this.#pending.values()].some(({ action, digest }) => action === 'cancel' && bytesEqual(digest, request.digest));
+    return [...this.#pending.values()].some(
+      ({ action, digest }) => action === 'cancel' && bytesEqual(digest, request.digest),
+    );
   }
 
   get wakeAt(): Millis {
@@ -71,7 +84,8 @@ export class Endorsements {
     const { mesh, now, crypto } = this.#node;
     if (now.mono < this.#wakeAt) return;
     for (const [key, endorsement] of this.#pending) {
-      if (mesh === null || typeof endorse(crypto, mesh.approvals, mesh.electorate, endorsement) === 'string') this.#pending.delete(key);
+      if (mesh === null || typeof endorse(crypto, mesh.approvals, mesh.electorate, endorsement) === 'string')
+        this.#pending.delete(key);
       else this.#deliver(endorsement, mesh);
     }
     this.#wakeAt = this.#pending.size === 0 ? NEVER : now.mono + REPEAT_MS;

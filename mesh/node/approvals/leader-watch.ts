@@ -58,9 +58,17 @@ export class LeaderWatch {
     const entry = decodeRequestEntry(this.#node.crypto, body);
     const key = peer.established?.signKey;
     // Accept an announcement only from its initiator, whose key this link has proved.
-    if (entry === undefined || !bytesEqual(entry.request.initiator, peer.aid) || !verifyRequest(this.#node.crypto, key, entry.request)) return;
-    const own = [...this.#announced.values()].filter(({ entry: { request } }) => bytesEqual(request.initiator, peer.aid)).length;
-    if (own < APPROVAL_LIMITS.pendingPerMemberMax && this.#announced.size < APPROVAL_LIMITS.pendingMax) this.#keep(entry);
+    if (
+      entry === undefined ||
+      !bytesEqual(entry.request.initiator, peer.aid) ||
+      !verifyRequest(this.#node.crypto, key, entry.request)
+    )
+      return;
+    const own = [...this.#announced.values()].filter(({ entry: { request } }) =>
+      bytesEqual(request.initiator, peer.aid),
+    ).length;
+    if (own < APPROVAL_LIMITS.pendingPerMemberMax && this.#announced.size < APPROVAL_LIMITS.pendingMax)
+      this.#keep(entry);
   }
 
   #keep(entry: RequestEntry): void {
@@ -77,7 +85,8 @@ export class LeaderWatch {
     if (now.mono < this.#wakeAt) return;
     this.#wakeAt = NEVER;
     if (mesh === null) return;
-    for (const [number, heard] of [...this.#announced]) if (!this.#isWanted(number, heard, mesh)) this.#announced.delete(number);
+    for (const [number, heard] of [...this.#announced])
+      if (!this.#isWanted(number, heard, mesh)) this.#announced.delete(number);
     this.#noteDecided(mesh);
     if (this.#announced.size + this.#decidedSince.size > 0) this.#wakeAt = now.mono + LIMITS.approvalRepeatMs;
     if (mesh.log.decides) for (const { entry } of this.#announced.values()) this.#deps.requests.take(entry, mesh);
@@ -88,7 +97,10 @@ export class LeaderWatch {
     if (mesh.approvals.requests.has(number) || this.#node.now.mono - since > APPROVAL_LIMITS.validityMs) return false;
     const { initiator } = entry.request;
     const key = this.#node.peers.get(aidText(initiator))?.established?.signKey;
-    const electorate = { ...mesh.electorate, keyOf: (aid: Uint8Array) => mesh.electorate.keyOf(aid) ?? (bytesEqual(aid, initiator) ? key : undefined) };
+    const electorate = {
+      ...mesh.electorate,
+      keyOf: (aid: Uint8Array) => mesh.electorate.keyOf(aid) ?? (bytesEqual(aid, initiator) ? key : undefined),
+    };
     return requestFault(this.#node.crypto, mesh.approvals, electorate, entry, mesh.log.commitIndex + 1) === undefined;
   }
 
@@ -106,7 +118,12 @@ export class LeaderWatch {
   #distrust({ log }: MeshState): void {
     const { leader } = log;
     const { mono } = this.#node.now;
-    if (leader === null || !log.isVoter(this.#node.self.text) || (this.#ignored !== null && mono < this.#ignored.until + LIMITS.leaderSlowMs)) return;
+    if (
+      leader === null ||
+      !log.isVoter(this.#node.self.text) ||
+      (this.#ignored !== null && mono < this.#ignored.until + LIMITS.leaderSlowMs)
+    )
+      return;
     this.#ignored = { leader, until: mono + LIMITS.leaderIgnoredMs };
     this.#node.event(
       'LEADER_DISTRUSTED',

@@ -33,7 +33,12 @@ interface StoredStep extends Fence {
 
 const NONE: StoredStep = { term: 0, index: 0, result: 'done', why: '' };
 /** Commands that restart the machine or the agent, so that the next run must determine their outcome. */
-const REPORTED_AFTER_RESTART: ReadonlySet<string> = new Set(['agent-restart', 'agent-push', 'reboot', 'package-update']);
+const REPORTED_AFTER_RESTART: ReadonlySet<string> = new Set([
+  'agent-restart',
+  'agent-push',
+  'reboot',
+  'package-update',
+]);
 /** The suffix of the method that determines the outcome after a restart. */
 const AFTER = '.after';
 const RESULTS = ['done', 'failed', 'refused'] as const;
@@ -78,7 +83,8 @@ export class Rollout {
 
   #onApproved(effects: readonly ApprovalEffect[]): void {
     for (const effect of effects)
-      if (effect.kind === 'certified' && effect.state.decided !== null) this.#certifiedAt.set(effect.state.decided.index, this.#node.now.mono);
+      if (effect.kind === 'certified' && effect.state.decided !== null)
+        this.#certifiedAt.set(effect.state.decided.index, this.#node.now.mono);
     if (effects.length > 0) this.#act();
   }
 
@@ -111,7 +117,9 @@ export class Rollout {
     );
     if (!isNext) return;
     this.#wakeAt = this.#node.now.mono + RECHECK_MS;
-    const isClockGood = !this.#node.facts.conditions.some(({ kind, until }) => kind === 'clock-unsynchronised' && until === null);
+    const isClockGood = !this.#node.facts.conditions.some(
+      ({ kind, until }) => kind === 'clock-unsynchronised' && until === null,
+    );
     const turn = nextRolloutStep(mesh.approvals, {
       crypto,
       electorate: mesh.electorate,
@@ -120,7 +128,8 @@ export class Rollout {
       sinceCertifiedMs: (index) => this.#sinceCertified(index),
       isUp: (aid) => this.#deps.requests.isUp(aid),
       isCancelled: (state) => this.#deps.endorsements.isCancelled(state),
-      isDoubted: (aid) => this.#deps.conflicts.view(aidText(aid)) !== null || this.#deps.evidence.proofOf(aidText(aid)) !== undefined,
+      isDoubted: (aid) =>
+        this.#deps.conflicts.view(aidText(aid)) !== null || this.#deps.evidence.proofOf(aidText(aid)) !== undefined,
       fence: this.#taken,
     });
     switch (turn.kind) {
@@ -133,7 +142,13 @@ export class Rollout {
           ? this.#call(turn.state, AFTER)
           : this.#sendOutcome(turn.state, 'failed', 'the node stopped before it was done');
       case 'refuse':
-        this.#node.event('COMMAND_REFUSED', 'warning', `this node refuses to run ${turn.state.order.operation}: ${turn.why}`, self.text, null);
+        this.#node.event(
+          'COMMAND_REFUSED',
+          'warning',
+          `this node refuses to run ${turn.state.order.operation}: ${turn.why}`,
+          self.text,
+          null,
+        );
         return this.#sendOutcome(turn.state, 'refused', turn.why);
       case 'execute':
         if (runsConcurrently(mesh.electorate) && !this.#isCaughtUp(mesh)) return;
@@ -160,11 +175,24 @@ export class Rollout {
   }
 
   #call({ order, request }: RequestState, part = ''): void {
-    const call = this.#deps.rpc.table.serve({ connection: null, peer: '', caller: { served: 0 }, wireId: 0, key: null });
+    const call = this.#deps.rpc.table.serve({
+      connection: null,
+      peer: '',
+      caller: { served: 0 },
+      wireId: 0,
+      key: null,
+    });
     if (call === undefined) return this.#onActed({ code: 'BUSY', text: BUSY }, BUSY);
     this.#acting = call;
     if (part === '')
-      this.#node.event('COMMAND_TURN', 'notice', `starting on this node: ${order.operation}`, this.#node.self.text, null, { request: hex(request.id) });
+      this.#node.event(
+        'COMMAND_TURN',
+        'notice',
+        `starting on this node: ${order.operation}`,
+        this.#node.self.text,
+        null,
+        { request: hex(request.id) },
+      );
     this.#node.fx.call({
       call,
       from: aidText(request.initiator),
@@ -178,7 +206,12 @@ export class Rollout {
   /** Records the step's result. `told` is the agent's message. */
   #onActed(refusal: CallRefusal | null, told: string): void {
     this.#acting = null;
-    const how = refusal === null ? ('done' as const) : refusal.code === 'UNKNOWN_VERB' ? ('refused' as const) : ('failed' as const);
+    const how =
+      refusal === null
+        ? ('done' as const)
+        : refusal.code === 'UNKNOWN_VERB'
+          ? ('refused' as const)
+          : ('failed' as const);
     this.#keep({ ...this.#taken, result: how, why: told });
     this.#act();
   }
@@ -204,7 +237,9 @@ export class Rollout {
     if (state.decided === null) return;
     this.#wakeAt = now.mono + LIMITS.approvalRepeatMs;
     const { term, index } = state.decided;
-    const body = packOutcome(makeOutcome(crypto, self.signKey, { digest: state.request.digest, executor: self.aid, result, why, term, index }));
+    const body = packOutcome(
+      makeOutcome(crypto, self.signKey, { digest: state.request.digest, executor: self.aid, result, why, term, index }),
+    );
     if (this.#node.mesh?.log.decides === true) return this.#onOutcome(body);
     for (const peer of this.#node.peers.values()) {
       if (peer.session === null || this.#node.mesh?.isVoter(peer.text) !== true) continue;
@@ -218,9 +253,16 @@ export class Rollout {
     const { mesh } = this.#node;
     const outcome = mesh?.log.decides === true ? unpackOutcome(body.slice()) : undefined;
     const state = mesh === null || outcome === undefined ? undefined : requestByDigest(mesh.approvals, outcome.digest);
-    if (mesh === null || outcome === undefined || state?.phase !== 'certified' || outcomeOf(state, outcome.executor) !== undefined) return;
+    if (
+      mesh === null ||
+      outcome === undefined ||
+      state?.phase !== 'certified' ||
+      outcomeOf(state, outcome.executor) !== undefined
+    )
+      return;
     this.#deps.proposals.introduce(outcome.executor, mesh, (failed) => {
-      if (failed === undefined) this.#deps.proposals.enter({ kind: APPROVAL_ENTRIES.outcome, body: packOutcome(outcome) }, () => undefined);
+      if (failed === undefined)
+        this.#deps.proposals.enter({ kind: APPROVAL_ENTRIES.outcome, body: packOutcome(outcome) }, () => undefined);
     });
   }
 }
@@ -231,6 +273,14 @@ function readTaken(record: Uint8Array): StoredStep | undefined {
   if (count < 4 || count > record.length) return undefined;
   const [term, index, result, why] = [reader.uint(), reader.uint(), reader.uint(RESULTS.length), reader.str(640)];
   const [current, ...deferred] = Array.from({ length: count - 4 }, () => reader.uint() ?? 0);
-  if (term === undefined || index === undefined || result === undefined || why === undefined || !reader.atEnd) return undefined;
-  return { term, index, current: current ?? index, deferred, result: result === 0 ? null : (RESULTS[result - 1] ?? null), why };
+  if (term === undefined || index === undefined || result === undefined || why === undefined || !reader.atEnd)
+    return undefined;
+  return {
+    term,
+    index,
+    current: current ?? index,
+    deferred,
+    result: result === 0 ? null : (RESULTS[result - 1] ?? null),
+    why,
+  };
 }

@@ -22,7 +22,8 @@ import type { IdentityConflicts } from './identity-conflicts.ts';
 import type { KnownCopies } from './known-copies.ts';
 
 /** The reason that `status` shows when the resolution cannot be proved to this machine. */
-const SAID_TO_BE_COPY = 'other members report that the owner declared this machine the copy; if so, run `robonet leave` to give it a new identity';
+const SAID_TO_BE_COPY =
+  'other members report that the owner declared this machine the copy; if so, run `robonet leave` to give it a new identity';
 
 interface Dependencies {
   readonly access: PeerAccess;
@@ -48,7 +49,9 @@ export class ConflictResolutions {
     deps.replica.changed.on((effect) => {
       if (effect.kind === 'settled') this.#onResolved(effect.member, effect.machines);
     });
-    deps.forks.admissionDropped.on(() => this.#giveUp('this node was admitted in a history of the mesh that the owner has dropped', 'dropped'));
+    deps.forks.admissionDropped.on(() =>
+      this.#giveUp('this node was admitted in a history of the mesh that the owner has dropped', 'dropped'),
+    );
   }
 
   /** Applies a committed resolution: the conflict ends, and the copy's history is not held against the original. */
@@ -70,7 +73,8 @@ export class ConflictResolutions {
       this.#node.health.clearConflict();
       if (this.#node.health.refused === SAID_TO_BE_COPY) this.#node.health.clearRefusal();
       // Redial the peers that refused this machine, to show them the resolution.
-      for (const { text: other, session } of this.#node.peers.values()) if (session === null) this.#node.dials.soon(other, this.#node.now.mono);
+      for (const { text: other, session } of this.#node.peers.values())
+        if (session === null) this.#node.dials.soon(other, this.#node.now.mono);
       return;
     }
     const peer = this.#node.peers.get(text);
@@ -79,7 +83,9 @@ export class ConflictResolutions {
 
   /** Applies the resolutions that a snapshot contains and `before` does not. */
   #onRestored(before: Registry, mesh: MeshState): void {
-    const missed = [...mesh.registry.settled].flatMap(([boot, { index }]) => (before.settled.get(boot)?.index === index ? [] : [index]));
+    const missed = [...mesh.registry.settled].flatMap(([boot, { index }]) =>
+      before.settled.get(boot)?.index === index ? [] : [index],
+    );
     for (const index of new Set(missed.toSorted((a, b) => a - b))) {
       const change = decisionClaimed(this.#node.crypto, this.#shown(index));
       if (change?.kind !== 'settle') continue;
@@ -102,7 +108,8 @@ export class ConflictResolutions {
       session.refuse(rejection('IDENTITY_CONTESTED', 'it is the copy'));
       this.#node.touched.add(session);
     }
-    if (peer.boot !== null && peer.bootObject !== null && this.#deps.copies.isCopy(peer.boot, peer.bootObject)) peer.forgetTheirSide();
+    if (peer.boot !== null && peer.bootObject !== null && this.#deps.copies.isCopy(peer.boot, peer.bootObject))
+      peer.forgetTheirSide();
     this.#node.dials.soon(text, this.#node.now.mono);
     this.#node.storePeer(peer, true);
   }
@@ -111,7 +118,10 @@ export class ConflictResolutions {
   refusalFor(peer: PeerIdentity): Rejection | undefined {
     const index = this.#deps.copies.resolutionOf(peer.boot, peer.bootObject);
     if (index === undefined) return undefined;
-    return { ...rejection('IDENTITY_CONTESTED', `${this.#node.nameOf(peer.text)}: it is the copy, as the owner has settled`), evidence: this.#shown(index) };
+    return {
+      ...rejection('IDENTITY_CONTESTED', `${this.#node.nameOf(peer.text)}: it is the copy, as the owner has settled`),
+      evidence: this.#shown(index),
+    };
   }
 
   #shown(index: number): readonly SignedObject[] {
@@ -130,7 +140,8 @@ export class ConflictResolutions {
     let newest = own?.entry.index ?? 0;
     for (const { phase, order, decided } of mesh.approvals.requests.values()) {
       const change = phase === 'done' && order.operation === 'member-settle' ? changeOf(order) : undefined;
-      if (change?.kind === 'settle' && change.machines !== null && bytesEqual(change.aid, aid)) newest = Math.max(newest, decided?.index ?? 0);
+      if (change?.kind === 'settle' && change.machines !== null && bytesEqual(change.aid, aid))
+        newest = Math.max(newest, decided?.index ?? 0);
     }
     return newest === 0 ? [] : this.#shown(newest);
   }
@@ -175,7 +186,8 @@ export class ConflictResolutions {
   onShown(by: PeerIdentity, objects: readonly SignedObject[]): boolean {
     const { mesh, self } = this.#node;
     if (mesh === null) return false;
-    const isSettled = this.#isCopyBy(this.#machinesIn(objects, self.aid, mesh)) || this.#isVouchedFor(by, objects, mesh);
+    const isSettled =
+      this.#isCopyBy(this.#machinesIn(objects, self.aid, mesh)) || this.#isVouchedFor(by, objects, mesh);
     if (isSettled) this.#giveUp('the owner declared this machine the copy', 'copy');
     return isSettled;
   }
@@ -186,7 +198,10 @@ export class ConflictResolutions {
    */
   #isVouchedFor(by: PeerIdentity, objects: readonly SignedObject[], mesh: MeshState): boolean {
     const change = decisionClaimed(this.#node.crypto, objects);
-    const isAboutUs = change?.kind === 'settle' && bytesEqual(change.aid, this.#node.self.aid) && this.#isCopyBy(change.machines ?? undefined);
+    const isAboutUs =
+      change?.kind === 'settle' &&
+      bytesEqual(change.aid, this.#node.self.aid) &&
+      this.#isCopyBy(change.machines ?? undefined);
     if (!isAboutUs || mesh.member(by.text) === undefined) return false;
     this.#reporters.add(by.text);
     const isOther = (text: string): boolean => text !== this.#node.self.text;
@@ -211,9 +226,17 @@ export class ConflictResolutions {
   /** Sets the identity's state aside, and requests admission under a new identity. */
   #giveUp(why: string, aside: AsideReason): void {
     if (this.#node.health.stopping) return;
-    const peers = [...this.#node.peers.values()].flatMap((peer) => this.#node.dials.addressesOf(peer.text).map(({ host, port }) => `${host}:${port}`));
+    const peers = [...this.#node.peers.values()].flatMap((peer) =>
+      this.#node.dials.addressesOf(peer.text).map(({ host, port }) => `${host}:${port}`),
+    );
     const tag = this.#node.mesh === null ? null : hex(this.#node.mesh.tag);
-    this.#node.event('IDENTITY_GIVEN_UP', 'critical', `${why}; it continues with a new identity and asks to join`, this.#node.self.text, null);
+    this.#node.event(
+      'IDENTITY_GIVEN_UP',
+      'critical',
+      `${why}; it continues with a new identity and asks to join`,
+      this.#node.self.text,
+      null,
+    );
     for (const { session } of [...this.#node.contexts.values()]) {
       session.disconnected('this machine gives up its identity');
       this.#node.fx.close(session.id);

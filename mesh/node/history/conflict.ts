@@ -28,7 +28,10 @@ export function holderWords(holder: KnownHolder): string {
 }
 
 /** The message for status and events. */
-export function describeConflict(name: string, { holders: [first, second] }: Pick<IdentityConflict, 'holders'>): string {
+export function describeConflict(
+  name: string,
+  { holders: [first, second] }: Pick<IdentityConflict, 'holders'>,
+): string {
   return `${name} is one identity on two machines: ${holderWords(first)} was here first, ${holderWords(second)} came later and is refused`;
 }
 
@@ -37,7 +40,12 @@ export function resolveAdvice(name: string, [first, second]: readonly string[]):
   return `\`robonet identity settle ${name} --copy ${second ?? 'BOOT'}\` if the second is the copy, \`--copy ${first ?? 'BOOT'}\` if the first is`;
 }
 
-export function conflictView(name: string, text: string, contest: IdentityConflict, nameOf: (aid: string) => string): ConflictView {
+export function conflictView(
+  name: string,
+  text: string,
+  contest: IdentityConflict,
+  nameOf: (aid: string) => string,
+): ConflictView {
   return {
     aid: text,
     name,
@@ -58,7 +66,8 @@ export function conflictView(name: string, text: string, contest: IdentityConfli
 export function findHolder(contest: IdentityConflict, typed: string): KnownHolder | undefined {
   const wanted = typed.trim().toLowerCase();
   const found = contest.holders.filter(
-    (holder) => bootName(holder.meaning) === wanted || holder.address?.toLowerCase() === wanted || holder.macs.includes(wanted),
+    (holder) =>
+      bootName(holder.meaning) === wanted || holder.address?.toLowerCase() === wanted || holder.macs.includes(wanted),
   );
   return found.length === 1 ? found[0] : undefined;
 }

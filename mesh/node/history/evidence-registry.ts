@@ -4,7 +4,15 @@ import type { BreakClass } from '#mesh/hcth/breaks.ts';
 import type { Established } from '#mesh/hcth/establishment.ts';
 import { type Aid, aidText, type AidText } from '#mesh/hcth/identity-text.ts';
 import { decodeKept, encodeKept } from '#mesh/hcth/kept-evidence.ts';
-import { decodeProof, encodeProof, type EquivocationProof, proofDigest, type ProofKind, proveContradiction, verifyProof } from '#mesh/hcth/proof.ts';
+import {
+  decodeProof,
+  encodeProof,
+  type EquivocationProof,
+  proofDigest,
+  type ProofKind,
+  proveContradiction,
+  verifyProof,
+} from '#mesh/hcth/proof.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
 import type { Links } from '#mesh/node/links/links.ts';
@@ -79,7 +87,8 @@ export class EvidenceRegistry {
   /** Handles a contradiction found by this node. Returns whether it convicts. */
   found(kind: ProofKind, established: Established, objects: readonly SignedObject[], why: string): boolean {
     const [a, b] = objects;
-    const proof = a === undefined || b === undefined ? undefined : proveContradiction(this.#node.crypto, kind, established, a, b);
+    const proof =
+      a === undefined || b === undefined ? undefined : proveContradiction(this.#node.crypto, kind, established, a, b);
     if (proof !== undefined) return this.#judge(encodeProof(proof), null, true);
     this.keep('B5', established.aid, objects, why);
     return false;
@@ -119,8 +128,16 @@ export class EvidenceRegistry {
     const piece = decodeKept(record);
     if (piece === undefined) return;
     const text = aidText(piece.aid);
-    const entry = { name, class: piece.class, why: piece.why, objects: piece.objects.map(({ body, sig }) => ({ body: hex(body), sig: hex(sig) })) };
-    this.#kept.set(text, [...this.kept(text).filter((other) => other.name !== name), entry].slice(-LIMITS.evidenceShownMax));
+    const entry = {
+      name,
+      class: piece.class,
+      why: piece.why,
+      objects: piece.objects.map(({ body, sig }) => ({ body: hex(body), sig: hex(sig) })),
+    };
+    this.#kept.set(
+      text,
+      [...this.kept(text).filter((other) => other.name !== name), entry].slice(-LIMITS.evidenceShownMax),
+    );
   }
 
   #judge(bytes: Uint8Array, from: Peer | null, news: boolean): boolean {
@@ -135,13 +152,24 @@ export class EvidenceRegistry {
     const verdict = verifyProof(this.#node.crypto, decoded);
     if (verdict.kind === 'refused') {
       if (from !== null)
-        this.#node.incident('EVIDENCE_REFUSED', 'notice', `${this.#node.nameOf(from.text)} sent an invalid proof: ${verdict.why}`, from.text, from.text);
+        this.#node.incident(
+          'EVIDENCE_REFUSED',
+          'notice',
+          `${this.#node.nameOf(from.text)} sent an invalid proof: ${verdict.why}`,
+          from.text,
+          from.text,
+        );
       return false;
     }
     const known = own ? this.#node.self.established : this.#node.peers.get(text)?.established;
     if (decoded.kind !== 'rotation' && known != null && known.rotations > verdict.epoch) {
       // A replaced key's signatures do not convict, because they may have been made after the rotation.
-      this.keep('B5', decoded.aid, [decoded.first, decoded.second], `signed by the key before rotation ${verdict.epoch + 1}`);
+      this.keep(
+        'B5',
+        decoded.aid,
+        [decoded.first, decoded.second],
+        `signed by the key before rotation ${verdict.epoch + 1}`,
+      );
       return false;
     }
     const digest = proofDigest(this.#node.crypto, decoded);
@@ -149,7 +177,9 @@ export class EvidenceRegistry {
     this.#convictions.set(text, { proof: decoded, digest, bytes: kept, place: verdict.place });
     if (news) this.#node.fx.persist({ kind: 'evidence', name: `${PROOF_PREFIX}${hex(digest)}`, record: kept });
     this.#convict(decoded.aid, verdict.place, digest, from, news);
-    if (news) for (const peer of this.#node.peers.values()) if (peer !== from && peer.session !== null && peer.text !== text) this.#send(peer.session, kept);
+    if (news)
+      for (const peer of this.#node.peers.values())
+        if (peer !== from && peer.session !== null && peer.text !== text) this.#send(peer.session, kept);
     return true;
   }
 

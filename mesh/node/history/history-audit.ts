@@ -6,7 +6,14 @@ import { decodeCheckpointRoot } from '#mesh/hcth/checkpoint-root.ts';
 import { LABELS } from '#mesh/hcth/labels.ts';
 import { repairOwnPast, verifyOwnPast } from '#mesh/hcth/own-past.ts';
 import { ownBoots, packStatement, unpackStatement } from '#mesh/hcth/own-statements.ts';
-import { damageClass, damageText, decodeDamage, encodeDamage, type PastDamage, placeText } from '#mesh/hcth/past-damage.ts';
+import {
+  damageClass,
+  damageText,
+  decodeDamage,
+  encodeDamage,
+  type PastDamage,
+  placeText,
+} from '#mesh/hcth/past-damage.ts';
 import { type SignedObject, signObject, verifyObject } from '#mesh/hcth/signed-object.ts';
 import { decodeStatement, type Statement } from '#mesh/hcth/statement-log.ts';
 import type { Links } from '#mesh/node/links/links.ts';
@@ -96,7 +103,8 @@ export class HistoryAudit {
   /** Records a connecting peer's commit index, and reports if it has decreased (SECU-12). */
   #onLedgerShown(peer: Peer, commit: number): void {
     const statement = peer.statement === null ? undefined : decodeStatement(peer.statement.body);
-    const root = statement?.kind === 'ckroot' || statement?.kind === 'bye' ? decodeCheckpointRoot(statement.body) : undefined;
+    const root =
+      statement?.kind === 'ckroot' || statement?.kind === 'bye' ? decodeCheckpointRoot(statement.body) : undefined;
     const held = Math.max(this.#ledgers.get(peer.text) ?? 0, root?.commit ?? 0);
     this.#ledgers.set(peer.text, commit);
     if (commit >= held) return;
@@ -122,7 +130,8 @@ export class HistoryAudit {
   onReport(peer: Peer, object: SignedObject, statement: Statement): boolean {
     const { crypto, now } = this.#node;
     const damage = decodeDamage(statement.body);
-    const signed = peer.established?.signKeys.some((key) => verifyObject(crypto, key, LABELS.statement, object)) ?? false;
+    const signed =
+      peer.established?.signKeys.some((key) => verifyObject(crypto, key, LABELS.statement, object)) ?? false;
     if (damage === undefined || !signed) return false;
     const digest = hex(crypto.sha256(object.body));
     const name = `${PREFIX}${digest}`;
@@ -137,7 +146,10 @@ export class HistoryAudit {
     const isFree = peer.newcomer || (breakClass === 'B1' && peer.lossDeclared);
     this.#deps.evidence.keep(breakClass, peer.aid, [object, ...halvesOf(peer, unexplained?.held ?? null)], why, name);
     if (!isFree) this.#deps.penalties.break(peer, breakClass, why);
-    this.#reportBreak(peer, breakClass, isFree ? `${why}; its trust is unaffected` : why, { ...dataOf(damage), evidence: name });
+    this.#reportBreak(peer, breakClass, isFree ? `${why}; its trust is unaffected` : why, {
+      ...dataOf(damage),
+      evidence: name,
+    });
     return true;
   }
 
@@ -168,7 +180,12 @@ export class HistoryAudit {
   onOwnBootShown(by: string, boot: Boot, digest: Uint8Array): void {
     const { crypto, options, self } = this.#node;
     const known = [...ownBoots(options.statements ?? [], crypto), bootDigest(crypto, self.bootObject)];
-    if (boot.incarnation >= self.boot.incarnation || known.some((own) => bytesEqual(own, digest)) || this.#missed.has(hex(digest))) return;
+    if (
+      boot.incarnation >= self.boot.incarnation ||
+      known.some((own) => bytesEqual(own, digest)) ||
+      this.#missed.has(hex(digest))
+    )
+      return;
     this.#missed.add(hex(digest));
     const place = placeText({ incarnation: boot.incarnation, number: 0 });
     this.#node.event(
@@ -188,15 +205,25 @@ export class HistoryAudit {
 
   #sendStatement(session: Session, object: SignedObject): void {
     const serial = decodeStatement(object.body)?.number ?? 0;
-    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.STATEMENT, origin: this.#node.self.aid, serial, body: packStatement(object) });
+    session.send({
+      kind: 'gossip',
+      topic: GOSSIP_TOPIC.STATEMENT,
+      origin: this.#node.self.aid,
+      serial,
+      body: packStatement(object),
+    });
     this.#node.touched.add(session);
   }
 
   #reportBreak(peer: Peer, breakClass: BreakClass, why: string, data: Readonly<Record<string, string | number>>): void {
     const { debtMicros, historyTenths, standing } = BREAK_RULES[breakClass];
     const name = this.#node.nameOf(peer.text);
-    const cost = breakClass === 'B1' ? 'a declared loss (B1)' : `${breakClass}: debt +${debtMicros / 1_000_000}, credits ×0.${historyTenths}`;
-    const frozen = standing === 'frozen' ? `; frozen until the owner runs: robonet identity settle ${name} --restored` : '';
+    const cost =
+      breakClass === 'B1'
+        ? 'a declared loss (B1)'
+        : `${breakClass}: debt +${debtMicros / 1_000_000}, credits ×0.${historyTenths}`;
+    const frozen =
+      standing === 'frozen' ? `; frozen until the owner runs: robonet identity settle ${name} --restored` : '';
     this.#node.event(
       'PAST_DAMAGED',
       breakClass === 'B1' ? 'notice' : 'warning',
@@ -210,7 +237,9 @@ export class HistoryAudit {
 
 /** The peer's earlier signed history, as evidence. */
 function halvesOf(peer: Peer, boot: SignedObject | null): readonly SignedObject[] {
-  return [boot, peer.bootObject, peer.statement, ...peer.peerCheckpoints, ...peer.ownCheckpoints].filter((object) => object !== null);
+  return [boot, peer.bootObject, peer.statement, ...peer.peerCheckpoints, ...peer.ownCheckpoints].filter(
+    (object) => object !== null,
+  );
 }
 
 function ownReport(record: Uint8Array, aid: Uint8Array): readonly SignedObject[] {
@@ -221,5 +250,13 @@ function ownReport(record: Uint8Array, aid: Uint8Array): readonly SignedObject[]
 }
 
 function dataOf({ kind, index, place, missing, found }: PastDamage): Readonly<Record<string, string | number>> {
-  return { kind, index: index + 1, incarnation: place.incarnation, number: place.number, missing: hex(missing), found: hex(found), class: damageClass(kind) };
+  return {
+    kind,
+    index: index + 1,
+    incarnation: place.incarnation,
+    number: place.number,
+    missing: hex(missing),
+    found: hex(found),
+    class: damageClass(kind),
+  };
 }

@@ -1,7 +1,14 @@
 /** Detects and reports one identity on two machines. Until the owner resolves it, the first keeps its links and neither decides. */
 import { bytesEqual, hex } from '#core/bytes/bytes.ts';
 import { type Boot, bootDigest } from '#mesh/hcth/boot-event.ts';
-import { bootName, encodeNotice, type KnownHolder, provesTwoHolders, type VerifiedNotice, verifyNotice } from '#mesh/hcth/conflict-notice.ts';
+import {
+  bootName,
+  encodeNotice,
+  type KnownHolder,
+  provesTwoHolders,
+  type VerifiedNotice,
+  verifyNotice,
+} from '#mesh/hcth/conflict-notice.ts';
 import { aidText, type AidText } from '#mesh/hcth/identity-text.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
@@ -38,7 +45,10 @@ export class IdentityConflicts {
   readonly #conflicts = new Map<AidText, IdentityConflict>();
   readonly #intake = new NewsIntake();
   /** Pending liveness probes on links that may confirm a reported conflict. */
-  readonly #questions = new Map<number, { readonly notice: VerifiedNotice; readonly from: string; readonly session: Session }>();
+  readonly #questions = new Map<
+    number,
+    { readonly notice: VerifiedNotice; readonly from: string; readonly session: Session }
+  >();
 
   constructor(node: NodeContext, deps: Dependencies) {
     this.#node = node;
@@ -60,7 +70,9 @@ export class IdentityConflicts {
 
   view(text: AidText): ConflictView | null {
     const contest = this.#conflicts.get(text);
-    return contest === undefined ? null : conflictView(this.#node.nameOf(text), text, contest, (aid) => this.#node.nameOf(aid));
+    return contest === undefined
+      ? null
+      : conflictView(this.#node.nameOf(text), text, contest, (aid) => this.#node.nameOf(aid));
   }
 
   /** Records a conflict seen directly: the earlier session answered a probe, and a new one proved the same key. */
@@ -125,19 +137,28 @@ export class IdentityConflicts {
       if (!contest.observers.has(this.#node.self.text)) continue;
       const [first, second] = contest.holders;
       const learn = (holder: KnownHolder): KnownHolder =>
-        holder.address === host && !holder.macs.includes(mac) ? { ...holder, macs: [...holder.macs, mac].slice(0, 4) } : holder;
+        holder.address === host && !holder.macs.includes(mac)
+          ? { ...holder, macs: [...holder.macs, mac].slice(0, 4) }
+          : holder;
       const holders = [learn(first), learn(second)] as const;
       if (holders[0] === first && holders[1] === second) continue;
       contest.holders = holders;
       this.#keep(contest);
       this.#announce(contest, null);
-      this.#node.event('CONTEST_DETAIL', 'notice', describeConflict(this.#node.nameOf(aidText(contest.aid)), contest), aidText(contest.aid), null);
+      this.#node.event(
+        'CONTEST_DETAIL',
+        'notice',
+        describeConflict(this.#node.nameOf(aidText(contest.aid)), contest),
+        aidText(contest.aid),
+        null,
+      );
     }
   }
 
   #onNotice(from: Peer, bytes: Uint8Array): void {
     // Deduplicate per sender, because the number of reporters decides whether a notice is believed.
-    if (!this.#intake.admits(from.text, `${from.text}/${hex(this.#node.crypto.sha256(bytes))}`, this.#node.now.mono)) return;
+    if (!this.#intake.admits(from.text, `${from.text}/${hex(this.#node.crypto.sha256(bytes))}`, this.#node.now.mono))
+      return;
     const notice = verifyNotice(this.#node.crypto, bytes);
     if (notice === undefined) return;
     if (this.#isSettled(notice)) return this.#sendNewerKey(from, notice);
@@ -152,7 +173,8 @@ export class IdentityConflicts {
     if (session === null || !provesBoth(session, notice)) return;
     for (const [asked, { session: on }] of this.#questions) if (on.state !== 'open') this.#questions.delete(asked);
     const question = this.#deps.links.ping(session, null);
-    if (question !== null && this.#questions.size < LIMITS.conflictsMax) this.#questions.set(question, { notice, from: from.text, session });
+    if (question !== null && this.#questions.size < LIMITS.conflictsMax)
+      this.#questions.set(question, { notice, from: from.text, session });
   }
 
   /** Handles the answer to a liveness probe. */
@@ -160,7 +182,8 @@ export class IdentityConflicts {
     const asked = this.#questions.get(question);
     if (asked === undefined || text !== aidText(asked.notice.aid)) return;
     this.#questions.delete(question);
-    if (session === asked.session && provesBoth(session, asked.notice)) this.#note(asked.notice, asked.from, true, true);
+    if (session === asked.session && provesBoth(session, asked.notice))
+      this.#note(asked.notice, asked.from, true, true);
   }
 
   /** Handles a report of another holder of this node's key. A boot event that this node did not sign proves it (self-report rule). */
@@ -196,7 +219,8 @@ export class IdentityConflicts {
     contest.pairs.add(pair);
     // A new pair replaces the old one. For the same pair, prefer this node's own observation.
     const ownEyes = contest.observers.has(this.#node.self.text);
-    if (isNews || observer === this.#node.self.text || (!ownEyes && pairOf(contest) === pair)) contest.holders = notice.holders;
+    if (isNews || observer === this.#node.self.text || (!ownEyes && pairOf(contest) === pair))
+      contest.holders = notice.holders;
     this.#conflicts.set(text, contest);
     const members = [...contest.observers].filter((one) => one !== text && this.#mayReport(one));
     const before = known?.believed ?? false;
@@ -242,14 +266,20 @@ export class IdentityConflicts {
   }
 
   #keep(contest: IdentityConflict): void {
-    const record = encodeNotice({ aid: contest.aid, establishment: contest.establishment, holders: contest.holders, at: contest.since });
+    const record = encodeNotice({
+      aid: contest.aid,
+      establishment: contest.establishment,
+      holders: contest.holders,
+      at: contest.since,
+    });
     if (contest.kept !== null && bytesEqual(contest.kept, record)) return;
     contest.kept = record;
     this.#node.fx.persist({ kind: 'evidence', name: `${CONFLICT_PREFIX}${aidText(contest.aid)}`, record });
   }
 
   #announce(contest: IdentityConflict, except: string | null): void {
-    for (const peer of this.#node.peers.values()) if (peer.session !== null && peer.text !== except) this.#send(peer.session, contest);
+    for (const peer of this.#node.peers.values())
+      if (peer.session !== null && peer.text !== except) this.#send(peer.session, contest);
   }
 
   #sendConflicts(session: Session): void {
@@ -257,7 +287,12 @@ export class IdentityConflicts {
   }
 
   #send(session: Session, contest: IdentityConflict): void {
-    const body = encodeNotice({ aid: contest.aid, establishment: contest.establishment, holders: contest.holders, at: contest.since });
+    const body = encodeNotice({
+      aid: contest.aid,
+      establishment: contest.establishment,
+      holders: contest.holders,
+      at: contest.since,
+    });
     session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.CONTEST, origin: this.#node.self.aid, serial: 0, body });
     this.#node.touched.add(session);
   }
@@ -279,7 +314,10 @@ export class IdentityConflicts {
 
   /** Whether this machine, in this run or one before, signed that boot event. */
   #isOwnBoot(digest: Uint8Array): boolean {
-    return bytesEqual(digest, bootDigest(this.#node.crypto, this.#node.self.bootObject)) || this.#node.options.ownBoots.some((own) => bytesEqual(own, digest));
+    return (
+      bytesEqual(digest, bootDigest(this.#node.crypto, this.#node.self.bootObject)) ||
+      this.#node.options.ownBoots.some((own) => bytesEqual(own, digest))
+    );
   }
 
   /** Whether the ledger has resolved the conflict, or a rotation has replaced the key that the notice is about. */
@@ -292,13 +330,20 @@ export class IdentityConflicts {
 
   /** Sends the rotation to a peer that reports a conflict under a replaced key (H-62, H-63). */
   #sendNewerKey({ session }: Peer, { aid, established }: VerifiedNotice): void {
-    if (session !== null) this.#deps.rotations.onEstFetch(session, { kind: 'est-fetch', aid, from: established.rotations + 1 });
+    if (session !== null)
+      this.#deps.rotations.onEstFetch(session, { kind: 'est-fetch', aid, from: established.rotations + 1 });
   }
 
   markOwnConflict(why: string): void {
     if (this.#node.health.contested !== null) return;
     this.#node.health.markConflict(why);
-    this.#node.event('IDENTITY_CONTESTED', 'critical', `${why}; an operator has to say which machine is the copy`, this.#node.self.text, null);
+    this.#node.event(
+      'IDENTITY_CONTESTED',
+      'critical',
+      `${why}; an operator has to say which machine is the copy`,
+      this.#node.self.text,
+      null,
+    );
   }
 }
 

@@ -73,7 +73,11 @@ export class KeyRotations {
     if (peer === undefined) return;
     this.#learn(peer, established);
     // Boots under the old key may be a copy's, so they are not held against the holder of the new key.
-    if (peer.boot !== null && !bytesEqual(peer.boot.establishmentHead, established.head) && boot.incarnation <= peer.boot.incarnation) {
+    if (
+      peer.boot !== null &&
+      !bytesEqual(peer.boot.establishmentHead, established.head) &&
+      boot.incarnation <= peer.boot.incarnation
+    ) {
       peer.boot = null;
       peer.bootObject = null;
     }
@@ -104,9 +108,18 @@ export class KeyRotations {
       case 'extended':
         return this.#learn(about, news.established);
       case 'conflict':
-        return this.#deps.evidence.onEquivocation(session, about.aid, [news.ours, news.theirs], `two different establishment events number ${news.at}`);
+        return this.#deps.evidence.onEquivocation(
+          session,
+          about.aid,
+          [news.ours, news.theirs],
+          `two different establishment events number ${news.at}`,
+        );
       case 'bad':
-        return this.#deps.links.misbehaved(session, 'IDENTITY_BAD', `${this.#node.nameOf(peer.text)} presented an invalid establishment log: ${news.why}`);
+        return this.#deps.links.misbehaved(
+          session,
+          'IDENTITY_BAD',
+          `${this.#node.nameOf(peer.text)} presented an invalid establishment log: ${news.why}`,
+        );
     }
   }
 
@@ -117,7 +130,8 @@ export class KeyRotations {
     const log = own ? this.#node.self.established : this.#node.peers.get(aidText(message.aid))?.established;
     if (log == null || message.from >= log.events.length) return;
     const served = this.#served.get(session.id);
-    const fresh = served === undefined || mono - served.since >= LIMITS.establishmentServedMs ? { events: 0, since: mono } : served;
+    const fresh =
+      served === undefined || mono - served.since >= LIMITS.establishmentServedMs ? { events: 0, since: mono } : served;
     if (fresh.events >= LIMITS.establishmentServedMax) return;
     const piece = logPiece(log.aid, log.events, message.from, this.#node.messageBytesMax(session));
     this.#served.set(session.id, { ...fresh, events: fresh.events + piece.events.length });
@@ -134,7 +148,12 @@ export class KeyRotations {
     const news = judgeEstablishmentNews(this.#node.crypto, peer.established, first.number, events);
     if (news.kind === 'extended') return this.#learn(peer, news.established);
     if (news.kind !== 'conflict') return;
-    this.#deps.evidence.found('rotation', peer.established, [news.ours, news.theirs], 'the ledger seals another rotation than the one known here');
+    this.#deps.evidence.found(
+      'rotation',
+      peer.established,
+      [news.ours, news.theirs],
+      'the ledger seals another rotation than the one known here',
+    );
   }
 
   /** Reports the use of a replaced key: a stolen or restored card, or a copy that missed the rotation. */
@@ -163,7 +182,8 @@ export class KeyRotations {
     this.#node.storePeer(peer, true);
     this.#reportRotation(peer, established.rotations, established.events.at(-1) ?? null);
     for (const { session } of this.#node.contexts.values())
-      if (this.#usesOlderKey(session, established)) this.#ending.set(session.id, this.#node.now.mono + LIMITS.supersededMs);
+      if (this.#usesOlderKey(session, established))
+        this.#ending.set(session.id, this.#node.now.mono + LIMITS.supersededMs);
     this.#maybeSeal(established);
   }
 
@@ -173,9 +193,16 @@ export class KeyRotations {
     this.rotated.emit(peer);
     if (standing !== 'contested' && standing !== 'frozen') return;
     peer.advanceTrust(this.#node.now.mono);
-    if (peer.trust.record({ kind: 'settled', at: Math.floor(this.#node.now.wall) })) this.#deps.access.levelChanged(peer);
+    if (peer.trust.record({ kind: 'settled', at: Math.floor(this.#node.now.wall) }))
+      this.#deps.access.levelChanged(peer);
     peer.changed = true;
-    this.#node.event('IDENTITY_SETTLED', 'notice', `${this.#node.nameOf(peer.text)} rotated its key; it is no longer ${standing}`, peer.text, null);
+    this.#node.event(
+      'IDENTITY_SETTLED',
+      'notice',
+      `${this.#node.nameOf(peer.text)} rotated its key; it is no longer ${standing}`,
+      peer.text,
+      null,
+    );
   }
 
   #reportRotation(peer: Peer, rotation: number, event: SignedObject | null): void {
@@ -195,11 +222,17 @@ export class KeyRotations {
 
   #usesOlderKey(session: Session, established: Established): boolean {
     const { peer } = session;
-    return session.state !== 'closed' && peer?.text === aidText(established.aid) && peer.established.rotations < established.rotations;
+    return (
+      session.state !== 'closed' &&
+      peer?.text === aidText(established.aid) &&
+      peer.established.rotations < established.rotations
+    );
   }
 
   #end(session: Session, established: Established): void {
-    session.refuse(rejection('IDENTITY_STALE', `rotation ${established.rotations} has replaced the key of this session`));
+    session.refuse(
+      rejection('IDENTITY_STALE', `rotation ${established.rotations} has replaced the key of this session`),
+    );
     this.#ending.delete(session.id);
     this.#node.touched.add(session);
   }
@@ -207,7 +240,8 @@ export class KeyRotations {
   /** Announces this node's persisted rotation to all peers, then starts a new incarnation (H-12). */
   announce(event: SignedObject, number: number): void {
     for (const { session, lobby } of [...this.#node.contexts.values()]) {
-      if (session.state === 'open' && lobby === null) session.send({ kind: 'est', aid: this.#node.self.aid, from: number, events: [event] });
+      if (session.state === 'open' && lobby === null)
+        session.send({ kind: 'est', aid: this.#node.self.aid, from: number, events: [event] });
       if (session.state === 'open') session.close('RENEW');
       else session.disconnected('this node begins an incarnation with a new key');
       this.#node.touched.add(session);
@@ -225,7 +259,8 @@ export class KeyRotations {
   rotationFault(): string | undefined {
     if (this.#superseded !== null) return this.#superseded;
     const { mesh } = this.#node;
-    if (mesh === null || this.#asked || mesh.members().every((member) => member.text === this.#node.self.text)) return undefined;
+    if (mesh === null || this.#asked || mesh.members().every((member) => member.text === this.#node.self.text))
+      return undefined;
     return 'no member has been reached since this node started, so it cannot check whether its identity was already rotated';
   }
 
@@ -243,7 +278,13 @@ export class KeyRotations {
     if (news.kind !== 'extended' || this.#superseded !== null) return;
     this.#superseded = `rotation ${news.established.rotations} of this identity was made elsewhere and has replaced the key that this device holds`;
     this.#node.health.markRefused(this.#superseded);
-    this.#node.event('IDENTITY_SUPERSEDED', 'critical', `${this.#superseded}; members refuse this device`, this.#node.self.text, null);
+    this.#node.event(
+      'IDENTITY_SUPERSEDED',
+      'critical',
+      `${this.#superseded}; members refuse this device`,
+      this.#node.self.text,
+      null,
+    );
   }
 
   /** Replies with an identity's public data and membership, for recovery on another device. */
@@ -252,13 +293,21 @@ export class KeyRotations {
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const own = member.text === this.#node.self.text;
     const log = own ? this.#node.self.established : (this.#node.peers.get(member.text)?.established ?? null);
-    if (log === null) return this.#node.refuse(id, 'RN-MESH-020', `this node has never met ${member.name} and does not know its keys; ask another member`);
+    if (log === null)
+      return this.#node.refuse(
+        id,
+        'RN-MESH-020',
+        `this node has never met ${member.name} and does not know its keys; ask another member`,
+      );
     const value: IdentityParts = {
       established: log,
       name: member.name,
       mesh: { id: mesh.id, name: mesh.mesh.genesis.name },
       membership: mesh.welcomeFor(member.text) ?? mesh.founderWelcome(),
-      peers: [...this.#node.addresses, ...[...this.#node.peers.keys()].flatMap((text) => this.#node.dials.addressesOf(text).slice(0, 1))].map(addressText),
+      peers: [
+        ...this.#node.addresses,
+        ...[...this.#node.peers.keys()].flatMap((text) => this.#node.dials.addressesOf(text).slice(0, 1)),
+      ].map(addressText),
     };
     this.#node.fx.reply({ id, kind: 'done', value });
   }
@@ -273,7 +322,12 @@ export class KeyRotations {
 
   #maybeSeal(established: Established): void {
     const { mesh } = this.#node;
-    if (mesh === null || mesh.log.leader !== this.#node.self.text || decideSeal(mesh.registry, established) === undefined) return;
+    if (
+      mesh === null ||
+      mesh.log.leader !== this.#node.self.text ||
+      decideSeal(mesh.registry, established) === undefined
+    )
+      return;
     this.#unsealed.set(aidText(established.aid), established);
     this.#sealAt = Math.min(this.#sealAt, this.#node.now.mono);
   }
@@ -282,7 +336,12 @@ export class KeyRotations {
     this.#sealAt = NEVER;
     const { mesh } = this.#node;
     // A voter with a restored card could sign a second entry at an existing index, so wait until a peer has been heard.
-    if (mesh === null || this.#superseded !== null || (!this.#asked && mesh.members().some((member) => member.text !== this.#node.self.text))) return;
+    if (
+      mesh === null ||
+      this.#superseded !== null ||
+      (!this.#asked && mesh.members().some((member) => member.text !== this.#node.self.text))
+    )
+      return;
     // Another node leads now, and commits them.
     if (mesh.log.leader !== this.#node.self.text) return this.#unsealed.clear();
     for (const [text, established] of [...this.#unsealed]) {

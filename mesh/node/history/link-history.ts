@@ -45,14 +45,17 @@ export class LinkHistory {
     this.#deps = deps;
     deps.links.closed.on((peer) => {
       // Connections that were probing this session can proceed.
-      for (const other of [...this.#node.contexts.values()]) if (other.probe?.peer.text === peer.text) this.#probeOver(other, 'silent');
+      for (const other of [...this.#node.contexts.values()])
+        if (other.probe?.peer.text === peer.text) this.#probeOver(other, 'silent');
     });
     deps.links.pong.on((peer, id) => {
       // An answer to an older probe may have been sent before the peer lost power, so it does not show that the peer is alive.
       for (const other of [...this.#node.contexts.values()])
         if (other.probe?.peer.text === peer.text && other.probe.question === id) this.#probeOver(other, 'answers');
     });
-    deps.links.messages.handle('ckpt', (message, peer, session) => this.#onCheckpoint(session, peer, message.checkpoint));
+    deps.links.messages.handle('ckpt', (message, peer, session) =>
+      this.#onCheckpoint(session, peer, message.checkpoint),
+    );
     deps.links.messages.handle('bye', (message, peer, session) => {
       if (message.checkpoint !== null) this.#onCheckpoint(session, peer, message.checkpoint);
     });
@@ -64,7 +67,12 @@ export class LinkHistory {
     return {
       ownCheckpoint: peer?.ownCheckpoints.at(-1) ?? null,
       peerCheckpoint: peer?.peerCheckpoints.at(-1) ?? null,
-      sent: peer?.sending?.position ?? { incarnation: boot.incarnation, nonce: boot.nonce, sequence: 0, head: NO_ANCHOR },
+      sent: peer?.sending?.position ?? {
+        incarnation: boot.incarnation,
+        nonce: boot.nonce,
+        sequence: 0,
+        head: NO_ANCHOR,
+      },
       received: peer?.received ?? null,
     };
   }
@@ -83,7 +91,10 @@ export class LinkHistory {
     if (stale !== undefined) return stale;
     const peer = this.#node.peerOf(identity.aid);
     const { session } = context;
-    const earlier = peer.session !== null && peer.session !== session && peer.session.state === 'open' ? (probed ?? 'unprobed') : 'none';
+    const earlier =
+      peer.session !== null && peer.session !== session && peer.session.state === 'open'
+        ? (probed ?? 'unprobed')
+        : 'none';
     const ourBlock = context.ourBlock ?? this.blockFor(peer);
     const decision = decideResume(
       this.#node.crypto,
@@ -101,7 +112,8 @@ export class LinkHistory {
       { incarnation: identity.boot.incarnation, nonce: identity.boot.nonce, boot: identity.boot, block },
     );
     // Remember even an older checkpoint, because another machine with this identity may contradict it.
-    if (block?.ownCheckpoint != null && !(decision.kind === 'refuse' && decision.case === 'forged')) peer.remember(block.ownCheckpoint);
+    if (block?.ownCheckpoint != null && !(decision.kind === 'refuse' && decision.case === 'forged'))
+      peer.remember(block.ownCheckpoint);
     if (decision.kind === 'probe' && peer.session?.peer != null) {
       // This connection predates the current session and has an older incarnation, so it may have been in flight during a restart. A live copy will dial again.
       const present = this.#node.contexts.get(peer.session.id)?.openedAt ?? 0;
@@ -126,9 +138,15 @@ export class LinkHistory {
       const news = peer.lastRefused !== shown;
       peer.lastRefused = shown;
       if (decision.class === 'B5') {
-        const proven = this.#deps.evidence.found('checkpoint', identity.established, decision.evidence, decision.meaning);
+        const proven = this.#deps.evidence.found(
+          'checkpoint',
+          identity.established,
+          decision.evidence,
+          decision.meaning,
+        );
         // A contradiction under a replaced key does not convict the holder of the new one (H-45).
-        if (!proven && peer.forgetContradiction()) return this.resume(context, identity, block, proof, probed, rechecked);
+        if (!proven && peer.forgetContradiction())
+          return this.resume(context, identity, block, proof, probed, rechecked);
         if (!proven) return rejection('CHAIN_MISMATCH', `${decision.meaning}, signed with different keys`);
         return { kind: 'refuse', code: decision.code, why: decision.meaning, evidence: decision.evidence };
       }
@@ -136,16 +154,29 @@ export class LinkHistory {
       if (decision.class === 'B4' && peer.session?.peer != null)
         this.#deps.conflicts.seen(peer.session.peer, peer.session.remote.host, identity, session.remote.host);
       else if (news)
-        this.#node.event(decision.code, 'warning', `${this.#node.nameOf(peer.text)}: ${decision.meaning}`, peer.text, session.source, {
-          case: decision.case,
-          class: decision.class,
-        });
+        this.#node.event(
+          decision.code,
+          'warning',
+          `${this.#node.nameOf(peer.text)}: ${decision.meaning}`,
+          peer.text,
+          session.source,
+          {
+            case: decision.case,
+            class: decision.class,
+          },
+        );
       const settled = decision.class === 'B4' ? this.#deps.resolutions.newestAbout(identity.aid) : [];
-      return { kind: 'refuse', code: decision.code, why: decision.meaning, evidence: [...decision.evidence, ...settled] };
+      return {
+        kind: 'refuse',
+        code: decision.code,
+        why: decision.meaning,
+        evidence: [...decision.evidence, ...settled],
+      };
     }
     // The initiator's block is one round trip old. A connection to a copy of the peer may have advanced the history since, and the two ends would then resume
     // from different positions.
-    if (!sameBlock(ourBlock, this.blockFor(peer))) return rejection('DUP_CONN', 'another connection moved our history meanwhile');
+    if (!sameBlock(ourBlock, this.blockFor(peer)))
+      return rejection('DUP_CONN', 'another connection moved our history meanwhile');
     const sending = resumeSending(this.#node.crypto, {
       self: {
         aid: this.#node.self.aid,
@@ -156,7 +187,8 @@ export class LinkHistory {
       peer: identity.aid,
       sending: peer.sending,
       ownCheckpoint: peer.ownCheckpoints.at(-1) ?? null,
-      shown: ourBlock.peerCheckpoint === null ? null : { keys: identity.established, checkpoint: ourBlock.peerCheckpoint },
+      shown:
+        ourBlock.peerCheckpoint === null ? null : { keys: identity.established, checkpoint: ourBlock.peerCheckpoint },
       theirs: block,
     });
     if (sending.kind === 'mismatch') {
@@ -170,7 +202,8 @@ export class LinkHistory {
     peer.newcomer = decision.case === 'new';
     peer.lossDeclared = decision.class === 'B1';
     // The peer's first message may explain the gap in its boot event.
-    if (decision.case === 'R8' && peer.bootObject !== null) peer.unexplained = { held: peer.bootObject, shown: identity.bootObject };
+    if (decision.case === 'R8' && peer.bootObject !== null)
+      peer.unexplained = { held: peer.bootObject, shown: identity.bootObject };
     else if (decision.class !== 'B0') this.#deps.penalties.break(peer, decision.class, decision.meaning);
     if (identity.boot.why === 'restore' && decision.case === 'R1') this.#reportRollback(peer, identity);
     if (decision.case !== 'new') {
@@ -198,10 +231,12 @@ export class LinkHistory {
       ownCheckpoint: peer.ownCheckpoints.at(-1) ?? null,
       peerCheckpoint: decision.peerCheckpoint,
     });
-    if (decision.peerCheckpoint !== null && peer.peerCheckpoints.at(-1) !== decision.peerCheckpoint) peer.keepPeerCheckpoint(decision.peerCheckpoint);
+    if (decision.peerCheckpoint !== null && peer.peerCheckpoints.at(-1) !== decision.peerCheckpoint)
+      peer.keepPeerCheckpoint(decision.peerCheckpoint);
     peer.proved(identity.established, identity.boot, identity.bootObject);
     // Close the earlier connection: if it opened, it would advance the sending chain without this one knowing.
-    if (peer.judged !== session && peer.judged?.state === 'opening') this.#node.giveUp(peer.judged, 'a newer connection of the same peer was judged');
+    if (peer.judged !== session && peer.judged?.state === 'opening')
+      this.#node.giveUp(peer.judged, 'a newer connection of the same peer was judged');
     peer.judged = session;
     context.payloadBytesMaxAdvertised = this.#deps.access.payloadBytesMaxOf(peer);
     return {
@@ -230,7 +265,8 @@ export class LinkHistory {
     if (probe === null) return;
     context.probe = null;
     const earlier = this.#node.peers.get(probe.peer.text)?.session;
-    if (outcome === 'silent' && earlier != null) this.#node.giveUp(earlier, 'it did not answer a challenge while a newer session of the same node came');
+    if (outcome === 'silent' && earlier != null)
+      this.#node.giveUp(earlier, 'it did not answer a challenge while a newer session of the same node came');
     // The owner may have resolved the conflict during the probe.
     const copy = this.#deps.resolutions.refusalFor(probe.peer);
     session.decide(copy ?? this.resume(context, probe.peer, probe.block, null, outcome), this.#node.now.mono);
@@ -269,13 +305,21 @@ export class LinkHistory {
       return;
     }
     if (verdict.class === 'B5') {
-      if (!this.#deps.evidence.found('checkpoint', peer.established, verdict.proof, verdict.why)) session.refuse(rejection('CHAIN_MISMATCH', verdict.why));
+      if (!this.#deps.evidence.found('checkpoint', peer.established, verdict.proof, verdict.why))
+        session.refuse(rejection('CHAIN_MISMATCH', verdict.why));
       this.#node.touched.add(session);
       return;
     }
     this.#deps.penalties.break(peer, verdict.class, verdict.why);
     if (verdict.class === 'SELF') this.#deps.evidence.keep('SELF', peer.aid, [object], verdict.why);
-    this.#node.event(verdict.code, 'warning', `${this.#node.nameOf(peer.text)}: ${verdict.why}`, peer.text, session.source, { class: verdict.class });
+    this.#node.event(
+      verdict.code,
+      'warning',
+      `${this.#node.nameOf(peer.text)}: ${verdict.why}`,
+      peer.text,
+      session.source,
+      { class: verdict.class },
+    );
     session.refuse(rejection(verdict.code, verdict.why));
     this.#node.touched.add(session);
   }
@@ -284,7 +328,10 @@ export class LinkHistory {
   #reportRollback(peer: Peer, identity: PeerIdentity): void {
     const name = this.#node.nameOf(peer.text);
     const at = peer.newestPeerCheckpoint?.checkpoint;
-    const place = at === undefined ? 'a new beginning' : `the last common entry, frame ${at.sequence} of incarnation ${at.incarnation}`;
+    const place =
+      at === undefined
+        ? 'a new beginning'
+        : `the last common entry, frame ${at.sequence} of incarnation ${at.incarnation}`;
     const frozen = peer.trust.standing === 'frozen';
     const cost = frozen
       ? `it used an incarnation twice, so its trust is frozen until the owner settles it: robonet identity settle ${name} --restored`
@@ -304,7 +351,8 @@ export class LinkHistory {
 
   get wakeAt(): Millis {
     let earliest = NEVER;
-    for (const { probe } of this.#node.contexts.values()) if (probe !== null) earliest = Math.min(earliest, probe.until);
+    for (const { probe } of this.#node.contexts.values())
+      if (probe !== null) earliest = Math.min(earliest, probe.until);
     return earliest;
   }
 
@@ -325,7 +373,12 @@ function sameBlock(a: ResumeBlock, b: ResumeBlock): boolean {
 
 function samePosition(a: Position | null, b: Position | null): boolean {
   if (a === null || b === null) return a === b;
-  return a.incarnation === b.incarnation && bytesEqual(a.nonce, b.nonce) && a.sequence === b.sequence && bytesEqual(a.head, b.head);
+  return (
+    a.incarnation === b.incarnation &&
+    bytesEqual(a.nonce, b.nonce) &&
+    a.sequence === b.sequence &&
+    bytesEqual(a.head, b.head)
+  );
 }
 
 function sameObject(a: SignedObject | null, b: SignedObject | null): boolean {

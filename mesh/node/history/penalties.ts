@@ -32,8 +32,12 @@ export class Penalties {
   #pause(peer: Peer): void {
     const { mono } = this.#node.now;
     const { since, count } = peer.violations;
-    peer.violations = count > 0 && mono - since < BREAK_WINDOW_MS ? { since, count: count + 1 } : { since: mono, count: 1 };
-    const span = Math.min(LIMITS.violationPauseMsMax, LIMITS.violationPauseMsMin * 2 ** Math.min(10, peer.violations.count - 1));
+    peer.violations =
+      count > 0 && mono - since < BREAK_WINDOW_MS ? { since, count: count + 1 } : { since: mono, count: 1 };
+    const span = Math.min(
+      LIMITS.violationPauseMsMax,
+      LIMITS.violationPauseMsMin * 2 ** Math.min(10, peer.violations.count - 1),
+    );
     peer.pausedUntil = mono + span;
     this.#node.dials.notBefore(peer.text, peer.pausedUntil);
   }

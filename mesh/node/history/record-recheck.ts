@@ -20,7 +20,12 @@ export class RecordRecheck {
   }
 
   /** R6: the peer of this connection waits for the outcome. */
-  begin(context: Connection, identity: PeerIdentity, block: ResumeBlock | null, probed: 'silent' | 'answers' | null): void {
+  begin(
+    context: Connection,
+    identity: PeerIdentity,
+    block: ResumeBlock | null,
+    probed: 'silent' | 'answers' | null,
+  ): void {
     context.recheck = { peer: identity, block, probed };
     this.#node.fx.recheck(identity.text);
   }

@@ -66,7 +66,8 @@ export class SelfEvidence {
     const { mesh } = this.#node;
     if (code === 'EQUIVOCATION') return this.#deps.evidence.onOwnContradiction(evidence);
     if (code === 'IDENTITY_CONTESTED' && this.#deps.resolutions.onShown(peer, evidence)) return;
-    if (code === 'IDENTITY_BARRED' && mesh?.isVoter(peer.text) === true) return this.#onRemovalClaim(peer, mesh.log.config.voters);
+    if (code === 'IDENTITY_BARRED' && mesh?.isVoter(peer.text) === true)
+      return this.#onRemovalClaim(peer, mesh.log.config.voters);
     if (mesh?.member(peer.text) !== undefined) this.#deps.rotations.onJudged(code, evidence);
     if (code === 'IDENTITY_CONTESTED') return this.#onIdentityInUse(peer, evidence);
     if (code === 'IDENTITY_STALE' || code === 'CHAIN_MISMATCH') this.#onShown(peer, code, evidence);
@@ -77,9 +78,13 @@ export class SelfEvidence {
     this.#removalClaims.add(by.text);
     const others = voters.filter((voter) => voter !== this.#node.self.text);
     // With two voters, the other's claim is ignored while any member keeps its link to this node.
-    const isKept = others.length < voters.length && [...this.#node.peers.values()].some(({ text, session }) => text !== by.text && session !== null);
+    const isKept =
+      others.length < voters.length &&
+      [...this.#node.peers.values()].some(({ text, session }) => text !== by.text && session !== null);
     if (this.#removalClaims.size >= (isKept ? 2 : Math.min(2, others.length)))
-      this.#node.health.markRefused(`${this.#node.nameOf(by.text)} says that this node has been banned or removed from the mesh`);
+      this.#node.health.markRefused(
+        `${this.#node.nameOf(by.text)} says that this node has been banned or removed from the mesh`,
+      );
   }
 
   /** Handles a refusal because another machine uses this identity. Only the owner can say which is the copy. */
@@ -94,12 +99,16 @@ export class SelfEvidence {
       this.#deps.audit.onOwnBootShown(by.text, boot, bootDigest(crypto, object));
       const name = this.#node.nameOf(by.text);
       if (!sameObject(object, self.bootObject)) {
-        if (this.#deps.conflicts.refused(by, object, boot)) this.#deps.conflicts.markOwnConflict('another live machine uses this identity');
+        if (this.#deps.conflicts.refused(by, object, boot))
+          this.#deps.conflicts.markOwnConflict('another live machine uses this identity');
         return;
       }
       // The other machine has this very boot, so memory was cloned. Both signing in it would convict the identity, so start a new incarnation.
       if (this.beginAnew(`${name} has a live link to another machine in this very run: its memory was copied`)) return;
-      if (mesh.isVoter(by.text)) this.#deps.conflicts.markOwnConflict(`another live machine uses this identity, in this very run, as ${name} says`);
+      if (mesh.isVoter(by.text))
+        this.#deps.conflicts.markOwnConflict(
+          `another live machine uses this identity, in this very run, as ${name} says`,
+        );
       return;
     }
   }
@@ -108,7 +117,8 @@ export class SelfEvidence {
   #onShown(peer: PeerIdentity, code: 'IDENTITY_STALE' | 'CHAIN_MISMATCH', evidence: readonly SignedObject[]): void {
     const { crypto, self } = this.#node;
     for (const object of evidence) {
-      const shown = verifyBoot(crypto, self.established, object) ?? openCheckpoint(crypto, self.established, peer.aid, object);
+      const shown =
+        verifyBoot(crypto, self.established, object) ?? openCheckpoint(crypto, self.established, peer.aid, object);
       if (shown === undefined) continue;
       if ('why' in shown) this.#deps.audit.onOwnBootShown(peer.text, shown, bootDigest(crypto, object));
       // This boot signed it, but this node does not remember it: its memory was restored or cloned.
@@ -120,30 +130,45 @@ export class SelfEvidence {
       }
       // If this peer has had a link in this run, another machine made the signature since. Otherwise it may be this node's own, from before a disk rollback.
       const justStarted = this.#node.peers.get(peer.text)?.link == null;
-      const verdict = judgeSelfEvidence({ incarnation: self.boot.incarnation, nonce: self.boot.nonce, justStarted }, shown);
+      const verdict = judgeSelfEvidence(
+        { incarnation: self.boot.incarnation, nonce: self.boot.nonce, justStarted },
+        shown,
+      );
       if (verdict.kind === 'advance') return this.#advance(shown.incarnation);
-      if (verdict.kind === 'cloned') return this.#deps.conflicts.markOwnConflict('a member holds a signature of this identity that this node did not make');
+      if (verdict.kind === 'cloned')
+        return this.#deps.conflicts.markOwnConflict(
+          'a member holds a signature of this identity that this node did not make',
+        );
     }
     // Without this node's signature it is only a peer's claim. A peer that has rechecked its record names the boot that it means.
     const demanded = evidence.some((object) => sameObject(object, self.bootObject));
     const mayBelieve = demanded || !this.#deps.links.spoken || this.#node.now.mono - this.#node.startedAt >= HOUR;
     const known = this.#node.peers.get(peer.text);
     if (code !== 'CHAIN_MISMATCH' || !mayBelieve || known === undefined) return;
-    this.#deps.rechecks.beginFor(known, () => void this.beginAnew(`${this.#node.nameOf(peer.text)} holds another account of our history`));
+    this.#deps.rechecks.beginFor(
+      known,
+      () => void this.beginAnew(`${this.#node.nameOf(peer.text)} holds another account of our history`),
+    );
   }
 
   /** Handles an unknown statement under this node's key, from this or a later incarnation. */
   #onOwnShown(shown: { readonly incarnation: number; readonly nonce: Uint8Array }, thisLife: boolean): void {
     const { boot } = this.#node.self;
-    const verdict = judgeSelfEvidence({ incarnation: boot.incarnation, nonce: boot.nonce, justStarted: !this.#deps.links.spoken }, shown);
+    const verdict = judgeSelfEvidence(
+      { incarnation: boot.incarnation, nonce: boot.nonce, justStarted: !this.#deps.links.spoken },
+      shown,
+    );
     if (thisLife || verdict.kind === 'cloned')
-      return this.#deps.conflicts.markOwnConflict('a member holds a statement of this identity that this node did not make');
+      return this.#deps.conflicts.markOwnConflict(
+        'a member holds a statement of this identity that this node did not make',
+      );
     if (verdict.kind === 'advance') this.#advance(shown.incarnation);
   }
 
   /** Continues after an incarnation that this node is shown to have signed, with a larger step if its own counter was lost. */
   #advance(shown: number): void {
-    const atLeast = shown + (this.#node.options.startReason === 'unreadable' ? HCTH_LIMITS.incarnationUnreadableStep : 1);
+    const atLeast =
+      shown + (this.#node.options.startReason === 'unreadable' ? HCTH_LIMITS.incarnationUnreadableStep : 1);
     this.#node.event(
       'STATE_RESTORED',
       'warning',
@@ -167,8 +192,15 @@ export class SelfEvidence {
   /** Starts a higher incarnation on a peer's unproven claim, with back-off for repeats (H-31). Returns whether it does. */
   beginAnew(why: string): boolean {
     const restores = restoresInARow(this.#node.options.statements ?? [], this.#node.self.boot);
-    if (this.#node.health.contested !== null || this.#node.now.mono - this.#node.startedAt < hearsayWaitMs(restores)) return false;
-    this.#node.event('HISTORY_RENEWED', 'warning', `${why}; this node begins a new incarnation`, this.#node.self.text, null);
+    if (this.#node.health.contested !== null || this.#node.now.mono - this.#node.startedAt < hearsayWaitMs(restores))
+      return false;
+    this.#node.event(
+      'HISTORY_RENEWED',
+      'warning',
+      `${why}; this node begins a new incarnation`,
+      this.#node.self.text,
+      null,
+    );
     this.#node.fx.reincarnate(this.#node.self.boot.incarnation + 1);
     return true;
   }

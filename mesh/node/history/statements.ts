@@ -6,7 +6,14 @@ import { LABELS } from '#mesh/hcth/labels.ts';
 import { OwnMemory } from '#mesh/hcth/own-memory.ts';
 import { packStatement, unpackStatement } from '#mesh/hcth/own-statements.ts';
 import { objectDigest, type SignedObject, verifyObject } from '#mesh/hcth/signed-object.ts';
-import { decodeStatement, makeStatement, type Statement, type StatementKind, type StatementTip, statementTipAtBoot } from '#mesh/hcth/statement-log.ts';
+import {
+  decodeStatement,
+  makeStatement,
+  type Statement,
+  type StatementKind,
+  type StatementTip,
+  statementTipAtBoot,
+} from '#mesh/hcth/statement-log.ts';
 import { sameStatementSlot } from '#mesh/hcth/statement-slot.ts';
 import type { GossipRouter } from '#mesh/node/links/gossip-router.ts';
 import type { Links } from '#mesh/node/links/links.ts';
@@ -86,7 +93,8 @@ export class Statements {
     this.#newest = object;
     this.#memory.remember({ ...scope, number: tip.number }, this.#digestOf(object));
     this.#node.fx.persist({ kind: 'statement', record: packStatement(object), durable: DURABLE.has(kind) });
-    for (const peer of this.#node.peers.values()) if (peer.session !== null) this.#sendStatement(peer.session, self.aid, object, tip.number);
+    for (const peer of this.#node.peers.values())
+      if (peer.session !== null) this.#sendStatement(peer.session, self.aid, object, tip.number);
     return object;
   }
 
@@ -103,7 +111,8 @@ export class Statements {
     // The peer's boot event names the newest statement it knew. This node holds a different one, from an earlier boot.
     const said = decodeStatement(statement.body);
     const knows = bytesEqual(boot.previousStatement, objectDigest(this.#node.crypto, LABELS.statement, statement.body));
-    if (said !== undefined && said.incarnation < boot.incarnation && !knows) this.#sendStatement(session, peer.aid, statement, said.number);
+    if (said !== undefined && said.incarnation < boot.incarnation && !knows)
+      this.#sendStatement(session, peer.aid, statement, said.number);
   }
 
   #onStatement(peer: Peer, body: Uint8Array, origin: Uint8Array): void {
@@ -132,14 +141,30 @@ export class Statements {
   #onTheirs(peer: Peer, session: Session, object: SignedObject, statement: Statement): void {
     const { crypto } = this.#node;
     const { boot, established } = peer;
-    if (statement.kind === 'report' && this.#hooks.acceptReport(peer, object, statement) && statement.incarnation !== boot?.incarnation) return;
+    if (
+      statement.kind === 'report' &&
+      this.#hooks.acceptReport(peer, object, statement) &&
+      statement.incarnation !== boot?.incarnation
+    )
+      return;
     // Accept only statements of this link's incarnation.
-    if (boot === null || established === null || statement.incarnation !== boot.incarnation || !bytesEqual(statement.nonce, boot.nonce)) return;
+    if (
+      boot === null ||
+      established === null ||
+      statement.incarnation !== boot.incarnation ||
+      !bytesEqual(statement.nonce, boot.nonce)
+    )
+      return;
     // Use the key that proved this session. A rotation learned meanwhile does not invalidate its signatures.
     if (!verifyObject(crypto, session.peer?.established.signKey ?? established.signKey, LABELS.statement, object))
-      return this.#deps.links.misbehaved(session, 'CHAIN_MISMATCH', `its statement ${statement.number} is not signed by it`);
+      return this.#deps.links.misbehaved(
+        session,
+        'CHAIN_MISMATCH',
+        `its statement ${statement.number} is not signed by it`,
+      );
     const known = peer.statement === null ? undefined : decodeStatement(peer.statement.body);
-    const sameLife = known !== undefined && known.incarnation === statement.incarnation && bytesEqual(known.nonce, statement.nonce);
+    const sameLife =
+      known !== undefined && known.incarnation === statement.incarnation && bytesEqual(known.nonce, statement.nonce);
     if (peer.statement !== null && known !== undefined && sameLife) {
       if (bytesEqual(peer.statement.body, object.body)) return;
       const place = sameStatementSlot(known, statement);
@@ -147,7 +172,11 @@ export class Statements {
       if (statement.number < known.number) return;
       const continues = bytesEqual(statement.previous, objectDigest(crypto, LABELS.statement, peer.statement.body));
       if (statement.number === known.number + 1 && !continues)
-        return this.#deps.links.misbehaved(session, 'CHAIN_MISMATCH', `its statement ${statement.number} does not continue statement ${known.number}`);
+        return this.#deps.links.misbehaved(
+          session,
+          'CHAIN_MISMATCH',
+          `its statement ${statement.number} does not continue statement ${known.number}`,
+        );
     }
     peer.keepStatement(object);
   }
@@ -183,8 +212,14 @@ export class Statements {
   }
 
   #root(): Uint8Array {
-    const heads = [...this.#node.peers.values()].flatMap(({ aid, link }) => (link === null ? [] : [{ peer: aid, sent: link.sending.position }]));
-    return encodeCheckpointRoot({ root: linkHeadsRoot(this.#node.crypto, heads), links: heads.length, commit: this.#node.mesh?.log.commitIndex ?? 0 });
+    const heads = [...this.#node.peers.values()].flatMap(({ aid, link }) =>
+      link === null ? [] : [{ peer: aid, sent: link.sending.position }],
+    );
+    return encodeCheckpointRoot({
+      root: linkHeadsRoot(this.#node.crypto, heads),
+      links: heads.length,
+      commit: this.#node.mesh?.log.commitIndex ?? 0,
+    });
   }
 
   #sendStatement(session: Session, origin: Uint8Array, object: SignedObject, serial: number): void {

@@ -62,7 +62,14 @@ export class CallTable {
   }
 
   /** Requests whose deadline has passed, with their wire numbers for a CANCEL. */
-  sweep(now: Millis): readonly { readonly request: number; readonly peer: string; readonly wireId: number; readonly waitedMs: Millis }[] {
+  sweep(
+    now: Millis,
+  ): readonly {
+    readonly request: number;
+    readonly peer: string;
+    readonly wireId: number;
+    readonly waitedMs: Millis;
+  }[] {
     if (now < this.#sweepAt) return [];
     const expired: { request: number; peer: string; wireId: number; waitedMs: Millis }[] = [];
     for (const [wireId, call] of this.#outgoing.entries()) {
@@ -89,7 +96,8 @@ export class CallTable {
   /** Register an incoming call; `undefined` when this peer has too many open. */
   serve(serving: Serving): number | undefined {
     // A caller never holds more slots than are still free, so a few busy members cannot lock the others out.
-    if (serving.caller.served >= Math.min(LIMITS.servingPerPeerMax, LIMITS.servingMax - this.#serving.size)) return undefined;
+    if (serving.caller.served >= Math.min(LIMITS.servingPerPeerMax, LIMITS.servingMax - this.#serving.size))
+      return undefined;
     serving.caller.served += 1;
     return this.#serving.add(serving);
   }

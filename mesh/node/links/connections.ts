@@ -50,7 +50,10 @@ export class Connections {
   /** Bytes of unfinished frames, over all connections. */
   #inboundBytes = 0;
   #nextDial = -1;
-  readonly #pendingDials = new Map<ConnectionId, { readonly target: DialTarget; readonly address: Address; readonly mode: HelloMode }>();
+  readonly #pendingDials = new Map<
+    ConnectionId,
+    { readonly target: DialTarget; readonly address: Address; readonly mode: HelloMode }
+  >();
 
   constructor(node: NodeContext, deps: Dependencies, hooks: Hooks) {
     this.#node = node;
@@ -108,12 +111,21 @@ export class Connections {
     });
     for (const id of chooseToShed(holders, this.#inboundBytes - max)) {
       const session = node.contexts.get(id)?.session;
-      session?.refuse(rejection('RATE_LIMIT', `partial frames on all connections exceed ${max} bytes; the least trusted connections are closed first`));
+      session?.refuse(
+        rejection(
+          'RATE_LIMIT',
+          `partial frames on all connections exceed ${max} bytes; the least trusted connections are closed first`,
+        ),
+      );
       if (session !== undefined) node.touched.add(session);
     }
   }
 
-  onConnection(id: ConnectionId, ends: Ends, initiate: { readonly target: DialTarget; readonly mode: HelloMode } | null): void {
+  onConnection(
+    id: ConnectionId,
+    ends: Ends,
+    initiate: { readonly target: DialTarget; readonly mode: HelloMode } | null,
+  ): void {
     if (this.#node.health.stopping) {
       this.#node.fx.close(id);
       return;
@@ -165,10 +177,19 @@ export class Connections {
   /** Applies the connection limits before anything is allocated. */
   #mayAccept(id: ConnectionId, { remote, mac }: Ends, machine: string): boolean {
     const source = sourceKey(remote.host);
-    const refusal = this.#node.gate.arrive({ source, machine, known: this.#node.isKnownHost(remote.host) }, this.#node.now.mono);
+    const refusal = this.#node.gate.arrive(
+      { source, machine, known: this.#node.isKnownHost(remote.host) },
+      this.#node.now.mono,
+    );
     if (refusal === undefined) return true;
     this.strangers.turnedAway({ key: machine, mac, address: remote.host }, this.#node.now);
-    this.#node.incident('RATE_LIMIT', 'warning', `a connection from ${addressText(remote)} was refused: ${refusal}`, source, null);
+    this.#node.incident(
+      'RATE_LIMIT',
+      'warning',
+      `a connection from ${addressText(remote)} was refused: ${refusal}`,
+      source,
+      null,
+    );
     this.#node.fx.abort(id);
     return false;
   }
@@ -188,7 +209,11 @@ export class Connections {
       this.#node.fx.close(id);
       return;
     }
-    this.onConnection(id, { remote: { host: remote.host, port: dial.address.port }, local, mac: null }, { target: dial.target, mode: dial.mode });
+    this.onConnection(
+      id,
+      { remote: { host: remote.host, port: dial.address.port }, local, mac: null },
+      { target: dial.target, mode: dial.mode },
+    );
     this.reached.emit(dial.address);
   }
 
@@ -215,8 +240,15 @@ export class Connections {
     this.#pendingDials.delete(id);
     if (dial === undefined) return;
     this.#deps.links.attemptFailed(dial.target, false);
-    if (dial.target.kind === 'member') this.#deps.presence.onDialFailed(dial.target.id, why === REFUSED && this.#wasLinkedAt(dial.target.id, dial.address));
-    this.dialFailed.emit(dial.target, { code: 'RN-MESH-011', text: `nothing answers at ${addressText(dial.address)} (${why})` });
+    if (dial.target.kind === 'member')
+      this.#deps.presence.onDialFailed(
+        dial.target.id,
+        why === REFUSED && this.#wasLinkedAt(dial.target.id, dial.address),
+      );
+    this.dialFailed.emit(dial.target, {
+      code: 'RN-MESH-011',
+      text: `nothing answers at ${addressText(dial.address)} (${why})`,
+    });
   }
 
   /** A refused connection concerns a member only at the address of its last link. Another address may belong to another machine. */
@@ -257,7 +289,12 @@ export class Connections {
     const own = this.#node.addresses.some((mine) => mine.host === address.host && mine.port === address.port);
     if (own) return true;
     for (const peer of this.#node.peers.values()) {
-      if (this.#node.dials.addressesOf(peer.text).some((known) => known.host === address.host && known.port === address.port)) return true;
+      if (
+        this.#node.dials
+          .addressesOf(peer.text)
+          .some((known) => known.host === address.host && known.port === address.port)
+      )
+        return true;
     }
     return false;
   }
@@ -281,7 +318,8 @@ export class Connections {
         context.renewWanted = false;
         session.close('RENEW');
       }
-      if (this.#node.now.mono >= context.aliveBy) this.#node.giveUp(session, 'a request on this connection was not answered');
+      if (this.#node.now.mono >= context.aliveBy)
+        this.#node.giveUp(session, 'a request on this connection was not answered');
       // While reading is paused, the peer's silence means nothing.
       const unread = context.paused && session.peer !== null ? this.#node.peers.get(session.peer.text) : undefined;
       if (unread?.session === session) this.#deps.presence.onHeard(unread);

@@ -27,7 +27,8 @@ export class FactRelay {
     if (body.length > SWARM_LIMITS.factsBytesMax || (known !== undefined && bytesEqual(known, body))) return;
     this.#facts.set(from, facts.set(topic, body.slice()));
     if (!this.#relays) return;
-    for (const peer of this.#node.peers.values()) if (peer !== from && peer.session !== null) this.#send(peer.session, from, topic, body);
+    for (const peer of this.#node.peers.values())
+      if (peer !== from && peer.session !== null) this.#send(peer.session, from, topic, body);
   }
 
   /** A member that links again may have missed changes. */
@@ -50,7 +51,12 @@ export class FactRelay {
     const voters = mesh.log.config.voters.flatMap((voter) => peers.get(voter)?.session ?? []);
     const voter = voters[this.#requests % voters.length];
     for (const peer of peers.values()) {
-      if (peer.session !== null || (peer.capabilities !== null && dials.addressesOf(peer.text).length > 0) || !isUp(peer)) continue;
+      if (
+        peer.session !== null ||
+        (peer.capabilities !== null && dials.addressesOf(peer.text).length > 0) ||
+        !isUp(peer)
+      )
+        continue;
       if (voter !== undefined) this.#send(voter, peer, GOSSIP_TOPIC.FACTS_REQUEST, new Uint8Array(0));
       else if (now.mono >= this.#node.startedAt + LIMITS.demandMsMax) dials.demand(peer.text, now.mono);
     }

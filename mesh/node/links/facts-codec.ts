@@ -8,7 +8,13 @@ import { intField, listField, listOf, mapField, mapOf, numberField, strField, st
 import type { RmpInput, RmpMap, RmpValue } from '#core/msgpack/value.ts';
 import { type Address, addressText, parseAddress } from '#mesh/membership/address-policy.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
-import { type AdmissionRequest, type Capabilities, type Condition, type ConditionKind, DRAIN_STAGES } from '#mesh/node/state/views.ts';
+import {
+  type AdmissionRequest,
+  type Capabilities,
+  type Condition,
+  type ConditionKind,
+  DRAIN_STAGES,
+} from '#mesh/node/state/views.ts';
 
 const TEXT_MAX = 256;
 const LIST_MAX = 64;
@@ -31,7 +37,9 @@ export function encodeCapabilities(name: string, capabilities: Capabilities): Ui
   return encodeRmp({ n: name, c: capabilitiesInput(capabilities) });
 }
 
-export function decodeCapabilities(body: Uint8Array): { readonly name: string; readonly capabilities: Capabilities } | undefined {
+export function decodeCapabilities(
+  body: Uint8Array,
+): { readonly name: string; readonly capabilities: Capabilities } | undefined {
   const map = root(body);
   const name = map === undefined ? undefined : strField(map, 'n', LIMITS.nameCharactersMax);
   const capabilities = map === undefined ? undefined : readCapabilities(mapField(map, 'c'));
@@ -128,8 +136,22 @@ function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
   const cores = cpu === undefined ? undefined : intField(cpu, 'cores', 0, 65_536);
   const bytes = storage === undefined ? undefined : intField(storage, 'bytes');
   const freeBytes = storage === undefined ? undefined : intField(storage, 'freeBytes');
-  if (agentVersion === undefined || arch === undefined || os === undefined || kernel === undefined || profile === undefined) return undefined;
-  if (cpu === undefined || cores === undefined || memoryBytes === undefined || bytes === undefined || freeBytes === undefined) return undefined;
+  if (
+    agentVersion === undefined ||
+    arch === undefined ||
+    os === undefined ||
+    kernel === undefined ||
+    profile === undefined
+  )
+    return undefined;
+  if (
+    cpu === undefined ||
+    cores === undefined ||
+    memoryBytes === undefined ||
+    bytes === undefined ||
+    freeBytes === undefined
+  )
+    return undefined;
   if (skills === undefined || macs === undefined) return undefined;
   return {
     agentVersion,
@@ -151,7 +173,9 @@ function readCapabilities(map: RmpMap | undefined): Capabilities | undefined {
 }
 
 function labelsOf(map: RmpMap | undefined): Readonly<Record<string, string>> {
-  const labels = [...(map ?? [])].slice(0, LIMITS.labelsMax).flatMap(([key, value]) => (typeof value === 'string' ? [[key, value] as const] : []));
+  const labels = [...(map ?? [])]
+    .slice(0, LIMITS.labelsMax)
+    .flatMap(([key, value]) => (typeof value === 'string' ? [[key, value] as const] : []));
   return Object.fromEntries(labels);
 }
 
@@ -189,7 +213,22 @@ function readRequest(value: RmpValue): AdmissionRequest | undefined {
   const address = strField(map, 'address', TEXT_MAX);
   const since = intField(map, 'since');
   const expiresAt = intField(map, 'expiresAt');
-  if (fingerprint === undefined || aid === undefined || name === undefined || address === undefined || since === undefined || expiresAt === undefined)
+  if (
+    fingerprint === undefined ||
+    aid === undefined ||
+    name === undefined ||
+    address === undefined ||
+    since === undefined ||
+    expiresAt === undefined
+  )
     return undefined;
-  return { fingerprint, aid, name, address, since, expiresAt, capabilities: readCapabilities(mapField(map, 'capabilities')) ?? null };
+  return {
+    fingerprint,
+    aid,
+    name,
+    address,
+    since,
+    expiresAt,
+    capabilities: readCapabilities(mapField(map, 'capabilities')) ?? null,
+  };
 }

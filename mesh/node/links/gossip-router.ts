@@ -13,7 +13,14 @@ import type { Condition } from '#mesh/node/state/views.ts';
 import type { Session } from '#mesh/session/session.ts';
 import { GOSSIP_TOPIC } from '#mesh/wire/message.ts';
 import { FactRelay } from './fact-relay.ts';
-import { decodeAddresses, decodeCapabilities, decodeConditions, encodeAddresses, encodeCapabilities, encodeConditions } from './facts-codec.ts';
+import {
+  decodeAddresses,
+  decodeCapabilities,
+  decodeConditions,
+  encodeAddresses,
+  encodeCapabilities,
+  encodeConditions,
+} from './facts-codec.ts';
 import type { Links } from './links.ts';
 import type { MemberTracker } from './member-tracker.ts';
 import type { Presence } from './presence.ts';
@@ -46,7 +53,9 @@ export class GossipRouter {
     this.#relay = new FactRelay(node);
     this.#rng = node.options.rng.fork('gossip');
     deps.links.opened.on((_peer, session) => this.#sendFactsAndAddresses(session));
-    deps.links.messages.handle('gossip', (message, peer) => this.#onGossip(peer, message.topic, message.body, message.origin));
+    deps.links.messages.handle('gossip', (message, peer) =>
+      this.#onGossip(peer, message.topic, message.body, message.origin),
+    );
   }
 
   /** Sends this node's changed facts to every linked member. */
@@ -81,7 +90,10 @@ export class GossipRouter {
     const session = this.#node.peers.get(this.#round.pop() ?? '')?.session;
     if (session == null) return;
     this.#sendOwnFacts(session);
-    this.#sendAddresses(session, linked.filter((peer) => peer.session !== session).slice(0, LIMITS.addressesRepeatedMax));
+    this.#sendAddresses(
+      session,
+      linked.filter((peer) => peer.session !== session).slice(0, LIMITS.addressesRepeatedMax),
+    );
   }
 
   get #linked(): readonly Peer[] {
@@ -89,7 +101,11 @@ export class GossipRouter {
   }
 
   #sendOwnFacts(session: Session): void {
-    this.send(session, GOSSIP_TOPIC.CAPABILITIES, encodeCapabilities(this.#node.facts.name, this.#node.facts.capabilities));
+    this.send(
+      session,
+      GOSSIP_TOPIC.CAPABILITIES,
+      encodeCapabilities(this.#node.facts.name, this.#node.facts.capabilities),
+    );
     this.send(session, GOSSIP_TOPIC.CONDITIONS, encodeConditions(this.#node.facts.conditions));
     this.send(session, GOSSIP_TOPIC.ADDRESSES, encodeAddresses(this.#node.addresses));
     this.announcing.emit(session);
@@ -100,7 +116,13 @@ export class GossipRouter {
     for (const peer of of) {
       const addresses = this.#node.dials.addressesOf(peer.text);
       if (peer.session !== session && addresses.length > 0)
-        session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.ADDRESSES, origin: peer.aid, serial: 0, body: encodeAddresses(addresses) });
+        session.send({
+          kind: 'gossip',
+          topic: GOSSIP_TOPIC.ADDRESSES,
+          origin: peer.aid,
+          serial: 0,
+          body: encodeAddresses(addresses),
+        });
     }
   }
 
@@ -111,7 +133,8 @@ export class GossipRouter {
     if (topic === GOSSIP_TOPIC.ADDRESSES) return this.#onAddresses(peer, aidText(origin), body);
     if (!bytesEqual(origin, peer.aid)) return this.#onRelayed(peer, topic, body, this.#node.peers.get(aidText(origin)));
     if (topic === GOSSIP_TOPIC.PRESENCE) return this.#deps.presence.onMessage(peer, body);
-    if (topic === GOSSIP_TOPIC.CAPABILITIES || topic === GOSSIP_TOPIC.CONDITIONS) this.#relay.onFacts(peer, topic, body);
+    if (topic === GOSSIP_TOPIC.CAPABILITIES || topic === GOSSIP_TOPIC.CONDITIONS)
+      this.#relay.onFacts(peer, topic, body);
     if (topic === GOSSIP_TOPIC.CAPABILITIES) {
       const facts = decodeCapabilities(body);
       if (facts === undefined) return;
@@ -128,7 +151,8 @@ export class GossipRouter {
     if (about === undefined || from.session === null || mesh?.isPartial !== true) return;
     if (topic === GOSSIP_TOPIC.FACTS_REQUEST) return this.#relay.onRequest(from.session, about);
     if (about.session !== null || !mesh.isVoter(from.text)) return;
-    if (topic === GOSSIP_TOPIC.CAPABILITIES) about.capabilities = decodeCapabilities(body)?.capabilities ?? about.capabilities;
+    if (topic === GOSSIP_TOPIC.CAPABILITIES)
+      about.capabilities = decodeCapabilities(body)?.capabilities ?? about.capabilities;
     if (topic === GOSSIP_TOPIC.CONDITIONS) this.#onConditions(about, decodeConditions(body) ?? []);
   }
 
@@ -142,7 +166,13 @@ export class GossipRouter {
     this.#deps.members.storePeerCache();
     for (const peer of this.#node.peers.values()) {
       if (peer === from || peer.session === null) continue;
-      peer.session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.ADDRESSES, origin: from.aid, serial: 0, body: encodeAddresses(addresses) });
+      peer.session.send({
+        kind: 'gossip',
+        topic: GOSSIP_TOPIC.ADDRESSES,
+        origin: from.aid,
+        serial: 0,
+        body: encodeAddresses(addresses),
+      });
       this.#node.touched.add(peer.session);
     }
   }
@@ -152,9 +182,23 @@ export class GossipRouter {
       const before = peer.conditions.find((known) => known.kind === condition.kind && known.since === condition.since);
       const data = { kind: condition.kind, value: condition.value, worst: condition.worst };
       if (before === undefined && condition.until === null)
-        this.#node.incident('CONDITION_BEGAN', condition.severity, `${this.#node.nameOf(peer.text)}: ${condition.text}`, peer.text, peer.text, data);
+        this.#node.incident(
+          'CONDITION_BEGAN',
+          condition.severity,
+          `${this.#node.nameOf(peer.text)}: ${condition.text}`,
+          peer.text,
+          peer.text,
+          data,
+        );
       if (condition.until !== null && before?.until === null)
-        this.#node.incident('CONDITION_ENDED', 'info', `${this.#node.nameOf(peer.text)}: no longer ${condition.kind}`, peer.text, peer.text, data);
+        this.#node.incident(
+          'CONDITION_ENDED',
+          'info',
+          `${this.#node.nameOf(peer.text)}: no longer ${condition.kind}`,
+          peer.text,
+          peer.text,
+          data,
+        );
     }
     peer.conditions = conditions;
   }

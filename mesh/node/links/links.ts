@@ -69,7 +69,9 @@ export class Links {
       if (session.link !== null) session.link.echo = message.challenge.slice();
       session.send({ kind: 'pong', id: message.id, challenge: message.challenge });
     });
-    this.messages.handle('pong', (message, peer, session) => this.#onPong(this.#node.contextOf(session), peer, message.id));
+    this.messages.handle('pong', (message, peer, session) =>
+      this.#onPong(this.#node.contextOf(session), peer, message.id),
+    );
     this.messages.handle('bulk-offer', (message, _peer, session) => {
       session.send({ kind: 'bulk-ack', id: message.id, state: 'refused', next: 0 });
     });
@@ -174,7 +176,14 @@ export class Links {
     if (this.isNewer(session) && UNREADABLE.has(code)) return;
     peer.traffic.violations += 1;
     this.violated.emit(peer, why);
-    this.#node.event(code, 'warning', `${this.#node.nameOf(peer.text)} broke the protocol: ${why}`, peer.text, session.source, { class: 'PV' });
+    this.#node.event(
+      code,
+      'warning',
+      `${this.#node.nameOf(peer.text)} broke the protocol: ${why}`,
+      peer.text,
+      session.source,
+      { class: 'PV' },
+    );
   }
 
   isNewer(session: Session): boolean {
@@ -201,7 +210,8 @@ export class Links {
     if (context.counted === 'half-open') this.#node.gate.abandoned(context);
     if (context.counted === 'open') this.#node.gate.closed();
     for (const { command } of context.pings.values())
-      if (command !== null) this.#node.refuse(command, 'RN-MESH-023', 'the connection was lost before the response arrived');
+      if (command !== null)
+        this.#node.refuse(command, 'RN-MESH-023', 'the connection was lost before the response arrived');
     const peer = session.peer === null ? undefined : this.#node.peers.get(session.peer.text);
     if (peer?.session === session) return this.#onLinkEnded(peer, session, ending);
     this.#onOpeningEnded(context, ending);
@@ -238,7 +248,8 @@ export class Links {
           peer.text,
         );
     }
-    if (ending.by === 'peer' && ending.code === 'IDENTITY_BARRED' && session.peer !== null) this.rejected.emit(session.peer, ending.code, []);
+    if (ending.by === 'peer' && ending.code === 'IDENTITY_BARRED' && session.peer !== null)
+      this.rejected.emit(session.peer, ending.code, []);
     this.#deps.members.wakeFlush();
     this.closed.emit(peer);
   }
@@ -246,9 +257,15 @@ export class Links {
   #onOpeningEnded(context: Connection, ending: Ending): void {
     const { session, target } = context;
     if (!session.initiator && session.peer === null)
-      for (const peer of this.#node.peers.values()) if (peer.linkedHost === session.remote.host) peer.traffic.bareConnections += 1;
+      for (const peer of this.#node.peers.values())
+        if (peer.linkedHost === session.remote.host) peer.traffic.bareConnections += 1;
     const code = ending.code !== null && !isFarewellCode(ending.code) ? ending.code : null;
-    if (ending.reject?.code === 'RATE_LIMIT' && !ending.reject.sealed && ending.reject.retryAfterMs !== null && target !== null) {
+    if (
+      ending.reject?.code === 'RATE_LIMIT' &&
+      !ending.reject.sealed &&
+      ending.reject.retryAfterMs !== null &&
+      target !== null
+    ) {
       this.#node.dials.retryAfter(target, ending.reject.retryAfterMs, this.#node.now.mono);
       return this.peerBusy.emit(session.remote);
     }
@@ -276,7 +293,8 @@ export class Links {
   /** Challenges each peer once per slot, because trust needs fresh responses. */
   tick(): void {
     const slot = slotOf(this.#node.now.mono);
-    for (const { session } of this.#node.peers.values()) if (session?.link?.challenges.isDue(slot) === true) this.ping(session, null);
+    for (const { session } of this.#node.peers.values())
+      if (session?.link?.challenges.isDue(slot) === true) this.ping(session, null);
   }
 
   /** Sends a ping. Returns its id, or null if it cannot be sent. */
@@ -290,7 +308,12 @@ export class Links {
     this.#nextPing += 1;
     if (context.pings.size > 64) {
       for (const { command: asked } of context.pings.values())
-        if (asked !== null) this.#node.refuse(asked, 'RN-MESH-021', `${this.#node.nameOf(session.peer?.text ?? '')} does not answer pings`);
+        if (asked !== null)
+          this.#node.refuse(
+            asked,
+            'RN-MESH-021',
+            `${this.#node.nameOf(session.peer?.text ?? '')} does not answer pings`,
+          );
       context.pings.clear();
     }
     context.pings.set(id, { at: this.#node.now.mono, command });

@@ -127,7 +127,10 @@ export class MemberTracker {
     const text = `the stored record of ${whom} was edited (valid checksum, invalid signature); trust in ${whom} restarts at 0`;
     this.#node.health.markDegraded(text);
     this.#node.fx.persist({ kind: 'evidence', name, record });
-    this.#node.event('PAST_DAMAGED', 'critical', `${text}; it is kept as evidence/${name}`, self.text, null, { kind: 'edited', evidence: name });
+    this.#node.event('PAST_DAMAGED', 'critical', `${text}; it is kept as evidence/${name}`, self.text, null, {
+      kind: 'edited',
+      evidence: name,
+    });
   }
 
   load(now: Instant): void {
@@ -147,7 +150,8 @@ export class MemberTracker {
       this.#node.peers.set(text, peer);
     }
     for (const cached of documents.peerCache) {
-      if (this.#node.mesh !== null) this.#node.dials.addressOf(cached.aid, { host: cached.host, port: cached.port }, now.mono);
+      if (this.#node.mesh !== null)
+        this.#node.dials.addressOf(cached.aid, { host: cached.host, port: cached.port }, now.mono);
     }
   }
 

@@ -63,7 +63,8 @@ export class PeerAccess {
   /** What decides a member's rights here. `peer` is null for this node, which cannot know how far others trust it. */
   rightsBasis(peer: Peer | null): RightsBasis {
     const member = this.#node.mesh?.member((peer ?? this.#node.self).text);
-    const evidence = peer === null ? (this.#node.health.contested === null ? null : 'identity-conflict') : peer.trust.suspension;
+    const evidence =
+      peer === null ? (this.#node.health.contested === null ? null : 'identity-conflict') : peer.trust.suspension;
     return {
       admission: member === undefined ? 'unattended' : admissionOf(member),
       grants: member?.grants ?? [],
@@ -105,13 +106,15 @@ export class PeerAccess {
     const context = this.#node.contexts.get(session.id);
     const told = context?.payloadBytesMaxAdvertised ?? 0;
     // Only a handshake tells the peer that it may send larger frames.
-    if (context !== undefined && told < PAYLOAD_BYTES_MAX_MEMBER && this.rightsOf(peer).fullSpeed) context.renewWanted = true;
+    if (context !== undefined && told < PAYLOAD_BYTES_MAX_MEMBER && this.rightsOf(peer).fullSpeed)
+      context.renewWanted = true;
     session.setLevel(this.rateOf(peer), Math.max(told, this.payloadBytesMaxOf(peer)), this.#node.now.mono);
   }
 
   /** A peer's rate limit. Servers keep full speed even when distrusted, because the quorum that resolves their state may need them. */
   rateOf(peer: Peer): LevelRate {
-    if (this.rightsOf(peer).fullSpeed || (this.#node.mesh?.log.isServer(peer.text) === true && !this.isSuspended(peer))) return FULL_SPEED;
+    if (this.rightsOf(peer).fullSpeed || (this.#node.mesh?.log.isServer(peer.text) === true && !this.isSuspended(peer)))
+      return FULL_SPEED;
     const level = this.levelOf(peer);
     const isNeeded = this.#node.mesh?.log.isServer(peer.text) === true && peer.trust.standing !== 'convicted';
     return this.#node.rates[isNeeded ? Math.max(level, 2) : level] ?? LOBBY_RATE;
@@ -121,11 +124,19 @@ export class PeerAccess {
     this.trustChanged.emit();
     this.applyLevel(peer);
     const context = peer.session === null ? undefined : this.#node.contexts.get(peer.session.id);
-    if (context !== undefined && this.payloadBytesMaxOf(peer) !== context.payloadBytesMaxAdvertised) context.renewWanted = true;
-    this.#node.event('TRUST_LEVEL', 'info', `${this.#node.nameOf(peer.text)} is at level T${peer.trust.level} now`, peer.text, null, {
-      level: peer.trust.level,
-      score: scoreNumber(peer.trust.score),
-    });
+    if (context !== undefined && this.payloadBytesMaxOf(peer) !== context.payloadBytesMaxAdvertised)
+      context.renewWanted = true;
+    this.#node.event(
+      'TRUST_LEVEL',
+      'info',
+      `${this.#node.nameOf(peer.text)} is at level T${peer.trust.level} now`,
+      peer.text,
+      null,
+      {
+        level: peer.trust.level,
+        score: scoreNumber(peer.trust.score),
+      },
+    );
   }
 
   get wakeAt(): Millis {

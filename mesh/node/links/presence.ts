@@ -37,7 +37,13 @@ export class Presence {
     this.#isStale = false;
     const isHub = (id: string): boolean => this.#node.mesh?.isVoter(id) === true;
     this.#swim = new Swim(
-      { self: self.text, isHub, incarnation: self.boot.incarnation, rng: options.rng.fork('presence'), directory: this.#directory() },
+      {
+        self: self.text,
+        isHub,
+        incarnation: self.boot.incarnation,
+        rng: options.rng.fork('presence'),
+        directory: this.#directory(),
+      },
       this.#now,
     );
   }
@@ -140,7 +146,8 @@ export class Presence {
     if (message.kind !== 'probe') return;
     // A connection can be dead while both ends are alive, so close it if a probe gets no answer.
     const context = this.#node.contextOf(session);
-    if (context.aliveBy === NEVER && !context.paused) context.aliveBy = this.#node.now.mono + LIMITS.silentLinkMs * this.#rate * (this.#swim?.congestion ?? 1);
+    if (context.aliveBy === NEVER && !context.paused)
+      context.aliveBy = this.#node.now.mono + LIMITS.silentLinkMs * this.#rate * (this.#swim?.congestion ?? 1);
   }
 
   #onChange({ id, from, to, why }: MemberChange): void {
@@ -160,7 +167,13 @@ export class Presence {
   #onStability(id: string, unstable: boolean): void {
     const name = this.#node.nameOf(id);
     if (unstable)
-      this.#node.event('MEMBER_UNSTABLE', 'warning', `${name} is flapping; further changes are not reported until it has been stable for a minute`, id, null);
+      this.#node.event(
+        'MEMBER_UNSTABLE',
+        'warning',
+        `${name} is flapping; further changes are not reported until it has been stable for a minute`,
+        id,
+        null,
+      );
     else this.#node.event('MEMBER_STEADY', 'info', `${name} has been stable for a minute`, id, null);
   }
 }

@@ -61,7 +61,11 @@ export class Rpc {
     deps.links.messages.handle('err', ({ id, code, text }, peer) => this.#onError(peer, id, code, text));
     deps.links.closing.on(({ text }) => {
       for (const request of this.table.drop(text))
-        this.#fail(request, 'RN-MESH-023', `the connection to ${this.#node.nameOf(text)} was lost before the response arrived`);
+        this.#fail(
+          request,
+          'RN-MESH-023',
+          `the connection to ${this.#node.nameOf(text)} was lost before the response arrived`,
+        );
     });
   }
 
@@ -81,7 +85,13 @@ export class Rpc {
     this.#leave(session);
   }
 
-  #askWhenLinked<Request>(id: number, peer: Peer, verb: RpcMethod<Request, unknown>, question: Request, timeoutMs: Millis): void {
+  #askWhenLinked<Request>(
+    id: number,
+    peer: Peer,
+    verb: RpcMethod<Request, unknown>,
+    question: Request,
+    timeoutMs: Millis,
+  ): void {
     // Encoded now: the caller may reuse the question's buffers as soon as `ask` returns.
     const writer = new RmpWriter(256);
     verb.request.write(writer, question);
@@ -106,7 +116,11 @@ export class Rpc {
     peer.usedAt = this.#node.now.mono;
     const isOwn = this.#isOwnMethod(method);
     // Only this node itself may call a rollout method, after approval.
-    const text = isOwn ? (method.startsWith(ROLLOUT_METHOD_PREFIX) ? `${method} needs the approval of the mesh` : null) : this.#refusal(session, peer, method);
+    const text = isOwn
+      ? method.startsWith(ROLLOUT_METHOD_PREFIX)
+        ? `${method} needs the approval of the mesh`
+        : null
+      : this.#refusal(session, peer, method);
     if (text !== null) {
       if (isOwn) peer.traffic.malformed += 1;
       else if (peer.restriction === null) countRefusal(peer.traffic, method);
@@ -115,7 +129,13 @@ export class Rpc {
     }
     if (isOwn) return this.#handlers.get(method)?.(session, peer, id, record.subarray(start, end));
     const call = this.table.serve({ connection: session.id, peer: peer.text, caller: peer, wireId: id, key: null });
-    if (call === undefined) session.send({ kind: 'err', id, code: 'BUSY', text: `too many requests are in progress (${peer.served} from this node)` });
+    if (call === undefined)
+      session.send({
+        kind: 'err',
+        id,
+        code: 'BUSY',
+        text: `too many requests are in progress (${peer.served} from this node)`,
+      });
     else this.#node.fx.call({ call, from: peer.text, verb: method, record, start, end });
   }
 
@@ -123,7 +143,8 @@ export class Rpc {
   answer<Response>(call: number, shape: Shape<Response>, answer: Response): void {
     const serving = this.table.served(call);
     if (serving === undefined) return;
-    if (serving.connection === null) return this.localCallEnded.emit(null, answer instanceof Uint8Array ? (textOf(answer) ?? '') : '');
+    if (serving.connection === null)
+      return this.localCallEnded.emit(null, answer instanceof Uint8Array ? (textOf(answer) ?? '') : '');
     const session = this.#node.contexts.get(serving.connection)?.session;
     if (session === undefined || session.state !== 'open') return;
     const tooLarge = session.answer(serving.wireId, shape, answer);
@@ -182,7 +203,11 @@ export class Rpc {
   #onError(peer: Peer, wireId: number, code: string, text: string): void {
     const request = this.table.settle(wireId, peer.text);
     if (request === undefined || this.#callers.some((caller) => caller.onFailure(request, code, text))) return;
-    this.#node.refuse(request, code === 'NOT_PERMITTED' ? 'RN-MESH-030' : 'RN-MESH-022', `${this.#node.nameOf(peer.text)}: ${text}`);
+    this.#node.refuse(
+      request,
+      code === 'NOT_PERMITTED' ? 'RN-MESH-030' : 'RN-MESH-022',
+      `${this.#node.nameOf(peer.text)}: ${text}`,
+    );
   }
 
   #fail(request: number, code: FaultCode, text: string): void {

@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
 import { chooseToShed, type Holder } from './shed.ts';
 
-const holder = (connection: number, standing: Holder['standing'], bytesHeld: number, score = 0): Holder => ({ connection, standing, bytesHeld, score });
+const holder = (connection: number, standing: Holder['standing'], bytesHeld: number, score = 0): Holder => ({
+  connection,
+  standing,
+  bytesHeld,
+  score,
+});
 
 test('what is held too much is given back by strangers first, then by the lobby, then by the least trusted members', () => {
   const holders = [

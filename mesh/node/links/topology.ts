@@ -105,7 +105,13 @@ export class Topology {
     if (this.#standing === null) return;
     for (const peer of this.#node.peers.values()) {
       const { session } = peer;
-      if (session === null || mono < peer.usedAt + LIMITS.idleLinkMs || this.#releasing.has(session) || !this.#isSpare(peer)) continue;
+      if (
+        session === null ||
+        mono < peer.usedAt + LIMITS.idleLinkMs ||
+        this.#releasing.has(session) ||
+        !this.#isSpare(peer)
+      )
+        continue;
       this.#releasing.add(session);
       this.#send(session, RELEASE);
       const context = this.#node.contextOf(session);
@@ -126,7 +132,12 @@ export class Topology {
 
   #isUnreachable(peer: Peer): boolean {
     const { dials, peers } = this.#node;
-    return !this.#hooks.mayDial() || peers.get(peer.text) !== peer || this.#deps.presence.livenessOf(peer.text) !== 'up' || dials.isAbsent(peer.text);
+    return (
+      !this.#hooks.mayDial() ||
+      peers.get(peer.text) !== peer ||
+      this.#deps.presence.livenessOf(peer.text) !== 'up' ||
+      dials.isAbsent(peer.text)
+    );
   }
 
   #sweepWaiters(): void {
@@ -142,7 +153,13 @@ export class Topology {
   }
 
   #send(session: Session, word: number): void {
-    session.send({ kind: 'gossip', topic: GOSSIP_TOPIC.RELEASE, origin: this.#node.self.aid, serial: 0, body: Uint8Array.of(word) });
+    session.send({
+      kind: 'gossip',
+      topic: GOSSIP_TOPIC.RELEASE,
+      origin: this.#node.self.aid,
+      serial: 0,
+      body: Uint8Array.of(word),
+    });
     this.#node.touched.add(session);
   }
 }

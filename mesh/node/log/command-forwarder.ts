@@ -63,7 +63,10 @@ export class CommandForwarder {
     this.#deps = deps;
     this.#hooks = hooks;
     deps.rpc.handle(COMMAND_METHOD, (session, peer, wireId, body) => this.#onCall(session, peer, wireId, body));
-    deps.rpc.addCaller({ onResponse: (id, body) => this.#onAnswer(id, body), onFailure: (id, code, text) => this.#onRefusal(id, code, text) });
+    deps.rpc.addCaller({
+      onResponse: (id, body) => this.#onAnswer(id, body),
+      onFailure: (id, code, text) => this.#onRefusal(id, code, text),
+    });
     deps.replica.committed.on(() => this.#onCommitted());
     deps.replica.advanced.on((mesh) => this.#onLeaderHeard(mesh));
   }
@@ -74,9 +77,17 @@ export class CommandForwarder {
       this.#deps.partitions.onRefused(command.kind);
       return this.#node.refuse(id, 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
     }
-    if (this.#asked.size >= LIMITS.decisionsMax) return this.#node.refuse(id, 'RN-MESH-019', `${this.#asked.size} commands are already waiting for a response`);
+    if (this.#asked.size >= LIMITS.decisionsMax)
+      return this.#node.refuse(id, 'RN-MESH-019', `${this.#asked.size} commands are already waiting for a response`);
     const until = this.#node.now.mono + LIMITS.decisionMsMax;
-    this.#asked.set(id, { command, until, key: this.#deps.proposals.nextKey(), term: mesh.log.term, call: null, lost: false });
+    this.#asked.set(id, {
+      command,
+      until,
+      key: this.#deps.proposals.nextKey(),
+      term: mesh.log.term,
+      call: null,
+      lost: false,
+    });
     this.#ask(id, mesh);
   }
 
@@ -110,7 +121,14 @@ export class CommandForwarder {
     const wireId = this.#deps.rpc.table.open(id, to, this.#node.now.mono, left);
     this.#asked.set(id, { ...asked, term, call: { to, wireId, isRepeat: asked.lost }, lost: false });
     const body = encodeForwarded({ command: asked.command, key: asked.key, term });
-    session.send({ kind: 'req', id: wireId, key: this.#node.entropy(16), method: COMMAND_METHOD, timeoutMs: Math.ceil(left), body });
+    session.send({
+      kind: 'req',
+      id: wireId,
+      key: this.#node.entropy(16),
+      method: COMMAND_METHOD,
+      timeoutMs: Math.ceil(left),
+      body,
+    });
     this.#node.touched.add(session);
   }
 
@@ -123,7 +141,12 @@ export class CommandForwarder {
     if (this.#asked.size === 0) return;
     const { term } = mesh.log;
     for (const [id, asked] of [...this.#asked]) {
-      if (asked.call !== null && asked.term < term && this.#deps.rpc.table.settle(asked.call.wireId, asked.call.to) !== undefined) this.#lose(id, asked);
+      if (
+        asked.call !== null &&
+        asked.term < term &&
+        this.#deps.rpc.table.settle(asked.call.wireId, asked.call.to) !== undefined
+      )
+        this.#lose(id, asked);
       this.#ask(id, mesh);
     }
   }
@@ -144,7 +167,8 @@ export class CommandForwarder {
     if (asked?.lost !== true || log === undefined) return;
     const [index, term] = [log.indexOf(asked.key), log.committedTerm];
     if (index !== undefined) this.#answer(id, decidedAs(asked.command, index));
-    else if (term > asked.term) this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), term, lost: false });
+    else if (term > asked.term)
+      this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), term, lost: false });
   }
 
   #answer(id: number, refusal: Refusal): void {
@@ -170,7 +194,8 @@ export class CommandForwarder {
     // Neither the callee nor the log can report these results any more.
     if (isOver)
       for (const [id, asked] of [...this.#asked])
-        if (asked.call !== null && this.#deps.rpc.table.settle(asked.call.wireId, asked.call.to) !== undefined) this.#lose(id, asked);
+        if (asked.call !== null && this.#deps.rpc.table.settle(asked.call.wireId, asked.call.to) !== undefined)
+          this.#lose(id, asked);
     for (const [id, { command, until, lost, call }] of [...this.#asked]) {
       // Without a quorum there is nothing to wait for.
       const isHopeless = call === null && (isOver || (!lost && !this.#deps.proposals.hasQuorum(mesh)));
@@ -189,14 +214,21 @@ export class CommandForwarder {
   #words(mesh: MeshState): string {
     const words = this.#deps.proposals.noLeaderWords(mesh);
     const { leader } = mesh.log;
-    return leader !== null && !words.startsWith('read-only') ? `the leader, ${this.#node.nameOf(leader)}, is unreachable from this node` : words;
+    return leader !== null && !words.startsWith('read-only')
+      ? `the leader, ${this.#node.nameOf(leader)}, is unreachable from this node`
+      : words;
   }
 
   /** Handles a response. Returns whether it belonged to a forwarded command. */
   #onAnswer(id: number, body: Uint8Array): boolean {
     if (!this.#asked.delete(id)) return false;
     const answer = readAnswer(body);
-    if (answer === undefined) this.#node.refuse(id, 'RN-MESH-022', "the voter's response cannot be read; check the result before you try again");
+    if (answer === undefined)
+      this.#node.refuse(
+        id,
+        'RN-MESH-022',
+        "the voter's response cannot be read; check the result before you try again",
+      );
     else this.#node.fx.reply({ id, kind: 'done', value: answer.value });
     return true;
   }
@@ -228,17 +260,26 @@ export class CommandForwarder {
     if (refusal !== null) return refuse('RN-MESH-030', refusal);
     peer.commands ??= new TokenBucket(LIMITS.commandsPerMinute / 60, LIMITS.commandsBurst, this.#node.now.mono);
     if (!peer.commands.take(1, this.#node.now.mono))
-      return refuse('RN-MESH-019', `${this.#node.nameOf(peer.text)} is sending too many commands; try again in a minute`);
+      return refuse(
+        'RN-MESH-019',
+        `${this.#node.nameOf(peer.text)} is sending too many commands; try again in a minute`,
+      );
     const forwarded = readForwarded(body, peer.aid);
-    if (forwarded === undefined) return refuse('RN-MESH-030', 'the leader cannot read this command; check that both agents are the same version');
+    if (forwarded === undefined)
+      return refuse('RN-MESH-030', 'the leader cannot read this command; check that both agents are the same version');
     const { command, key, term } = forwarded;
     // Running it again would return a result that is not in the log, such as a second invitation (C-63).
     const index = mesh.log.indexOf(key);
     if (index !== undefined) return refuse('RN-MESH-038', decidedAs(command, index).text);
-    if (this.#deps.proposals.isWaiting(key)) return refuse('RN-MESH-019', 'the command was already submitted and is waiting for a quorum');
+    if (this.#deps.proposals.isWaiting(key))
+      return refuse('RN-MESH-019', 'the command was already submitted and is waiting for a quorum');
     if (term !== mesh.log.term) return refuse('RN-MESH-036', 'another leader was elected meanwhile');
     // During an election the caller tries again.
-    if (!mesh.log.proposes) return refuse(this.#deps.proposals.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019', this.#deps.proposals.noLeaderWords(mesh));
+    if (!mesh.log.proposes)
+      return refuse(
+        this.#deps.proposals.hasQuorum(mesh) ? 'RN-MESH-036' : 'RN-MESH-019',
+        this.#deps.proposals.noLeaderWords(mesh),
+      );
     const id = this.#registerCallback((reply) => {
       if (session.state !== 'open') return;
       if (reply.kind === 'done') session.send({ kind: 'res', id: wireId, body: encodeAnswer(reply.value) });
@@ -246,9 +287,16 @@ export class CommandForwarder {
       this.#node.touched.add(session);
     });
     if (command.kind !== 'submit')
-      this.#node.event('COMMAND_FORWARDED', 'notice', `${this.#node.nameOf(peer.text)} asks for: ${command.kind}`, peer.text, session.source, {
-        command: command.kind,
-      });
+      this.#node.event(
+        'COMMAND_FORWARDED',
+        'notice',
+        `${this.#node.nameOf(peer.text)} asks for: ${command.kind}`,
+        peer.text,
+        session.source,
+        {
+          command: command.kind,
+        },
+      );
     this.#deps.proposals.under(key, () => this.#hooks.execute(id, command, peer.aid));
   }
 

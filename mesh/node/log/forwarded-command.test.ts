@@ -42,7 +42,9 @@ describe('C-37: a command on its way to the leader', () => {
     ['open since yesterday', { kind: 'invite', options: { ...options, expiresInMs: -86_400_000 } }],
     ['a note of another type', { kind: 'invite', options: { ...options, label: 7 } }],
   ])('%s is no command', (_, value) => {
-    expect(readForwarded(encodeRmp(Array.isArray(value) ? value : { ...(value as object), ...asked }), aid)).toBeUndefined();
+    expect(
+      readForwarded(encodeRmp(Array.isArray(value) ? value : { ...(value as object), ...asked }), aid),
+    ).toBeUndefined();
   });
 
   test.each(['incarnation', 'number', 'term'])('without its %s neither', (field) => {
@@ -52,14 +54,29 @@ describe('C-37: a command on its way to the leader', () => {
   });
 
   test('bytes that are not RMP, or too many, are none either', () => {
-    const bytes = encodeForwarded({ command: { kind: 'revoke-invitation', tokenId: '57a6' }, key: { aid, incarnation: 1, request: 1 }, term: 1 });
-    for (let length = 0; length < bytes.length; length += 1) expect(readForwarded(bytes.subarray(0, length), aid)).toBeUndefined();
+    const bytes = encodeForwarded({
+      command: { kind: 'revoke-invitation', tokenId: '57a6' },
+      key: { aid, incarnation: 1, request: 1 },
+      term: 1,
+    });
+    for (let length = 0; length < bytes.length; length += 1)
+      expect(readForwarded(bytes.subarray(0, length), aid)).toBeUndefined();
     expect(readForwarded(Uint8Array.of(...bytes, 0xc0), aid)).toBeUndefined();
-    expect(readForwarded(encodeRmp({ kind: 'revoke-invitation', tokenId: '57a6', z: 'x'.repeat(4_096), ...asked }), aid)).toBeUndefined();
+    expect(
+      readForwarded(encodeRmp({ kind: 'revoke-invitation', tokenId: '57a6', z: 'x'.repeat(4_096), ...asked }), aid),
+    ).toBeUndefined();
   });
 
   test('its answer is what the command would have answered at the leader', () => {
-    const value = { token: 'rnj1.x', uses: 1, expiresAt: 1_700_000_000_000, label: null, usedBy: ['rn1a', 'rn1b'], hardware: { kind: 'otp' }, open: true };
+    const value = {
+      token: 'rnj1.x',
+      uses: 1,
+      expiresAt: 1_700_000_000_000,
+      label: null,
+      usedBy: ['rn1a', 'rn1b'],
+      hardware: { kind: 'otp' },
+      open: true,
+    };
     expect(readAnswer(encodeAnswer(value))).toEqual({ value });
     for (const nothing of [null, undefined]) expect(readAnswer(encodeAnswer(nothing))).toEqual({ value: null });
     expect(readAnswer(Uint8Array.of(0xc1))).toBeUndefined();

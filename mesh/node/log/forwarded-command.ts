@@ -45,7 +45,12 @@ export function readForwarded(body: Uint8Array, aid: Uint8Array): Forwarded | un
   const decoded = decodeRmp(body);
   const fields = decoded.kind === 'ok' ? mapOf(decoded.value) : undefined;
   if (fields === undefined) return undefined;
-  const [command, incarnation, request, term] = [read(fields), intField(fields, 'incarnation'), intField(fields, 'number'), intField(fields, 'term')];
+  const [command, incarnation, request, term] = [
+    read(fields),
+    intField(fields, 'incarnation'),
+    intField(fields, 'number'),
+    intField(fields, 'term'),
+  ];
   return command === undefined || incarnation === undefined || request === undefined || term === undefined
     ? undefined
     : { command, key: { aid, incarnation, request }, term };
@@ -103,7 +108,10 @@ function readInvite(options: RmpMap | undefined): GovernedCommand | undefined {
   const expiresInMs = intField(options, 'expiresInMs', LIMITS.invitationMsMin, LIMITS.invitationMsMax);
   const label = options.get('label') === null ? null : strField(options, 'label', TEXT_BYTES_MAX);
   if (role === undefined || uses === undefined || expiresInMs === undefined || label === undefined) return undefined;
-  return { kind: 'invite', options: { role, uses, expiresInMs, label, ...(options.get('unattended') === true ? { unattended: true } : {}) } };
+  return {
+    kind: 'invite',
+    options: { role, uses, expiresInMs, label, ...(options.get('unattended') === true ? { unattended: true } : {}) },
+  };
 }
 
 function inputOf(value: unknown): RmpInput {

@@ -48,7 +48,8 @@ export function healReport(self: Witness & { readonly account: SplitAccount }, o
   const { apart, from, until } = self.account;
   // Match records by their members, because clocks may differ by any amount.
   const fits = ({ aid, account }: Witness): boolean =>
-    account !== null && (apart.includes(aid) ? account.apart.includes(self.aid) : account.apart.some((text) => apart.includes(text)));
+    account !== null &&
+    (apart.includes(aid) ? account.apart.includes(self.aid) : account.apart.some((text) => apart.includes(text)));
   const told = others.filter(fits);
   const names = new Map([self, ...others].map(({ aid, name }) => [aid, name]));
   const sides: Witness[][] = [];
@@ -63,12 +64,21 @@ export function healReport(self: Witness & { readonly account: SplitAccount }, o
 
 function sideOf(witnesses: readonly Witness[], names: ReadonlyMap<AidText, string>): HealedSide {
   const accounts = witnesses.flatMap(({ name, account }) => (account === null ? [] : [{ name, ...account }]));
-  const newest = accounts.reduce<(typeof accounts)[number] | null>((best, account) => (best === null || account.term > best.term ? account : best), null);
+  const newest = accounts.reduce<(typeof accounts)[number] | null>(
+    (best, account) => (best === null || account.term > best.term ? account : best),
+    null,
+  );
   const entries = (of: 'decided' | 'dropped'): readonly PartitionAction[] => {
-    const known = new Map(accounts.flatMap((account) => account[of].newest.map((deed) => [`${String(deed.index)} ${String(deed.at)}`, deed])));
+    const known = new Map(
+      accounts.flatMap((account) =>
+        account[of].newest.map((deed) => [`${String(deed.index)} ${String(deed.at)}`, deed]),
+      ),
+    );
     return [...known.values()].toSorted((a, b) => (a.index ?? 0) - (b.index ?? 0));
   };
-  const refused = accounts.flatMap((account) => account.refused.newest.map((deed) => ({ ...deed, node: account.name })));
+  const refused = accounts.flatMap((account) =>
+    account.refused.newest.map((deed) => ({ ...deed, node: account.name })),
+  );
   return {
     members: newest === null ? witnesses.map(({ name }) => name) : newest.together.map((aid) => names.get(aid) ?? aid),
     term: newest?.term ?? null,

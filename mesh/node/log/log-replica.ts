@@ -103,8 +103,11 @@ export class LogReplica {
   /** Persist, replicate, apply. */
   onLog(output: LogOutput): void {
     for (const write of output.persist)
-      this.#node.fx.persist(write.kind === 'append' ? { ...write, kind: 'ledger' } : { kind: 'ledger-rewrite', records: write.records });
-    for (const { to, message } of output.send) this.send(to, isLogMessage(message) ? encodeLogMessage(message) : encodeConsensusMessage(message));
+      this.#node.fx.persist(
+        write.kind === 'append' ? { ...write, kind: 'ledger' } : { kind: 'ledger-rewrite', records: write.records },
+      );
+    for (const { to, message } of output.send)
+      this.send(to, isLogMessage(message) ? encodeLogMessage(message) : encodeConsensusMessage(message));
     this.#queue.push(output);
     // Applying an entry may propose another, which must be applied after all queued outputs.
     if (this.#isApplying) return;
@@ -118,7 +121,8 @@ export class LogReplica {
   send(to: string, body: Uint8Array): void {
     const session = this.#node.peers.get(to)?.session;
     if (session == null) return;
-    for (const part of session.peerVersion > 1 ? fragment(body, this.#node.messageBytesMax(session)) : [body]) session.send({ kind: 'raft', body: part });
+    for (const part of session.peerVersion > 1 ? fragment(body, this.#node.messageBytesMax(session)) : [body])
+      session.send({ kind: 'raft', body: part });
     this.#node.touched.add(session);
   }
 
@@ -133,7 +137,8 @@ export class LogReplica {
       if (mesh === null) return;
       const { decided, approvals, refused: why } = again ? mesh.skip(sealed) : mesh.apply(sealed);
       if (mesh.ledger.halted !== null) continue;
-      if (sealed.entry.kind === VERSION_ENTRY) this.#node.event('MESH_UPGRADED', 'notice', `the mesh is at version ${mesh.version} now`, null, null);
+      if (sealed.entry.kind === VERSION_ENTRY)
+        this.#node.event('MESH_UPGRADED', 'notice', `the mesh is at version ${mesh.version} now`, null, null);
       // Voters and learners need a higher rate limit than newcomers.
       if (sealed.entry.kind === ENTRY_KINDS.config) {
         for (const peer of this.#node.peers.values()) this.#deps.access.applyLevel(peer);
@@ -165,14 +170,25 @@ export class LogReplica {
     const before = mesh.registry;
     mesh.restore(state);
     this.restored.emit(before, mesh);
-    this.#node.event('LEDGER_RESTORED', 'notice', `this node was behind; it continues from a snapshot of the mesh log at entry ${state.index}`, null, null, {
-      entry: state.index,
-    });
+    this.#node.event(
+      'LEDGER_RESTORED',
+      'notice',
+      `this node was behind; it continues from a snapshot of the mesh log at entry ${state.index}`,
+      null,
+      null,
+      {
+        entry: state.index,
+      },
+    );
   }
 
   /** The mesh state that another log would give. Changes nothing. */
   preview({ mesh, ownRecord }: MeshState, { snapshot, entries }: WholeLog): MeshState {
-    return new MeshState(this.#node.crypto, { mesh, ownRecord, log: this.#logOf(mesh, { snapshot, entries, hard: null, intact: true }) });
+    return new MeshState(this.#node.crypto, {
+      mesh,
+      ownRecord,
+      log: this.#logOf(mesh, { snapshot, entries, hard: null, intact: true }),
+    });
   }
 
   /** Replaces this node's log atomically. */
@@ -226,10 +242,17 @@ export class LogReplica {
       approvers: () => this.#approvers,
       areTrusted: (signers) => {
         const vouchers = this.#approvers;
-        return vouchers.length <= 1 || signers.filter((signer) => vouchers.includes(signer) || this.#isTrusted(signer)).length > 1;
+        return (
+          vouchers.length <= 1 ||
+          signers.filter((signer) => vouchers.includes(signer) || this.#isTrusted(signer)).length > 1
+        );
       },
-      isVoiceless: () => this.#node.mesh?.log.config.voters.every((voter) => this.#node.peers.get(voter)?.trust.standing === 'convicted') ?? false,
-      isDoubtful: (server) => (server === self.text ? this.#node.health.contested !== null : this.#hooks.isDisputed(server)),
+      isVoiceless: () =>
+        this.#node.mesh?.log.config.voters.every(
+          (voter) => this.#node.peers.get(voter)?.trust.standing === 'convicted',
+        ) ?? false,
+      isDoubtful: (server) =>
+        server === self.text ? this.#node.health.contested !== null : this.#hooks.isDisputed(server),
       votes: {
         sign: (vote) => this.#hooks.signVote(encodeVote(mesh.id, vote)),
         open: (voter, object) => {
@@ -280,7 +303,12 @@ export class LogReplica {
     if (verdict.kind === 'bad') return this.#lost(`the stored membership is not usable: ${verdict.why}`);
     const { mesh } = verdict;
     const { crypto, options } = this.#node;
-    const { broken, ...stored } = readStoredLog(crypto, foundedBy(mesh), () => new VoterLog(crypto, mesh.founders), options.ledger);
+    const { broken, ...stored } = readStoredLog(
+      crypto,
+      foundedBy(mesh),
+      () => new VoterLog(crypto, mesh.founders),
+      options.ledger,
+    );
     let intact = broken === null && !options.degraded.some((what) => what.startsWith('ledger.journal'));
     if (broken !== null) {
       this.#lost(`the stored ledger breaks at ${broken.what}; the rest is fetched again`);
@@ -291,7 +319,8 @@ export class LogReplica {
     const expected = this.#hooks.signedCommitIndex();
     if (last < expected) intact = false;
     this.becomeMember(mesh, welcome.record.length === 0 ? null : welcome.record, { ...stored, intact });
-    if (last < expected) this.#lost(`the stored ledger ends at entry ${last}, but this node had ${expected}; the rest is fetched again`);
+    if (last < expected)
+      this.#lost(`the stored ledger ends at entry ${last}, but this node had ${expected}; the rest is fetched again`);
   }
 
   /** Rebuilds an unreadable membership record from the log. */
@@ -300,7 +329,13 @@ export class LogReplica {
     if (genesis === undefined || genesis.kind !== 'genesis') return;
     const verdict = verifyGenesis(this.#node.crypto, genesis.body);
     if (verdict.kind === 'bad') return;
-    this.#loadMesh({ kind: 'welcome', meshId: verdict.mesh.id, role: 'member', genesis: verdict.mesh.bytes, record: new Uint8Array(0) });
+    this.#loadMesh({
+      kind: 'welcome',
+      meshId: verdict.mesh.id,
+      role: 'member',
+      genesis: verdict.mesh.bytes,
+      record: new Uint8Array(0),
+    });
     const { mesh } = this.#node;
     const self = mesh?.registry.members.get(this.#node.self.text);
     if (mesh === null || self === undefined) {
@@ -309,11 +344,23 @@ export class LogReplica {
     }
     mesh.ownRecord = self.record;
     // This also follows a power cut during `init`. Nothing is lost.
-    this.#node.event('STATE_TAIL_REPAIRED', 'notice', 'the stored membership was gone; it was written again from the ledger', this.#node.self.text, null);
+    this.#node.event(
+      'STATE_TAIL_REPAIRED',
+      'notice',
+      'the stored membership was gone; it was written again from the ledger',
+      this.#node.self.text,
+      null,
+    );
     this.#node.fx.persist({
       kind: 'document',
       name: 'membership',
-      record: encodeMessage({ kind: 'welcome', meshId: mesh.id, role: self.role, genesis: mesh.mesh.bytes, record: self.record ?? new Uint8Array(0) }),
+      record: encodeMessage({
+        kind: 'welcome',
+        meshId: mesh.id,
+        role: self.role,
+        genesis: mesh.mesh.bytes,
+        record: self.record ?? new Uint8Array(0),
+      }),
     });
   }
 
@@ -325,7 +372,8 @@ export class LogReplica {
   /** Opens the stored membership and log. */
   load(): void {
     const { documents } = this.#node.options;
-    const decoded = documents.membership === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, documents.membership);
+    const decoded =
+      documents.membership === null ? undefined : decodeMessage(MESSAGE_TYPE.WELCOME, documents.membership);
     if (decoded?.kind === 'ok' && decoded.message.kind === 'welcome') this.#loadMesh(decoded.message);
     if (this.#node.mesh === null) this.#recoverMembership();
   }
@@ -336,7 +384,15 @@ export class LogReplica {
   }
 }
 
-const LOG_MESSAGES: readonly LogMessage['kind'][] = ['append', 'fetch', 'fetch-snapshot', 'snapshot', 'committed', 'propose', 'refused'];
+const LOG_MESSAGES: readonly LogMessage['kind'][] = [
+  'append',
+  'fetch',
+  'fetch-snapshot',
+  'snapshot',
+  'committed',
+  'propose',
+  'refused',
+];
 
 function isLogMessage(message: LogMessage | ConsensusMessage): message is LogMessage {
   return LOG_MESSAGES.some((kind) => kind === message.kind);

@@ -33,7 +33,8 @@ export class MembershipChanges {
     const { self } = this.#node;
     const { members, removed } = mesh.registry;
     for (const text of before.members.keys())
-      if (!members.has(text) && text !== self.text) this.#deps.members.unwatch(text, removed.get(text)?.how === 'bar' ? 'bar' : 'forget');
+      if (!members.has(text) && text !== self.text)
+        this.#deps.members.unwatch(text, removed.get(text)?.how === 'bar' ? 'bar' : 'forget');
     for (const member of members.values()) {
       if (before.members.has(member.text)) continue;
       this.#deps.members.watch(member.aid);
@@ -58,7 +59,9 @@ export class MembershipChanges {
           { tokenId: effect.token.text },
         );
       case 'token-revoked':
-        return this.#node.event('TOKEN_REVOKED', 'notice', `invitation ${effect.token.text} is revoked`, null, null, { tokenId: effect.token.text });
+        return this.#node.event('TOKEN_REVOKED', 'notice', `invitation ${effect.token.text} is revoked`, null, null, {
+          tokenId: effect.token.text,
+        });
       case 'admitted':
       case 'promoted':
       case 'suspended':
@@ -77,7 +80,8 @@ export class MembershipChanges {
           null,
           { how: removed.how, successor: removed.successor === null ? null : aidText(removed.successor) },
         );
-        if (member.text !== this.#node.self.text) return this.#deps.members.unwatch(member.text, removed.how === 'leave' ? 'leave' : 'forget');
+        if (member.text !== this.#node.self.text)
+          return this.#deps.members.unwatch(member.text, removed.how === 'leave' ? 'leave' : 'forget');
         if (removed.how !== 'leave') this.#node.health.markRefused(`this node ${removalWords(removed)}`);
         return;
       }
@@ -97,7 +101,13 @@ export class MembershipChanges {
       case 'void':
         // The registry starts from the genesis, so that entry never has an effect.
         if (index === 1) return;
-        return this.#node.event('LEDGER_IGNORED', 'warning', `log entry ${index} (${effect.change}) had no effect: ${effect.why}`, null, null);
+        return this.#node.event(
+          'LEDGER_IGNORED',
+          'warning',
+          `log entry ${index} (${effect.change}) had no effect: ${effect.why}`,
+          null,
+          null,
+        );
       case 'setting':
         for (const peer of this.#node.peers.values()) this.#deps.access.applyLevel(peer);
         return;
@@ -114,20 +124,38 @@ export class MembershipChanges {
     const text = aidText(removed.aid);
     const { bar } = removed;
     const hardware = bar?.binding == null ? '' : `; its hardware is banned too (${bar.binding.kind})`;
-    this.#node.event('IDENTITY_BARRED', 'critical', `${removed.name} (${removed.fingerprint}) ${removalWords(removed)}${hardware}`, text, null, {
-      cause: bar?.cause ?? null,
-      proof: bar?.evidence == null ? null : hex(bar.evidence),
-    });
-    if (text === this.#node.self.text) this.#node.health.markRefused(`this node is banned from the mesh: ${bar?.reason ?? ''}`);
+    this.#node.event(
+      'IDENTITY_BARRED',
+      'critical',
+      `${removed.name} (${removed.fingerprint}) ${removalWords(removed)}${hardware}`,
+      text,
+      null,
+      {
+        cause: bar?.cause ?? null,
+        proof: bar?.evidence == null ? null : hex(bar.evidence),
+      },
+    );
+    if (text === this.#node.self.text)
+      this.#node.health.markRefused(`this node is banned from the mesh: ${bar?.reason ?? ''}`);
     else if (member !== null) this.#deps.members.unwatch(member.text, 'bar');
   }
 
-  #onMemberChanged(how: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted', member: Member): void {
+  #onMemberChanged(
+    how: 'admitted' | 'promoted' | 'suspended' | 'confirmed' | 'renamed' | 'verified' | 'granted',
+    member: Member,
+  ): void {
     if (how === 'admitted' && member.way.kind !== 'genesis') {
-      this.#node.event('MEMBER_JOINED', 'notice', `${member.name} (${member.fingerprint}) is a member now`, member.text, null, {
-        role: member.role,
-        way: member.way.kind,
-      });
+      this.#node.event(
+        'MEMBER_JOINED',
+        'notice',
+        `${member.name} (${member.fingerprint}) is a member now`,
+        member.text,
+        null,
+        {
+          role: member.role,
+          way: member.way.kind,
+        },
+      );
       this.#deps.members.watch(member.aid);
       this.admitted.emit(member);
     }
@@ -139,9 +167,24 @@ export class MembershipChanges {
         member.text,
         null,
       );
-    if (how === 'verified') this.#node.event('MEMBER_VERIFIED', 'notice', `${member.name} (${member.fingerprint}) is verified`, member.text, null);
-    if (how === 'confirmed') this.#node.event('MEMBER_CONFIRMED', 'notice', `${member.name} (${member.fingerprint}) is confirmed`, member.text, null);
-    if (member.text === this.#node.self.text && this.#node.mesh !== null && member.record !== null) this.#node.mesh.ownRecord = member.record;
+    if (how === 'verified')
+      this.#node.event(
+        'MEMBER_VERIFIED',
+        'notice',
+        `${member.name} (${member.fingerprint}) is verified`,
+        member.text,
+        null,
+      );
+    if (how === 'confirmed')
+      this.#node.event(
+        'MEMBER_CONFIRMED',
+        'notice',
+        `${member.name} (${member.fingerprint}) is confirmed`,
+        member.text,
+        null,
+      );
+    if (member.text === this.#node.self.text && this.#node.mesh !== null && member.record !== null)
+      this.#node.mesh.ownRecord = member.record;
     const peer = this.#node.peers.get(member.text);
     if (peer !== undefined) this.#deps.access.applyLevel(peer);
   }

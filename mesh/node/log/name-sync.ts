@@ -36,7 +36,8 @@ export class NameSync {
     const member = mesh?.registry.members.get(aidText(aid));
     if (mesh === null || member === undefined || !mesh.log.decides) return;
     const name = isNodeName(wanted) ? wanted : nodeNameOf(wanted);
-    if (member.name === name || (member.name.startsWith(`${name}-`) && isNameTaken(mesh.registry, nameKey(name), aid))) return;
+    if (member.name === name || (member.name.startsWith(`${name}-`) && isNameTaken(mesh.registry, nameKey(name), aid)))
+      return;
     const { mono } = this.#node.now;
     const refilledAt = Math.max(mono, this.#refilledAt.get(member.text) ?? mono) + LIMITS.renameMsMin;
     if (refilledAt - mono > LIMITS.renameBurst * LIMITS.renameMsMin) return;

@@ -10,7 +10,14 @@ import type { Rpc } from '#mesh/node/links/rpc.ts';
 import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 import type { NodeContext } from '#mesh/node/state/node-context.ts';
 import type { LogReplica } from './log-replica.ts';
-import { decodeSplitAccount, type PartitionAction, encodeSplitAccount, SPLIT_METHOD, type SplitAccount, withAction } from './split-account.ts';
+import {
+  decodeSplitAccount,
+  type PartitionAction,
+  encodeSplitAccount,
+  SPLIT_METHOD,
+  type SplitAccount,
+  withAction,
+} from './split-account.ts';
 
 interface Absence {
   /** When it was last heard, by the local wall clock. */
@@ -85,7 +92,8 @@ export class PartitionRecorder {
     const deed = deedOf(entry.kind, entry.body, entry.at, entry.index);
     if (deed === undefined) return;
     this.#dropped = [...this.#dropped, { deed, droppedAt: this.#node.now.wall }].slice(-LIMITS.deedsMax);
-    if (this.#account !== null && this.#settlesAt !== NEVER) this.#account = { ...this.#account, dropped: withAction(this.#account.dropped, deed) };
+    if (this.#account !== null && this.#settlesAt !== NEVER)
+      this.#account = { ...this.#account, dropped: withAction(this.#account.dropped, deed) };
   }
 
   get wakeAt(): Millis {

@@ -100,7 +100,9 @@ export class Proposals {
   enter(entry: EntryText, done: Done, despiteConflict = false): void {
     const { mesh } = this.#node;
     const fault =
-      this.#fault(mesh, despiteConflict) ?? fullness(mesh, entry.kind) ?? versionRefusal(mesh?.version ?? 1, entryVersion(entry.kind) ?? 1, `"${entry.kind}"`);
+      this.#fault(mesh, despiteConflict) ??
+      fullness(mesh, entry.kind) ??
+      versionRefusal(mesh?.version ?? 1, entryVersion(entry.kind) ?? 1, `"${entry.kind}"`);
     if (mesh === null || fault !== undefined) return done(fault);
     // Commit this node's rotation first, because others verify its entries with the new key.
     const seal = entry.kind === 'rotate' ? undefined : decideSeal(mesh.registry, this.#node.self.established);
@@ -111,7 +113,9 @@ export class Proposals {
   /** Proposes a configuration change. */
   change(change: ConfigChange, done: Done): void {
     const { mesh } = this.#node;
-    const fault = this.#fault(mesh, false) ?? (mesh?.log.decides === true ? undefined : undecided(mesh === null ? '' : this.noLeaderWords(mesh)));
+    const fault =
+      this.#fault(mesh, false) ??
+      (mesh?.log.decides === true ? undefined : undecided(mesh === null ? '' : this.noLeaderWords(mesh)));
     if (mesh === null || fault !== undefined) return done(fault);
     const key = this.#takeKey();
     this.#waitFor(mesh, key, done);
@@ -142,7 +146,12 @@ export class Proposals {
   }
 
   #waitFor(mesh: MeshState, key: ProposalKey, done: Done): void {
-    this.#waiting.set(proposalText(key), { done, key, until: this.#node.now.mono + LIMITS.decisionMsMax, term: mesh.log.term });
+    this.#waiting.set(proposalText(key), {
+      done,
+      key,
+      until: this.#node.now.mono + LIMITS.decisionMsMax,
+      term: mesh.log.term,
+    });
   }
 
   #fault(mesh: MeshState | null, despiteConflict: boolean): Refusal | undefined {
@@ -153,8 +162,10 @@ export class Proposals {
     if (superseded !== null) return forbidden(superseded);
     const behind = this.#behind(mesh);
     if (behind !== undefined) return undecided(behind);
-    if (this.#node.health.contested !== null && !despiteConflict) return forbidden(`this voter has an identity conflict: ${this.#node.health.contested}`);
-    if (this.#waiting.size >= LIMITS.decisionsMax) return undecided(`${this.#waiting.size} changes are already waiting for a quorum`);
+    if (this.#node.health.contested !== null && !despiteConflict)
+      return forbidden(`this voter has an identity conflict: ${this.#node.health.contested}`);
+    if (this.#waiting.size >= LIMITS.decisionsMax)
+      return undecided(`${this.#waiting.size} changes are already waiting for a quorum`);
     return undefined;
   }
 
@@ -193,7 +204,8 @@ export class Proposals {
 
   /** Explains why there is no leader, with the reachable and required numbers of voters. */
   noLeaderWords(mesh: MeshState): string {
-    if (!this.hasQuorum(mesh)) return `read-only: ${this.#votersUp(mesh)} of ${mesh.log.config.voters.length}, need ${mesh.log.quorum}`;
+    if (!this.hasQuorum(mesh))
+      return `read-only: ${this.#votersUp(mesh)} of ${mesh.log.config.voters.length}, need ${mesh.log.quorum}`;
     const { leader } = mesh.log;
     return leader === null || leader === this.#node.self.text
       ? 'no leader is elected at the moment; try again in a few seconds'
@@ -205,7 +217,10 @@ export class Proposals {
     this.#settle(key, refused === undefined ? undefined : forbidden(refused));
     for (const waiting of [...this.#waiting.values()])
       if (waiting.term < term)
-        this.#settle(waiting.key, { code: 'RN-MESH-036', text: 'it was not applied: the leader changed before it was committed; try again' });
+        this.#settle(waiting.key, {
+          code: 'RN-MESH-036',
+          text: 'it was not applied: the leader changed before it was committed; try again',
+        });
   }
 
   #onAnswer(answer: Answer): void {
@@ -215,7 +230,10 @@ export class Proposals {
       case 'refused': {
         const { mesh } = this.#node;
         const { code, why } = answer.refusal;
-        return this.#settle(answer.key, undecided(code === 'not-leader' && mesh !== null ? this.noLeaderWords(mesh) : why));
+        return this.#settle(
+          answer.key,
+          undecided(code === 'not-leader' && mesh !== null ? this.noLeaderWords(mesh) : why),
+        );
       }
       // The log will show the result.
       case 'unknown':
@@ -235,19 +253,26 @@ export class Proposals {
     let earliest = NEVER;
     for (const { until } of this.#waiting.values()) earliest = Math.min(earliest, until);
     // Without a leader, poll, because the quorum may be found lost at any time.
-    return earliest === NEVER || this.#node.mesh?.log.leader !== null ? earliest : Math.min(earliest, this.#checkedAt + LIMITS.forwardRetryMs);
+    return earliest === NEVER || this.#node.mesh?.log.leader !== null
+      ? earliest
+      : Math.min(earliest, this.#checkedAt + LIMITS.forwardRetryMs);
   }
 
   tick(): void {
     const { mesh, now } = this.#node;
     // Learners receive nothing until the sole voter's machine starts, which it may once it is not waiting for lost entries.
-    if (mesh?.log.isDormant === true && this.#fault(mesh, false) === undefined) this.#deps.replica.onLog(mesh.log.wake(now));
+    if (mesh?.log.isDormant === true && this.#fault(mesh, false) === undefined)
+      this.#deps.replica.onLog(mesh.log.wake(now));
     if (this.#waiting.size === 0) return;
     this.#checkedAt = now.mono;
     const words = mesh === null ? 'no mesh' : this.noLeaderWords(mesh);
     const isHopeless = mesh !== null && mesh.log.isStranded(now) && !this.hasQuorum(mesh);
     for (const { key, until } of [...this.#waiting.values()])
-      if (isHopeless || now.mono >= until) this.#settle(key, { code: 'RN-MESH-037', text: `the outcome is unknown (${words}); check before you try again` });
+      if (isHopeless || now.mono >= until)
+        this.#settle(key, {
+          code: 'RN-MESH-037',
+          text: `the outcome is unknown (${words}); check before you try again`,
+        });
   }
 
   /** Proposes a change and replies to the command. */
@@ -261,9 +286,13 @@ export class Proposals {
   /** Commits a member's key log, so that every node can verify its signatures. */
   introduce(aid: Aid, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {
     const text = aidText(aid);
-    const established = text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;
+    const established =
+      text === this.#node.self.text ? this.#node.self.established : this.#node.peers.get(text)?.established;
     const known = mesh.registry.voterLogs.get(text);
-    const unknown: Refusal = { code: 'RN-MESH-027', text: `the keys of ${this.#node.nameOf(text)} are unknown here; check that it is online` };
+    const unknown: Refusal = {
+      code: 'RN-MESH-027',
+      text: `the keys of ${this.#node.nameOf(text)} are unknown here; check that it is online`,
+    };
     if (established == null) return done(known === undefined ? unknown : undefined);
     if (known !== undefined && bytesEqual(known.head, established.head)) return done(undefined);
     this.commit({ kind: 'voter', aid, events: established.events }, done);

@@ -153,7 +153,10 @@ export class RepairFence {
     const newest = log.repairs.at(-1);
     const repair = newest === undefined ? null : { digest: newest.digest, heir: newest.entry.voter };
     const isLed = log.leader !== null && (log.leaderlessFor(now) ?? 1) < 1;
-    this.#deps.replica.send(peer, encodeStanding({ kind: 'standing', asks, repair, commit: log.commitIndex, end: endOf(log.stored), isLed }));
+    this.#deps.replica.send(
+      peer,
+      encodeStanding({ kind: 'standing', asks, repair, commit: log.commitIndex, end: endOf(log.stored), isLed }),
+    );
   }
 
   #step(input: LogInput): void {
@@ -166,9 +169,11 @@ export class RepairFence {
     if (body === null || this.#node.health.isLogPaused) return;
     const decoded = decodeLogMessage(body) ?? decodeConsensusMessage(body) ?? decodeStanding(body);
     const forStore = decoded === undefined ? decodeStoreMessage(body) : undefined;
-    if (forStore !== undefined) return this.isApart(peer.text) ? undefined : this.storeMessage.emit(peer.text, forStore);
+    if (forStore !== undefined)
+      return this.isApart(peer.text) ? undefined : this.storeMessage.emit(peer.text, forStore);
     if (decoded === undefined && this.#deps.links.isNewer(session)) return;
-    if (decoded === undefined) return this.#deps.links.misbehaved(session, 'RMP_INVALID', 'a ledger message does not decode');
+    if (decoded === undefined)
+      return this.#deps.links.misbehaved(session, 'RMP_INVALID', 'a ledger message does not decode');
     return this.#onMessage(peer.text, decoded, this.#node.messageBytesMax(session));
   }
 }

@@ -52,8 +52,12 @@ export function withAction({ count, newest }: PartitionActions, deed: PartitionA
 /** The form on the disk and on the wire. */
 export function encodeSplitAccount(account: SplitAccount): Uint8Array {
   const { from, until, together, apart, term, leader, voters, decided, refused, dropped } = account;
-  const ids = (texts: readonly AidText[]): Uint8Array[] => texts.slice(0, LIMITS.splitNamesMax).flatMap((text) => parseAid(text) ?? []);
-  const deeds = ({ count, newest }: PartitionActions) => ({ n: count, l: newest.map(({ what, at, index }) => [what, Math.floor(at), index]) });
+  const ids = (texts: readonly AidText[]): Uint8Array[] =>
+    texts.slice(0, LIMITS.splitNamesMax).flatMap((text) => parseAid(text) ?? []);
+  const deeds = ({ count, newest }: PartitionActions) => ({
+    n: count,
+    l: newest.map(({ what, at, index }) => [what, Math.floor(at), index]),
+  });
   return encodeRmp({
     f: Math.floor(from),
     u: Math.floor(until),
@@ -77,11 +81,31 @@ export function decodeSplitAccount(bytes: Uint8Array): SplitAccount | undefined 
   const [reached, all, quorum] = (listField(map, 'v', 3) ?? []).map((value) => intOf(value));
   const [decided, refused, dropped] = ['d', 'r', 'x'].map((key) => readDeeds(mapField(map, key)));
   const leader = map.get('l');
-  const leads = leader === null ? null : leader instanceof Uint8Array && leader.length === 32 ? aidText(leader) : undefined;
-  if (from === undefined || until === undefined || term === undefined || together === undefined || apart === undefined || leads === undefined) return undefined;
+  const leads =
+    leader === null ? null : leader instanceof Uint8Array && leader.length === 32 ? aidText(leader) : undefined;
+  if (
+    from === undefined ||
+    until === undefined ||
+    term === undefined ||
+    together === undefined ||
+    apart === undefined ||
+    leads === undefined
+  )
+    return undefined;
   if (reached === undefined || all === undefined || quorum === undefined) return undefined;
   if (decided === undefined || refused === undefined || dropped === undefined) return undefined;
-  return { from, until, together, apart, term, leader: leads, voters: { reached, all, quorum }, decided, refused, dropped };
+  return {
+    from,
+    until,
+    together,
+    apart,
+    term,
+    leader: leads,
+    voters: { reached, all, quorum },
+    decided,
+    refused,
+    dropped,
+  };
 }
 
 function readIds(map: RmpMap, key: string): readonly AidText[] | undefined {

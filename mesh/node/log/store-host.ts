@@ -21,7 +21,10 @@ interface Dependencies {
   readonly proposals: Proposals;
 }
 
-export function createStoreReplica(node: NodeContext, { access, replica, fence, proposals }: Dependencies): StoreReplica {
+export function createStoreReplica(
+  node: NodeContext,
+  { access, replica, fence, proposals }: Dependencies,
+): StoreReplica {
   const host: StoreHost = {
     self: node.self.text,
     clockRate: node.options.clockRate ?? 1,
@@ -45,7 +48,10 @@ export function createStoreReplica(node: NodeContext, { access, replica, fence, 
     confirmLeadership: (id) => {
       if (node.mesh !== null) replica.onLog(node.mesh.log.read(id, node.now));
     },
-    reply: (id, outcome) => node.fx.reply('code' in outcome ? { id, kind: 'refused', refusal: outcome } : { id, kind: 'done', value: outcome }),
+    reply: (id, outcome) =>
+      node.fx.reply(
+        'code' in outcome ? { id, kind: 'refused', refusal: outcome } : { id, kind: 'done', value: outcome },
+      ),
   };
   // The boot nonce is random in each run, even on a restored disk.
   const store = new StoreReplica(
@@ -58,7 +64,9 @@ export function createStoreReplica(node: NodeContext, { access, replica, fence, 
 }
 
 function upgradeRefusal({ ledger, version }: MeshState): Refusal | undefined {
-  return ledger.halted === null ? versionRefusal(version, STORE_VERSION, 'the key-value store') : { code: 'RN-MESH-111', text: ledger.halted };
+  return ledger.halted === null
+    ? versionRefusal(version, STORE_VERSION, 'the key-value store')
+    : { code: 'RN-MESH-111', text: ledger.halted };
 }
 
 function viewOf({ self, peers }: NodeContext, mesh: MeshState, now: Millis): StoreView {

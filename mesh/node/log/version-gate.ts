@@ -30,7 +30,12 @@ export class VersionGate {
   finalize(id: number, dryRun: boolean, mesh: MeshState): void {
     const value = { from: mesh.version, to: Math.max(mesh.version, this.#node.supportedVersion) };
     const blockers = value.from === value.to ? [] : this.#blockers(mesh);
-    if (blockers.length > 0) return this.#node.refuse(id, 'RN-MESH-112', `cannot raise the mesh to version ${value.to}: ${blockers.join(', ')}`);
+    if (blockers.length > 0)
+      return this.#node.refuse(
+        id,
+        'RN-MESH-112',
+        `cannot raise the mesh to version ${value.to}: ${blockers.join(', ')}`,
+      );
     if (dryRun || value.from === value.to) return this.#node.fx.reply({ id, kind: 'done', value });
     this.#deps.proposals.enter(encodeVersionEntry(value.to), (failed) => {
       if (failed === undefined) this.#node.fx.reply({ id, kind: 'done', value });
@@ -44,19 +49,31 @@ export class VersionGate {
     if (mesh === null) return;
     if (mesh.ledger.halted !== null && !this.#haltReported) {
       this.#haltReported = true;
-      this.#node.event('UPGRADE_REQUIRED', 'critical', `upgrade required: ${mesh.ledger.halted}`, this.#node.self.text, null);
+      this.#node.event(
+        'UPGRADE_REQUIRED',
+        'critical',
+        `upgrade required: ${mesh.ledger.halted}`,
+        this.#node.self.text,
+        null,
+      );
     }
     if (now.mono < this.#checkAt || !mesh.log.decides) return;
     this.#checkAt = now.mono + MINUTE;
     if (mesh.ledger.halted !== null) return this.#deps.replica.onLog(mesh.log.giveWay(now));
     if (mesh.version >= supportedVersion || this.#blockers(mesh).length > 0) return;
-    const upgradedAt = Math.max(startedAt, ...this.#required(mesh).map(({ text }) => peers.get(text)?.versionSince ?? now.mono));
-    if (now.mono >= upgradedAt + ROLLBACK_WINDOW_MS) this.#deps.proposals.enter(encodeVersionEntry(supportedVersion), () => undefined);
+    const upgradedAt = Math.max(
+      startedAt,
+      ...this.#required(mesh).map(({ text }) => peers.get(text)?.versionSince ?? now.mono),
+    );
+    if (now.mono >= upgradedAt + ROLLBACK_WINDOW_MS)
+      this.#deps.proposals.enter(encodeVersionEntry(supportedVersion), () => undefined);
   }
 
   /** Version 1 agents skip entries they cannot read, so the first raise needs every member. Later ones need the voters and learners. */
   #required(mesh: MeshState): readonly Member[] {
-    return mesh.members().filter(({ text }) => text !== this.#node.self.text && (mesh.version === 1 || mesh.log.isServer(text)));
+    return mesh
+      .members()
+      .filter(({ text }) => text !== this.#node.self.text && (mesh.version === 1 || mesh.log.isServer(text)));
   }
 
   /** An offline member blocks the raise because it may have been rolled back since it was last seen. */

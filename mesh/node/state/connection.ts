@@ -34,7 +34,12 @@ export interface Connection {
   lobby: 'guest' | 'host' | null;
   counted: 'half-open' | 'open' | 'no';
   /** Set while the handshake waits for the peer's earlier session to answer this probe. */
-  probe: { readonly until: Millis; readonly peer: PeerIdentity; readonly block: ResumeBlock | null; readonly question: number | null } | null;
+  probe: {
+    readonly until: Millis;
+    readonly peer: PeerIdentity;
+    readonly block: ResumeBlock | null;
+    readonly question: number | null;
+  } | null;
   /** Set while the handshake waits for the stored peer record to be reread (R6). */
   recheck: Recheck | null;
   pings: Map<number, { readonly at: Millis; readonly command: number | null }>;

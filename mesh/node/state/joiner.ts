@@ -43,12 +43,29 @@ export function readIntent(
     const outcome = parseToken(options.token);
     if (outcome.kind !== 'token') return refused('RN-MESH-006', outcome.why);
     const { token } = outcome;
-    return { kind: 'intent', intent: { options, token, psk: tokenPsk(crypto, token), meshTag: token.meshId.slice(0, 8), meshName: null, expect: null } };
+    return {
+      kind: 'intent',
+      intent: {
+        options,
+        token,
+        psk: tokenPsk(crypto, token),
+        meshTag: token.meshId.slice(0, 8),
+        meshName: null,
+        expect: null,
+      },
+    };
   }
   const expect = options.expect === null ? null : parseFingerprint(options.expect);
-  if (expect === undefined) return refused('RN-MESH-026', `"${options.expect ?? ''}" is not a complete fingerprint of 16 characters`);
-  const tag = options.mesh !== null && /^([0-9a-f]{16}|[0-9a-f]{64})$/.test(options.mesh) ? (fromHex(options.mesh)?.slice(0, 8) ?? null) : null;
-  return { kind: 'intent', intent: { options, token: null, psk: null, meshTag: tag, meshName: tag === null ? options.mesh : null, expect } };
+  if (expect === undefined)
+    return refused('RN-MESH-026', `"${options.expect ?? ''}" is not a complete fingerprint of 16 characters`);
+  const tag =
+    options.mesh !== null && /^([0-9a-f]{16}|[0-9a-f]{64})$/.test(options.mesh)
+      ? (fromHex(options.mesh)?.slice(0, 8) ?? null)
+      : null;
+  return {
+    kind: 'intent',
+    intent: { options, token: null, psk: null, meshTag: tag, meshName: tag === null ? options.mesh : null, expect },
+  };
 }
 
 /** Bytes of a stored intent. A secret: it may hold an invitation. */
@@ -65,7 +82,9 @@ export function decodeIntent(bytes: Uint8Array): JoinOptions | undefined {
   const peers = (listField(map, 'p', 64) ?? []).flatMap((value) => strOf(value, 256) ?? []);
   const token = strField(map, 't');
   if (map.get('m') === 'token') return token === undefined ? undefined : { mode: 'token', token, peers };
-  return map.get('m') === 'request' ? { mode: 'request', mesh: strField(map, 'n', 64) ?? null, expect: strField(map, 'e', 19) ?? null, peers } : undefined;
+  return map.get('m') === 'request'
+    ? { mode: 'request', mesh: strField(map, 'n', 64) ?? null, expect: strField(map, 'e', 19) ?? null, peers }
+    : undefined;
 }
 
 /** The join in progress. */

@@ -14,7 +14,14 @@ import type { SealedEntry } from '#mesh/consensus/log.ts';
 import type { LogState } from '#mesh/consensus/node/committed-log.ts';
 import type { MeshLog } from '#mesh/consensus/node/mesh-log.ts';
 import { type Aid, type AidText, aidText, fingerprintOf } from '#mesh/hcth/identity-text.ts';
-import { type AppliedLedger, applyToLedger, electorateOf, foundLedger, type Ledger, skipInLedger } from '#mesh/ledger/ledger.ts';
+import {
+  type AppliedLedger,
+  applyToLedger,
+  electorateOf,
+  foundLedger,
+  type Ledger,
+  skipInLedger,
+} from '#mesh/ledger/ledger.ts';
 import { decodeLedger, encodeLedger } from '#mesh/ledger/ledger-state.ts';
 import { encodeMessage } from '#mesh/wire/codec/messages.ts';
 import { applyToStore, detachStore } from '#mesh/ledger/store-entries.ts';
@@ -32,7 +39,10 @@ export class MeshState {
   ownRecord: Uint8Array | null;
   readonly #provisional = new Map<AidText, Member>();
 
-  constructor(crypto: CryptoPort, options: { readonly mesh: Mesh; readonly log: MeshLog; readonly ownRecord: Uint8Array | null }) {
+  constructor(
+    crypto: CryptoPort,
+    options: { readonly mesh: Mesh; readonly log: MeshLog; readonly ownRecord: Uint8Array | null },
+  ) {
     const { mesh, log } = options;
     this.mesh = mesh;
     this.#crypto = crypto;
@@ -102,7 +112,8 @@ export class MeshState {
   /** Drops the provisional members that the log now covers. */
   #forgetProvisional(): void {
     const { members, removed } = this.registry;
-    for (const text of this.#provisional.keys()) if (members.has(text) || removed.has(text)) this.#provisional.delete(text);
+    for (const text of this.#provisional.keys())
+      if (members.has(text) || removed.has(text)) this.#provisional.delete(text);
   }
 
   /** Resets the state to that after the first `count` entries. */
@@ -206,19 +217,44 @@ export class MeshState {
   /** Adds the voter that admitted this node as a provisional member, until the log arrives. */
   believeHost(aid: Aid, establishment: Uint8Array, at: Millis): void {
     const [meshId, voter] = [this.mesh.id, aid];
-    this.believe({ meshId, aid, establishment, role: 'member', name: fingerprintOf(aid), way: { kind: 'open' }, voter, at, basis: 0 }, null);
+    this.believe(
+      {
+        meshId,
+        aid,
+        establishment,
+        role: 'member',
+        name: fingerprintOf(aid),
+        way: { kind: 'open' },
+        voter,
+        at,
+        basis: 0,
+      },
+      null,
+    );
   }
 
   /** The record that a founder stores instead of a WELCOME. The genesis proves its membership. */
   founderWelcome(): Uint8Array {
-    return encodeMessage({ kind: 'welcome', meshId: this.mesh.id, role: 'voter', genesis: this.mesh.bytes, record: new Uint8Array(0) });
+    return encodeMessage({
+      kind: 'welcome',
+      meshId: this.mesh.id,
+      role: 'voter',
+      genesis: this.mesh.bytes,
+      record: new Uint8Array(0),
+    });
   }
 
   /** The WELCOME for a member, as bytes; null for founders, who need none. */
   welcomeFor(text: string): Uint8Array | null {
     const member = this.registry.members.get(text);
     if (member?.record == null) return null;
-    return encodeMessage({ kind: 'welcome', meshId: this.mesh.id, role: member.role, genesis: this.mesh.bytes, record: member.record });
+    return encodeMessage({
+      kind: 'welcome',
+      meshId: this.mesh.id,
+      role: member.role,
+      genesis: this.mesh.bytes,
+      record: member.record,
+    });
   }
 }
 

@@ -155,7 +155,11 @@ export class NodeContext {
     const known = this.peers.get(text);
     if (known !== undefined) return known;
     const profile = TRUST_PROFILES[this.mesh?.mesh.genesis.trustProfile ?? 'home'];
-    const peer = new Peer(aid.slice(), new PeerTrust(profile), new SlotMeter(slotOf(this.now.mono) * SESSION_LIMITS.slotMs));
+    const peer = new Peer(
+      aid.slice(),
+      new PeerTrust(profile),
+      new SlotMeter(slotOf(this.now.mono) * SESSION_LIMITS.slotMs),
+    );
     peer.formerSending = this.formerSending.get(text) ?? null;
     this.peers.set(text, peer);
     return peer;
@@ -164,7 +168,12 @@ export class NodeContext {
   /** Signs and persists a peer's record. */
   storePeer(peer: Peer, urgent: boolean): void {
     peer.changed = false;
-    this.fx.persist({ kind: 'peer', key: peer.text, record: sealRecord(this.crypto, this.self.signKey, peer.record()), urgent });
+    this.fx.persist({
+      kind: 'peer',
+      key: peer.text,
+      record: sealRecord(this.crypto, this.self.signKey, peer.record()),
+      urgent,
+    });
   }
 
   findPeer(who: string): Peer | undefined {
@@ -182,12 +191,26 @@ export class NodeContext {
     return context;
   }
 
-  event(code: string, severity: EventRecord['severity'], text: string, aid: string | null, source: string | null, data: EventRecord['data'] = {}): void {
+  event(
+    code: string,
+    severity: EventRecord['severity'],
+    text: string,
+    aid: string | null,
+    source: string | null,
+    data: EventRecord['data'] = {},
+  ): void {
     this.fx.event({ at: Math.floor(this.now.wall), code, severity, text: printable(text), aid, source, data });
   }
 
   /** Records an event that remote input can trigger. It is rate-limited per source, and suppressed ones are counted. */
-  incident(code: string, severity: EventRecord['severity'], text: string, source: string, aid: string | null, data: EventRecord['data'] = {}): void {
+  incident(
+    code: string,
+    severity: EventRecord['severity'],
+    text: string,
+    source: string,
+    aid: string | null,
+    data: EventRecord['data'] = {},
+  ): void {
     const swallowed = this.gate.mayLog(source, this.now.mono);
     if (swallowed === undefined) return;
     this.event(code, severity, text, aid, source, swallowed > 0 ? { ...data, swallowed } : data);

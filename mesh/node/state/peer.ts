@@ -202,7 +202,8 @@ export class Peer {
 
   /** The peer proved itself in a handshake. */
   proved(established: Established, boot: Boot, bootObject: SignedObject): void {
-    if (this.established === null || established.rotations >= this.established.rotations) this.established = established;
+    if (this.established === null || established.rotations >= this.established.rotations)
+      this.established = established;
     if (this.boot === null || boot.incarnation >= this.boot.incarnation) {
       this.boot = boot;
       this.bootObject = { body: bootObject.body.slice(), sig: bootObject.sig.slice() };

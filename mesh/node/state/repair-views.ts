@@ -11,7 +11,12 @@ export interface RepairPlan {
   /** Voters that cannot be reached. */
   readonly lost: readonly string[];
   /** The members that answered, including this one; newest log first. */
-  readonly survivors: readonly { readonly name: string; readonly voter: boolean; readonly entries: number; readonly term: number }[];
+  readonly survivors: readonly {
+    readonly name: string;
+    readonly voter: boolean;
+    readonly entries: number;
+    readonly term: number;
+  }[];
   /** The members that did not answer. */
   readonly silent: readonly string[];
   /** The entries that are kept, and how many of them were not known to be committed. */

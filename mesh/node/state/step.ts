@@ -17,7 +17,15 @@ import type { Grant, RightsPolicy } from '#mesh/wire/access-names.ts';
 import type { WriteTicket } from '#mesh/consensus/node/log-effects.ts';
 import type { StoreRequest } from '#mesh/store/host.ts';
 import type { Restriction } from './traffic.ts';
-import type { AdmissionMode, Capabilities, Condition, EventRecord, FoundOptions, InviteOptions, JoinOptions } from './views.ts';
+import type {
+  AdmissionMode,
+  Capabilities,
+  Condition,
+  EventRecord,
+  FoundOptions,
+  InviteOptions,
+  JoinOptions,
+} from './views.ts';
 
 export type ConnectionId = number;
 
@@ -63,7 +71,11 @@ type BasicCommand =
   | { readonly kind: 'invite'; readonly options: InviteOptions }
   | { readonly kind: 'invitations' }
   | { readonly kind: 'revoke-invitation'; readonly tokenId: string }
-  | { readonly kind: 'approve'; readonly fingerprint: string; /** The member whose place the machine takes; it is closed. */ readonly replaces?: string }
+  | {
+      readonly kind: 'approve';
+      readonly fingerprint: string;
+      /** The member whose place the machine takes; it is closed. */ readonly replaces?: string;
+    }
   | { readonly kind: 'deny'; readonly fingerprint: string; readonly reason: string }
   | { readonly kind: 'verify'; readonly who: string }
   | { readonly kind: 'grant'; readonly who: string; readonly grants: readonly Grant[] }
@@ -105,7 +117,13 @@ type BasicCommand =
   /** A federation entry from the gateway. Only on the leader. */
   | { readonly kind: 'site'; readonly change: SiteChange }
   /** Requests any operation of the catalogue, with encoded arguments. */
-  | { readonly kind: 'order'; readonly operation: OperationName; readonly args: Uint8Array; readonly targets: readonly string[]; readonly reason: string }
+  | {
+      readonly kind: 'order';
+      readonly operation: OperationName;
+      readonly args: Uint8Array;
+      readonly targets: readonly string[];
+      readonly reason: string;
+    }
   | { readonly kind: 'endorse'; readonly endorsement: Uint8Array }
   | { readonly kind: 'cancel'; readonly request: string }
   | { readonly kind: 'request-entry'; readonly request: string }
@@ -119,7 +137,12 @@ type BasicCommand =
 
 export type SwarmInput =
   | { readonly kind: 'tick' }
-  | { readonly kind: 'connected'; readonly connection: ConnectionId; readonly remote: Address; /** The local address. */ readonly local?: Address }
+  | {
+      readonly kind: 'connected';
+      readonly connection: ConnectionId;
+      readonly remote: Address;
+      /** The local address. */ readonly local?: Address;
+    }
   | { readonly kind: 'dial-failed'; readonly connection: ConnectionId; readonly why: string }
   | {
       readonly kind: 'accepted';
@@ -131,7 +154,10 @@ export type SwarmInput =
       readonly mac?: string | null;
     }
   | { readonly kind: 'received'; readonly connection: ConnectionId; readonly bytes: Uint8Array }
-  | { readonly kind: 'released'; /** An operator has authenticated on it, and the driver serves it from now on. */ readonly connection: ConnectionId }
+  | {
+      readonly kind: 'released';
+      /** An operator has authenticated on it, and the driver serves it from now on. */ readonly connection: ConnectionId;
+    }
   | { readonly kind: 'closed'; readonly connection: ConnectionId; readonly why: string }
   /** Bytes the transport still holds unsent for a connection. */
   | { readonly kind: 'backlog'; readonly connection: ConnectionId; readonly bytes: number }
@@ -151,7 +177,12 @@ export type SwarmInput =
   | { readonly kind: 'answer'; readonly call: number; readonly shape: Shape<unknown>; readonly answer: unknown }
   | { readonly kind: 'refuse'; readonly call: number; readonly code: string; readonly text: string }
   | { readonly kind: 'announce-self'; readonly facts: SelfFacts }
-  | { readonly kind: 'hint'; readonly address: Address; readonly meshTag: string | null; readonly origin: 'mdns' | 'typed' | 'cache' | 'gossip' }
+  | {
+      readonly kind: 'hint';
+      readonly address: Address;
+      readonly meshTag: string | null;
+      readonly origin: 'mdns' | 'typed' | 'cache' | 'gossip';
+    }
   | { readonly kind: 'listening'; readonly addresses: readonly Address[] }
   /** An interface came or went. */
   | { readonly kind: 'network-changed' }
@@ -184,7 +215,10 @@ export interface Refusal {
 }
 
 /** The answer to a command or request. */
-export type Reply = { readonly id: number } & ({ readonly kind: 'done'; readonly value: unknown } | { readonly kind: 'refused'; readonly refusal: Refusal });
+export type Reply = { readonly id: number } & (
+  | { readonly kind: 'done'; readonly value: unknown }
+  | { readonly kind: 'refused'; readonly refusal: Refusal }
+);
 
 /** Something that must be on disk before anything else of the same step happens. */
 export type Persist =

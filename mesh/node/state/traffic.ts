@@ -31,7 +31,15 @@ const { STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT } = GOSSI
 const WORK_TOPICS: ReadonlySet<number> = new Set([STATEMENT, DECISION, OUTCOME, REQUEST, INVITATION, ENDORSEMENT]);
 
 export function noTraffic(): Traffic {
-  return { messages: 0, refused: 0, refusedMethods: new Map(), malformed: 0, violations: 0, bareConnections: 0, unknownMethods: [] };
+  return {
+    messages: 0,
+    refused: 0,
+    refusedMethods: new Map(),
+    malformed: 0,
+    violations: 0,
+    bareConnections: 0,
+    unknownMethods: [],
+  };
 }
 
 /** Whether messages like this one grow in number with the work that users order. */
@@ -44,7 +52,8 @@ export function countRefusal(traffic: Traffic, method: string): void {
   traffic.refused += 1;
   const { refusedMethods } = traffic;
   const count = refusedMethods.get(method) ?? 0;
-  if (count > 0 || (refusedMethods.size < UNKNOWN_METHODS_MAX && method.length <= METHOD_LENGTH_MAX)) refusedMethods.set(method, count + 1);
+  if (count > 0 || (refusedMethods.size < UNKNOWN_METHODS_MAX && method.length <= METHOD_LENGTH_MAX))
+    refusedMethods.set(method, count + 1);
 }
 
 export function countUnknownMethod(traffic: Traffic, method: string): void {

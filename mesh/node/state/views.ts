@@ -34,7 +34,11 @@ export interface Capabilities {
   readonly cpu: { readonly model: string | null; readonly cores: number; readonly maxMhz: number | null };
   readonly memoryBytes: number;
   readonly gpu: string | null;
-  readonly storage: { readonly kind: 'sd' | 'emmc' | 'nvme' | 'ssd' | 'hdd' | 'virtual' | 'unknown'; readonly bytes: number; readonly freeBytes: number };
+  readonly storage: {
+    readonly kind: 'sd' | 'emmc' | 'nvme' | 'ssd' | 'hdd' | 'virtual' | 'unknown';
+    readonly bytes: number;
+    readonly freeBytes: number;
+  };
   /** Named skills, sorted, e.g. `code-execution`, `data-processing`, `network-io`, `ai-inference`. */
   readonly skills: readonly string[];
   /** MAC addresses of permanent interfaces, sorted, lower case with colons. */
@@ -87,7 +91,12 @@ export interface ConflictView {
   /** The names of the observers. */
   readonly observers: readonly string[];
   /** The incumbent first. `boot` is what `robonet identity settle --copy` takes. */
-  readonly holders: readonly { readonly boot: string; readonly incarnation: number; readonly address: string | null; readonly macs: readonly string[] }[];
+  readonly holders: readonly {
+    readonly boot: string;
+    readonly incarnation: number;
+    readonly address: string | null;
+    readonly macs: readonly string[];
+  }[];
   readonly text: string;
 }
 
@@ -247,7 +256,10 @@ export type AdmissionMode = 'closed' | 'approve' | 'token' | 'open';
 export type TrustProfile = 'lab' | 'home' | 'fleet';
 
 /** The part of the status that describes no other member. */
-export type OwnStatusView = Pick<StatusView, 'state' | 'stateReason' | 'startReason' | 'degraded' | 'self' | 'mesh' | 'strangers'>;
+export type OwnStatusView = Pick<
+  StatusView,
+  'state' | 'stateReason' | 'startReason' | 'degraded' | 'self' | 'mesh' | 'strangers'
+>;
 
 /** Everything `robonet status` needs, in one consistent snapshot. */
 export interface StatusView {

@@ -52,7 +52,11 @@ export class LogAdoption {
   follow(id: number, who: string, plan: string | null, mesh: MeshState): void {
     const peer = this.#node.findPeer(who);
     if (mesh.find(who)?.text === this.#node.self.text)
-      return this.#node.refuse(id, 'RN-MESH-020', 'that is this node; run the command on the nodes that should follow it');
+      return this.#node.refuse(
+        id,
+        'RN-MESH-020',
+        'that is this node; run the command on the nodes that should follow it',
+      );
     if (peer === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no other member is called "${who}"`);
     const from = peer.text;
     const name = this.#node.nameOf(from);
@@ -61,7 +65,8 @@ export class LogAdoption {
       const standing = answers.get(from);
       if (standing === undefined) return this.#node.refuse(id, 'RN-MESH-023', `${name} does not answer`);
       if (this.#deps.conflicts.isDisputed(from)) return refuse(`${name} is on two machines`);
-      if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from)) return refuse(`${name} has the same log as this node: there is nothing to follow`);
+      if (!this.#deps.fence.isApart(from) && !mesh.log.covered.has(from))
+        return refuse(`${name} has the same log as this node: there is nothing to follow`);
       if (this.#copying !== null) return refuse(`the log of ${this.#node.nameOf(this.#copying.from)} is being fetched`);
       this.#begin({ from, standing, mesh, command: { id, plan } });
     });
@@ -82,18 +87,27 @@ export class LogAdoption {
   /** The voter that admitted this node, until the local log has that admission. */
   #hostOf({ ownRecord, registry }: MeshState): AidText | undefined {
     const { text } = this.#node.self;
-    const record = ownRecord === null || registry.members.has(text) || registry.removed.has(text) ? undefined : recordClaimed(ownRecord);
+    const record =
+      ownRecord === null || registry.members.has(text) || registry.removed.has(text)
+        ? undefined
+        : recordClaimed(ownRecord);
     return record === undefined ? undefined : aidText(record.voter);
   }
 
   #begin(what: Pick<Adoption, 'from' | 'standing' | 'mesh' | 'command'>): void {
-    this.#copying = { ...what, copy: new LogCopy(this.#deps.replica.rulesOf(what.mesh.mesh), what.standing.commit), tries: 0, until: NEVER };
+    this.#copying = {
+      ...what,
+      copy: new LogCopy(this.#deps.replica.rulesOf(what.mesh.mesh), what.standing.commit),
+      tries: 0,
+      until: NEVER,
+    };
     this.#ask(this.#copying, 1);
   }
 
   #ask(copying: Adoption, tries: number): void {
     copying.tries = tries;
-    copying.until = this.#node.now.mono + LIMITS.answerElections * this.#deps.replica.rulesOf(copying.mesh.mesh).timing.electionMsMax;
+    copying.until =
+      this.#node.now.mono + LIMITS.answerElections * this.#deps.replica.rulesOf(copying.mesh.mesh).timing.electionMsMax;
     this.#deps.replica.send(copying.from, encodeLogMessage(copying.copy.wants));
   }
 
@@ -137,7 +151,8 @@ export class LogAdoption {
     const { id } = command;
     const plan = this.#plan(copying, next);
     if (command.plan === null) return fx.reply({ id, kind: 'done', value: plan });
-    if (command.plan !== plan.id) return this.#node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${command.plan}`);
+    if (command.plan !== plan.id)
+      return this.#node.refuse(id, 'RN-MESH-056', `the plan is now ${plan.id}, not ${command.plan}`);
     this.#deps.replica.exchange(mesh, copy);
     this.#reported.clear();
     const text = `at the owner's request this node follows the log of ${plan.from}: ${[`voters are ${plan.voters.join(', ')}`, ...plan.differences].join('; ')}`;
@@ -146,19 +161,27 @@ export class LogAdoption {
   }
 
   #faultOf({ from, standing: { repair }, mesh, command }: Adoption, next: MeshState): string | undefined {
-    if (mesh !== this.#node.mesh || (command === null && this.#hostOf(mesh) !== from)) return "this node's log has changed meanwhile";
+    if (mesh !== this.#node.mesh || (command === null && this.#hostOf(mesh) !== from))
+      return "this node's log has changed meanwhile";
     const newest = next.log.repairs.at(-1);
     const isAsSaid =
-      repair === null ? newest === undefined : newest !== undefined && bytesEqual(newest.digest, repair.digest) && bytesEqual(newest.entry.voter, repair.heir);
+      repair === null
+        ? newest === undefined
+        : newest !== undefined &&
+          bytesEqual(newest.digest, repair.digest) &&
+          bytesEqual(newest.entry.voter, repair.heir);
     if (!isAsSaid) return 'its latest repair is not the one that it announced';
     if (!next.log.config.voters.every((voter) => next.isVoter(voter))) return 'it lists a voter that may not vote';
-    return next.registry.members.has(this.#node.self.text) ? undefined : 'this node is not a member in that log; run `robonet leave` and join again';
+    return next.registry.members.has(this.#node.self.text)
+      ? undefined
+      : 'this node is not a member in that log; run `robonet leave` and join again';
   }
 
   #plan({ from, mesh }: Adoption, next: MeshState): FollowPlan {
     const { crypto, now } = this.#node;
     // Prefer the locally known names, because the other log could assign any.
-    const name = (text: AidText): string => mesh.member(text)?.name ?? `${next.member(text)?.name ?? text} (not known here)`;
+    const name = (text: AidText): string =>
+      mesh.member(text)?.name ?? `${next.member(text)?.name ?? text} (not known here)`;
     const newest = next.log.repairs.at(-1);
     return {
       id: hex(crypto.sha256(utf8(from), newest?.digest ?? mesh.id).subarray(0, 4)),

@@ -24,7 +24,8 @@ import type { RepairAdvice, RepairPlan } from '#mesh/node/state/repair-views.ts'
 
 type Answers = ReadonlyMap<AidText, Standing>;
 
-const STALLED = 'enough voters are reachable, but they have long failed to elect a leader: too few are eligible, or they disagree on the voter list';
+const STALLED =
+  'enough voters are reachable, but they have long failed to elect a leader: too few are eligible, or they disagree on the voter list';
 
 interface Dependencies {
   readonly presence: Presence;
@@ -56,7 +57,11 @@ export class QuorumRepair {
       const { stored } = mesh.log;
       const { ledger } = this.#deps.replica.preview(mesh, stored);
       const entry = this.#entry(mesh, lost, reason);
-      const unfit = node.health.refused ?? node.health.contested ?? this.#deps.rotations.superseded ?? this.#entryFault(ledger, entry);
+      const unfit =
+        node.health.refused ??
+        node.health.contested ??
+        this.#deps.rotations.superseded ??
+        this.#entryFault(ledger, entry);
       if (unfit !== undefined) return node.refuse(id, 'RN-MESH-054', unfit);
       const plan = this.#plan(mesh, ledger, lost, answers);
       if (confirmed === null) return node.fx.reply({ id, kind: 'done', value: plan });
@@ -87,9 +92,14 @@ export class QuorumRepair {
     const reached = appended.voters.length - lost.length;
     if (reached >= quorumOf(appended) && !this.#isStalled(mesh))
       return `${reached} of ${appended.voters.length} voters can be reached, and ${quorumOf(appended)} are enough`;
-    const [led] = [...answers].find(([peer, { isLed, commit }]) => isLed && commit >= commitIndex && !this.#isLost(peer, answers)) ?? [];
-    if (led !== undefined) return `${this.#node.nameOf(led)} reports a leader: the mesh has quorum, but this node cannot reach it`;
-    const isFresh = now.mono - startedAt < LIMITS.startElections * this.#deps.replica.rulesOf(mesh.mesh).timing.electionMsMax;
+    const [led] =
+      [...answers].find(
+        ([peer, { isLed, commit }]) => isLed && commit >= commitIndex && !this.#isLost(peer, answers),
+      ) ?? [];
+    if (led !== undefined)
+      return `${this.#node.nameOf(led)} reports a leader: the mesh has quorum, but this node cannot reach it`;
+    const isFresh =
+      now.mono - startedAt < LIMITS.startElections * this.#deps.replica.rulesOf(mesh.mesh).timing.electionMsMax;
     return isFresh ? 'this node has just started, and is still looking for the voters' : undefined;
   }
 
@@ -122,7 +132,8 @@ export class QuorumRepair {
 
   #entryFault(ledger: Ledger, entry: LogEntry): string | undefined {
     if (entry.index === 1) return 'this node has no copy of the mesh log';
-    if (entry.body.length > LOG_LIMITS.bodyBytesMax) return 'this node has rotated its key too often to fit into a log entry';
+    if (entry.body.length > LOG_LIMITS.bodyBytesMax)
+      return 'this node has rotated its key too often to fit into a log entry';
     return applyToLedger(this.#node.crypto, ledger, entry).refused;
   }
 
@@ -140,11 +151,16 @@ export class QuorumRepair {
     }));
     return {
       id: hex(crypto.sha256(self.aid, own.digest, utf8(lost.join())).subarray(0, 4)),
-      why: reached < quorumOf(appended) ? `${reached} of ${appended.voters.length} voters can be reached, need ${quorumOf(appended)}` : STALLED,
+      why:
+        reached < quorumOf(appended)
+          ? `${reached} of ${appended.voters.length} voters can be reached, need ${quorumOf(appended)}`
+          : STALLED,
       heir: name(self.text),
       lost: lost.map(name),
       survivors: survivors.toSorted((a, b) => b.term - a.term || b.entries - a.entries),
-      silent: [...ledger.registry.members.keys()].filter((text) => text !== self.text && !answers.has(text) && !lost.includes(text)).map(name),
+      silent: [...ledger.registry.members.keys()]
+        .filter((text) => text !== self.text && !answers.has(text) && !lost.includes(text))
+        .map(name),
       entries: own.index,
       undecided: own.index - commitIndex,
       stopped: [...ledger.approvals.requests.values()]
@@ -161,8 +177,13 @@ export class QuorumRepair {
     const behind: string[] = [];
     for (const { peer, repair } of this.#deps.fence.apart()) {
       if (mesh.registry.removed.has(peer)) continue;
-      if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest))) behind.push(name(peer));
-      else offers.set(hex(repair.digest), { heir: name(aidText(repair.heir)), nodes: [...(offers.get(hex(repair.digest))?.nodes ?? []), name(peer)] });
+      if (repair === null || mesh.log.repairs.some(({ digest }) => bytesEqual(digest, repair.digest)))
+        behind.push(name(peer));
+      else
+        offers.set(hex(repair.digest), {
+          heir: name(aidText(repair.heir)),
+          nodes: [...(offers.get(hex(repair.digest))?.nodes ?? []), name(peer)],
+        });
     }
     const advice = [...offers].map(([digest, { heir, nodes }]) => offered(digest.slice(0, 8), heir, nodes));
     if (behind.length > 0) advice.push(unfollowed(name(self.text), behind));
@@ -172,16 +193,29 @@ export class QuorumRepair {
 
   /** Reports only stalls that the quorum margin, which counts committed voters, does not show. */
   #whyStalled({ log: { appended, config } }: MeshState): readonly RepairAdvice[] {
-    const lostOf = ({ voters }: Configuration): readonly AidText[] => voters.filter((voter) => this.#isLost(voter, new Map()));
+    const lostOf = ({ voters }: Configuration): readonly AidText[] =>
+      voters.filter((voter) => this.#isLost(voter, new Map()));
     const hasQuorum = (by: Configuration): boolean => by.voters.length - lostOf(by).length >= quorumOf(by);
     if (hasQuorum(appended))
       return [
-        { kind: 'stalled', nodes: [], text: STALLED, next: 'Fix the other voter problems listed here. If that does not help, run `robonet voters repair`.' },
+        {
+          kind: 'stalled',
+          nodes: [],
+          text: STALLED,
+          next: 'Fix the other voter problems listed here. If that does not help, run `robonet voters repair`.',
+        },
       ];
     if (!hasQuorum(config)) return [];
     const nodes = lostOf(appended).map((voter) => this.#node.nameOf(voter));
     const text = `${nodes.join(', ')} went offline during a voter change; the mesh is read-only until that change commits`;
-    return [{ kind: 'stalled', nodes, text, next: 'Bring a voter back online. If they are lost permanently, run `robonet voters repair`.' }];
+    return [
+      {
+        kind: 'stalled',
+        nodes,
+        text,
+        next: 'Bring a voter back online. If they are lost permanently, run `robonet voters repair`.',
+      },
+    ];
   }
 }
 

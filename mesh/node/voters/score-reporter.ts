@@ -24,7 +24,9 @@ export class ScoreReporter {
   }
 
   get wakeAt(): Millis {
-    return this.#node.mesh?.isVoter(this.#node.self.text) === true && this.#node.options.choosesVoters !== false ? this.#nextAt : NEVER;
+    return this.#node.mesh?.isVoter(this.#node.self.text) === true && this.#node.options.choosesVoters !== false
+      ? this.#nextAt
+      : NEVER;
   }
 
   tick(): void {

@@ -56,15 +56,23 @@ export class VoterChanges {
     const refuse = (why: string, next?: string): void => this.#node.refuse(id, 'RN-MESH-027', why, next);
     const { config } = mesh.log;
     if (mesh.log.isVoter(member.text) && mesh.ledger.approvers.heard.has(member.text))
-      return refuse(`${member.name} is a voter already`, `To change whether it is a witness, run \`robonet voters remove ${member.name}\` and add it again.`);
+      return refuse(
+        `${member.name} is a voter already`,
+        `To change whether it is a witness, run \`robonet voters remove ${member.name}\` and add it again.`,
+      );
     if (!mesh.log.isVoter(member.text) && config.voters.length >= CONFIG_LIMITS.votersMax)
       return refuse(`the mesh has ${config.voters.length} voters; it can have 1 to ${CONFIG_LIMITS.votersMax}`);
-    if (effectiveRole(member) === 'quarantine' || member.role === 'observer') return refuse(`${member.name} is ${effectiveRole(member)} and cannot vote`);
+    if (effectiveRole(member) === 'quarantine' || member.role === 'observer')
+      return refuse(`${member.name} is ${effectiveRole(member)} and cannot vote`);
     if (member.text !== this.#node.self.text && this.#deps.presence.livenessOf(member.text) !== 'up')
       return refuse(`${member.name} cannot be reached now; an offline voter would weaken the quorum`);
-    if (this.#deps.fence.isApart(member.text)) return refuse(`${member.name} follows a different set of voters; run \`robonet status\` there for the fix`);
+    if (this.#deps.fence.isApart(member.text))
+      return refuse(`${member.name} follows a different set of voters; run \`robonet status\` there for the fix`);
     // The mesh would move a plain vote away from a machine that sleeps.
-    const capabilities = member.text === this.#node.self.text ? this.#node.facts.capabilities : this.#node.peers.get(member.text)?.capabilities;
+    const capabilities =
+      member.text === this.#node.self.text
+        ? this.#node.facts.capabilities
+        : this.#node.peers.get(member.text)?.capabilities;
     this.#order(id, 'voter-add', writeVoteArgs(witness || capabilities?.sleeps === true), member);
   }
 
@@ -72,7 +80,13 @@ export class VoterChanges {
     const member = mesh.find(who);
     if (member === undefined) return this.#node.refuse(id, 'RN-MESH-020', `no member is called "${who}"`);
     const { voters } = mesh.log.config;
-    if (!mesh.log.isServer(member.text)) return this.#node.refuse(id, 'RN-MESH-027', `${member.name} is not a voter`, '`robonet voters` lists the voters.');
+    if (!mesh.log.isServer(member.text))
+      return this.#node.refuse(
+        id,
+        'RN-MESH-027',
+        `${member.name} is not a voter`,
+        '`robonet voters` lists the voters.',
+      );
     if (voters.length === 1 && voters[0] === member.text)
       return this.#node.refuse(
         id,
@@ -84,7 +98,12 @@ export class VoterChanges {
     this.#order(id, 'voter-remove', writeVoteArgs(true), member);
   }
 
-  #order(id: number, operation: 'voter-add' | 'voter-remove', args: Uint8Array, { aid, text, name, fingerprint }: Member): void {
+  #order(
+    id: number,
+    operation: 'voter-add' | 'voter-remove',
+    args: Uint8Array,
+    { aid, text, name, fingerprint }: Member,
+  ): void {
     this.#deps.requests.order(id, { operation, args, targets: [aid] }, { aid: text, name, fingerprint });
   }
 
@@ -130,18 +149,34 @@ export class VoterChanges {
           this.#deps.rotations.sealKnown();
           this.#deps.bans.banConvicted();
         }
-        return this.#node.event('LEADER_CHANGED', 'notice', `${name(leader)} leads term ${term}`, leader, null, { term });
+        return this.#node.event('LEADER_CHANGED', 'notice', `${name(leader)} leads term ${term}`, leader, null, {
+          term,
+        });
       }
       case 'stepped-down':
-        return this.#node.event('LEADER_STEPPED_DOWN', 'notice', `this node no longer leads term ${event.term}: ${event.why}`, this.#node.self.text, null, {
-          term: event.term,
-        });
+        return this.#node.event(
+          'LEADER_STEPPED_DOWN',
+          'notice',
+          `this node no longer leads term ${event.term}: ${event.why}`,
+          this.#node.self.text,
+          null,
+          {
+            term: event.term,
+          },
+        );
       case 'configuration': {
         const names = event.voters.map(name).join(', ');
-        return this.#node.event('VOTERS_CHANGED', 'notice', `voters are ${names}; ${event.quorum} of ${event.voters.length} must agree`, null, null, {
-          voters: event.voters.length,
-          quorum: event.quorum,
-        });
+        return this.#node.event(
+          'VOTERS_CHANGED',
+          'notice',
+          `voters are ${names}; ${event.quorum} of ${event.voters.length} must agree`,
+          null,
+          null,
+          {
+            voters: event.voters.length,
+            quorum: event.quorum,
+          },
+        );
       }
       case 'change-waits':
         return this.#node.event('VOTERS_WAIT', 'warning', `${name(event.id)}: ${event.why}`, event.id, null);
@@ -176,7 +211,13 @@ export class VoterChanges {
       case 'voted-twice':
         return this.#onVotedTwice(event.voter, event.votes);
       case 'peer-misbehaved':
-        return this.#node.incident('CONSENSUS_REFUSED', 'warning', `${name(event.from)}: ${event.why}; it was ignored`, event.from, event.from);
+        return this.#node.incident(
+          'CONSENSUS_REFUSED',
+          'warning',
+          `${name(event.from)}: ${event.why}; it was ignored`,
+          event.from,
+          event.from,
+        );
       case 'release-reserve':
         return this.#node.event(
           'VOTER_DISK_FULL',
@@ -225,9 +266,17 @@ export class VoterChanges {
     if (this.#deps.evidence.proofOf(voter) !== undefined) return;
     const established = this.#node.peers.get(voter)?.established;
     const why = `it signed two votes in term ${first.term}`;
-    if (established != null && this.#deps.evidence.found('statement', established, [first.object, second.object], why)) return;
+    if (established != null && this.#deps.evidence.found('statement', established, [first.object, second.object], why))
+      return;
     // A signature by a key that has since been rotated proves nothing.
-    this.#node.event('VOTED_TWICE', 'warning', `${this.#node.nameOf(voter)} has signed two votes in term ${first.term}`, voter, null, { term: first.term });
+    this.#node.event(
+      'VOTED_TWICE',
+      'warning',
+      `${this.#node.nameOf(voter)} has signed two votes in term ${first.term}`,
+      voter,
+      null,
+      { term: first.term },
+    );
   }
 }
 
@@ -236,9 +285,12 @@ function nextChange({ ledger, log }: MeshState): ConfigChange | null {
   const { config } = log;
   const { granted, witnesses } = ledger.approvers;
   const missing = [...granted].find((id) => !log.isServer(id));
-  if (missing !== undefined) return { kind: 'add-learner', id: missing, promote: true, witness: witnesses.has(missing) };
+  if (missing !== undefined)
+    return { kind: 'add-learner', id: missing, promote: true, witness: witnesses.has(missing) };
   const surplus = serversOf(config).find((id) => !granted.has(id));
   if (surplus !== undefined) return { kind: 'remove', id: surplus };
   const quorum = ledger.approvals.quorums.get(LOG_QUORUM) ?? null;
-  return quorum === config.quorum || quorumFault(quorum, config.voters.length) !== undefined ? null : { kind: 'set-quorum', quorum };
+  return quorum === config.quorum || quorumFault(quorum, config.voters.length) !== undefined
+    ? null
+    : { kind: 'set-quorum', quorum };
 }

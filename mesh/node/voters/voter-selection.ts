@@ -6,7 +6,13 @@ import { meshScoreOf } from '#mesh/admission/mesh-scores.ts';
 import { effectiveRole, type Member } from '#mesh/admission/registry.ts';
 import { hasAdmin } from '#mesh/approvals/operators.ts';
 import { openRequests } from '#mesh/approvals/state.ts';
-import { type Candidate, type SelectionInputs, isEligible, planVoters, type VoterStep } from '#mesh/consensus/growth/plan-voters.ts';
+import {
+  type Candidate,
+  type SelectionInputs,
+  isEligible,
+  planVoters,
+  type VoterStep,
+} from '#mesh/consensus/growth/plan-voters.ts';
 import type { AidText } from '#mesh/hcth/identity-text.ts';
 import { writeVoteArgs } from '#mesh/ledger/vote-args.ts';
 import type { ApprovalRequests } from '#mesh/node/approvals/approval-requests.ts';
@@ -22,7 +28,12 @@ import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { thetaEffective } from '#mesh/trust/young-mesh.ts';
 
 /** Conditions that disqualify a voter, which needs reliable storage and power. */
-const UNSOUND: ReadonlySet<ConditionKind> = new Set(['under-voltage', 'storage-read-only', 'storage-worn', 'storage-filling']);
+const UNSOUND: ReadonlySet<ConditionKind> = new Set([
+  'under-voltage',
+  'storage-read-only',
+  'storage-worn',
+  'storage-filling',
+]);
 
 interface Dependencies {
   readonly access: PeerAccess;
@@ -78,7 +89,8 @@ export class VoterSelection {
     if (step === null) return;
     // An online voter is not removed by others. It requests that itself (Q-15).
     const [first] = step.ids;
-    const isFarewell = step.kind === 'take' && first !== undefined && this.#seen.get(first)?.isUp === true && this.#resigns(first);
+    const isFarewell =
+      step.kind === 'take' && first !== undefined && this.#seen.get(first)?.isUp === true && this.#resigns(first);
     if (isFarewell ? first !== self.text : !mesh.log.decides) return;
     const operation = step.kind === 'give' ? 'voter-add' : 'voter-remove';
     for (const text of step.ids) {
@@ -92,20 +104,36 @@ export class VoterSelection {
 
   #resigns(text: AidText): boolean {
     const { self, facts, peers } = this.#node;
-    return this.#isLeaving(text) || (text === self.text ? facts.capabilities : peers.get(text)?.capabilities)?.sleeps === true;
+    return (
+      this.#isLeaving(text) ||
+      (text === self.text ? facts.capabilities : peers.get(text)?.capabilities)?.sleeps === true
+    );
   }
 
   #isLeaving(text: AidText): boolean {
     const { self, facts, peers } = this.#node;
-    return ['vote', 'done'].includes((text === self.text ? facts.capabilities : peers.get(text)?.capabilities)?.drain ?? '');
+    return ['vote', 'done'].includes(
+      (text === self.text ? facts.capabilities : peers.get(text)?.capabilities)?.drain ?? '',
+    );
   }
 
-  #reportChange({ text, name }: Member, { kind, why }: NonNullable<VoterStep>, failed: Refusal | undefined, dayMs: Millis): void {
+  #reportChange(
+    { text, name }: Member,
+    { kind, why }: NonNullable<VoterStep>,
+    failed: Refusal | undefined,
+    dayMs: Millis,
+  ): void {
     const what = kind === 'give' ? 'becomes a voter' : 'is no longer a voter';
     if (failed === undefined) return this.#node.event('VOTERS_CHOSEN', 'notice', `${name} ${what}: ${why}`, text, null);
     // Back off after a denial.
     this.#nextAt = this.#node.now.mono + (failed.code === 'RN-MESH-072' ? dayMs / 24 : 2 * LIMITS.growthMs);
-    this.#node.event('VOTERS_WAIT', 'notice', `the voter change for ${name} is postponed (${why}): ${failed.text}`, text, null);
+    this.#node.event(
+      'VOTERS_WAIT',
+      'notice',
+      `the voter change for ${name} is postponed (${why}): ${failed.text}`,
+      text,
+      null,
+    );
   }
 
   /** Whether this voter would approve a member's vote automatically. */
@@ -137,7 +165,10 @@ export class VoterSelection {
     const peer = this.#node.peers.get(member.text);
     // Voters of mesh version 1 would ask a person about such a vote.
     if (mesh.ledger.version < 2 || !isVerified(mesh.registry, member)) return false;
-    return this.#deps.requests.isUp(member.aid) && (peer === undefined || (peer.restriction === null && !this.#deps.access.isSuspended(peer)));
+    return (
+      this.#deps.requests.isUp(member.aid) &&
+      (peer === undefined || (peer.restriction === null && !this.#deps.access.isSuspended(peer)))
+    );
   }
 
   #candidate(member: Member, mesh: MeshState, scoreMin: number): Candidate {
@@ -147,8 +178,10 @@ export class VoterSelection {
     const { isUp, since } = this.#seen.get(text) ?? { isUp: false, since: now.mono };
     const logged = meshScoreOf(mesh.registry, text) ?? 0;
     // The log stores scores in steps, so within one step the leader's own score decides.
-    const isNear = logged < scoreMin && logged + ADMISSION_LIMITS.scoreStep > scoreMin && (peer?.trust.score ?? 0) >= scoreMin;
-    const { capabilities, conditions } = text === self.text ? facts : { capabilities: peer?.capabilities ?? null, conditions: peer?.conditions ?? [] };
+    const isNear =
+      logged < scoreMin && logged + ADMISSION_LIMITS.scoreStep > scoreMin && (peer?.trust.score ?? 0) >= scoreMin;
+    const { capabilities, conditions } =
+      text === self.text ? facts : { capabilities: peer?.capabilities ?? null, conditions: peer?.conditions ?? [] };
     return {
       id: text,
       mayVote:

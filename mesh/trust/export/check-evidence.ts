@@ -33,7 +33,8 @@ export function checkProofs(crypto: CryptoPort, peer: Party, proofs: readonly Ui
     const bad = (why: string): Finding => ({ at: ['proofs', index], why });
     const verdict = verifyProof(crypto, bytes);
     if (verdict.kind === 'refused') return bad(`it proves nothing: ${verdict.why}`);
-    if (!bytesEqual(verdict.established.aid, peer.established.aid)) return bad('it is about another identity than the peer');
+    if (!bytesEqual(verdict.established.aid, peer.established.aid))
+      return bad('it is about another identity than the peer');
   }
   return undefined;
 }
@@ -60,11 +61,17 @@ function openParty(crypto: CryptoPort, party: Party, other: Party): OpenedParty 
   const boot = part.boot === null ? null : openBoot(crypto, established, part.boot);
   const checkpoints: Checkpoint[] = [];
   let finding: Finding | undefined =
-    boot === undefined ? { at: [name, 'boot'], why: `the boot event is not the ${name}'s, or not signed by the key that was in force` } : undefined;
+    boot === undefined
+      ? { at: [name, 'boot'], why: `the boot event is not the ${name}'s, or not signed by the key that was in force` }
+      : undefined;
   for (const [index, object] of part.checkpoints.entries()) {
     const checkpoint = openCheckpoint(crypto, established, other.established.aid, object);
     if (checkpoint !== undefined) checkpoints.push(checkpoint);
-    else finding ??= { at: [name, 'checkpoints', index], why: `the checkpoint is not signed by the ${name} for the ${other.name}` };
+    else
+      finding ??= {
+        at: [name, 'checkpoints', index],
+        why: `the checkpoint is not signed by the ${name} for the ${other.name}`,
+      };
   }
   return { ...party, boot: boot ?? null, checkpoints, finding };
 }
@@ -76,13 +83,20 @@ function checkDirection({ name, checkpoints }: OpenedParty): Finding | undefined
     if (before === undefined) continue;
     const bad = (why: string): Finding => ({ at: [name, 'checkpoints', index], why });
     if (checkpointsConflict(before, next))
-      return bad(`it contradicts the one before: the ${name} has signed two different things for frame ${next.sequence} of incarnation ${next.incarnation}`);
+      return bad(
+        `it contradicts the one before: the ${name} has signed two different things for frame ${next.sequence} of incarnation ${next.incarnation}`,
+      );
     if (next.incarnation < before.incarnation)
-      return bad(`it is of incarnation ${next.incarnation}, the one before of ${before.incarnation}: they are not in order`);
+      return bad(
+        `it is of incarnation ${next.incarnation}, the one before of ${before.incarnation}: they are not in order`,
+      );
     if (next.incarnation > before.incarnation) continue;
-    if (!bytesEqual(next.nonce, before.nonce)) return bad(`it belongs to another start than the one before, under the same incarnation ${next.incarnation}`);
-    if (next.sequence < before.sequence) return bad(`it is for frame ${next.sequence}, the one before for ${before.sequence}: they are not in order`);
-    if (next.slot < before.slot) return bad(`it is of slot ${next.slot}, the one before of ${before.slot}: slots do not run backwards`);
+    if (!bytesEqual(next.nonce, before.nonce))
+      return bad(`it belongs to another start than the one before, under the same incarnation ${next.incarnation}`);
+    if (next.sequence < before.sequence)
+      return bad(`it is for frame ${next.sequence}, the one before for ${before.sequence}: they are not in order`);
+    if (next.slot < before.slot)
+      return bad(`it is of slot ${next.slot}, the one before of ${before.slot}: slots do not run backwards`);
     const [was, is] = [before.acknowledged, next.acknowledged];
     // The first checkpoint after the other party restarts acknowledges nothing yet.
     if (is.sequence === 0) continue;
@@ -98,17 +112,29 @@ function checkScope({ name, boot, checkpoints, part: { position } }: OpenedParty
   const newest = checkpoints.at(-1);
   if (newest === undefined) return undefined;
   if (boot !== null && boot.incarnation < newest.incarnation)
-    return { at: [name, 'boot'], why: `the boot event is of incarnation ${boot.incarnation}, the newest checkpoint of ${newest.incarnation}` };
+    return {
+      at: [name, 'boot'],
+      why: `the boot event is of incarnation ${boot.incarnation}, the newest checkpoint of ${newest.incarnation}`,
+    };
   if (boot?.incarnation === newest.incarnation && !bytesEqual(boot.nonce, newest.nonce))
-    return { at: [name, 'boot'], why: `boot event and newest checkpoint have different nonces under the same incarnation ${boot.incarnation}` };
+    return {
+      at: [name, 'boot'],
+      why: `boot event and newest checkpoint have different nonces under the same incarnation ${boot.incarnation}`,
+    };
   if (position === null) return undefined;
   const bad = (why: string): Finding => ({ at: [name, 'position'], why });
   if (position.incarnation < newest.incarnation)
-    return bad(`the position is of incarnation ${position.incarnation}, the newest checkpoint of ${newest.incarnation}`);
+    return bad(
+      `the position is of incarnation ${position.incarnation}, the newest checkpoint of ${newest.incarnation}`,
+    );
   if (position.incarnation > newest.incarnation) return undefined;
-  if (!bytesEqual(position.nonce, newest.nonce)) return bad('position and newest checkpoint have different nonces under the same incarnation');
-  if (position.sequence < newest.sequence) return bad(`the position is frame ${position.sequence}, but frame ${newest.sequence} has been signed`);
-  return differs(position, newest) ? bad('position and newest checkpoint differ in the head of the same frame') : undefined;
+  if (!bytesEqual(position.nonce, newest.nonce))
+    return bad('position and newest checkpoint have different nonces under the same incarnation');
+  if (position.sequence < newest.sequence)
+    return bad(`the position is frame ${position.sequence}, but frame ${newest.sequence} has been signed`);
+  return differs(position, newest)
+    ? bad('position and newest checkpoint differ in the head of the same frame')
+    : undefined;
 }
 
 /** Checks that the newest statement is the party's, is no later than its boot event, and follows that event if it is the first. */
@@ -118,10 +144,13 @@ function checkStatement(crypto: CryptoPort, { name, part, established, boot }: O
   const bad = (why: string): Finding => ({ at: [name, 'statement'], why });
   const statement = decodeStatement(object.body);
   const signed = established.signKeys.some((signKey) => verifyObject(crypto, signKey, LABELS.statement, object));
-  if (statement === undefined || !signed || !bytesEqual(statement.aid, established.aid)) return bad(`it is not signed by the ${name}`);
+  if (statement === undefined || !signed || !bytesEqual(statement.aid, established.aid))
+    return bad(`it is not signed by the ${name}`);
   if (boot === null || part.boot === null || statement.incarnation < boot.incarnation) return undefined;
-  if (statement.incarnation > boot.incarnation) return bad(`it is of incarnation ${statement.incarnation}, the boot event of ${boot.incarnation}`);
-  if (!bytesEqual(statement.nonce, boot.nonce)) return bad('statement and boot event have different nonces under the same incarnation');
+  if (statement.incarnation > boot.incarnation)
+    return bad(`it is of incarnation ${statement.incarnation}, the boot event of ${boot.incarnation}`);
+  if (!bytesEqual(statement.nonce, boot.nonce))
+    return bad('statement and boot event have different nonces under the same incarnation');
   return statement.number === 1 && !bytesEqual(statement.previous, bootDigest(crypto, part.boot))
     ? bad('it is the first of its incarnation, but does not continue the boot event')
     : undefined;
@@ -132,11 +161,20 @@ function checkBraid(from: OpenedParty, to: OpenedParty): Finding | undefined {
   for (const [index, { acknowledged }] of from.checkpoints.entries()) {
     const at: ItemPath = [from.name, 'checkpoints', index];
     if (to.checkpoints.some((checkpoint) => differs(acknowledged, checkpoint)))
-      return { at, why: `it acknowledges another head of frame ${acknowledged.sequence} than the ${to.name} has signed` };
+      return {
+        at,
+        why: `it acknowledges another head of frame ${acknowledged.sequence} than the ${to.name} has signed`,
+      };
     const { position } = to.part;
     const beyond =
-      position?.incarnation === acknowledged.incarnation && bytesEqual(position.nonce, acknowledged.nonce) && acknowledged.sequence > position.sequence;
-    if (beyond) return { at, why: `it acknowledges frame ${acknowledged.sequence} of the ${to.name}, of which only ${position.sequence} exist` };
+      position?.incarnation === acknowledged.incarnation &&
+      bytesEqual(position.nonce, acknowledged.nonce) &&
+      acknowledged.sequence > position.sequence;
+    if (beyond)
+      return {
+        at,
+        why: `it acknowledges frame ${acknowledged.sequence} of the ${to.name}, of which only ${position.sequence} exist`,
+      };
   }
   return undefined;
 }

@@ -56,13 +56,19 @@ export function checkTrustExport(crypto: CryptoPort, json: unknown): ExportVerdi
   const proof = checkProofs(crypto, peer, parts.proofs);
   if (proof !== undefined) return refused('evidence', proof);
   if (!crypto.verify(observer.established.signKey, parts.signature, labelled(LABELS.trustExport), parts.signed))
-    return refused('signature', { at: ['signature'], why: "the observer's signature is invalid; the document was changed or never signed" });
+    return refused('signature', {
+      at: ['signature'],
+      why: "the observer's signature is invalid; the document was changed or never signed",
+    });
   const { profile, stated } = parts;
   const history = { base: parts.base, events: parts.events.map(({ event }) => event) };
   const state = foldHistory(history, profile);
   const score = scoreOf(state, profile);
   if (stated.score !== score || stated.level !== state.level || stated.standing !== state.standing) {
-    const [says, gives] = [numbers(stated.score, stated.level, stated.standing), numbers(score, state.level, state.standing)];
+    const [says, gives] = [
+      numbers(stated.score, stated.level, stated.standing),
+      numbers(score, state.level, state.standing),
+    ];
     return refused('result', { at: ['result'], why: `it states ${says}, but its own events give ${gives}` });
   }
   const both = [observer, peer];
@@ -90,7 +96,9 @@ function numbers(score: Score, level: number, standing: string): string {
 
 /** Notes on claims that the document does not prove. */
 function wordOnly(standing: string, proofs: number): readonly string[] {
-  return standing === 'convicted' && proofs === 0 ? ["It is convicted, but the document contains no proof; this is only the observer's claim."] : [];
+  return standing === 'convicted' && proofs === 0
+    ? ["It is convicted, but the document contains no proof; this is only the observer's claim."]
+    : [];
 }
 
 function sum(counts: readonly number[]): number {
@@ -103,8 +111,10 @@ function openParty(crypto: CryptoPort, parts: ExportParts, name: 'observer' | 'p
   const verdict = verifyEstablishment(crypto, part.establishment);
   if (verdict.kind === 'bad') return { at: [name, 'establishment', verdict.at], why: verdict.why };
   const { established } = verdict;
-  if (aidText(established.aid) !== part.aid) return { at: [name, 'aid'], why: 'it is not the identity that its establishment log proves' };
-  if (fingerprintOf(established.aid) !== part.fingerprint) return { at: [name, 'fingerprint'], why: 'it is not that of the identity' };
+  if (aidText(established.aid) !== part.aid)
+    return { at: [name, 'aid'], why: 'it is not the identity that its establishment log proves' };
+  if (fingerprintOf(established.aid) !== part.fingerprint)
+    return { at: [name, 'fingerprint'], why: 'it is not that of the identity' };
   return { name, part, established };
 }
 
@@ -114,7 +124,10 @@ function checkHistory(crypto: CryptoPort, parts: ExportParts, observer: Party, p
   for (const [index, event] of parts.events.entries()) {
     head = historyHead(crypto, head, event.line);
     if (!bytesEqual(head, event.head))
-      return { at: ['events', index], why: `"${event.line}" does not continue the history: it, one before it, or the base was changed, dropped or moved` };
+      return {
+        at: ['events', index],
+        why: `"${event.line}" does not continue the history: it, one before it, or the base was changed, dropped or moved`,
+      };
   }
   return undefined;
 }

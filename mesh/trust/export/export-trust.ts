@@ -58,7 +58,10 @@ export function exportTrust(crypto: CryptoPort, source: TrustExportSource): Json
     proofs: source.proofs.map(hex),
     result: { score: scoreOf(state, profile), level: state.level, standing: state.standing },
   };
-  return { ...document, signature: hex(crypto.sign(observer.signKey, labelled(LABELS.trustExport), encodeRmp(document))) };
+  return {
+    ...document,
+    signature: hex(crypto.sign(observer.signKey, labelled(LABELS.trustExport), encodeRmp(document))),
+  };
 }
 
 /** The history's lines, each prefixed with the chain head after it. */
@@ -81,7 +84,14 @@ function partyOf({ established, boot, statement, checkpoints, position }: Export
     checkpoints: checkpoints.map(hexObject),
     ...(position === null
       ? {}
-      : { position: { incarnation: position.incarnation, nonce: hex(position.nonce), sequence: position.sequence, head: hex(position.head) } }),
+      : {
+          position: {
+            incarnation: position.incarnation,
+            nonce: hex(position.nonce),
+            sequence: position.sequence,
+            head: hex(position.head),
+          },
+        }),
   };
 }
 

@@ -10,7 +10,16 @@ import { bootOf, bytesFor, crypto } from '#test/kit/identities.ts';
 import { checkTrustDocument } from '#scripts/check-trust.mjs';
 import { encodeProof } from '#mesh/hcth/proof.ts';
 import { proofCases } from '#test/kit/proofs.ts';
-import { ada, altered, bob, type DocumentEdit, edited, exportStory, proofsAgainstBob, youngBob } from '#test/kit/trust-exports.ts';
+import {
+  ada,
+  altered,
+  bob,
+  type DocumentEdit,
+  edited,
+  exportStory,
+  proofsAgainstBob,
+  youngBob,
+} from '#test/kit/trust-exports.ts';
 import frozen from '#test/vectors/trust/export.json' with { type: 'json' };
 import refused from '#test/vectors/trust/exports-refused.json' with { type: 'json' };
 import { explainTrust, trustSteps } from '../explain.ts';
@@ -23,7 +32,10 @@ import { exportTrust, type TrustExportSource } from './export-trust.ts';
 import type { JsonDocument } from './plain-document.ts';
 
 const { edits } = refused;
-const historyOf = (lines: readonly string[]): TrustHistory => ({ base: NEW_HISTORY.base, events: lines.map((line) => parseEventLine(line)!) });
+const historyOf = (lines: readonly string[]): TrustHistory => ({
+  base: NEW_HISTORY.base,
+  events: lines.map((line) => parseEventLine(line)!),
+});
 const history = historyOf([
   'c 1000 8',
   'a 600000',
@@ -73,28 +85,43 @@ describe('the trust export', () => {
   });
 
   test('T-17: the frozen export still verifies to the same number', () => {
-    expect(checkTrustExport(crypto, frozen)).toMatchObject({ kind: 'consistent', score: frozen.result.score, verified: { checkpoints: 4 } });
+    expect(checkTrustExport(crypto, frozen)).toMatchObject({
+      kind: 'consistent',
+      score: frozen.result.score,
+      verified: { checkpoints: 4 },
+    });
   });
 
   test('T-17: any history gives an export that holds and says the very number', () => {
     const line = fc.oneof(
       fc.tuple(fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 8 })).map(([slots, frames]) => `c ${slots} ${frames}`),
       fc.nat({ max: 5_000_000_000 }).map((ms) => `a ${ms}`),
-      fc.constantFrom('B0', 'B1', 'PV', 'B2', 'B3', 'B4', 'SELF', 'SENT').map((breakClass) => `b ${breakClass} 17 because`),
+      fc
+        .constantFrom('B0', 'B1', 'PV', 'B2', 'B3', 'B4', 'SELF', 'SENT')
+        .map((breakClass) => `b ${breakClass} 17 because`),
       fc.constant('s 18'),
     );
     fc.assert(
-      fc.property(fc.array(line, { maxLength: 30 }), fc.constantFrom('lab' as const, 'home' as const, 'fleet' as const), (lines, name) => {
-        const source = { ...story, profile: TRUST_PROFILES[name], history: historyOf(lines), at: 1 };
-        const verdict = checkTrustExport(crypto, JSON.parse(JSON.stringify(exportTrust(crypto, source))));
-        expect(verdict).toMatchObject({ kind: 'consistent', score: new PeerTrust(source.profile, source.history).score });
-      }),
+      fc.property(
+        fc.array(line, { maxLength: 30 }),
+        fc.constantFrom('lab' as const, 'home' as const, 'fleet' as const),
+        (lines, name) => {
+          const source = { ...story, profile: TRUST_PROFILES[name], history: historyOf(lines), at: 1 };
+          const verdict = checkTrustExport(crypto, JSON.parse(JSON.stringify(exportTrust(crypto, source))));
+          expect(verdict).toMatchObject({
+            kind: 'consistent',
+            score: new PeerTrust(source.profile, source.history).score,
+          });
+        },
+      ),
       { numRuns: 60 },
     );
   });
 
   test('T-17: an observer that signs another number than follows from its own events is found out', () => {
-    expect(checkTrustExport(crypto, signedAgain({ ...exported(), result: { score: 9_000, level: 4, standing: 'clear' } }))).toMatchObject({
+    expect(
+      checkTrustExport(crypto, signedAgain({ ...exported(), result: { score: 9_000, level: 4, standing: 'clear' } })),
+    ).toMatchObject({
       kind: 'refused',
       fault: 'result',
       at: ['result'],
@@ -109,7 +136,11 @@ describe('the trust export', () => {
       expect(checkTrustExport(crypto, rest).kind, key).toBe('refused');
     }
     for (const changed of [{ at: 1 }, { peer: { ...(document['peer'] as object), name: 'mallory' } }] as JsonDocument[])
-      expect(checkTrustExport(crypto, { ...document, ...changed })).toMatchObject({ kind: 'refused', fault: 'signature', at: ['signature'] });
+      expect(checkTrustExport(crypto, { ...document, ...changed })).toMatchObject({
+        kind: 'refused',
+        fault: 'signature',
+        at: ['signature'],
+      });
   });
 
   test('T-17: foreign JSON is malformed at a named place, never an exception', () => {
@@ -140,7 +171,11 @@ describe('the trust export', () => {
 
 describe('frozen edits of the frozen export', () => {
   test.each(edits)('$rule: $name', (edit) => {
-    expect(checkTrustExport(crypto, edited(frozen, edit as DocumentEdit))).toMatchObject({ kind: 'refused', fault: edit.fault, at: edit.at });
+    expect(checkTrustExport(crypto, edited(frozen, edit as DocumentEdit))).toMatchObject({
+      kind: 'refused',
+      fault: edit.fault,
+      at: edit.at,
+    });
     expect(checkTrustDocument(edited(frozen, edit as DocumentEdit))).toMatchObject({ holds: false });
   });
 });
@@ -164,8 +199,13 @@ describe('the history in an export', () => {
 
   test('T-22: a line cut off at the end, and heads made to fit, are found by the signature', () => {
     expect(check(events().slice(0, -1))).toMatchObject({ kind: 'refused', fault: 'signature' });
-    const other = exportTrust(crypto, { ...story, profile, history: historyOf(['c 2000 8']), at: 1_700_000_002_000 })['events'];
-    expect(checkTrustExport(crypto, { ...exported(), events: other! })).toMatchObject({ kind: 'refused', fault: 'signature' });
+    const other = exportTrust(crypto, { ...story, profile, history: historyOf(['c 2000 8']), at: 1_700_000_002_000 })[
+      'events'
+    ];
+    expect(checkTrustExport(crypto, { ...exported(), events: other! })).toMatchObject({
+      kind: 'refused',
+      fault: 'signature',
+    });
   });
 
   test('T-22: the heads hold for this pair and this base only', () => {
@@ -181,7 +221,10 @@ describe('the history in an export', () => {
     expect(checkTrustExport(crypto, swapped).kind).toBe('consistent');
     expect(check(swapped['events'] as string[])).toMatchObject({ fault: 'history', at: ['events', 0] });
     const base = exported()['base'] as object;
-    expect(checkTrustExport(crypto, { ...exported(), base: { ...base, lengthMilli: 1 } })).toMatchObject({ fault: 'history', at: ['events', 0] });
+    expect(checkTrustExport(crypto, { ...exported(), base: { ...base, lengthMilli: 1 } })).toMatchObject({
+      fault: 'history',
+      at: ['events', 0],
+    });
   });
 });
 
@@ -207,16 +250,27 @@ describe('the identities in an export', () => {
         at: ['peer', 'establishment', index],
       });
     }
-    expect(checkTrustExport(crypto, { ...document, peer: { ...peer, aid: (document['observer'] as { aid: string }).aid } })).toMatchObject({
+    expect(
+      checkTrustExport(crypto, { ...document, peer: { ...peer, aid: (document['observer'] as { aid: string }).aid } }),
+    ).toMatchObject({
       at: ['peer', 'aid'],
     });
   });
 
   test('T-23: a boot event counts only under the key that was in force at the event it names', () => {
     const forged = bootOf({ ...bob, signKey: youngBob.signKey }, 3).object;
-    expect(checkTrustExport(crypto, exported({ boot: forged }))).toMatchObject({ fault: 'evidence', at: ['peer', 'boot'] });
-    expect(checkTrustExport(crypto, exported({}, { boot: bootOf(bob, 5).object }))).toMatchObject({ fault: 'evidence', at: ['observer', 'boot'] });
-    expect(checkTrustExport(crypto, exported({ boot: null }, { boot: null }))).toMatchObject({ kind: 'consistent', verified: { boots: 0 } });
+    expect(checkTrustExport(crypto, exported({ boot: forged }))).toMatchObject({
+      fault: 'evidence',
+      at: ['peer', 'boot'],
+    });
+    expect(checkTrustExport(crypto, exported({}, { boot: bootOf(bob, 5).object }))).toMatchObject({
+      fault: 'evidence',
+      at: ['observer', 'boot'],
+    });
+    expect(checkTrustExport(crypto, exported({ boot: null }, { boot: null }))).toMatchObject({
+      kind: 'consistent',
+      verified: { boots: 0 },
+    });
   });
 });
 
@@ -231,7 +285,12 @@ describe('the signed evidence in an export', () => {
   test('T-24: a checkpoint that is not the signer’s, or not for the other, is named by its index', () => {
     expect(ofBob({ ...bobOne, sig: bobTwo.sig })).toEqual(['evidence', 'peer', 'checkpoints', 0]);
     expect(ofBob(bobOne, adaTwo)).toEqual(second);
-    expect(refusedAt(exported({}, { checkpoints: [adaOne, { ...adaTwo, sig: adaOne.sig }] }))).toEqual(['evidence', 'observer', 'checkpoints', 1]);
+    expect(refusedAt(exported({}, { checkpoints: [adaOne, { ...adaTwo, sig: adaOne.sig }] }))).toEqual([
+      'evidence',
+      'observer',
+      'checkpoints',
+      1,
+    ]);
   });
 
   test('T-24: the checkpoints of one direction are in order and never take anything back', () => {
@@ -251,24 +310,45 @@ describe('the signed evidence in an export', () => {
     expect(refusedAt(exported({ boot: bootOf(youngBob, 2).object }))).toEqual(['evidence', 'peer', 'boot']);
     expect(refusedAt(exported({ boot: bootOf(bob, 3, 'another').object }))).toEqual(['evidence', 'peer', 'boot']);
     const { position } = story.peer;
-    for (const change of [{ incarnation: 2 }, { nonce: bytesFor('x', 16) }, { sequence: 5 }, { sequence: 6, head: bytesFor('x', 32) }])
-      expect(refusedAt(exported({ position: { ...position!, ...change } })), JSON.stringify(change)).toEqual(['evidence', 'peer', 'position']);
+    for (const change of [
+      { incarnation: 2 },
+      { nonce: bytesFor('x', 16) },
+      { sequence: 5 },
+      { sequence: 6, head: bytesFor('x', 32) },
+    ])
+      expect(refusedAt(exported({ position: { ...position!, ...change } })), JSON.stringify(change)).toEqual([
+        'evidence',
+        'peer',
+        'position',
+      ]);
     expect(refusedAt(exported({ position: null }, { position: null }))).toBe('consistent');
   });
 
   test('T-28: a statement is the party’s, of the life of its boot event or an earlier one, and the first continues it', () => {
     const said = (tip: StatementTip, incarnation = 3, label = '3', signer = bob): SignedObject =>
-      makeStatement(crypto, signer.signKey, { aid: bob.established.aid, incarnation, nonce: bootOf(bob, 3, label).nonce }, tip, {
-        kind: 'bye',
-        body: new Uint8Array(0),
-      }).object;
+      makeStatement(
+        crypto,
+        signer.signKey,
+        { aid: bob.established.aid, incarnation, nonce: bootOf(bob, 3, label).nonce },
+        tip,
+        {
+          kind: 'bye',
+          body: new Uint8Array(0),
+        },
+      ).object;
     const atBoot = statementTipAtBoot(crypto, story.peer.boot!);
     const elsewhere = { number: 0, digest: bytesFor('x', 32) };
     for (const statement of [said(atBoot), said({ ...elsewhere, number: 4 }), said(elsewhere, 2), null]) {
       expect(refusedAt(exported({ statement }))).toBe('consistent');
       expect(checkTrustDocument(exported({ statement }))).toMatchObject({ holds: true });
     }
-    for (const statement of [said(elsewhere), said(atBoot, 4), said(atBoot, 3, 'another'), said(atBoot, 3, '3', ada), story.observer.statement]) {
+    for (const statement of [
+      said(elsewhere),
+      said(atBoot, 4),
+      said(atBoot, 3, 'another'),
+      said(atBoot, 3, '3', ada),
+      story.observer.statement,
+    ]) {
       expect(refusedAt(exported({ statement }))).toEqual(['evidence', 'peer', 'statement']);
       expect(checkTrustDocument(exported({ statement }))).toMatchObject({ holds: false, at: 'peer.statement' });
     }
@@ -276,19 +356,32 @@ describe('the signed evidence in an export', () => {
 
   test('T-24, T-25: before the first frame there is no head that two could disagree about (H-24)', () => {
     const nothing = { ...story.observer.position!, sequence: 0 };
-    const unlike = altered(bob, bobTwo, { sequence: 0, head: bytesFor('x', 32), acknowledged: { ...nothing, head: bytesFor('y', 32) } });
+    const unlike = altered(bob, bobTwo, {
+      sequence: 0,
+      head: bytesFor('x', 32),
+      acknowledged: { ...nothing, head: bytesFor('y', 32) },
+    });
     const first = altered(bob, bobTwo, { sequence: 0, acknowledged: { ...nothing, head: bytesFor('z', 32) } });
     const start = { ...story.peer.position!, sequence: 0, head: bytesFor('p', 32) };
     const own = altered(ada, adaTwo, { sequence: 0, acknowledged: { ...start, head: bytesFor('q', 32) } });
-    const document = exported({ checkpoints: [first, unlike], position: start }, { checkpoints: [own], position: nothing });
+    const document = exported(
+      { checkpoints: [first, unlike], position: start },
+      { checkpoints: [own], position: nothing },
+    );
     expect(refusedAt(document)).toBe('consistent');
     expect(checkTrustDocument(document)).toMatchObject({ holds: true });
   });
 
   test('T-25: what one acknowledges is what the other signed, and no more than there was', () => {
     const { position } = story.observer;
-    const acknowledging = (change: object): SignedObject => altered(bob, bobTwo, { acknowledged: { ...position!, ...change } });
-    expect(ofBob(acknowledging({ sequence: 5, head: bytesFor('not what Ada sent', 32) }))).toEqual(['evidence', 'peer', 'checkpoints', 0]);
+    const acknowledging = (change: object): SignedObject =>
+      altered(bob, bobTwo, { acknowledged: { ...position!, ...change } });
+    expect(ofBob(acknowledging({ sequence: 5, head: bytesFor('not what Ada sent', 32) }))).toEqual([
+      'evidence',
+      'peer',
+      'checkpoints',
+      0,
+    ]);
     expect(ofBob(acknowledging({ sequence: 7 }))).toEqual(['evidence', 'peer', 'checkpoints', 0]);
     expect(ofBob(acknowledging({ sequence: 7, incarnation: 4 }))).toBe('consistent'); // of another incarnation: unknown, not false
   });
@@ -300,16 +393,27 @@ describe('the proofs in an export', () => {
   test('T-27: every proof is judged by itself, by both checkers', () => {
     for (const some of [proofs.slice(0, 3), proofs.slice(3)]) {
       const document = exported({}, {}, some);
-      expect(checkTrustExport(crypto, document)).toMatchObject({ kind: 'consistent', verified: { proofs: some.length } });
+      expect(checkTrustExport(crypto, document)).toMatchObject({
+        kind: 'consistent',
+        verified: { proofs: some.length },
+      });
       expect(checkTrustDocument(document)).toMatchObject({ holds: true });
     }
   });
 
   test('T-27: a proof that proves nothing, or something about somebody else, is named by its index', () => {
     const good = proofs[1]!;
-    for (const bad of [good.map((byte, index) => (index === good.length - 1 ? byte ^ 1 : byte)), good.subarray(0, -1), new Uint8Array(0)]) {
+    for (const bad of [
+      good.map((byte, index) => (index === good.length - 1 ? byte ^ 1 : byte)),
+      good.subarray(0, -1),
+      new Uint8Array(0),
+    ]) {
       const document = exported({}, {}, [proofs[0]!, bad]);
-      expect(checkTrustExport(crypto, document)).toMatchObject({ kind: 'refused', fault: 'evidence', at: ['proofs', 1] });
+      expect(checkTrustExport(crypto, document)).toMatchObject({
+        kind: 'refused',
+        fault: 'evidence',
+        at: ['proofs', 1],
+      });
       expect(checkTrustDocument(document)).toMatchObject({ holds: false, at: 'proofs[1]' });
     }
     for (const { proof, why } of proofCases()) {
@@ -322,7 +426,13 @@ describe('the proofs in an export', () => {
 
   test('T-27: who is convicted without a proof in the document is so by the word of the observer, and that is said', () => {
     const convicted = (given: readonly Uint8Array[]): string => {
-      const source = { ...story, proofs: given, profile, history: historyOf(['c 10 8', 'b B5 1700000000000 two heads']), at: 1 };
+      const source = {
+        ...story,
+        proofs: given,
+        profile,
+        history: historyOf(['c 10 8', 'b B5 1700000000000 two heads']),
+        at: 1,
+      };
       const verdict = checkTrustExport(crypto, JSON.parse(JSON.stringify(exportTrust(crypto, source))));
       return verdict.kind === 'consistent' ? verdict.lines.join('\n') : verdict.why;
     };

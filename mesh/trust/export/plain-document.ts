@@ -34,12 +34,19 @@ function plainValue(json: unknown, depth: number, budget: { nodes: number }): Rm
   const entries: [string, RmpInput][] = [];
   for (const [key, item] of Object.entries(json)) {
     const value = plainValue(item, depth - 1, budget);
-    if (value === undefined || !/^[A-Za-z0-9]{1,32}$/.test(key) || key === 'constructor' || key === 'prototype') return undefined;
+    if (value === undefined || !/^[A-Za-z0-9]{1,32}$/.test(key) || key === 'constructor' || key === 'prototype')
+      return undefined;
     entries.push([key, value]);
   }
   return Object.fromEntries(entries);
 }
 
 function isPlainObject(value: RmpInput | undefined): value is { readonly [key: string]: RmpInput } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array) && !(value instanceof Map);
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    !Array.isArray(value) &&
+    !(value instanceof Uint8Array) &&
+    !(value instanceof Map)
+  );
 }

@@ -78,7 +78,8 @@ export function readExport(json: unknown): ExportReading {
   fields.oneOf('type', ['robonet-trust']);
   if (fields.fault?.includes('type') === true) return malformed(['type'], 'it is not a trust export');
   fields.integer('v', 2, 2);
-  if (fields.fault?.startsWith('field v ') === true) return malformed(['v'], `version ${String(document['v'])} of the export is not known here, only 2`);
+  if (fields.fault?.startsWith('field v ') === true)
+    return malformed(['v'], `version ${String(document['v'])} of the export is not known here, only 2`);
   const parts: ExportParts = {
     at: fields.integer('at', 0, NUMBER_MAX),
     observer: readParty(notes, fields, 'observer'),
@@ -105,9 +106,16 @@ function readParty(notes: Notes, outer: Fields, name: 'observer' | 'peer'): Part
       .list('establishment', HCTH_LIMITS.establishmentLogEventsMax)
       .map((value, index) => readObject(notes, [name, 'establishment', index], value)),
     boot: fields.optional('boot', (present) => readObjectFrom(notes, [name, 'boot'], present.nested('boot'))) ?? null,
-    statement: fields.optional('statement', (present) => readObjectFrom(notes, [name, 'statement'], present.nested('statement'))) ?? null,
-    checkpoints: fields.list('checkpoints', CHECKPOINTS_MAX).map((value, index) => readObject(notes, [name, 'checkpoints', index], value)),
-    position: fields.optional('position', (present) => readPosition(notes, [name, 'position'], present.nested('position'))) ?? null,
+    statement:
+      fields.optional('statement', (present) =>
+        readObjectFrom(notes, [name, 'statement'], present.nested('statement')),
+      ) ?? null,
+    checkpoints: fields
+      .list('checkpoints', CHECKPOINTS_MAX)
+      .map((value, index) => readObject(notes, [name, 'checkpoints', index], value)),
+    position:
+      fields.optional('position', (present) => readPosition(notes, [name, 'position'], present.nested('position'))) ??
+      null,
   };
   notes.end([name], fields);
   return party;
@@ -161,7 +169,11 @@ function readProof(notes: Notes, at: ItemPath, value: RmpValue): Uint8Array {
 }
 
 function readResult(notes: Notes, fields: Fields): ExportParts['stated'] {
-  const stated = { score: fields.integer('score', 0, 10_000), level: fields.integer('level', 0, 4), standing: fields.text('standing', 16) };
+  const stated = {
+    score: fields.integer('score', 0, 10_000),
+    level: fields.integer('level', 0, 4),
+    standing: fields.text('standing', 16),
+  };
   notes.end(['result'], fields);
   return stated;
 }

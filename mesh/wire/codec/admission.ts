@@ -47,17 +47,26 @@ const reqForm: DocumentCodec<AdmitReq> = {
     const name = strField(map, 'n', NAME_BYTES_MAX);
     const role = strField(map, 'rl', NAME_BYTES_MAX);
     const capabilities = binField(map, 'cap');
-    return name === undefined || role === undefined || capabilities === undefined ? undefined : { kind: 'admit-req', name, role, capabilities };
+    return name === undefined || role === undefined || capabilities === undefined
+      ? undefined
+      : { kind: 'admit-req', name, role, capabilities };
   },
 };
 
-const statusForm: DocumentCodec<AdmitStatus> = { name: 'ADMIT_STATUS', fields: ['rm', 'st', 'why'], mode: 'signed', read: readStatus };
+const statusForm: DocumentCodec<AdmitStatus> = {
+  name: 'ADMIT_STATUS',
+  fields: ['rm', 'st', 'why'],
+  mode: 'signed',
+  read: readStatus,
+};
 
 function readStatus(map: RmpMap): AdmitStatus | undefined {
   const state = states.find((known) => known === map.get('st'));
   const remainingMs = map.has('rm') ? intField(map, 'rm') : null;
   const reason = map.has('why') ? strField(map, 'why', TEXT_BYTES_MAX) : null;
-  return state === undefined || remainingMs === undefined || reason === undefined ? undefined : { kind: 'admit-status', state, remainingMs, reason };
+  return state === undefined || remainingMs === undefined || reason === undefined
+    ? undefined
+    : { kind: 'admit-status', state, remainingMs, reason };
 }
 
 const welcomeForm: DocumentCodec<Welcome> = {

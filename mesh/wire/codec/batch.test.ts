@@ -27,16 +27,21 @@ const entriesOf = (batch: Pick<Frame, 'type' | 'channel' | 'flags'>, payload: Ui
   if ('kind' in outcome) throw new Error(outcome.why);
   return outcome;
 };
-const decoded = (batch: Batch): unknown[] => entriesOf(batch, batch.payload).map(({ type, payload }) => decodeMessage(type, payload));
+const decoded = (batch: Batch): unknown[] =>
+  entriesOf(batch, batch.payload).map(({ type, payload }) => decodeMessage(type, payload));
 
 describe('decoding', () => {
   test.each(batches.accepted.map((vector) => [vector.name, vector] as const))('W-7 %s', (_name, vector) => {
     const entries = entriesOf({ type: vector.type, channel: vector.channel, flags: FLAG.BATCH }, bytes(vector.hex));
-    expect(entries.map(({ type, channel, payload }) => ({ type, channel, payload: `h'${hex(payload)}'` }))).toEqual(vector.value);
+    expect(entries.map(({ type, channel, payload }) => ({ type, channel, payload: `h'${hex(payload)}'` }))).toEqual(
+      vector.value,
+    );
   });
 
   test.each(batches.refused.map((vector) => [vector.name, vector] as const))('W-7 refused: %s', (_name, vector) => {
-    expect(messagesOf({ type: vector.type, channel: vector.channel, flags: FLAG.BATCH }, bytes(vector.hex))).toMatchObject({
+    expect(
+      messagesOf({ type: vector.type, channel: vector.channel, flags: FLAG.BATCH }, bytes(vector.hex)),
+    ).toMatchObject({
       kind: 'refused',
       code: vector.error,
     });
@@ -107,7 +112,8 @@ describe('writing', () => {
 
   test('W-7 a full batch refuses the next message and keeps what it has', () => {
     const writer = new BatchWriter();
-    for (let index = 0; index < BATCH_ENTRIES_MAX; index += 1) expect(writer.add({ kind: 'cancel', id: index })).toBe(true);
+    for (let index = 0; index < BATCH_ENTRIES_MAX; index += 1)
+      expect(writer.add({ kind: 'cancel', id: index })).toBe(true);
     expect(writer.add({ kind: 'cancel', id: 0 })).toBe(false);
     const batch = writer.take()!;
     expect(entriesOf(batch, batch.payload)).toHaveLength(BATCH_ENTRIES_MAX);

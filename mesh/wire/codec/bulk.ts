@@ -34,7 +34,14 @@ function readOffer(reader: RmpReader): BulkOffer | undefined {
   const bytes = purpose === undefined ? undefined : reader.uint();
   const chunkBytes = bytes === undefined ? undefined : reader.uint(CHUNK_BYTES_MAX);
   const digests = chunkBytes === undefined ? undefined : reader.bin();
-  if (id === undefined || purpose === undefined || bytes === undefined || chunkBytes === undefined || digests === undefined) return undefined;
+  if (
+    id === undefined ||
+    purpose === undefined ||
+    bytes === undefined ||
+    chunkBytes === undefined ||
+    digests === undefined
+  )
+    return undefined;
   const chunkCount = chunkBytes === 0 ? Number.NaN : Math.ceil(bytes / chunkBytes);
   const fits = chunkCount <= CHUNKS_MAX && digests.length === chunkCount * DIGEST_BYTES;
   return fits ? { kind: 'bulk-offer', id, purpose, bytes, chunkBytes, digests } : undefined;
@@ -54,7 +61,11 @@ export function decodeBulkChunk(payload: Uint8Array): Decoded<BulkChunk> {
   const index = id === undefined ? undefined : reader.uint(CHUNKS_MAX - 1);
   const data = index === undefined ? undefined : reader.bin();
   const fits = data !== undefined && data.length <= CHUNK_BYTES_MAX;
-  return complete('BULK_CHUNK', reader, id === undefined || index === undefined || !fits ? undefined : { kind: 'bulk-chunk', id, index, data });
+  return complete(
+    'BULK_CHUNK',
+    reader,
+    id === undefined || index === undefined || !fits ? undefined : { kind: 'bulk-chunk', id, index, data },
+  );
 }
 
 /** `[id, state, next]`. */
@@ -70,5 +81,9 @@ export function decodeBulkAck(payload: Uint8Array): Decoded<BulkAck> {
   const id = reader.arrayHead() === 3 ? reader.uint() : undefined;
   const state = id === undefined ? undefined : ackStates[reader.uint(ackStates.length - 1) ?? ackStates.length];
   const next = state === undefined ? undefined : reader.uint(CHUNKS_MAX);
-  return complete('BULK_ACK', reader, id === undefined || state === undefined || next === undefined ? undefined : { kind: 'bulk-ack', id, state, next });
+  return complete(
+    'BULK_ACK',
+    reader,
+    id === undefined || state === undefined || next === undefined ? undefined : { kind: 'bulk-ack', id, state, next },
+  );
 }

@@ -118,7 +118,11 @@ export function decodeErr(payload: Uint8Array): Decoded<Err> {
   const id = reader.arrayHead() === 3 ? reader.uint() : undefined;
   const code = id === undefined ? undefined : reader.str(NAME_BYTES_MAX);
   const text = code === undefined ? undefined : reader.str(TEXT_BYTES_MAX);
-  return complete('ERR', reader, id === undefined || code === undefined || text === undefined ? undefined : { kind: 'err', id, code, text });
+  return complete(
+    'ERR',
+    reader,
+    id === undefined || code === undefined || text === undefined ? undefined : { kind: 'err', id, code, text },
+  );
 }
 
 /** `[id]`. */

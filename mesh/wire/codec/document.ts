@@ -23,7 +23,10 @@ export function decodeDocument<T>(form: DocumentCodec<T>, bytes: Uint8Array): De
   if (outcome.kind === 'refused') return malformed(form.name, `${outcome.error} at byte ${String(outcome.offset)}`);
   const map = mapOf(outcome.value);
   if (map === undefined) return malformed(form.name, 'it is not a map');
-  if (form.fields !== null && !hasOnly(map, form.fields)) return malformed(form.name, 'it has a field that version 1 does not know');
+  if (form.fields !== null && !hasOnly(map, form.fields))
+    return malformed(form.name, 'it has a field that version 1 does not know');
   const message = form.read(map);
-  return message === undefined ? malformed(form.name, 'a field is missing, of the wrong type or out of bounds') : decoded(message);
+  return message === undefined
+    ? malformed(form.name, 'a field is missing, of the wrong type or out of bounds')
+    : decoded(message);
 }

@@ -20,7 +20,10 @@ export function encodeHandshakePayload(payload: HandshakePayload): Uint8Array {
   return encodeRmp({
     ad: payload.seenAt,
     boot: signed(payload.boot),
-    est: establishment.kind === 'events' ? establishment.events.map(signed) : { d: establishment.digest, n: establishment.count },
+    est:
+      establishment.kind === 'events'
+        ? establishment.events.map(signed)
+        : { d: establishment.digest, n: establishment.count },
     hwq: payload.hardwareQuote ?? undefined,
     lg: [payload.ledger.term, payload.ledger.commit],
     nm: payload.name,
@@ -52,12 +55,26 @@ function readPayload(map: RmpMap): HandshakePayload | undefined {
   const resume = map.has('rs') ? resumeOf(map.get('rs')) : null;
   const hardwareQuote = map.has('hwq') ? binField(map, 'hwq') : null;
   const record = map.has('rec') ? binField(map, 'rec') : null;
-  if (establishment === undefined || boot === undefined || binding === undefined || term === undefined || commit === undefined) return undefined;
+  if (
+    establishment === undefined ||
+    boot === undefined ||
+    binding === undefined ||
+    term === undefined ||
+    commit === undefined
+  )
+    return undefined;
   const name = map.has('nm') ? strField(map, 'nm', NAME_BYTES_MAX) : null;
   const seenAt = map.has('ad') ? strField(map, 'ad', NAME_BYTES_MAX) : null;
   const settlement = map.has('st') ? signedOf(map.get('st')) : null;
   if (settlement === undefined) return undefined;
-  if (resume === undefined || hardwareQuote === undefined || record === undefined || name === undefined || seenAt === undefined) return undefined;
+  if (
+    resume === undefined ||
+    hardwareQuote === undefined ||
+    record === undefined ||
+    name === undefined ||
+    seenAt === undefined
+  )
+    return undefined;
   return {
     kind: 'handshake-payload',
     establishment,
@@ -101,11 +118,15 @@ export function resumeOf(value: RmpValue | undefined): ResumeBlock | undefined {
   const peerCheckpoint = orNull(list[1], signedOf);
   const sent = positionOf(list[2]);
   const received = orNull(list[3], positionOf);
-  if (ownCheckpoint === undefined || peerCheckpoint === undefined || sent === undefined || received === undefined) return undefined;
+  if (ownCheckpoint === undefined || peerCheckpoint === undefined || sent === undefined || received === undefined)
+    return undefined;
   return { ownCheckpoint, peerCheckpoint, sent, received };
 }
 
-function orNull<T>(value: RmpValue | undefined, read: (value: RmpValue | undefined) => T | undefined): T | null | undefined {
+function orNull<T>(
+  value: RmpValue | undefined,
+  read: (value: RmpValue | undefined) => T | undefined,
+): T | null | undefined {
   return value === null ? null : read(value);
 }
 
@@ -119,7 +140,8 @@ function positionOf(value: RmpValue | undefined): Position | undefined {
   const nonce = binOf(list?.[1], NONCE_BYTES);
   const sequence = intOf(list?.[2]);
   const head = binOf(list?.[3], DIGEST_BYTES);
-  if (incarnation === undefined || nonce === undefined || sequence === undefined || head === undefined) return undefined;
+  if (incarnation === undefined || nonce === undefined || sequence === undefined || head === undefined)
+    return undefined;
   return { incarnation, nonce, sequence, head };
 }
 

@@ -32,7 +32,10 @@ export function encodeHello(hello: Hello): Uint8Array {
 
 export function decodeHello(payload: Uint8Array): Decoded<Hello> {
   if (payload.length > HELLO_BYTES_MAX) {
-    return refused('FRAME_SIZE', `HELLO of ${String(payload.length)} bytes exceeds the limit of ${String(HELLO_BYTES_MAX)}`);
+    return refused(
+      'FRAME_SIZE',
+      `HELLO of ${String(payload.length)} bytes exceeds the limit of ${String(HELLO_BYTES_MAX)}`,
+    );
   }
   return decodeDocument(form, payload);
 }
@@ -46,7 +49,14 @@ function readHello(map: RmpMap): Hello | undefined {
   const random = binField(map, 'r', HELLO_RANDOM_BYTES);
   const versions = versionsOf(map);
   const tokenId = binField(map, 'tid', TOKEN_ID_BYTES) ?? null;
-  if (meshTag === undefined || mode === undefined || features === undefined || random === undefined || versions === undefined) return undefined;
+  if (
+    meshTag === undefined ||
+    mode === undefined ||
+    features === undefined ||
+    random === undefined ||
+    versions === undefined
+  )
+    return undefined;
   const answer = !Array.isArray(map.get('v'));
   // Only an initiator in mode 1 names a token.
   if ((tokenId !== null) !== (mode === 1 && !answer) || (tokenId === null && map.has('tid'))) return undefined;
@@ -62,5 +72,7 @@ function versionsOf(map: RmpMap): readonly number[] | undefined {
   const single = intField(map, 'v', 1, VERSION_MAX);
   if (single !== undefined) return [single];
   const versions = listField(map, 'v', VERSIONS_OFFERED_MAX)?.map((item) => intOf(item, 1, VERSION_MAX));
-  return versions !== undefined && versions.length > 0 && versions.every((item) => item !== undefined) ? versions : undefined;
+  return versions !== undefined && versions.length > 0 && versions.every((item) => item !== undefined)
+    ? versions
+    : undefined;
 }

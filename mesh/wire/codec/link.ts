@@ -72,7 +72,9 @@ function readVoid(reader: RmpReader): Void | undefined {
   const from = reader.uint();
   const to = from === undefined ? undefined : reader.uint();
   const head = to === undefined ? undefined : reader.bin(DIGEST_BYTES);
-  return from === undefined || to === undefined || head === undefined || to < from ? undefined : { kind: 'void', from, to, head };
+  return from === undefined || to === undefined || head === undefined || to < from
+    ? undefined
+    : { kind: 'void', from, to, head };
 }
 
 /** `[[kind, body, sig], …]`. */
@@ -117,7 +119,11 @@ export function decodeEstFetch(payload: Uint8Array): Decoded<EstFetch> {
   const reader = new RmpReader(payload);
   const aid = reader.arrayHead() === 2 ? reader.bin(DIGEST_BYTES) : undefined;
   const from = aid === undefined ? undefined : reader.uint();
-  return complete('EST_FETCH', reader, aid === undefined || from === undefined ? undefined : { kind: 'est-fetch', aid, from });
+  return complete(
+    'EST_FETCH',
+    reader,
+    aid === undefined || from === undefined ? undefined : { kind: 'est-fetch', aid, from },
+  );
 }
 
 /** `[aid, from, [[body, sig], …]]`. */
@@ -133,5 +139,9 @@ export function decodeEst(payload: Uint8Array): Decoded<Est> {
   const aid = reader.arrayHead() === 3 ? reader.bin(DIGEST_BYTES) : undefined;
   const from = aid === undefined ? undefined : reader.uint();
   const events = from === undefined ? undefined : readSignedList(reader, ESTABLISHMENT_EVENTS_MAX);
-  return complete('EST', reader, aid === undefined || from === undefined || events === undefined ? undefined : { kind: 'est', aid, from, events });
+  return complete(
+    'EST',
+    reader,
+    aid === undefined || from === undefined || events === undefined ? undefined : { kind: 'est', aid, from, events },
+  );
 }

@@ -25,20 +25,26 @@ describe('decoders against hostile bytes', () => {
 
   test('W-1 W-2 a valid message with bytes changed is refused, or is another message in canonical form', () => {
     fc.assert(
-      fc.property(fc.constantFrom(...seeds), fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 }), (seed, changes) => {
-        const changed = seed.bytes.slice();
-        for (const [at, byte] of changes) changed[at % changed.length] = byte;
-        const outcome = decodeMessage(seed.type, changed);
-        // HELLO alone tolerates fields of the future; they are not kept.
-        if (outcome.kind === 'ok' && seed.type !== MESSAGE_TYPE.HELLO) expect(hex(encodeMessage(outcome.message))).toBe(hex(changed));
-      }),
+      fc.property(
+        fc.constantFrom(...seeds),
+        fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 }),
+        (seed, changes) => {
+          const changed = seed.bytes.slice();
+          for (const [at, byte] of changes) changed[at % changed.length] = byte;
+          const outcome = decodeMessage(seed.type, changed);
+          // HELLO alone tolerates fields of the future; they are not kept.
+          if (outcome.kind === 'ok' && seed.type !== MESSAGE_TYPE.HELLO)
+            expect(hex(encodeMessage(outcome.message))).toBe(hex(changed));
+        },
+      ),
       { numRuns: 20_000 },
     );
   });
 
   test('W-2 a valid message cut short or lengthened is refused', () => {
     for (const seed of seeds) {
-      for (let length = 0; length < seed.bytes.length; length += 1) expect(decodeMessage(seed.type, seed.bytes.subarray(0, length)).kind).toBe('refused');
+      for (let length = 0; length < seed.bytes.length; length += 1)
+        expect(decodeMessage(seed.type, seed.bytes.subarray(0, length)).kind).toBe('refused');
       const longer = new Uint8Array(seed.bytes.length + 1);
       longer.set(seed.bytes);
       expect(decodeMessage(seed.type, longer).kind).toBe('refused');

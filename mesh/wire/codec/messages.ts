@@ -4,8 +4,22 @@
  */
 import { unreachable } from '#core/errors/assert.ts';
 import { RmpWriter } from '#core/msgpack/writer.ts';
-import { decodeAdmitReq, decodeAdmitStatus, decodeWelcome, encodeAdmitReq, encodeAdmitStatus, encodeWelcome } from './admission.ts';
-import { decodeBulkAck, decodeBulkChunk, decodeBulkOffer, writeBulkAck, writeBulkChunk, writeBulkOffer } from './bulk.ts';
+import {
+  decodeAdmitReq,
+  decodeAdmitStatus,
+  decodeWelcome,
+  encodeAdmitReq,
+  encodeAdmitStatus,
+  encodeWelcome,
+} from './admission.ts';
+import {
+  decodeBulkAck,
+  decodeBulkChunk,
+  decodeBulkOffer,
+  writeBulkAck,
+  writeBulkChunk,
+  writeBulkOffer,
+} from './bulk.ts';
 import * as call from './call.ts';
 import { decodeHello, encodeHello } from './hello.ts';
 import * as link from './link.ts';
@@ -110,7 +124,10 @@ export function writeMessage(writer: RmpWriter, message: Message): void {
   }
 }
 
-const decoders: ReadonlyMap<number, (payload: Uint8Array) => Decoded<Message>> = new Map<number, (payload: Uint8Array) => Decoded<Message>>([
+const decoders: ReadonlyMap<number, (payload: Uint8Array) => Decoded<Message>> = new Map<
+  number,
+  (payload: Uint8Array) => Decoded<Message>
+>([
   [MESSAGE_TYPE.HELLO, decodeHello],
   [MESSAGE_TYPE.ACCEPT, decodeAccept],
   [MESSAGE_TYPE.REJECT, decodeReject],
@@ -140,5 +157,7 @@ const decoders: ReadonlyMap<number, (payload: Uint8Array) => Decoded<Message>> =
 /** Decode a payload by its type; the caller has dropped ignorable types (0x80 and above) before. */
 export function decodeMessage(type: number, payload: Uint8Array): Decoded<Message> {
   const decode = decoders.get(type);
-  return decode === undefined ? refused('FRAME_TYPE', `${messageTypeName(type)} is not a message that can be decoded here`) : decode(payload);
+  return decode === undefined
+    ? refused('FRAME_TYPE', `${messageTypeName(type)} is not a message that can be decoded here`)
+    : decode(payload);
 }

@@ -45,15 +45,28 @@ export function decodeReject(payload: Uint8Array): Decoded<Reject> {
 
 /** The payload of a BYE frame. */
 export function encodeBye(bye: Bye): Uint8Array {
-  return encodeRmp({ ck: bye.checkpoint === null ? undefined : [bye.checkpoint.body, bye.checkpoint.sig], code: bye.code });
+  return encodeRmp({
+    ck: bye.checkpoint === null ? undefined : [bye.checkpoint.body, bye.checkpoint.sig],
+    code: bye.code,
+  });
 }
 
 export function decodeBye(payload: Uint8Array): Decoded<Bye> {
   return decodeDocument(byeForm, payload);
 }
 
-const acceptForm: DocumentCodec<Accept> = { name: 'ACCEPT', fields: ['id', 'lim', 'lv', 'pf', 'rl', 'rs', 'rv'], mode: 'signed', read: readAccept };
-const rejectForm: DocumentCodec<Reject> = { name: 'REJECT', fields: ['code', 'ev', 'ra'], mode: 'signed', read: readReject };
+const acceptForm: DocumentCodec<Accept> = {
+  name: 'ACCEPT',
+  fields: ['id', 'lim', 'lv', 'pf', 'rl', 'rs', 'rv'],
+  mode: 'signed',
+  read: readAccept,
+};
+const rejectForm: DocumentCodec<Reject> = {
+  name: 'REJECT',
+  fields: ['code', 'ev', 'ra'],
+  mode: 'signed',
+  read: readReject,
+};
 const byeForm: DocumentCodec<Bye> = { name: 'BYE', fields: ['ck', 'code'], mode: 'signed', read: readBye };
 
 function readAccept(map: RmpMap): Accept | undefined {
@@ -84,8 +97,16 @@ function levelOf(map: RmpMap): Accept['level'] | undefined {
 
 function limitsOf(map: RmpMap): Accept['limits'] | undefined {
   const [payloadBytesMax, framesPerSecond, bytesPerSecond, ...more] = listField(map, 'lim', 3) ?? [];
-  if (typeof payloadBytesMax !== 'number' || typeof framesPerSecond !== 'number' || typeof bytesPerSecond !== 'number' || more.length > 0) return undefined;
-  return payloadBytesMax >= 0 && framesPerSecond >= 0 && bytesPerSecond >= 0 ? { payloadBytesMax, framesPerSecond, bytesPerSecond } : undefined;
+  if (
+    typeof payloadBytesMax !== 'number' ||
+    typeof framesPerSecond !== 'number' ||
+    typeof bytesPerSecond !== 'number' ||
+    more.length > 0
+  )
+    return undefined;
+  return payloadBytesMax >= 0 && framesPerSecond >= 0 && bytesPerSecond >= 0
+    ? { payloadBytesMax, framesPerSecond, bytesPerSecond }
+    : undefined;
 }
 
 function readReject(map: RmpMap): Reject | undefined {

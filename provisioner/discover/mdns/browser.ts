@@ -78,7 +78,8 @@ export class MdnsBrowser {
   askUnlessAsked(withinMs: Millis): void {
     const questions = this.#options.types.map((type): MdnsQuestion => ({ name: `${type}.local`, type: 'PTR' }));
     for (const link of this.#links.values())
-      if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs) link.query(questions, this.#knownAnswers(link));
+      if (performance.now() - (this.#askedAt.get(link.interface) ?? -Infinity) >= withinMs)
+        link.query(questions, this.#knownAnswers(link));
   }
 
   /** Ask further questions on every link (host names, reverse lookups); answers come through `onRecords`. */
@@ -110,7 +111,12 @@ export class MdnsBrowser {
     const now = Date.now();
     return this.#cache
       .list()
-      .filter((service) => service.interface === link.interface && service.host !== null && now < (service.lastSeenAt + service.expiresAt) / 2)
+      .filter(
+        (service) =>
+          service.interface === link.interface &&
+          service.host !== null &&
+          now < (service.lastSeenAt + service.expiresAt) / 2,
+      )
       .map(({ instance, type, expiresAt }) => ({
         type: 'PTR',
         name: `${type}.local`,
@@ -126,14 +132,19 @@ export class MdnsBrowser {
         onProblem(problem, verdict.name);
       },
       onQuestions: (questions, from, answeredByAll) => {
-        const isOurs = this.#options.types.every((ours) => questions.some(({ name, type }) => type === 'PTR' && name.toLowerCase() === `${ours}.local`));
-        if (isOurs && answeredByAll && isOnInterface(from, verdict.ipv4)) this.#askedAt.set(verdict.name, performance.now());
+        const isOurs = this.#options.types.every((ours) =>
+          questions.some(({ name, type }) => type === 'PTR' && name.toLowerCase() === `${ours}.local`),
+        );
+        if (isOurs && answeredByAll && isOnInterface(from, verdict.ipv4))
+          this.#askedAt.set(verdict.name, performance.now());
         onQuestions?.(questions, from, verdict.name);
       },
       onRecords: (records, from) => {
         if (this.#closed) return;
         // Every socket of the group hears every interface: attribute by subnet, and take each packet only once.
-        const heardOn = this.#verdicts.find((candidate) => candidate.used && isOnInterface(from, candidate.ipv4))?.name ?? verdict.name;
+        const heardOn =
+          this.#verdicts.find((candidate) => candidate.used && isOnInterface(from, candidate.ipv4))?.name ??
+          verdict.name;
         if (heardOn !== verdict.name && this.interfaces().includes(heardOn)) return;
         onRecords?.(records, from, verdict.name);
         const change = this.#cache.absorb(records, from, verdict.name, Date.now());

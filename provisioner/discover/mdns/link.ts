@@ -6,9 +6,21 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { Server } from 'bonjour-service/dist/lib/mdns-server.js';
 import { assert } from '#core/errors/assert.ts';
 import { type InterfaceAddress, isOnInterface } from '#provisioner/network/interfaces.ts';
-import { ANNOUNCE_DELAYS_MS, KNOWN_ANSWERS_MAX, QUESTIONS_PER_PACKET_MAX, RESPONSES_PER_SECOND_MAX } from '#provisioner/discover/mdns/limits.ts';
+import {
+  ANNOUNCE_DELAYS_MS,
+  KNOWN_ANSWERS_MAX,
+  QUESTIONS_PER_PACKET_MAX,
+  RESPONSES_PER_SECOND_MAX,
+} from '#provisioner/discover/mdns/limits.ts';
 import { PacketGuard } from '#provisioner/discover/mdns/packet-guard.ts';
-import { type Advertisement, type MdnsQuestion, type MdnsRecord, questionsIn, recordsIn, recordsOf } from '#provisioner/discover/mdns/records.ts';
+import {
+  type Advertisement,
+  type MdnsQuestion,
+  type MdnsRecord,
+  questionsIn,
+  recordsIn,
+  recordsOf,
+} from '#provisioner/discover/mdns/records.ts';
 import { type MdnsResponse, Responder } from '#provisioner/discover/mdns/responder.ts';
 
 const MDNS_PORT = 5_353;
@@ -17,9 +29,19 @@ const MDNS_PORT = 5_353;
 interface MulticastSocket {
   on(event: string, listener: (packet: unknown, from: RemoteInfo) => void): unknown;
   removeAllListeners(event: string): unknown;
-  query(query: { questions: readonly MdnsQuestion[]; answers: readonly MdnsRecord[] }, sent: (error?: Error | null) => void): void;
-  respond(response: { answers: readonly MdnsRecord[]; additionals?: readonly MdnsRecord[] }, sent: (error?: Error | null) => void): void;
-  respond(response: MdnsResponse & { id: number; questions: readonly MdnsQuestion[] }, to: RemoteInfo, sent: (error?: Error | null) => void): void;
+  query(
+    query: { questions: readonly MdnsQuestion[]; answers: readonly MdnsRecord[] },
+    sent: (error?: Error | null) => void,
+  ): void;
+  respond(
+    response: { answers: readonly MdnsRecord[]; additionals?: readonly MdnsRecord[] },
+    sent: (error?: Error | null) => void,
+  ): void;
+  respond(
+    response: MdnsResponse & { id: number; questions: readonly MdnsQuestion[] },
+    to: RemoteInfo,
+    sent: (error?: Error | null) => void,
+  ): void;
   destroy(done: () => void): void;
 }
 
@@ -80,7 +102,10 @@ export class MdnsLink {
   query(questions: readonly MdnsQuestion[], known: readonly Extract<MdnsRecord, { type: 'PTR' }>[] = []): void {
     const sendable = questions.filter(({ name }) => isSendable(name));
     if (sendable.length > 0)
-      this.#mdns.query({ questions: sendable, answers: known.filter(({ data }) => isSendable(data)).slice(0, KNOWN_ANSWERS_MAX) }, this.#sent);
+      this.#mdns.query(
+        { questions: sendable, answers: known.filter(({ data }) => isSendable(data)).slice(0, KNOWN_ANSWERS_MAX) },
+        this.#sent,
+      );
   }
 
   /** Publish, replacing what was published before; announced now and twice again. Another instance's records are revoked. */
@@ -135,7 +160,8 @@ export class MdnsLink {
     const questions = asked.filter(({ name }) => isSendable(name)).slice(0, QUESTIONS_PER_PACKET_MAX);
     const reply = this.#responder.legacyReply(questions);
     const now = performance.now();
-    if (now >= this.#responsesResetAt) [this.#responsesLeft, this.#responsesResetAt] = [RESPONSES_PER_SECOND_MAX, now + 1_000];
+    if (now >= this.#responsesResetAt)
+      [this.#responsesLeft, this.#responsesResetAt] = [RESPONSES_PER_SECOND_MAX, now + 1_000];
     if (reply.answers.length === 0 || this.#responsesLeft <= 0) return;
     this.#responsesLeft -= 1;
     this.#mdns.respond({ id, questions, ...reply }, to, this.#sent);
@@ -164,10 +190,18 @@ function guard(udp: Socket): void {
   assert(decoders.length > 0, 'the multicast library listens to the socket it was given');
   udp.removeAllListeners('message');
   udp.on('message', (bytes: Buffer, from: RemoteInfo) => {
-    if (packets.admits(bytes, performance.now())) for (const decode of decoders) Reflect.apply(decode, udp, [bytes, from]);
+    if (packets.admits(bytes, performance.now()))
+      for (const decode of decoders) Reflect.apply(decode, udp, [bytes, from]);
   });
 }
 
 function isMulticastSocket(value: unknown): value is MulticastSocket {
-  return typeof value === 'object' && value !== null && 'query' in value && 'respond' in value && 'destroy' in value && 'removeAllListeners' in value;
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    'query' in value &&
+    'respond' in value &&
+    'destroy' in value &&
+    'removeAllListeners' in value
+  );
 }

@@ -2,7 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { SERVICES_MAX } from '#provisioner/discover/mdns/limits.ts';
 import { answersTo, type MdnsRecord, questionsIn, recordsIn, recordsOf } from '#provisioner/discover/mdns/records.ts';
 import { ServiceCache } from '#provisioner/discover/mdns/service-cache.ts';
-import { type AgentProperties, decodeTxt, encodeTxt, instanceName, ROBONET_SERVICE } from '#provisioner/discover/mdns/txt.ts';
+import {
+  type AgentProperties,
+  decodeTxt,
+  encodeTxt,
+  instanceName,
+  ROBONET_SERVICE,
+} from '#provisioner/discover/mdns/txt.ts';
 
 const properties: AgentProperties = {
   meshTag: '0123456789abcdef',
@@ -13,13 +19,21 @@ const properties: AgentProperties = {
   agentVersion: '0.1.0',
   pending: null,
 };
-const advertisement = { instance: 'robonet-abcdefghijkl', type: ROBONET_SERVICE, host: 'robonet-abcdefghijkl.local', port: 7_411, txt: encodeTxt(properties) };
+const advertisement = {
+  instance: 'robonet-abcdefghijkl',
+  type: ROBONET_SERVICE,
+  host: 'robonet-abcdefghijkl.local',
+  port: 7_411,
+  txt: encodeTxt(properties),
+};
 const own = recordsOf(advertisement, ['10.0.0.5']);
 
 describe('our own records', () => {
   it("answer a browse with everything a browser asks next, and only this interface's addresses", () => {
     const { answers, additionals } = answersTo({ name: '_ROBONET._tcp.local', type: 'PTR' }, own);
-    expect(answers).toEqual([expect.objectContaining({ type: 'PTR', data: 'robonet-abcdefghijkl._robonet._tcp.local' })]);
+    expect(answers).toEqual([
+      expect.objectContaining({ type: 'PTR', data: 'robonet-abcdefghijkl._robonet._tcp.local' }),
+    ]);
     expect(additionals.map((record) => record.type)).toEqual(['SRV', 'TXT', 'A']);
   });
   it('answer for the host name and stay silent about others', () => {
@@ -34,7 +48,13 @@ describe('a service cache', () => {
     const { changed, questions } = cache.absorb(own, '10.0.0.5', 'eth0', 1_000);
     expect(questions).toEqual([]);
     expect(changed).toEqual([
-      expect.objectContaining({ instance: 'robonet-abcdefghijkl', host: 'robonet-abcdefghijkl.local', port: 7_411, from: '10.0.0.5', addresses: ['10.0.0.5'] }),
+      expect.objectContaining({
+        instance: 'robonet-abcdefghijkl',
+        host: 'robonet-abcdefghijkl.local',
+        port: 7_411,
+        from: '10.0.0.5',
+        addresses: ['10.0.0.5'],
+      }),
     ]);
     expect(decodeTxt(changed[0]?.txt ?? new Map())).toEqual(properties);
   });
@@ -73,7 +93,12 @@ describe('a service cache', () => {
 
   it('expires what is not confirmed, however long it claims to live', () => {
     const cache = new ServiceCache([ROBONET_SERVICE]);
-    cache.absorb([{ type: 'PTR', name: '_robonet._tcp.local', ttl: 4_000_000_000, data: 'x._robonet._tcp.local' }], '10.0.0.5', 'eth0', 0);
+    cache.absorb(
+      [{ type: 'PTR', name: '_robonet._tcp.local', ttl: 4_000_000_000, data: 'x._robonet._tcp.local' }],
+      '10.0.0.5',
+      'eth0',
+      0,
+    );
     expect(cache.expire(74 * 60_000)).toEqual([]);
     expect(cache.expire(76 * 60_000)).toHaveLength(1);
   });
@@ -81,7 +106,12 @@ describe('a service cache', () => {
   it('remembers at most its limit of services under a flood', () => {
     const cache = new ServiceCache([ROBONET_SERVICE]);
     for (let index = 0; index < SERVICES_MAX + 50; index += 1) {
-      cache.absorb([{ type: 'PTR', name: '_robonet._tcp.local', ttl: 120, data: `n${String(index)}._robonet._tcp.local` }], '10.0.0.5', 'eth0', 0);
+      cache.absorb(
+        [{ type: 'PTR', name: '_robonet._tcp.local', ttl: 120, data: `n${String(index)}._robonet._tcp.local` }],
+        '10.0.0.5',
+        'eth0',
+        0,
+      );
     }
     expect(cache.list()).toHaveLength(SERVICES_MAX);
   });
@@ -124,7 +154,9 @@ describe('hostile packets', () => {
     };
     const waiting: AgentProperties = { ...properties, meshTag: null, state: 'unjoined', pending };
     expect(decodeTxt(encodeTxt(waiting))).toEqual(waiting);
-    expect(decodeTxt(new Map([...encodeTxt(waiting), ['hw', 'x\u001b[2J'], ['ram', '-1'], ['mac', 'x']]))?.pending).toEqual({
+    expect(
+      decodeTxt(new Map([...encodeTxt(waiting), ['hw', 'x\u001b[2J'], ['ram', '-1'], ['mac', 'x']]))?.pending,
+    ).toEqual({
       reason: pending.reason,
       model: null,
       memoryMebibytes: null,

@@ -22,7 +22,8 @@ describe('the guard of multicast packets', () => {
 
   test('lets so many pass a second, and again in the next', () => {
     const guard = new PacketGuard();
-    const admitted = (now: number): number => Array.from({ length: 500 }, () => guard.admits(packet(0, 0, 8), now)).filter(Boolean).length;
+    const admitted = (now: number): number =>
+      Array.from({ length: 500 }, () => guard.admits(packet(0, 0, 8), now)).filter(Boolean).length;
     expect(admitted(5)).toBe(PACKETS_PER_SECOND_MAX);
     expect(admitted(900)).toBe(0);
     expect(admitted(1_006)).toBe(PACKETS_PER_SECOND_MAX);

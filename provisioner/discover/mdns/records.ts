@@ -5,8 +5,19 @@ import { HOST_TTL_S, RECORDS_PER_PACKET_MAX, SERVICE_TTL_S } from '#provisioner/
 /** A record that has the form its type asks for. */
 export type MdnsRecord =
   | { readonly type: 'PTR'; readonly name: string; readonly ttl: number; readonly data: string }
-  | { readonly type: 'A' | 'AAAA'; readonly flush?: boolean; readonly name: string; readonly ttl: number; readonly data: string }
-  | { readonly type: 'SRV'; readonly name: string; readonly ttl: number; readonly data: { readonly target: string; readonly port: number } }
+  | {
+      readonly type: 'A' | 'AAAA';
+      readonly flush?: boolean;
+      readonly name: string;
+      readonly ttl: number;
+      readonly data: string;
+    }
+  | {
+      readonly type: 'SRV';
+      readonly name: string;
+      readonly ttl: number;
+      readonly data: { readonly target: string; readonly port: number };
+    }
   | { readonly type: 'TXT'; readonly name: string; readonly ttl: number; readonly data: readonly Uint8Array[] };
 
 export interface MdnsQuestion {
@@ -31,7 +42,9 @@ const META = '_services._dns-sd._udp.local';
 /** The well-formed records of a decoded packet, answers and additionals together, bounded. */
 export function recordsIn(packet: unknown): readonly MdnsRecord[] {
   if (!isObject(packet)) return [];
-  const sections = [packet['answers'], packet['additionals']].flatMap((section): unknown[] => (Array.isArray(section) ? section : []));
+  const sections = [packet['answers'], packet['additionals']].flatMap((section): unknown[] =>
+    Array.isArray(section) ? section : [],
+  );
   return sections.slice(0, RECORDS_PER_PACKET_MAX).flatMap((record) => readRecord(record) ?? []);
 }
 
@@ -47,7 +60,12 @@ export function questionsIn(packet: unknown): readonly MdnsQuestion[] {
 
 function readRecord(record: unknown): MdnsRecord | undefined {
   if (!isObject(record)) return undefined;
-  const { name, ttl, type, data } = { name: record['name'], ttl: record['ttl'], type: record['type'], data: record['data'] };
+  const { name, ttl, type, data } = {
+    name: record['name'],
+    ttl: record['ttl'],
+    type: record['type'],
+    data: record['data'],
+  };
   if (typeof name !== 'string' || typeof ttl !== 'number' || name.length > 255) return undefined;
   if ((type === 'PTR' || type === 'A' || type === 'AAAA') && typeof data === 'string' && data.length <= 255)
     return { type, name, ttl, data, ...(record['flush'] === true ? { flush: true } : {}) };
@@ -94,7 +112,9 @@ export function answersTo(
   own: readonly MdnsRecord[],
 ): { readonly answers: readonly MdnsRecord[]; readonly additionals: readonly MdnsRecord[] } {
   const asked = question.name.toLowerCase();
-  const answers = own.filter((record) => record.name.toLowerCase() === asked && (question.type === 'ANY' || question.type === record.type));
+  const answers = own.filter(
+    (record) => record.name.toLowerCase() === asked && (question.type === 'ANY' || question.type === record.type),
+  );
   const additionals = answers.some((record) => record.type === 'PTR' && record.name !== META)
     ? own.filter((record) => !answers.includes(record) && record.name !== META)
     : [];

@@ -14,7 +14,12 @@ function announced() {
 }
 
 it('sets the cache-flush bit on unique records only', () => {
-  expect(announced().announcement.answers.flatMap(({ type, flush }) => (flush === true ? [type] : []))).toEqual(['SRV', 'TXT', 'A', 'A']);
+  expect(announced().announcement.answers.flatMap(({ type, flush }) => (flush === true ? [type] : []))).toEqual([
+    'SRV',
+    'TXT',
+    'A',
+    'A',
+  ]);
 });
 
 it('merges the queries of one second into one response, and delays shared answers', () => {
@@ -42,7 +47,9 @@ it('sends all addresses when one is unknown, since the response flushes the rest
 });
 
 it('answers a legacy query with short TTLs and no cache-flush bit', () => {
-  expect(announced().responder.legacyReply([{ name: 'pi._x._tcp.local', type: 'SRV' }]).answers).toEqual([{ ...own[1], ttl: 10 }]);
+  expect(announced().responder.legacyReply([{ name: 'pi._x._tcp.local', type: 'SRV' }]).answers).toEqual([
+    { ...own[1], ttl: 10 },
+  ]);
 });
 
 it('replaces cached addresses when a host announces new ones', () => {

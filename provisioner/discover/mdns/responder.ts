@@ -35,7 +35,12 @@ export class Responder {
   query(questions: readonly MdnsQuestion[], known: readonly MdnsRecord[], now: number, random: number): void {
     for (const { answers, additionals } of this.#match(questions)) {
       // All or none, because the cache-flush bit would evict the records left out.
-      if (answers.every((record) => known.some((other) => other.ttl >= record.ttl / 2 && identityOf(other) === identityOf(record)))) continue;
+      if (
+        answers.every((record) =>
+          known.some((other) => other.ttl >= record.ttl / 2 && identityOf(other) === identityOf(record)),
+        )
+      )
+        continue;
       for (const record of answers) this.#answers.add(record);
       for (const record of additionals) this.#additionals.add(record);
       // Many hosts answer for a shared record, so each waits 20 to 120 ms.
@@ -45,7 +50,10 @@ export class Responder {
 
   /** The pending response, with the cache-flush bit on unique records. */
   take(now: number): MdnsResponse {
-    const response = responseOf(this.#answers, this.#additionals, (record) => ({ ...record, flush: !isShared(record) }));
+    const response = responseOf(this.#answers, this.#additionals, (record) => ({
+      ...record,
+      flush: !isShared(record),
+    }));
     this.#clear();
     this.#sentAt = now;
     return response;
@@ -54,7 +62,8 @@ export class Responder {
   /** The unicast reply to an ordinary DNS client: short TTLs and no cache-flush bit. */
   legacyReply(questions: readonly MdnsQuestion[]): MdnsResponse {
     const matches = this.#match(questions);
-    const section = (name: keyof MdnsResponse): ReadonlySet<MdnsRecord> => new Set(matches.flatMap((match) => match[name]));
+    const section = (name: keyof MdnsResponse): ReadonlySet<MdnsRecord> =>
+      new Set(matches.flatMap((match) => match[name]));
     return responseOf(section('answers'), section('additionals'), (record) => ({ ...record, ttl: LEGACY_TTL_S }));
   }
 
@@ -69,8 +78,15 @@ export class Responder {
   }
 }
 
-function responseOf(answers: ReadonlySet<MdnsRecord>, additionals: ReadonlySet<MdnsRecord>, adjust: (record: MdnsRecord) => MdnsRecord): MdnsResponse {
-  return { answers: [...answers].map(adjust), additionals: [...additionals].filter((record) => !answers.has(record)).map(adjust) };
+function responseOf(
+  answers: ReadonlySet<MdnsRecord>,
+  additionals: ReadonlySet<MdnsRecord>,
+  adjust: (record: MdnsRecord) => MdnsRecord,
+): MdnsResponse {
+  return {
+    answers: [...answers].map(adjust),
+    additionals: [...additionals].filter((record) => !answers.has(record)).map(adjust),
+  };
 }
 
 function isShared(record: MdnsRecord): boolean {

@@ -40,7 +40,10 @@ export class ServiceCache {
   readonly #types: readonly string[];
   readonly #services = new Map<string, ServiceSighting>();
   /** Addresses by lower-case host name, with their expiry. */
-  readonly #hosts = new Map<string, { readonly addresses: readonly string[]; readonly heardAt: Millis; readonly expiresAt: Millis }>();
+  readonly #hosts = new Map<
+    string,
+    { readonly addresses: readonly string[]; readonly heardAt: Millis; readonly expiresAt: Millis }
+  >();
 
   constructor(types: readonly string[]) {
     this.#types = types;
@@ -55,7 +58,9 @@ export class ServiceCache {
     const touched = new Set<string>();
     const gone: ServiceSighting[] = [];
     const hosts = new Set<string>();
-    for (const record of records) if ((record.type === 'A' || record.type === 'AAAA') && this.#absorbAddress(record, now)) hosts.add(hostKey(record.name));
+    for (const record of records)
+      if ((record.type === 'A' || record.type === 'AAAA') && this.#absorbAddress(record, now))
+        hosts.add(hostKey(record.name));
     for (const record of records) {
       if (record.type === 'PTR') {
         const type = this.#types.find((candidate) => `${candidate}.local` === record.name.toLowerCase());
@@ -84,7 +89,10 @@ export class ServiceCache {
       const key = record.name.toLowerCase();
       const known = this.#services.get(key);
       if (known === undefined) continue;
-      const news = record.type === 'SRV' ? { host: record.data.target.replace(/\.$/, ''), port: record.data.port } : { txt: readTxt(record.data) };
+      const news =
+        record.type === 'SRV'
+          ? { host: record.data.target.replace(/\.$/, ''), port: record.data.port }
+          : { txt: readTxt(record.data) };
       this.#services.set(key, { ...known, ...news, from, interface: interfaceName, lastSeenAt: now });
       touched.add(key);
     }
@@ -108,13 +116,17 @@ export class ServiceCache {
   /** Removes and returns the expired services. */
   expire(now: Millis): readonly ServiceSighting[] {
     const gone: ServiceSighting[] = [];
-    for (const [key, service] of this.#services) if (service.expiresAt <= now && this.#services.delete(key)) gone.push(service);
+    for (const [key, service] of this.#services)
+      if (service.expiresAt <= now && this.#services.delete(key)) gone.push(service);
     for (const [key, host] of this.#hosts) if (host.expiresAt <= now) this.#hosts.delete(key);
     return gone;
   }
 
   /** Returns whether the host's addresses have changed. */
-  #absorbAddress({ name, data: address, ttl, flush }: Extract<MdnsRecord, { type: 'A' | 'AAAA' }>, now: Millis): boolean {
+  #absorbAddress(
+    { name, data: address, ttl, flush }: Extract<MdnsRecord, { type: 'A' | 'AAAA' }>,
+    now: Millis,
+  ): boolean {
     const key = hostKey(name);
     const known = this.#hosts.get(key);
     if (ttl === 0) {

@@ -51,7 +51,12 @@ export function encodeTxt(properties: AgentProperties): ReadonlyMap<string, stri
   ]);
 }
 
-function encodePending({ reason, model, memoryMebibytes, mac }: PendingProperties): readonly (readonly [string, string])[] {
+function encodePending({
+  reason,
+  model,
+  memoryMebibytes,
+  mac,
+}: PendingProperties): readonly (readonly [string, string])[] {
   const texts = { why: reason ?? '', hw: model, ram: memoryMebibytes?.toString() ?? null, mac };
   return Object.entries(texts).flatMap(([key, text]) => (text === null ? [] : [[key, cut(text)] as const]));
 }
@@ -59,21 +64,34 @@ function encodePending({ reason, model, memoryMebibytes, mac }: PendingPropertie
 /** As much of a text as fits, whole characters only. */
 function cut(text: string): string {
   const bytes = new TextEncoder().encode(text);
-  return bytes.length <= TEXT_BYTES_MAX ? text : `${new TextDecoder().decode(bytes.subarray(0, TEXT_BYTES_MAX - 3)).replace(/\ufffd+$/, '')}\u2026`;
+  return bytes.length <= TEXT_BYTES_MAX
+    ? text
+    : `${new TextDecoder().decode(bytes.subarray(0, TEXT_BYTES_MAX - 3)).replace(/\ufffd+$/, '')}\u2026`;
 }
 
 /** The properties, or `undefined` where they are of another version or not of the agreed form. */
 export function decodeTxt(txt: ReadonlyMap<string, string>): AgentProperties | undefined {
-  const [state, name, fingerprint, protocol, agentVersion] = ['st', 'n', 'fp', 'pv', 'av'].map((key) => txt.get(key) ?? '');
+  const [state, name, fingerprint, protocol, agentVersion] = ['st', 'n', 'fp', 'pv', 'av'].map(
+    (key) => txt.get(key) ?? '',
+  );
   const meshTag = txt.get('mt') ?? null;
   if (txt.get('v') !== TXT_VERSION || name === undefined || !isNodeName(name)) return undefined;
   if (state !== 'member' && state !== 'lobby' && state !== 'unjoined') return undefined;
   const isNobody = fingerprint === '' && state === 'unjoined' && txt.has('why');
-  if (fingerprint === undefined || !(isNobody || /^[A-Z2-7]{4}(?:-[A-Z2-7]{4}){3}$/i.test(fingerprint))) return undefined;
+  if (fingerprint === undefined || !(isNobody || /^[A-Z2-7]{4}(?:-[A-Z2-7]{4}){3}$/i.test(fingerprint)))
+    return undefined;
   if (meshTag !== null && !/^[0-9a-f]{16}$/.test(meshTag)) return undefined;
   if (protocol === undefined || !/^\d{1,3}$/.test(protocol)) return undefined;
   if (agentVersion === undefined || !/^[0-9A-Za-z.+-]{1,32}$/.test(agentVersion)) return undefined;
-  return { meshTag, state, name, fingerprint, protocolVersion: Number(protocol), agentVersion, pending: state === 'member' ? null : decodePending(txt) };
+  return {
+    meshTag,
+    state,
+    name,
+    fingerprint,
+    protocolVersion: Number(protocol),
+    agentVersion,
+    pending: state === 'member' ? null : decodePending(txt),
+  };
 }
 
 /** An unprintable text is left out, so that an odd model name does not hide a machine. */
@@ -86,7 +104,12 @@ function decodePending(txt: ReadonlyMap<string, string>): PendingProperties | nu
   };
   const memory = /^\d{1,8}$/.exec(txt.get('ram') ?? '');
   const mac = /^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/.exec(txt.get('mac') ?? '');
-  return { reason: text('why'), model: text('hw'), memoryMebibytes: memory === null ? null : Number(memory[0]), mac: mac === null ? null : mac[0] };
+  return {
+    reason: text('why'),
+    model: text('hw'),
+    memoryMebibytes: memory === null ? null : Number(memory[0]),
+    mac: mac === null ? null : mac[0],
+  };
 }
 
 /** The service instance and host name of the identity with this text form (`rn1…`). */

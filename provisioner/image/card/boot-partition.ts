@@ -19,10 +19,14 @@ export interface BootPartition {
 /** Uses no external program, so it works on every operating system. */
 export async function mountedPartition(folder: string): Promise<BootPartition> {
   const fail = (error: unknown): never => {
-    throw new Fault('RN-PROV-073', `the card at ${folder} cannot be used: ${error instanceof Error ? error.message : String(error)}`, {
-      next: 'Check that it is mounted, writable by you, not locked, and has 40 MB free. Then run the command again.',
-      cause: error,
-    });
+    throw new Fault(
+      'RN-PROV-073',
+      `the card at ${folder} cannot be used: ${error instanceof Error ? error.message : String(error)}`,
+      {
+        next: 'Check that it is mounted, writable by you, not locked, and has 40 MB free. Then run the command again.',
+        cause: error,
+      },
+    );
   };
   const names = (await readdir(folder).catch(fail)).map((name) => name.toLowerCase());
   const staged = (name: string): string => join(folder, `${name}.robonet-new`);

@@ -16,7 +16,8 @@ export class CloudConfig {
     const lines = splitLines(text);
     const { errors } = parseYaml(text);
     if (errors.length > 0) throw unusable(formatProblems(name, errors));
-    if (text.includes(UNDECODABLE)) throw unusable(`${name}:${lines.findIndex((line) => line.includes(UNDECODABLE)) + 1}: ${ENCODING_ADVICE}`);
+    if (text.includes(UNDECODABLE))
+      throw unusable(`${name}:${lines.findIndex((line) => line.includes(UNDECODABLE)) + 1}: ${ENCODING_ADVICE}`);
     this.#document = parseDocument(lines.join('\n'), { schema: 'failsafe' });
     if (isBlank(this.#document.contents)) this.#document.contents = new YAMLMap();
     if (!isMap(this.#document.contents)) throw unusable(`${name} does not consist of \`key: value\` lines`);
@@ -41,7 +42,9 @@ export class CloudConfig {
 
   toString(): string {
     // Imager writes Wi-Fi names as escaped bytes. cloud-init refuses these characters unless they stay escaped.
-    return this.#document.toString({ lineWidth: 0 }).replace(/[\x7f-\x9f]/g, (character) => `\\x${character.charCodeAt(0).toString(16)}`);
+    return this.#document
+      .toString({ lineWidth: 0 })
+      .replace(/[\x7f-\x9f]/g, (character) => `\\x${character.charCodeAt(0).toString(16)}`);
   }
 
   #put(path: ConfigPath, node: unknown): void {
@@ -59,9 +62,15 @@ function nodeOf(value: unknown): unknown {
 }
 
 function isBlank(node: unknown): boolean {
-  return node === null || node === undefined || (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/.test(node.source ?? ''));
+  return (
+    node === null ||
+    node === undefined ||
+    (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/.test(node.source ?? ''))
+  );
 }
 
 function unusable(message: string): Fault {
-  return new Fault('RN-PROV-073', message, { next: 'Correct that file on the card, or write the card again with Raspberry Pi Imager.' });
+  return new Fault('RN-PROV-073', message, {
+    next: 'Correct that file on the card, or write the card again with Raspberry Pi Imager.',
+  });
 }

@@ -16,7 +16,8 @@ const root = mkdtempSync(join(tmpdir(), 'bootfs-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 const card = (changes = {}) => writeBootFolder(mkdtempSync(join(root, 'card ')), { ...IMAGER_CARD, ...changes });
-const contents = (folder: string) => Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+const contents = (folder: string) =>
+  Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
 const yaml = (text?: string) => parse(text!, { version: '1.1' });
 
 async function prepare(folder: string, seed: Seed, agent = Readable.from(['agent'])) {
@@ -29,8 +30,18 @@ it('the command needs no other program and keeps what Imager set', () => {
   const folder = card({ 'robonet.yaml': 'labels: {room: attic}\n' });
   const before = contents(folder);
   writeFileSync(join(root, 'robonet-linux-arm64.gz'), gzipSync('agent'));
-  const words = [resolve(import.meta.dirname, '../../main.ts'), 'image', '--personalise', folder, '--mesh', 'home', '--agents', root];
-  const run = (flag: string) => spawnSync(process.execPath, [...words, flag], { env: { PATH: '', HOME: root }, encoding: 'utf8' });
+  const words = [
+    resolve(import.meta.dirname, '../../main.ts'),
+    'image',
+    '--personalise',
+    folder,
+    '--mesh',
+    'home',
+    '--agents',
+    root,
+  ];
+  const run = (flag: string) =>
+    spawnSync(process.execPath, [...words, flag], { env: { PATH: '', HOME: root }, encoding: 'utf8' });
   expect(run('--dry-run').stdout).toContain(join(folder, 'user-data'));
   expect(contents(folder)).toEqual(before);
   expect(JSON.parse(run('--json').stdout)).toMatchObject({ cards: [{ name: 'kitchen', place: folder, mesh: 'home' }] });
@@ -46,9 +57,16 @@ it('the command needs no other program and keeps what Imager set', () => {
 
 it('options add to the settings, and a second run changes nothing', async () => {
   const folder = card();
-  const seed = { name: 'no', ssh_key: ['ssh-ed25519 KEY'], wifi: { country: 'NO', network: 'on', password: '01234567' } };
+  const seed = {
+    name: 'no',
+    ssh_key: ['ssh-ed25519 KEY'],
+    wifi: { country: 'NO', network: 'on', password: '01234567' },
+  };
   const after = await prepare(folder, seed);
-  expect(yaml(after['user-data'])).toMatchObject({ hostname: 'no', user: { name: 'owner', sudo: null, ssh_authorized_keys: seed.ssh_key } });
+  expect(yaml(after['user-data'])).toMatchObject({
+    hostname: 'no',
+    user: { name: 'owner', sudo: null, ssh_authorized_keys: seed.ssh_key },
+  });
   const known = yaml(IMAGER_CARD['network-config']).network.wifis.wlan0['access-points'];
   expect(yaml(after['network-config']).network.wifis.wlan0).toMatchObject({
     'regulatory-domain': 'NO',

@@ -31,12 +31,22 @@ export async function planCard(partition: BootPartition, seed: Seed): Promise<Ca
   if (CLOUD_INIT_FILES.every((name) => names.includes(name))) {
     const { files, hostname } = await raspberryPiOsChanges(partition, seed);
     const { invitation, mesh, name, labels, peers } = seed;
-    return { machine, name: name ?? hostname, seed: { invitation, mesh, name, labels, peers }, needsAgent: true, files };
+    return {
+      machine,
+      name: name ?? hostname,
+      seed: { invitation, mesh, name, labels, peers },
+      needsAgent: true,
+      files,
+    };
   }
   if (names.includes(SEED_NAME)) return { machine, name: seed.name, seed, needsAgent: false, files: new Map() };
-  throw new Fault('RN-PROV-073', `this boot partition has neither ${SEED_NAME} nor cloud-init's user-data and meta-data`, {
-    next: 'Name the card itself (bootfs), with Raspberry Pi OS from November 2025 on or an image of `provision image`. Other systems join by `provision HOST` once they run.',
-  });
+  throw new Fault(
+    'RN-PROV-073',
+    `this boot partition has neither ${SEED_NAME} nor cloud-init's user-data and meta-data`,
+    {
+      next: 'Name the card itself (bootfs), with Raspberry Pi OS from November 2025 on or an image of `provision image`. Other systems join by `provision HOST` once they run.',
+    },
+  );
 }
 
 export function machineOf({ names }: BootPartition): CardMachine {
@@ -48,7 +58,9 @@ export function machineOf({ names }: BootPartition): CardMachine {
 export async function seedOnCard(partition: BootPartition): Promise<Seed> {
   const reading = readSeed(await partition.read(SEED_NAME));
   if (reading.kind === 'bad')
-    throw new Fault('RN-PROV-077', `${SEED_NAME} on the card: ${seedComplaint(reading)}`, { next: 'Correct that line, or empty the file.' });
+    throw new Fault('RN-PROV-077', `${SEED_NAME} on the card: ${seedComplaint(reading)}`, {
+      next: 'Correct that line, or empty the file.',
+    });
   return reading.seed;
 }
 
@@ -57,7 +69,13 @@ export function changedFiles({ needsAgent, files }: CardPlan): readonly string[]
 }
 
 /** `openAgent` gives the gzipped executable. */
-export async function personalise(partition: BootPartition, plan: CardPlan, openAgent: () => Promise<Readable>): Promise<void> {
+export async function personalise(
+  partition: BootPartition,
+  plan: CardPlan,
+  openAgent: () => Promise<Readable>,
+): Promise<void> {
   const agent = plan.needsAgent ? [[AGENT_NAME, await openAgent()] as const] : [];
-  await partition.write(new Map<string, string | Readable>([...agent, [SEED_NAME, seedText(plan.seed)], ...plan.files]));
+  await partition.write(
+    new Map<string, string | Readable>([...agent, [SEED_NAME, seedText(plan.seed)], ...plan.files]),
+  );
 }

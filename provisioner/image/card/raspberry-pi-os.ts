@@ -24,7 +24,8 @@ export async function raspberryPiOsChanges(partition: BootPartition, seed: Seed)
   const enableSsh = seed.ssh_key !== undefined || (await partition.read(SETUP_NAME)).includes(ENABLE_SSH);
   const files = new Map([[SETUP_NAME, setupScript({ wifiCountry, enableSsh })]]);
   if (partition.names.includes('cmdline.txt')) files.set('cmdline.txt', cmdline);
-  if (seed.wifi !== undefined) files.set('network-config', editNetwork(await partition.read('network-config'), seed.wifi));
+  if (seed.wifi !== undefined)
+    files.set('network-config', editNetwork(await partition.read('network-config'), seed.wifi));
   const text = userData.toString();
   files.set('user-data', text.startsWith(HEADER) ? text : `${HEADER}\n${text}`);
   const hostname = userData.get(['hostname']);
@@ -52,7 +53,10 @@ function ensureLoginUser(config: CloudConfig): ConfigPath {
   const [user, users] = [config.get(['user']), config.get(['users'])];
   if (isMap(user)) return ['user'];
   if (user === undefined && users === undefined) {
-    config.set(['users'], [{ name: 'pi', groups: GROUPS, shell: '/bin/bash', lock_passwd: true, sudo: 'ALL=(ALL) NOPASSWD:ALL' }]);
+    config.set(
+      ['users'],
+      [{ name: 'pi', groups: GROUPS, shell: '/bin/bash', lock_passwd: true, sudo: 'ALL=(ALL) NOPASSWD:ALL' }],
+    );
     return ['users', 0];
   }
   return isSeq(users) && isMap(users.items[0]) ? ['users', 0] : [];
@@ -74,7 +78,10 @@ function editNetwork(text: string, { country, network, password, security }: See
   config.set([...root, 'version'], 2);
   config.set([...wlan, 'regulatory-domain'], country);
   const secured = security === 'wpa3' ? { auth: { 'key-management': 'sae', password } } : { password };
-  config.set([...wlan, 'access-points', network], password === undefined ? { auth: { 'key-management': 'none' } } : secured);
+  config.set(
+    [...wlan, 'access-points', network],
+    password === undefined ? { auth: { 'key-management': 'none' } } : secured,
+  );
   return config.toString();
 }
 

@@ -22,7 +22,11 @@ export const ENABLE_SSH = "systemctl enable --now --no-block ssh || echo 'warnin
 
 export function setupScript({ wifiCountry, enableSsh }: SetupOptions): string {
   const optional = [
-    ...(wifiCountry === undefined ? [] : [`timeout 120 raspi-config nonint do_wifi_country ${wifiCountry} || echo 'warning: Wi-Fi may still be blocked'`]),
+    ...(wifiCountry === undefined
+      ? []
+      : [
+          `timeout 120 raspi-config nonint do_wifi_country ${wifiCountry} || echo 'warning: Wi-Fi may still be blocked'`,
+        ]),
     ...(enableSsh ? [ENABLE_SSH] : []),
   ];
   return `#!/bin/sh

@@ -5,7 +5,12 @@ import { encodeRmp } from '#core/msgpack/encode.ts';
 import { applyEntry, foundRegistry } from '#mesh/admission/apply-entry.ts';
 import { decodeChange, encodeChange } from '#mesh/admission/entries.ts';
 import { verifyGenesis } from '#mesh/admission/genesis.ts';
-import { genesisVoterKeys, makeMembershipRecord, type MembershipRecord, verifyMembershipRecord } from '#mesh/admission/membership-record.ts';
+import {
+  genesisVoterKeys,
+  makeMembershipRecord,
+  type MembershipRecord,
+  verifyMembershipRecord,
+} from '#mesh/admission/membership-record.ts';
 import { encodeToken, parseToken } from '#mesh/admission/token.ts';
 import { openEntry, packEntry, sealEntry, unpackEntry } from '#mesh/consensus/entry-codec.ts';
 import { decodeLogMessage, encodeLogMessage } from '#mesh/consensus/wire/log-message-codec.ts';
@@ -22,7 +27,19 @@ import { promise, sameBytes } from '../promises.ts';
 const mesh = meshOf(['ada']);
 const two = meshOf(['ada', 'bob']);
 const ada = identityOf('ada');
-const KINDS = ['genesis', 'token', 'token-revoke', 'admit', 'promote', 'suspend', 'confirm', 'remove', 'rename', 'setting', 'nonsense'];
+const KINDS = [
+  'genesis',
+  'token',
+  'token-revoke',
+  'admit',
+  'promote',
+  'suspend',
+  'confirm',
+  'remove',
+  'rename',
+  'setting',
+  'nonsense',
+];
 
 /** The parts `{b, s}` of a signed document. */
 function bodyOf(bytes: Uint8Array): Uint8Array {
@@ -31,7 +48,8 @@ function bodyOf(bytes: Uint8Array): Uint8Array {
 
 const genesis: FuzzTarget = {
   name: 'genesis',
-  promise: 'a genesis is valid only with the signatures of all its founders over its very body, which alone makes the mesh’s id',
+  promise:
+    'a genesis is valid only with the signatures of all its founders over its very body, which alone makes the mesh’s id',
   bytesMax: 8_192,
   seeds: () => [mesh.bytes, two.bytes],
   // Founders sign whatever the body says.
@@ -40,7 +58,10 @@ const genesis: FuzzTarget = {
     if (body.length === 0) return input;
     const signatures = (bytesEqual(body, two.bytes) ? ['ada', 'bob'] : ['ada']).map((name) => {
       const { established, signKey } = identityOf(name);
-      return { e: established.events.map((event) => ({ b: event.body, s: event.sig })), s: crypto.sign(signKey, labelled(LABELS.genesis), body) };
+      return {
+        e: established.events.map((event) => ({ b: event.body, s: event.sig })),
+        s: crypto.sign(signKey, labelled(LABELS.genesis), body),
+      };
     });
     return encodeFields({ b: body, s: signatures });
   },
@@ -78,7 +99,8 @@ const trueRecord = makeMembershipRecord(crypto, ada.signKey, RECORD);
 
 const record: FuzzTarget = {
   name: 'membership-record',
-  promise: 'a membership record counts only as the named voter signed it, for this mesh, and encodes to the same bytes again',
+  promise:
+    'a membership record counts only as the named voter signed it, for this mesh, and encodes to the same bytes again',
   seeds: () => [
     trueRecord,
     makeMembershipRecord(crypto, ada.signKey, { ...RECORD, way: { kind: 'approval', by: aidOf('ada') } }),
@@ -92,13 +114,22 @@ const record: FuzzTarget = {
     const verdict = verifyMembershipRecord(crypto, input, mesh.id, genesisVoterKeys(mesh));
     if (verdict.kind === 'bad') return false;
     sameBytes(makeMembershipRecord(crypto, ada.signKey, verdict.record), input, 'made again');
-    promise(bytesEqual(verdict.record.meshId, mesh.id) && bytesEqual(verdict.record.voter, ada.established.aid), 'another mesh, or another voter');
-    promise(verifyMembershipRecord(crypto, input, two.id, genesisVoterKeys(two)).kind === 'bad', 'it counts in another mesh too');
+    promise(
+      bytesEqual(verdict.record.meshId, mesh.id) && bytesEqual(verdict.record.voter, ada.established.aid),
+      'another mesh, or another voter',
+    );
+    promise(
+      verifyMembershipRecord(crypto, input, two.id, genesisVoterKeys(two)).kind === 'bad',
+      'it counts in another mesh too',
+    );
     return true;
   },
 };
 
-const invitation = new TestMesh('token').invite({ hardware: '10000000abcd', peers: ['192.168.1.7:7411', '[fe80::1]:7411'] });
+const invitation = new TestMesh('token').invite({
+  hardware: '10000000abcd',
+  peers: ['192.168.1.7:7411', '[fe80::1]:7411'],
+});
 
 const token: FuzzTarget = {
   name: 'token',
@@ -110,7 +141,10 @@ const token: FuzzTarget = {
     if (text === undefined) return false;
     const outcome = parseToken(text);
     if (outcome.kind === 'malformed') {
-      promise(outcome.at === null || (outcome.at >= 0 && outcome.at <= text.length + 8), 'the place of the damage lies outside');
+      promise(
+        outcome.at === null || (outcome.at >= 0 && outcome.at <= text.length + 8),
+        'the place of the damage lies outside',
+      );
       const secret = text.replace(/\s+/g, '').slice(5, 25);
       promise(secret.length < 16 || !outcome.why.includes(secret), 'the refusal repeats what was pasted');
       return false;
@@ -196,11 +230,30 @@ const log: FuzzTarget = {
       concat(Uint8Array.of(1), encodeLogMessage({ kind: 'append', entries: [one, other], term: 1, commit: 3 })),
       concat(Uint8Array.of(1), encodeLogMessage({ kind: 'fetch', from: 7 })),
       concat(Uint8Array.of(1), encodeLogMessage({ kind: 'fetch-snapshot', index: 1_000, offset: 7 })),
-      concat(Uint8Array.of(1), encodeLogMessage({ kind: 'snapshot', index: 1_000, bytes: 9, offset: 7, piece: new Uint8Array(2) })),
-      concat(Uint8Array.of(1), encodeLogMessage({ kind: 'committed', term: 2, commit: 7, digest: bytesFor('entry', 32), leader: 'rn1x' })),
-      concat(Uint8Array.of(1), encodeLogMessage({ kind: 'committed', term: 2, commit: 7, digest: bytesFor('entry', 32), leader: null })),
-      concat(Uint8Array.of(1), encodeLogMessage({ kind: 'propose', term: 2, proposal: { key: entryOf(2).key, kind: 'rename', body: entryOf(2).body } })),
-      concat(Uint8Array.of(1), encodeLogMessage({ kind: 'refused', term: 2, key: entryOf(2).key, why: 'another one leads' })),
+      concat(
+        Uint8Array.of(1),
+        encodeLogMessage({ kind: 'snapshot', index: 1_000, bytes: 9, offset: 7, piece: new Uint8Array(2) }),
+      ),
+      concat(
+        Uint8Array.of(1),
+        encodeLogMessage({ kind: 'committed', term: 2, commit: 7, digest: bytesFor('entry', 32), leader: 'rn1x' }),
+      ),
+      concat(
+        Uint8Array.of(1),
+        encodeLogMessage({ kind: 'committed', term: 2, commit: 7, digest: bytesFor('entry', 32), leader: null }),
+      ),
+      concat(
+        Uint8Array.of(1),
+        encodeLogMessage({
+          kind: 'propose',
+          term: 2,
+          proposal: { key: entryOf(2).key, kind: 'rename', body: entryOf(2).body },
+        }),
+      ),
+      concat(
+        Uint8Array.of(1),
+        encodeLogMessage({ kind: 'refused', term: 2, key: entryOf(2).key, why: 'another one leads' }),
+      ),
     ];
   },
   run: (input) => {
@@ -214,13 +267,18 @@ const log: FuzzTarget = {
     }
     const message = decodeLogMessage(bytes);
     if (message === undefined) return false;
-    if (message.kind === 'append') for (const { bytes: entry, signature } of message.entries) openEntry(crypto, entry, signature);
+    if (message.kind === 'append')
+      for (const { bytes: entry, signature } of message.entries) openEntry(crypto, entry, signature);
     const again =
       message.kind !== 'append'
         ? encodeLogMessage(message)
         : encodeLogMessage({
             ...message,
-            entries: message.entries.map(({ bytes: entry, signature }) => ({ ...sealEntry(crypto, ada.signKey, entryOf(2)), bytes: entry, signature })),
+            entries: message.entries.map(({ bytes: entry, signature }) => ({
+              ...sealEntry(crypto, ada.signKey, entryOf(2)),
+              bytes: entry,
+              signature,
+            })),
           });
     sameBytes(again, bytes, 'encoded again');
     return true;
@@ -229,7 +287,8 @@ const log: FuzzTarget = {
 
 const consensus: FuzzTarget = {
   name: 'consensus-message',
-  promise: 'messages of the consensus machine are refused, or encoded to the same bytes, and never read as another kind of frame',
+  promise:
+    'messages of the consensus machine are refused, or encoded to the same bytes, and never read as another kind of frame',
   bytesMax: 8_192,
   seeds: () => Object.values(CONSENSUS_MESSAGES).map(encodeConsensusMessage),
   run: (input) => {

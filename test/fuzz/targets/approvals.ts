@@ -21,11 +21,21 @@ const entry = requestOf('ada', restartOf('bob', 'cy'));
 const log = new ApprovalLog(electorateOf(NAMES));
 log.ask(entry);
 const { approvals: waiting } = log;
-const certificate = encodeDecisions({ digest: entry.request.digest, decisions: [decisionOf('ada', entry), decisionOf('cy', entry)] });
+const certificate = encodeDecisions({
+  digest: entry.request.digest,
+  decisions: [decisionOf('ada', entry), decisionOf('cy', entry)],
+});
 log.append(APPROVAL_ENTRIES.commit, certificate);
 const { approvals: certified } = log;
 const outcome = packOutcome(
-  makeOutcome(crypto, identityOf('bob').signKey, { digest: entry.request.digest, executor: aidOf('bob'), result: 'done', why: 'all well', term: 1, index: 2 }),
+  makeOutcome(crypto, identityOf('bob').signKey, {
+    digest: entry.request.digest,
+    executor: aidOf('bob'),
+    result: 'done',
+    why: 'all well',
+    term: 1,
+    index: 2,
+  }),
 );
 const veto = encodeDecisions({ digest: entry.request.digest, decisions: [decisionOf('bob', entry, false, true)] });
 const specimens: readonly Uint8Array[] = [
@@ -42,7 +52,8 @@ function keyOf(aid: Uint8Array): SignKey {
 
 const entries: FuzzTarget = {
   name: 'approval-entry',
-  promise: 'an entry is folded the same way twice, encodes to the same bytes again, and certifies nothing without two voters’ own signatures',
+  promise:
+    'an entry is folded the same way twice, encodes to the same bytes again, and certifies nothing without two voters’ own signatures',
   bytesMax: 4_096,
   prefixBytes: 1,
   seeds: () => specimens.map((body, kind) => Uint8Array.of(kind, ...body)),
@@ -52,7 +63,9 @@ const entries: FuzzTarget = {
     const body = input.slice(1);
     if (kind === APPROVAL_ENTRIES.outcome) {
       const told = unpackOutcome(body);
-      return told === undefined ? input : Uint8Array.of(input[0] ?? 0, ...packOutcome(makeOutcome(crypto, keyOf(told.executor), told)));
+      return told === undefined
+        ? input
+        : Uint8Array.of(input[0] ?? 0, ...packOutcome(makeOutcome(crypto, keyOf(told.executor), told)));
     }
     const set = kind === APPROVAL_ENTRIES.request ? undefined : decodeDecisions(body);
     if (set === undefined) return input;
@@ -86,13 +99,21 @@ const entries: FuzzTarget = {
       const effect = once.effects.at(-1);
       promise(effect !== undefined, 'an entry without an effect');
       if (effect.kind === 'void')
-        promise(once.approvals.requests === before.requests && once.approvals.quorums === before.quorums, 'a void entry has changed something');
+        promise(
+          once.approvals.requests === before.requests && once.approvals.quorums === before.quorums,
+          'a void entry has changed something',
+        );
       else accepted = true;
       if (effect.kind === 'certified' || effect.kind === 'done') {
         const approvers = set?.decisions ?? [];
-        if (kind === APPROVAL_ENTRIES.commit) promise(new Set(approvers.map(({ voter }) => hex(voter))).size >= 2, 'certified by fewer than two');
+        if (kind === APPROVAL_ENTRIES.commit)
+          promise(new Set(approvers.map(({ voter }) => hex(voter))).size >= 2, 'certified by fewer than two');
         for (const decision of approvers) {
-          sameBytes(makeDecision(crypto, keyOf(decision.voter), decision).object.sig, decision.object.sig, 'the signature');
+          sameBytes(
+            makeDecision(crypto, keyOf(decision.voter), decision).object.sig,
+            decision.object.sig,
+            'the signature',
+          );
         }
       }
     }

@@ -12,7 +12,10 @@ const wav: FuzzTarget = {
   seeds: () => [encodeWav(Int16Array.from({ length: 40 }, (_, index) => index * 500))],
   run: (input) => {
     const audio = decodeWav(input);
-    promise(audio.kind === 'value' ? audio.value.length <= 2 * input.length : audio.problem !== '', 'too many samples, or no reason');
+    promise(
+      audio.kind === 'value' ? audio.value.length <= 2 * input.length : audio.problem !== '',
+      'too many samples, or no reason',
+    );
     return audio.kind === 'value';
   },
 };

@@ -23,7 +23,10 @@ function side(pattern: PatternName, initiator: boolean): Handshake {
 }
 
 /** Keys are from fixed seeds, so the true messages are the same in every run. */
-function played(pattern: PatternName): { readonly messages: readonly Uint8Array[]; readonly at: (step: number) => Handshake } {
+function played(pattern: PatternName): {
+  readonly messages: readonly Uint8Array[];
+  readonly at: (step: number) => Handshake;
+} {
   const play = (until: number): { readonly messages: readonly Uint8Array[]; readonly reader: Handshake } => {
     const [initiator, responder] = [side(pattern, true), side(pattern, false)];
     const messages: Uint8Array[] = [];
@@ -43,10 +46,14 @@ const games = patterns.map(played);
 /** First byte: pattern and step; then the message. */
 const noise: FuzzTarget = {
   name: 'noise',
-  promise: 'a handshake message verifies only as it was sent (the first one of XX excepted, which nothing protects yet), and after a failure there are no keys',
+  promise:
+    'a handshake message verifies only as it was sent (the first one of XX excepted, which nothing protects yet), and after a failure there are no keys',
   prefixBytes: 1,
   tokens: [new Uint8Array(32), Uint8Array.of(1, ...new Uint8Array(31)), new Uint8Array(16)],
-  seeds: () => games.flatMap(({ messages }, pattern) => messages.map((message, step) => concat(Uint8Array.of(pattern * 3 + step), message))),
+  seeds: () =>
+    games.flatMap(({ messages }, pattern) =>
+      messages.map((message, step) => concat(Uint8Array.of(pattern * 3 + step), message)),
+    ),
   run: (input) => {
     const choice = (input[0] ?? 0) % 6;
     const [pattern, step] = [choice < 3 ? 0 : 1, choice % 3];
@@ -58,11 +65,17 @@ const noise: FuzzTarget = {
     const read = reader.read(message);
     if (read.kind === 'failed') {
       promise(!bytesEqual(message, expected), 'the true message does not verify');
-      promise(reader.remoteStatic === undefined && !reader.isComplete && !reader.isOurTurn, 'something is left after a failure');
+      promise(
+        reader.remoteStatic === undefined && !reader.isComplete && !reader.isOurTurn,
+        'something is left after a failure',
+      );
       promise(reader.read(expected).kind === 'failed', 'after a failure the true message is taken');
       return false;
     }
-    promise((pattern === 0 && step === 0 && message.length >= 32) || bytesEqual(message, expected), 'another message than was sent verifies');
+    promise(
+      (pattern === 0 && step === 0 && message.length >= 32) || bytesEqual(message, expected),
+      'another message than was sent verifies',
+    );
     return true;
   },
 };

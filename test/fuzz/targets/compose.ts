@@ -17,7 +17,22 @@ const SEEDS = [
 const compose: FuzzTarget = {
   name: 'compose',
   promise: 'a Compose file or environment file gives an app, or an error with a line',
-  tokens: ['${', '}', '$$', ':-', '<<: ', '!reset ', '&e ', '*e', '\n    ', '"', '[', 'services', 'volumes_from', 'include'].map(utf8),
+  tokens: [
+    '${',
+    '}',
+    '$$',
+    ':-',
+    '<<: ',
+    '!reset ',
+    '&e ',
+    '*e',
+    '\n    ',
+    '"',
+    '[',
+    'services',
+    'volumes_from',
+    'include',
+  ].map(utf8),
   bytesMax: 600,
   msMax: 500,
   seeds: () => SEEDS.map(utf8),
@@ -25,11 +40,22 @@ const compose: FuzzTarget = {
     const text = textOf(input);
     if (text === undefined) return false;
     const accepted = [text, `${SERVICE}    env_file: a.env\n`].map((file) => {
-      const host: Host = { home: '/', read: (path) => ({ kind: 'text', text: path.endsWith('.yaml') ? file : text }), kindOf: () => 'missing' };
+      const host: Host = {
+        home: '/',
+        read: (path) => ({ kind: 'text', text: path.endsWith('.yaml') ? file : text }),
+        kindOf: () => 'missing',
+      };
       const findings = new Findings();
-      const project = loadProject(host, { workingDirectory: '/app', files: ['compose.yaml'], environment: {} }, findings);
+      const project = loadProject(
+        host,
+        { workingDirectory: '/app', files: ['compose.yaml'], environment: {} },
+        findings,
+      );
       const app = project && appOf(project, host, findings);
-      promise((app === undefined) === findings.errors.some(({ line }) => line > 0), 'neither an app nor an error, or both');
+      promise(
+        (app === undefined) === findings.errors.some(({ line }) => line > 0),
+        'neither an app nor an error, or both',
+      );
       return app !== undefined;
     });
     return accepted.includes(true);

@@ -1,7 +1,21 @@
 /** Targets of federation: what another mesh may say at the border. */
-import { decodeSiteCommand, decodeSiteOutcome, encodeSiteCommand, encodeSiteOutcome } from '#agent/features/tasks/site-command.ts';
+import {
+  decodeSiteCommand,
+  decodeSiteOutcome,
+  encodeSiteCommand,
+  encodeSiteOutcome,
+} from '#agent/features/tasks/site-command.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
-import { decodeMark, decodeNews, encodeMail, encodeMark, encodeNews, readMail, readMeeting, readProof } from '#mesh/border/messages.ts';
+import {
+  decodeMark,
+  decodeNews,
+  encodeMail,
+  encodeMark,
+  encodeNews,
+  readMail,
+  readMeeting,
+  readProof,
+} from '#mesh/border/messages.ts';
 import { decodeFederationMessage, encodeFederationMessage, isWay } from '#mesh/federation/message.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
 import vectors from '#test/vectors/federation/letters.json' with { type: 'json' };
@@ -20,7 +34,14 @@ const borderTarget: FuzzTarget = {
     encodeMark(mark),
     encodeSiteCommand(['uname', '-a']),
     encodeSiteOutcome({ exitCode: 0, stdout: Uint8Array.of(52, 50), stderr: new Uint8Array(0), moreBytes: 300 }),
-    encodeNews([{ way: [new Uint8Array(32)], name: 'hill', summary: { cores: 4, memoryBytes: 8e9, storageBytes: 0, gpus: 0, skills: ['gpio'] }, open: true }]),
+    encodeNews([
+      {
+        way: [new Uint8Array(32)],
+        name: 'hill',
+        summary: { cores: 4, memoryBytes: 8e9, storageBytes: 0, gpus: 0, skills: ['gpio'] },
+        open: true,
+      },
+    ]),
   ],
   run: (input) => {
     const letter = decodeFederationMessage(input);
@@ -38,7 +59,9 @@ const borderTarget: FuzzTarget = {
     if (command !== undefined) sameBytes(encodeSiteCommand(command), input, 'a command encoded again');
     const outcome = decodeSiteOutcome(input);
     if (outcome !== undefined) sameBytes(encodeSiteOutcome(outcome), input, 'an outcome encoded again');
-    return [command, outcome, letter, mail, read, news, readMeeting(input), readProof(input)].some((message) => message !== undefined);
+    return [command, outcome, letter, mail, read, news, readMeeting(input), readProof(input)].some(
+      (message) => message !== undefined,
+    );
   },
 };
 

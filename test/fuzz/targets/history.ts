@@ -44,20 +44,32 @@ const trueCheckpoint = makeCheckpoint(crypto, ada.signKey, {
 
 const checkpoint: FuzzTarget = {
   name: 'checkpoint',
-  promise: 'a checkpoint decodes to what encodes to it again; signed, it is accepted only where it says what really happened',
+  promise:
+    'a checkpoint decodes to what encodes to it again; signed, it is accepted only where it says what really happened',
   seeds: () => [trueCheckpoint.body],
   run: (body) => {
     const decoded = decodeCheckpoint(body);
     if (decoded !== undefined) sameBytes(encodeCheckpoint(decoded), body, 'encoded again');
     const object = body.length <= 65_536 ? signObject(crypto, ada.signKey, LABELS.checkpoint, body) : trueCheckpoint;
-    const context = { self: bob.established.aid, peer: ada.established, receiving, sending, challenges, slot: 6, newest: null };
+    const context = {
+      self: bob.established.aid,
+      peer: ada.established,
+      receiving,
+      sending,
+      challenges,
+      slot: 6,
+      newest: null,
+    };
     const verdict = checkCheckpoint(crypto, object, context);
     const forged = { body, sig: trueCheckpoint.sig };
     promise(
       bytesEqual(body, trueCheckpoint.body) || checkCheckpoint(crypto, forged, context).kind === 'refused',
       'a changed checkpoint is accepted under the old signature',
     );
-    promise(openCheckpoint(crypto, bob.established, bob.established.aid, object) === undefined, "ada's signature passes for bob's");
+    promise(
+      openCheckpoint(crypto, bob.established, bob.established.aid, object) === undefined,
+      "ada's signature passes for bob's",
+    );
     if (verdict.kind === 'refused') return false;
     promise(decoded !== undefined, 'accepted although it does not decode');
     const past = receiving.headAt(decoded.sequence);
@@ -65,14 +77,18 @@ const checkpoint: FuzzTarget = {
       past.kind === 'too-old' || (past.kind === 'head' && bytesEqual(past.head, decoded.head)),
       'accepted with a head that is not that of the frames received',
     );
-    promise(bytesEqual(decoded.from, ada.established.aid) && bytesEqual(decoded.to, bob.established.aid), 'accepted for another link');
+    promise(
+      bytesEqual(decoded.from, ada.established.aid) && bytesEqual(decoded.to, bob.established.aid),
+      'accepted for another link',
+    );
     return true;
   },
 };
 
 const boot: FuzzTarget = {
   name: 'boot',
-  promise: 'a boot event decodes to what encodes to it again, and belongs to nobody but who signed it under its own name',
+  promise:
+    'a boot event decodes to what encodes to it again, and belongs to nobody but who signed it under its own name',
   seeds: () => [adaBoot.body, bootOf(ada, 1, 'x', 'restore').object.body],
   run: (body) => {
     const decoded = decodeBoot(body);
@@ -80,7 +96,10 @@ const boot: FuzzTarget = {
     sameBytes(makeBoot(crypto, ada.signKey, decoded).body, body, 'encoded again');
     const object = signObject(crypto, ada.signKey, LABELS.boot, body);
     const verified = verifyBoot(crypto, ada.established, object);
-    promise((verified !== undefined) === bytesEqual(decoded.aid, ada.established.aid), 'verified under a name that is not the signer’s');
+    promise(
+      (verified !== undefined) === bytesEqual(decoded.aid, ada.established.aid),
+      'verified under a name that is not the signer’s',
+    );
     promise(verifyBoot(crypto, bob.established, object) === undefined, 'verified as somebody else’s');
     promise(
       verifyBoot(crypto, ada.established, signObject(crypto, ada.signKey, LABELS.statement, body)) === undefined,
@@ -103,7 +122,13 @@ const statements: FuzzTarget = {
       if (decoded === undefined) continue;
       const { aid, incarnation, nonce, number, previous, kind } = decoded;
       sameBytes(
-        makeStatement(crypto, ada.signKey, { aid, incarnation, nonce }, { number: number - 1, digest: previous }, { kind, body: decoded.body }).object.body,
+        makeStatement(
+          crypto,
+          ada.signKey,
+          { aid, incarnation, nonce },
+          { number: number - 1, digest: previous },
+          { kind, body: decoded.body },
+        ).object.body,
         body,
         'encoded again',
       );
@@ -116,8 +141,14 @@ const statements: FuzzTarget = {
     }
     let previous = crypto.sha256(labelled(LABELS.boot), adaBoot.body);
     for (const [index, statement] of verdict.statements.entries()) {
-      promise(statement.number === index + 1 && bytesEqual(statement.previous, previous), `statement ${index + 1} does not follow`);
-      promise(statement.incarnation === 3 && bytesEqual(statement.nonce, adaNonce), `statement ${index + 1} is of another incarnation`);
+      promise(
+        statement.number === index + 1 && bytesEqual(statement.previous, previous),
+        `statement ${index + 1} does not follow`,
+      );
+      promise(
+        statement.incarnation === 3 && bytesEqual(statement.nonce, adaNonce),
+        `statement ${index + 1} is of another incarnation`,
+      );
       previous = crypto.sha256(labelled(LABELS.statement), bodies[index] ?? new Uint8Array(0));
     }
     return objects.length > 0;
@@ -128,7 +159,10 @@ function statementBodies(count: number): RmpInput[] {
   let tip = statementTipAtBoot(crypto, adaBoot);
   const scope = { aid: ada.established.aid, incarnation: 3, nonce: adaNonce };
   return Array.from({ length: count }, (_, index) => {
-    const made = makeStatement(crypto, ada.signKey, scope, tip, { kind: index === 0 ? 'ckroot' : 'vote', body: new Uint8Array(index + 1) });
+    const made = makeStatement(crypto, ada.signKey, scope, tip, {
+      kind: index === 0 ? 'ckroot' : 'vote',
+      body: new Uint8Array(index + 1),
+    });
     ({ tip } = made);
     return made.object.body;
   });
@@ -143,7 +177,11 @@ const establishment: FuzzTarget = {
   promise:
     'an establishment log is valid only if each event is signed by the key it names, each rotation reveals the key committed to before, and each names its predecessor',
   bytesMax: 8_192,
-  seeds: () => [encodeRmp(ada.established.events.map(({ body, sig }) => [body, sig])), encodeRmp(rotations(true)), encodeRmp(rotations(false))],
+  seeds: () => [
+    encodeRmp(ada.established.events.map(({ body, sig }) => [body, sig])),
+    encodeRmp(rotations(true)),
+    encodeRmp(rotations(false)),
+  ],
   repair: (input) => encodeRmp(signedList(input).map(({ body, sig }) => [body, resigned(body) ?? sig])),
   run: (input) => {
     const events = signedList(input);
@@ -157,14 +195,23 @@ const establishment: FuzzTarget = {
       const label = index === 0 ? LABELS.inception : LABELS.rotation;
       promise(crypto.verify(event.signKey, sig, labelled(label), body), `event ${index} is not signed by its key`);
       if (event.kind === 'rotation') {
-        promise(next !== undefined && bytesEqual(crypto.sha256(event.signKey), next), `event ${index} reveals another key`);
-        promise(head !== undefined && bytesEqual(event.previous, head) && event.number === index, `event ${index} does not follow`);
+        promise(
+          next !== undefined && bytesEqual(crypto.sha256(event.signKey), next),
+          `event ${index} reveals another key`,
+        );
+        promise(
+          head !== undefined && bytesEqual(event.previous, head) && event.number === index,
+          `event ${index} does not follow`,
+        );
         promise((event.oldSig !== null) === (event.cause === 'planned'), `event ${index} says ${event.cause}`);
       }
       next = event.nextDigest;
       head = crypto.sha256(labelled(label), body);
     }
-    promise(head !== undefined && bytesEqual(verdict.established.head, head), 'the head is not the last event’s digest');
+    promise(
+      head !== undefined && bytesEqual(verdict.established.head, head),
+      'the head is not the last event’s digest',
+    );
     return true;
   },
 };
@@ -211,7 +258,9 @@ function resigned(body: Uint8Array): Uint8Array | undefined {
   const [inception, rotation] = [decodeInception(body), decodeRotation(body)];
   const named = inception?.signKey ?? rotation?.signKey;
   const key = [...keys, ada.signKey].find(({ publicKey }) => named !== undefined && bytesEqual(publicKey, named));
-  return key === undefined ? undefined : signObject(crypto, key, inception === undefined ? LABELS.rotation : LABELS.inception, body).sig;
+  return key === undefined
+    ? undefined
+    : signObject(crypto, key, inception === undefined ? LABELS.rotation : LABELS.inception, body).sig;
 }
 
 const hash = bytesFor('handshake hash', 32);
@@ -219,7 +268,8 @@ const hash = bytesFor('handshake hash', 32);
 /** A handshake payload as Ada would send it; its boot event and its binding are signed anew. */
 const handshakeProof: FuzzTarget = {
   name: 'handshake-proof',
-  promise: 'a handshake proves an identity only with its own log, its own boot event and its current key’s signature over this very handshake',
+  promise:
+    'a handshake proves an identity only with its own log, its own boot event and its current key’s signature over this very handshake',
   bytesMax: 8_192,
   seeds: () => [handshake(hash), handshake(bytesFor('another handshake', 32))],
   repair: (input) => {
@@ -246,12 +296,18 @@ const handshakeProof: FuzzTarget = {
       knownByHead: (head) => (bytesEqual(head, ada.established.head) ? ada.established : undefined),
     });
     if (verdict.kind !== 'verified') return false;
-    promise(bytesEqual(verdict.established.aid, ada.established.aid), 'another identity than the one whose channel key this is');
+    promise(
+      bytesEqual(verdict.established.aid, ada.established.aid),
+      'another identity than the one whose channel key this is',
+    );
     promise(
       bytesEqual(message.binding, signBinding(crypto, ada.signKey, 'initiator', hash)),
       `accepted a binding that is not for this handshake: ${hex(message.binding)}`,
     );
-    promise(verifyBoot(crypto, ada.established, message.boot) !== undefined, 'accepted a boot event that is not its own');
+    promise(
+      verifyBoot(crypto, ada.established, message.boot) !== undefined,
+      'accepted a boot event that is not its own',
+    );
     return true;
   },
 };
@@ -262,7 +318,12 @@ function handshake(over: Uint8Array): Uint8Array {
     establishment: establishmentPart(ada.established, true),
     boot: adaBoot,
     binding: signBinding(crypto, ada.signKey, 'initiator', over),
-    resume: { ownCheckpoint: trueCheckpoint, peerCheckpoint: null, sent: receiving.position, received: sending.position },
+    resume: {
+      ownCheckpoint: trueCheckpoint,
+      peerCheckpoint: null,
+      sent: receiving.position,
+      received: sending.position,
+    },
     ledger: { term: 1, commit: 9 },
     hardwareQuote: null,
     record: new Uint8Array(20),
@@ -294,7 +355,8 @@ const cases = proofCases();
 /** A proof as it travels; its two objects are signed anew by whoever of ours the log names. */
 const proof: FuzzTarget = {
   name: 'proof',
-  promise: 'a proof convicts only where one key in force signed two different contents for one place; it encodes to the same bytes again',
+  promise:
+    'a proof convicts only where one key in force signed two different contents for one place; it encodes to the same bytes again',
   bytesMax: 16_384,
   seeds: () => cases.map((each) => (each.proof instanceof Uint8Array ? each.proof : encodeProof(each.proof))),
   repair: (input) => {
@@ -302,7 +364,9 @@ const proof: FuzzTarget = {
     if (decoded === undefined || decoded.kind === 'rotation') return input;
     const label = decoded.kind === 'checkpoint' ? LABELS.checkpoint : LABELS.statement;
     const [a, b] = [decoded.first, decoded.second].map(({ body }) => signObject(crypto, ada.signKey, label, body));
-    return a === undefined || b === undefined ? input : encodeProof(makeProof(crypto, decoded.kind, decoded.aid, decoded.establishment, a, b));
+    return a === undefined || b === undefined
+      ? input
+      : encodeProof(makeProof(crypto, decoded.kind, decoded.aid, decoded.establishment, a, b));
   },
   run: (input) => {
     const decoded = decodeProof(input);
@@ -317,8 +381,14 @@ const proof: FuzzTarget = {
     if (kind === 'rotation') return true;
     const label = kind === 'checkpoint' ? LABELS.checkpoint : LABELS.statement;
     for (const { body, sig } of [first, second])
-      promise(crypto.verify(verdict.established.signKey, sig, labelled(label), body), 'it convicts without a signature');
-    promise(placeOf(kind, first.body) === placeOf(kind, second.body), `two places: ${placeOf(kind, first.body)} and ${placeOf(kind, second.body)}`);
+      promise(
+        crypto.verify(verdict.established.signKey, sig, labelled(label), body),
+        'it convicts without a signature',
+      );
+    promise(
+      placeOf(kind, first.body) === placeOf(kind, second.body),
+      `two places: ${placeOf(kind, first.body)} and ${placeOf(kind, second.body)}`,
+    );
     return true;
   },
 };
@@ -327,10 +397,19 @@ const proof: FuzzTarget = {
 function placeOf(kind: 'statement' | 'checkpoint', body: Uint8Array): string {
   if (kind === 'checkpoint') {
     const read = decodeCheckpoint(body);
-    return read === undefined ? 'none' : [hex(read.from), hex(read.to), read.incarnation, hex(read.nonce), read.sequence].join(' ');
+    return read === undefined
+      ? 'none'
+      : [hex(read.from), hex(read.to), read.incarnation, hex(read.nonce), read.sequence].join(' ');
   }
   const read = decodeStatement(body);
   return read === undefined ? 'none' : [hex(read.aid), read.incarnation, hex(read.nonce)].join(' ');
 }
 
-export const historyTargets: readonly FuzzTarget[] = [checkpoint, boot, statements, establishment, handshakeProof, proof];
+export const historyTargets: readonly FuzzTarget[] = [
+  checkpoint,
+  boot,
+  statements,
+  establishment,
+  handshakeProof,
+  proof,
+];

@@ -54,9 +54,12 @@ const ownRecords = recordsOf(advertisement, ['10.0.0.7']);
 
 const mdns: FuzzTarget = {
   name: 'mdns',
-  promise: 'a multicast packet adds bounded sightings with bounded names; properties that pass have the agreed form and no control characters',
+  promise:
+    'a multicast packet adds bounded sightings with bounded names; properties that pass have the agreed form and no control characters',
   seeds: () => {
-    const answers = ownRecords.map((record) => (record.type === 'TXT' ? { ...record, data: record.data.map((part) => Buffer.from(part)) } : record));
+    const answers = ownRecords.map((record) =>
+      record.type === 'TXT' ? { ...record, data: record.data.map((part) => Buffer.from(part)) } : record,
+    );
     return [
       dns.encode({ type: 'response', answers }),
       dns.encode({ type: 'response', answers: answers.map((record) => ({ ...record, ttl: 0 })) }),
@@ -73,13 +76,22 @@ const mdns: FuzzTarget = {
     const sightings = cache.list();
     promise(sightings.length <= SERVICES_MAX, `${sightings.length} services from one packet`);
     for (const { txt, addresses, host, port, expiresAt } of sightings) {
-      promise(addresses.length <= HOSTS_MAX && (host?.length ?? 0) <= 255 && (port ?? 1) > 0 && (port ?? 1) < 65_536, 'a sighting outside its bounds');
+      promise(
+        addresses.length <= HOSTS_MAX && (host?.length ?? 0) <= 255 && (port ?? 1) > 0 && (port ?? 1) < 65_536,
+        'a sighting outside its bounds',
+      );
       promise(Number.isFinite(expiresAt), 'a sighting for ever');
       const properties = decodeTxt(txt);
       if (properties === undefined) continue;
       const { pending, ...terse } = properties;
-      promise(isNodeName(properties.name) && !/[^ -~]/.test(Object.values(terse).join('')), 'properties with characters nobody agreed to');
-      promise(!/\p{C}/u.test(Object.values(pending ?? {}).join('')), 'a control character in what a waiting machine says');
+      promise(
+        isNodeName(properties.name) && !/[^ -~]/.test(Object.values(terse).join('')),
+        'properties with characters nobody agreed to',
+      );
+      promise(
+        !/\p{C}/u.test(Object.values(pending ?? {}).join('')),
+        'a control character in what a waiting machine says',
+      );
     }
     return sightings.length > 0;
   },
@@ -96,8 +108,25 @@ function decodedDns(input: Uint8Array): unknown {
   }
 }
 
-const condition = { kind: 'hot', severity: 'critical', text: 'x', value: 1.5, worst: null, unit: 'C', since: 1, until: null } as const;
-const request = { fingerprint: 'ABCD-ABCD-ABCD-ABCD', aid: 'rn1x', name: 'x', address: '10.0.0.7:1', since: 1, expiresAt: 2, capabilities: null };
+const condition = {
+  kind: 'hot',
+  severity: 'critical',
+  text: 'x',
+  value: 1.5,
+  worst: null,
+  unit: 'C',
+  since: 1,
+  until: null,
+} as const;
+const request = {
+  fingerprint: 'ABCD-ABCD-ABCD-ABCD',
+  aid: 'rn1x',
+  name: 'x',
+  address: '10.0.0.7:1',
+  since: 1,
+  expiresAt: 2,
+  capabilities: null,
+};
 
 /** First byte: the topic. */
 const gossip: FuzzTarget = {
@@ -150,26 +179,46 @@ function toldOn(topic: number, body: Uint8Array): Uint8Array | undefined {
 
 const address: FuzzTarget = {
   name: 'address',
-  promise: 'an address that is read is written as the same one; a host that may be named to ssh holds nothing that a shell or an option parser would see',
+  promise:
+    'an address that is read is written as the same one; a host that may be named to ssh holds nothing that a shell or an option parser would see',
   tokens: ['[', ']:', '::ffff:', '%eth0', '@', '-o', ':7411', '10.0.0.1', 'fe80::'].map(utf8),
   bytesMax: 300,
-  seeds: () => ['10.0.0.7:7411', '[fe80::1%eth0]:7411', 'kitchen.local', 'pi@kitchen:22', 'admin@[::1]:2222', '::ffff:10.0.0.1', '[::1]'].map(utf8),
+  seeds: () =>
+    [
+      '10.0.0.7:7411',
+      '[fe80::1%eth0]:7411',
+      'kitchen.local',
+      'pi@kitchen:22',
+      'admin@[::1]:2222',
+      '::ffff:10.0.0.1',
+      '[::1]',
+    ].map(utf8),
   run: (input) => {
     const text = textOf(input);
     if (text === undefined) return false;
     const read = parseAddress(text, 7_411);
     if (read !== undefined) {
       const again = parseAddress(addressText(read), 1);
-      promise(again?.host === read.host && again.port === read.port, `${addressText(read)} is read as ${again === undefined ? 'nothing' : addressText(again)}`);
+      promise(
+        again?.host === read.host && again.port === read.port,
+        `${addressText(read)} is read as ${again === undefined ? 'nothing' : addressText(again)}`,
+      );
       promise(!/[\s\u0000-\u001f;|&$`'"\\<>]/.test(read.host), 'an address with characters that no address has');
-      if (isLocalAddress(read.host)) promise(/^[0-9a-f:.%\w-]+$/i.test(read.host), 'a local address that is no literal');
+      if (isLocalAddress(read.host))
+        promise(/^[0-9a-f:.%\w-]+$/i.test(read.host), 'a local address that is no literal');
     }
     sourceKey(text);
     const target = parseHostTarget(text);
     if (target.kind === 'problem') return read !== undefined;
     const { host, user, port } = target.target;
-    promise(!host.startsWith('-') && !/[\s\u0000-\u001f;|&$`'"\\<>()*?!#~]/.test(host), `the host ${host} would mean something to a shell`);
-    promise(user === null || (!user.startsWith('-') && !/[\s;|&`'"<>()*?!#~]/.test(user)), `the user ${String(user)} would mean something to a shell`);
+    promise(
+      !host.startsWith('-') && !/[\s\u0000-\u001f;|&$`'"\\<>()*?!#~]/.test(host),
+      `the host ${host} would mean something to a shell`,
+    );
+    promise(
+      user === null || (!user.startsWith('-') && !/[\s;|&`'"<>()*?!#~]/.test(user)),
+      `the user ${String(user)} would mean something to a shell`,
+    );
     promise(port === null || (port >= 1 && port <= 65_535), 'a port that is none');
     return true;
   },
@@ -178,7 +227,20 @@ const address: FuzzTarget = {
 const inventory: FuzzTarget = {
   name: 'inventory',
   promise: 'an inventory is a list of machines that may be named, or a list of complaints with line and column',
-  tokens: ['hosts:', 'ansible_host: ', '- ', '\n  ', '&a ', '*a', '!!binary ', '<<: *a', 'password: x', '{', '[', 'port: 22'].map(utf8),
+  tokens: [
+    'hosts:',
+    'ansible_host: ',
+    '- ',
+    '\n  ',
+    '&a ',
+    '*a',
+    '!!binary ',
+    '<<: *a',
+    'password: x',
+    '{',
+    '[',
+    'port: 22',
+  ].map(utf8),
   seeds: () =>
     [
       'hosts:\n  - pi@10.0.0.7\n  - name: k\n    host: 10.0.0.8\n    port: 2222\n',
@@ -198,7 +260,10 @@ const inventory: FuzzTarget = {
       return false;
     }
     for (const { host, port } of result.hosts) {
-      promise(parseHostTarget(host.includes(':') ? `[${host}]` : host).kind === 'target', `the host ${host} cannot be named`);
+      promise(
+        parseHostTarget(host.includes(':') ? `[${host}]` : host).kind === 'target',
+        `the host ${host} cannot be named`,
+      );
       promise(port === null || (port >= 1 && port <= 65_535), 'a port that is none');
     }
     return true;
@@ -208,20 +273,33 @@ const inventory: FuzzTarget = {
 const config: FuzzTarget = {
   name: 'config',
   promise: 'a configuration is settings within their bounds, or the one fault that says where',
-  tokens: ['name: ', 'port: ', 'peers: [', 'labels: {', '&a ', '*a', '\n', 'clock_rate: 1e400', '__proto__: 1'].map(utf8),
+  tokens: ['name: ', 'port: ', 'peers: [', 'labels: {', '&a ', '*a', '\n', 'clock_rate: 1e400', '__proto__: 1'].map(
+    utf8,
+  ),
   bytesMax: 1_024,
   seeds: () =>
-    ['name: kitchen\nport: 7411\npeers: [10.0.0.7, "10.0.0.8:7"]\n', 'labels: {room: kitchen}\nlog_level: debug\n', 'port: x\nnmae: y\n', ''].map(utf8),
+    [
+      'name: kitchen\nport: 7411\npeers: [10.0.0.7, "10.0.0.8:7"]\n',
+      'labels: {room: kitchen}\nlog_level: debug\n',
+      'port: x\nnmae: y\n',
+      '',
+    ].map(utf8),
   run: (input) => {
     const text = textOf(input);
     if (text === undefined) return false;
     try {
       const settings = parseConfig(text, 'config.yaml');
-      promise(settings.port >= 1 && settings.port <= 65_535 && settings.peers.length <= 64, 'a setting outside its bounds');
+      promise(
+        settings.port >= 1 && settings.port <= 65_535 && settings.peers.length <= 64,
+        'a setting outside its bounds',
+      );
       return true;
     } catch (error) {
       if (!isFault(error)) throw error;
-      promise(error.code === 'RN-AGENT-005' && /config\.yaml:\d+:\d+: /.test(error.message), `a fault that says nothing: ${error.message}`);
+      promise(
+        error.code === 'RN-AGENT-005' && /config\.yaml:\d+:\d+: /.test(error.message),
+        `a fault that says nothing: ${error.message}`,
+      );
       return false;
     }
   },
@@ -233,9 +311,12 @@ const knownHosts: FuzzTarget = {
   tokens: ['*', '?', '!', ',', '|1|', '[h]:22', '@revoked ', 'ssh-ed25519 '].map(utf8),
   bytesMax: 1_024,
   seeds: () =>
-    ['host ssh-ed25519 AAAA\n', '@revoked *.lan,!a.lan ssh-rsa AAAA\n', '|1|c2FsdA==|aGFzaA== ssh-rsa AAAA\n# x\n', `${'*a'.repeat(12)}b ssh-rsa AAAA\n`].map(
-      utf8,
-    ),
+    [
+      'host ssh-ed25519 AAAA\n',
+      '@revoked *.lan,!a.lan ssh-rsa AAAA\n',
+      '|1|c2FsdA==|aGFzaA== ssh-rsa AAAA\n# x\n',
+      `${'*a'.repeat(12)}b ssh-rsa AAAA\n`,
+    ].map(utf8),
   run: (input) => {
     const text = textOf(input);
     if (text === undefined) return false;
@@ -264,4 +345,12 @@ const envFile: FuzzTarget = {
   },
 };
 
-export const networkTextTargets: readonly FuzzTarget[] = [mdns, gossip, address, inventory, config, knownHosts, envFile];
+export const networkTextTargets: readonly FuzzTarget[] = [
+  mdns,
+  gossip,
+  address,
+  inventory,
+  config,
+  knownHosts,
+  envFile,
+];

@@ -95,7 +95,10 @@ const ownPast: FuzzTarget = {
     const log = damaged(input);
     const past = verifyOwnPast(crypto, ada.established, log);
     const untouched = log.every((record, index) => bytesEqual(record, sound[index] ?? new Uint8Array(0)));
-    promise((past.damage === null) === untouched, past.damage === null ? 'a changed past passes for sound' : 'a sound past is called damaged');
+    promise(
+      (past.damage === null) === untouched,
+      past.damage === null ? 'a changed past passes for sound' : 'a sound past is called damaged',
+    );
     if (past.damage !== null) promise(past.damage.index <= log.length, 'the bad entry lies behind the end');
     const mended = repairOwnPast(crypto, sealer, past);
     promise(verifyOwnPast(crypto, ada.established, mended).damage === null, 'what was mended is not sound');
@@ -113,7 +116,13 @@ const report: FuzzTarget = {
   promise: 'a report of a damaged past is given up, or is encoded again as the same bytes',
   seeds: () =>
     (['unreadable', 'edited', 'dropped', 'reordered', 'lost'] as const).map((kind, index) =>
-      encodeDamage({ kind, index, place: { incarnation: 3, number: index }, missing: new Uint8Array(32), found: bytesFor('found', 32) }),
+      encodeDamage({
+        kind,
+        index,
+        place: { incarnation: 3, number: index },
+        missing: new Uint8Array(32),
+        found: bytesFor('found', 32),
+      }),
     ),
   run: (input) => {
     const damage = decodeDamage(input);

@@ -11,14 +11,17 @@ import { promise, sameBytes } from '../promises.ts';
 import { plain, referenceRmp } from '../reference-rmp.ts';
 
 const nested = (depth: number): Uint8Array => Uint8Array.from([...Array.from({ length: depth }, () => 0x91), 0xc0]);
-const tokens = ['__proto__', 'constructor', 'prototype'].map((word) => Uint8Array.of(0x81, 0xa0 + word.length, ...utf8(word), 0xc0));
+const tokens = ['__proto__', 'constructor', 'prototype'].map((word) =>
+  Uint8Array.of(0x81, 0xa0 + word.length, ...utf8(word), 0xc0),
+);
 
 /** First byte: with floats, or as inside signed objects. */
 const rmp: FuzzTarget = {
   name: 'rmp',
   // The reference is slow by intent.
   msMax: 250,
-  promise: 'the scanner accepts exactly what the rules accept, and what it accepts is decoded to the same value and encoded to the same bytes',
+  promise:
+    'the scanner accepts exactly what the rules accept, and what it accepts is decoded to the same value and encoded to the same bytes',
   prefixBytes: 1,
   tokens: [
     ...tokens,
@@ -48,9 +51,13 @@ const rmp: FuzzTarget = {
       (scan.kind === 'ok') === (typeof reference !== 'string'),
       `the scanner says ${scan.kind === 'ok' ? 'yes' : scan.error}, the rules say ${JSON.stringify(typeof reference === 'string' ? reference : 'yes')}`,
     );
-    if (scan.kind === 'refused') promise(scan.offset >= 0 && scan.offset <= bytes.length, 'the place of the fault lies outside');
+    if (scan.kind === 'refused')
+      promise(scan.offset >= 0 && scan.offset <= bytes.length, 'the place of the fault lies outside');
     if (decoded.kind === 'refused' || typeof reference === 'string') return false;
-    promise(JSON.stringify(shown(decoded.value)) === JSON.stringify(plain(reference)), 'the decoded value is another one');
+    promise(
+      JSON.stringify(shown(decoded.value)) === JSON.stringify(plain(reference)),
+      'the decoded value is another one',
+    );
     sameBytes(encodeRmp(decoded.value), bytes, 'encoded again');
     return true;
   },
@@ -59,19 +66,28 @@ const rmp: FuzzTarget = {
 /** First byte: what to ask for. */
 const rmpReader: FuzzTarget = {
   name: 'rmp-reader',
-  promise: 'reading by position accepts an integer, a text or bytes exactly where the rules do, and never moves on a refusal',
+  promise:
+    'reading by position accepts an integer, a text or bytes exactly where the rules do, and never moves on a refusal',
   prefixBytes: 1,
   seeds: () =>
     [0, 1, 2, 3].flatMap((ask) =>
-      ['07', 'ccff', 'cf0010000000000000', 'a161', 'd920' + '61'.repeat(32), 'c40100', 'c50100' + '00'.repeat(256), '9401a161c4010003'].map((text) =>
-        Uint8Array.of(ask, ...(fromHex(text) ?? [])),
-      ),
+      [
+        '07',
+        'ccff',
+        'cf0010000000000000',
+        'a161',
+        'd920' + '61'.repeat(32),
+        'c40100',
+        'c50100' + '00'.repeat(256),
+        '9401a161c4010003',
+      ].map((text) => Uint8Array.of(ask, ...(fromHex(text) ?? []))),
     ),
   run: (input) => {
     const ask = (input[0] ?? 0) % 4;
     const bytes = input.subarray(1);
     const reader = new RmpReader(bytes);
-    const read: unknown = ask === 0 ? reader.uint() : ask === 1 ? reader.str(65_536) : ask === 2 ? reader.bin() : reader.arrayHead();
+    const read: unknown =
+      ask === 0 ? reader.uint() : ask === 1 ? reader.str(65_536) : ask === 2 ? reader.bin() : reader.arrayHead();
     if (read === undefined) {
       promise(reader.offset === 0 || ask === 3, 'the reader moved on although it refused');
       const whole = referenceRmp(bytes, false);

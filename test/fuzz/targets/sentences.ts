@@ -8,8 +8,24 @@ import { promise } from '../promises.ts';
 
 const sentence: FuzzTarget = {
   name: 'sentence',
-  promise: 'a sentence gives a plan or a reason with at most three choices, and an action gets only words that were said',
-  tokens: [' not ', ' except ', ' and ', ' or ', ' if ', ' then ', ' it', ' attic', ' reboot ', ' 90%', ' every ', ' at 3 pm', ', ', '?'].map(utf8),
+  promise:
+    'a sentence gives a plan or a reason with at most three choices, and an action gets only words that were said',
+  tokens: [
+    ' not ',
+    ' except ',
+    ' and ',
+    ' or ',
+    ' if ',
+    ' then ',
+    ' it',
+    ' attic',
+    ' reboot ',
+    ' 90%',
+    ' every ',
+    ' at 3 pm',
+    ', ',
+    '?',
+  ].map(utf8),
   bytesMax: 300,
   // The first input also builds the spelling dictionary.
   msMax: 500,
@@ -23,7 +39,10 @@ const sentence: FuzzTarget = {
       return false;
     }
     for (const { action, words } of stepsOf(reading.graph, 'act'))
-      promise(action === 'copy-folder' || words.every((word) => text.toLowerCase().includes(word.toLowerCase())), 'an action got a word that nobody said');
+      promise(
+        action === 'copy-folder' || words.every((word) => text.toLowerCase().includes(word.toLowerCase())),
+        'an action got a word that nobody said',
+      );
     return true;
   },
 };

@@ -18,13 +18,19 @@ const HEAD = 8;
 
 const journal: FuzzTarget = {
   name: 'journal',
-  promise: 'recovery gives exactly the records before the first damage, and says "corrupt" only where a whole record lies behind it',
+  promise:
+    'recovery gives exactly the records before the first damage, and says "corrupt" only where a whole record lies behind it',
   tokens: [u32(0), u32(1), u32(1_048_576), u32(0xffff_ffff)],
   seeds: () => {
     const records = [utf8('one'), new Uint8Array(300), utf8('three')].map((payload) => encodeRecord(crypto, payload));
     const whole = concat(...records);
     const [first = whole, , third = whole] = records;
-    return [whole, whole.subarray(0, whole.length - 2), concat(first, new Uint8Array(12), third), concat(first, u32(0xffff), third)];
+    return [
+      whole,
+      whole.subarray(0, whole.length - 2),
+      concat(first, new Uint8Array(12), third),
+      concat(first, u32(0xffff), third),
+    ];
   },
   repair: (input) => {
     const bytes = input.slice();
@@ -39,9 +45,15 @@ const journal: FuzzTarget = {
   },
   run: (input) => {
     const { records, validBytes, state } = recoverJournal(crypto, input);
-    sameBytes(concat(...records.map((payload) => encodeRecord(crypto, payload))), input.subarray(0, validBytes), 'the records, written again');
+    sameBytes(
+      concat(...records.map((payload) => encodeRecord(crypto, payload))),
+      input.subarray(0, validBytes),
+      'the records, written again',
+    );
     promise(!isRecordAt(input, validBytes), 'a whole record was left out');
-    const behind = Array.from({ length: input.length }, (_, at) => at).some((at) => at > validBytes && isRecordAt(input, at));
+    const behind = Array.from({ length: input.length }, (_, at) => at).some(
+      (at) => at > validBytes && isRecordAt(input, at),
+    );
     promise(state === (validBytes === input.length ? 'clean' : behind ? 'corrupt' : 'torn'), `it says ${state}`);
     return records.length > 0;
   },
@@ -53,7 +65,9 @@ function isRecordAt(input: Uint8Array, at: number): boolean {
   if (at + HEAD > data.length) return false;
   const length = data.readUInt32BE(at);
   if (length < 1 || length > 1_048_576 || at + HEAD + length > data.length) return false;
-  return data.readUInt32BE(at + 4) === crc32(data.subarray(at + HEAD, at + HEAD + length), crc32(data.subarray(at, at + 4)));
+  return (
+    data.readUInt32BE(at + 4) === crc32(data.subarray(at + HEAD, at + HEAD + length), crc32(data.subarray(at, at + 4)))
+  );
 }
 
 /** First byte: where the first slot ends and the second begins, or that one of them does not exist. */
@@ -80,13 +94,23 @@ const twoSlot: FuzzTarget = {
     const { current, damaged, next } = selectSlot(crypto, a, b);
     const whole = [a, b].map((slot) => (slot === undefined ? undefined : generationOf(slot)));
     const best = Math.max(...whole.map((generation) => generation ?? 0));
-    promise((current?.generation ?? 0) === best, `generation ${String(current?.generation)} counts, ${best} is the newest`);
+    promise(
+      (current?.generation ?? 0) === best,
+      `generation ${String(current?.generation)} counts, ${best} is the newest`,
+    );
     promise(damaged.includes('a') === (whole[0] === undefined), 'a: damage');
     // The second value went to the other slot: from then on a slot that is not there was lost.
     promise(damaged.includes('b') === (b === undefined ? best > 1 : whole[1] === undefined), 'b: damage');
     if (current === undefined) return false;
-    promise(next.slot !== current.slot && next.generation === current.generation + 1, 'the next write endangers the newest value');
-    sameBytes(encodeSlot(crypto, current.generation, current.payload), current.slot === 'a' ? a : (b ?? a), 'written again');
+    promise(
+      next.slot !== current.slot && next.generation === current.generation + 1,
+      'the next write endangers the newest value',
+    );
+    sameBytes(
+      encodeSlot(crypto, current.generation, current.payload),
+      current.slot === 'a' ? a : (b ?? a),
+      'written again',
+    );
     return true;
   },
 };
@@ -98,9 +122,17 @@ function slotsIn(input: Uint8Array): readonly [Uint8Array, Uint8Array | undefine
 
 function generationOf(slot: Uint8Array): number | undefined {
   const data = Buffer.from(slot);
-  if (data.length < 16 || data.length > 16 + 1_024 || data.readUInt32BE(0) !== 0x524e5331 || data.readUInt32BE(8) !== data.length - 16) return undefined;
+  if (
+    data.length < 16 ||
+    data.length > 16 + 1_024 ||
+    data.readUInt32BE(0) !== 0x524e5331 ||
+    data.readUInt32BE(8) !== data.length - 16
+  )
+    return undefined;
   const generation = data.readUInt32BE(4);
-  return generation > 0 && data.readUInt32BE(12) === crc32(data.subarray(16), crc32(data.subarray(0, 12))) ? generation : undefined;
+  return generation > 0 && data.readUInt32BE(12) === crc32(data.subarray(16), crc32(data.subarray(0, 12)))
+    ? generation
+    : undefined;
 }
 
 function resealed(slot: Uint8Array): Uint8Array {
@@ -113,7 +145,13 @@ function resealed(slot: Uint8Array): Uint8Array {
 
 const board = binding({ serial: 'ada' });
 const secrets = createIdentity(crypto, bytesFor('identity ada', 112), board);
-const identityBytes = sealIdentity(crypto, secrets.secrets, secrets.identity.established.aid, board, bytesFor('nonce', 12));
+const identityBytes = sealIdentity(
+  crypto,
+  secrets.secrets,
+  secrets.identity.established.aid,
+  board,
+  bytesFor('nonce', 12),
+);
 
 const identityFile: FuzzTarget = {
   name: 'identity-file',
@@ -128,15 +166,29 @@ const identityFile: FuzzTarget = {
     // What is outside of the seal has one spelling, with its checksum or, in files of before, without.
     const { nonce, cover, sealed } = partsOf(input);
     const genuine = partsOf(identityBytes);
-    promise(bytesEqual(nonce, genuine.nonce) && bytesEqual(cover, genuine.cover) && bytesEqual(sealed, genuine.sealed), 'another file opens too');
-    promise(bytesEqual(outcome.identity.established.aid, secrets.identity.established.aid), 'it opens as another identity');
+    promise(
+      bytesEqual(nonce, genuine.nonce) && bytesEqual(cover, genuine.cover) && bytesEqual(sealed, genuine.sealed),
+      'another file opens too',
+    );
+    promise(
+      bytesEqual(outcome.identity.established.aid, secrets.identity.established.aid),
+      'it opens as another identity',
+    );
     return true;
   },
 };
 
-function partsOf(file: Uint8Array): { readonly nonce: Uint8Array; readonly cover: Uint8Array; readonly sealed: Uint8Array } {
+function partsOf(file: Uint8Array): {
+  readonly nonce: Uint8Array;
+  readonly cover: Uint8Array;
+  readonly sealed: Uint8Array;
+} {
   const fields = readFields(file);
-  return { nonce: fields.bytes('nonce', 12), cover: fields.blob('cover', 65_536), sealed: fields.blob('sealed', 65_536) };
+  return {
+    nonce: fields.bytes('nonce', 12),
+    cover: fields.blob('cover', 65_536),
+    sealed: fields.blob('sealed', 65_536),
+  };
 }
 
 /** First byte: which kind of record. */
@@ -163,7 +215,10 @@ const stored: FuzzTarget = {
     return [
       concat(Uint8Array.of(0), encodePeerRecord(peer)),
       concat(Uint8Array.of(1), encodeIncarnation({ incarnation: 7, nonce, why: 'restore' })),
-      concat(Uint8Array.of(2), encodeIntent({ mode: 'request', mesh: 'home', expect: null, peers: ['192.168.1.7:7411'] })),
+      concat(
+        Uint8Array.of(2),
+        encodeIntent({ mode: 'request', mesh: 'home', expect: null, peers: ['192.168.1.7:7411'] }),
+      ),
       concat(Uint8Array.of(2), encodeIntent({ mode: 'token', token: 'rnj1.AAAA', peers: [] })),
     ];
   },

@@ -10,9 +10,17 @@ import { promise, sameBytes } from '../promises.ts';
 const value = Uint8Array.of(1, 2);
 const mutations: readonly Mutation[] = [
   { kind: 'grant', ttlMs: 1_000 },
-  { kind: 'transaction', checks: [{ kind: 'lease', lease: 1 }], writes: [{ kind: 'put', key: 'a/b', value, lease: 1 }] },
+  {
+    kind: 'transaction',
+    checks: [{ kind: 'lease', lease: 1 }],
+    writes: [{ kind: 'put', key: 'a/b', value, lease: 1 }],
+  },
   { kind: 'transaction', writes: [{ kind: 'put', key: 'a/c', value, ttlMs: 1_000 }] },
-  { kind: 'transaction', checks: [{ kind: 'revision', key: 'a/b', equals: 2 }], writes: [{ kind: 'delete-prefix', prefix: 'a/b' }] },
+  {
+    kind: 'transaction',
+    checks: [{ kind: 'revision', key: 'a/b', equals: 2 }],
+    writes: [{ kind: 'delete-prefix', prefix: 'a/b' }],
+  },
   { kind: 'revoke', lease: 1 },
 ];
 const batch = { sequence: 1, nonce: 7, mutations: mutations.map((mutation) => encodeMutation(mutation) as Uint8Array) };

@@ -32,7 +32,8 @@ const segments: FuzzTarget = {
       if (segment === undefined) return false;
       balance += segment.data.length;
       server.receive('client', 'read', segment, 0);
-      for (const stream of server.takeChanged()) for (let message; (message = server.read(stream));) server.write(stream, message);
+      for (const stream of server.takeChanged())
+        for (let message; (message = server.read(stream));) server.write(stream, message);
       for (const sent of server.poll(0)) balance -= sent.segment.data.length;
       promise(balance >= 0, 'data was duplicated');
     }

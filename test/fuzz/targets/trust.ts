@@ -34,7 +34,8 @@ const history: TrustHistory = {
 
 const trustHistory: FuzzTarget = {
   name: 'trust-history',
-  promise: 'a stored history gives a score between 0 and 1, the same for the same bytes, and is stored again as what is read as the same',
+  promise:
+    'a stored history gives a score between 0 and 1, the same for the same bytes, and is stored again as what is read as the same',
   bytesMax: 8_192,
   seeds: () => [encodeHistory(NEW_HISTORY), encodeHistory(history)],
   run: (input) => {
@@ -78,7 +79,10 @@ const trustExport: FuzzTarget = {
     // The agent's own checker is the stricter about form (unknown fields); about everything else they must agree.
     const isForm = verdict.kind === 'refused' && verdict.fault === 'malformed';
     const agree = (verdict.kind === 'consistent') === second.holds || (isForm && second.holds);
-    promise(agree, `the first checker says ${JSON.stringify(verdict).slice(0, 200)}, the second ${JSON.stringify(second)}`);
+    promise(
+      agree,
+      `the first checker says ${JSON.stringify(verdict).slice(0, 200)}, the second ${JSON.stringify(second)}`,
+    );
     if (verdict.kind !== 'consistent' || document === undefined) return false;
     promise(second.holds && second.score === verdict.score, 'the two checkers find two scores');
     promise(verdict.score >= 0 && verdict.score <= 10_000, `a score of ${verdict.score}`);

@@ -27,9 +27,21 @@ const frames: FuzzTarget = {
   tokens: [bytesOf('524e0101'), bytesOf('524e011001'), bytesOf('ffffffff'), bytesOf('00000801')],
   bytesMax: 6_000,
   seeds: () => {
-    const one = encodeFrame(crypto, { type: MESSAGE_TYPE.PING, flags: FLAG.ENC, channel: 0, sequence: 1 }, new Uint8Array(40).fill(7));
-    const large = encodeFrame(crypto, { type: MESSAGE_TYPE.REQ, flags: FLAG.ENC, channel: 3, sequence: 2 }, new Uint8Array(3_000).fill(9));
-    const empty = encodeFrame(crypto, { type: MESSAGE_TYPE.HELLO, flags: 0, channel: 0, sequence: 0 }, new Uint8Array(0));
+    const one = encodeFrame(
+      crypto,
+      { type: MESSAGE_TYPE.PING, flags: FLAG.ENC, channel: 0, sequence: 1 },
+      new Uint8Array(40).fill(7),
+    );
+    const large = encodeFrame(
+      crypto,
+      { type: MESSAGE_TYPE.REQ, flags: FLAG.ENC, channel: 3, sequence: 2 },
+      new Uint8Array(3_000).fill(9),
+    );
+    const empty = encodeFrame(
+      crypto,
+      { type: MESSAGE_TYPE.HELLO, flags: 0, channel: 0, sequence: 0 },
+      new Uint8Array(0),
+    );
     return [
       concat(Uint8Array.of(1, 7), one),
       concat(Uint8Array.of(2, 1), one, large, empty),
@@ -45,7 +57,10 @@ const frames: FuzzTarget = {
     const whole = readAll(stream, Math.max(1, stream.length), limit);
     const pieces = readAll(stream, step, limit);
     // The piecewise reader may refuse before the whole is there, never differently.
-    promise(whole.join('\n') === pieces.join('\n'), `cut into ${step}: ${pieces.join(' ')} instead of ${whole.join(' ')}`);
+    promise(
+      whole.join('\n') === pieces.join('\n'),
+      `cut into ${step}: ${pieces.join(' ')} instead of ${whole.join(' ')}`,
+    );
     return whole.some((line) => line.startsWith('frame'));
   },
 };
@@ -83,7 +98,10 @@ function withChecksums(input: Uint8Array): Uint8Array {
   for (let at = 2; at + HEADER_BYTES <= bytes.length;) {
     const end = at + HEADER_BYTES + view.getUint32(at + 16);
     if (end > bytes.length) break;
-    view.setUint32(at + 20, crypto.crc32(bytes.subarray(at + HEADER_BYTES, end), crypto.crc32(bytes.subarray(at, at + 20))));
+    view.setUint32(
+      at + 20,
+      crypto.crc32(bytes.subarray(at + HEADER_BYTES, end), crypto.crc32(bytes.subarray(at, at + 20))),
+    );
     at = end;
   }
   return bytes;
@@ -91,7 +109,8 @@ function withChecksums(input: Uint8Array): Uint8Array {
 
 const batch: FuzzTarget = {
   name: 'batch',
-  promise: 'a batch is refused with a code, or holds exactly the entries that its bytes spell, none of them an opening message',
+  promise:
+    'a batch is refused with a code, or holds exactly the entries that its bytes spell, none of them an opening message',
   seeds: () => batches.accepted.map((vector) => bytesOf(vector.hex)),
   run: (input) => {
     const outcome = messagesOf({ flags: FLAG.ENC | FLAG.BATCH, ...headOf(input) }, input);
@@ -117,13 +136,16 @@ const batch: FuzzTarget = {
 function headOf(payload: Uint8Array): Pick<Frame, 'type' | 'channel'> {
   const at = payload[0] === 0xdc ? 3 : 1;
   const type = payload[at + 1] ?? 0;
-  return type === 0xcc ? { type: payload[at + 2] ?? 0, channel: payload[at + 3] ?? 0 } : { type, channel: payload[at + 2] ?? 0 };
+  return type === 0xcc
+    ? { type: payload[at + 2] ?? 0, channel: payload[at + 3] ?? 0 }
+    : { type, channel: payload[at + 2] ?? 0 };
 }
 
 /** First byte: the message type. */
 const message: FuzzTarget = {
   name: 'message',
-  promise: 'a message is refused with a code, or is encoded to the same bytes (HELLO, which tolerates fields of the future, to the same message)',
+  promise:
+    'a message is refused with a code, or is encoded to the same bytes (HELLO, which tolerates fields of the future, to the same message)',
   prefixBytes: 1,
   bytesMax: 16_384,
   seeds: () => messages.accepted.map((vector) => concat(Uint8Array.of(vector.type), bytesOf(vector.hex))),

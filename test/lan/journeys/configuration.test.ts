@@ -15,13 +15,19 @@ const lan = useLan(
     await waitForMembers(lan.host('laptop'), NODES);
   },
 );
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
 const valueOn = (node) => sh(`robonet config get tasks_per_user --node ${node}`, node);
 
 test('CONF-01 a changed setting shows on all five nodes, with who, when and the difference', async () => {
   const beganAt = performance.now();
   expect(await sh('robonet config set tasks_per_user 9')).toContain('5 of 5 nodes');
-  record({ useCase: 'CONF-01', what: 'a setting is on five nodes', measuredMs: performance.now() - beganAt, promisedMs: 2_000 });
+  record({
+    useCase: 'CONF-01',
+    what: 'a setting is on five nodes',
+    measuredMs: performance.now() - beganAt,
+    promisedMs: 2_000,
+  });
   for (const node of NODES) expect(await valueOn(node)).toBe('9');
   const [change] = JSON.parse(await sh('robonet config history --json', 'nas')).changes;
   expect(change).toMatchObject({ by: 'root via laptop', edits: [{ key: 'tasks_per_user', from: null, to: 9 }] });
@@ -37,18 +43,26 @@ test('CONF-02 an invalid value or key is refused with path, form and nearest key
 test('CONF-06 explain lists the layers with the winner, and unset falls back to the next', async () => {
   await sh('robonet node label attic-pi room=attic; robonet config set tasks_per_user 6 --label room=attic');
   await sh('robonet config set tasks_per_user 4 --node attic-pi');
-  expect(await sh('robonet config explain tasks_per_user --node attic-pi')).toMatch(/mesh +9 .*\n +label room=attic +6 .*\n +node attic-pi +4 .*in effect/);
-  expect(await sh('robonet config unset tasks_per_user --node attic-pi')).toMatch(/attic-pi +tasks_per_user +6 +label room=attic/);
+  expect(await sh('robonet config explain tasks_per_user --node attic-pi')).toMatch(
+    /mesh +9 .*\n +label room=attic +6 .*\n +node attic-pi +4 .*in effect/,
+  );
+  expect(await sh('robonet config unset tasks_per_user --node attic-pi')).toMatch(
+    /attic-pi +tasks_per_user +6 +label room=attic/,
+  );
   await sh('robonet config rollback 1');
   expect(await valueOn('attic-pi')).toBe('9');
 });
 
 test('a renamed node answers to its new name', async () => {
-  expect(await sh('robonet node rename raspberrypi cellar >&2; robonet run --on cellar -- uname -n')).toBe('raspberrypi');
+  expect(await sh('robonet node rename raspberrypi cellar >&2; robonet run --on cellar -- uname -n')).toBe(
+    'raspberrypi',
+  );
 });
 
 test("the guide's file sets a label and starts a web server on the node that has it", async () => {
-  const [, file] = /```yaml\n([^]*?)```/.exec(readFileSync(new URL('../../../docs/guides/configuration.md', import.meta.url), 'utf8'));
+  const [, file] = /```yaml\n([^]*?)```/.exec(
+    readFileSync(new URL('../../../docs/guides/configuration.md', import.meta.url), 'utf8'),
+  );
   await lan.host('laptop').writeFile('/root/mesh.yaml', file);
   expect(await sh('robonet apply /root/mesh.yaml --yes')).toContain('web: 1 of 1 replicas healthy on attic-pi');
   expect(await sh('robonet config get log_level --node attic-pi')).toBe('debug');

@@ -13,7 +13,12 @@ import { PORTABLE_CONFIG, RELEASED_FEATURE_STATE } from '../stage/released.ts';
 const { recordedAt } = JSON.parse(readFileSync(join(RELEASED_FEATURE_STATE, 'expected.json'), 'utf8'));
 
 const lan = useLan(() =>
-  ['laptop', 'attic'].map((name) => ({ name, kind: 'full', programs: { robonet: robonetProgram(), busybox: '/bin/busybox' }, alterations: [followOwnClock] })),
+  ['laptop', 'attic'].map((name) => ({
+    name,
+    kind: 'full',
+    programs: { robonet: robonetProgram(), busybox: '/bin/busybox' },
+    alterations: [followOwnClock],
+  })),
 );
 
 test('the data of every feature opens whole', async () => {
@@ -24,7 +29,11 @@ test('the data of every feature opens whole', async () => {
     // Results and old versions expire, so the agents run a minute after the recording.
     await setClock(host, recordedAt + 60_000 - Date.now());
     // hardware.json describes the recording machine, so any other machine rightly reports changed hardware.
-    await host.check(['sh', '-ec', 'tar -xzf /var/tmp/state.tar.gz --exclude=hardware.json -C /; robonet agent install']);
+    await host.check([
+      'sh',
+      '-ec',
+      'tar -xzf /var/tmp/state.tar.gz --exclude=hardware.json -C /; robonet agent install',
+    ]);
   }
   await expectFeatureData(laptop, attic);
   await expectLaptopData(laptop);

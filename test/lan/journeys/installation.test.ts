@@ -20,8 +20,10 @@ const lan = useLan(() => [
 const asUser = { user: 'admin', timeoutMs: 180_000 };
 const run = (...words: string[]) => provision(lan.host('laptop'), [...words, '--accept-new'], asUser);
 /** Like a shell that was opened before the installation: it does not have the group. */
-const inOldLogin = (host: Host, ...words: string[]) => host.check(['setpriv', '--reuid=admin', '--regid=admin', '--clear-groups', 'robonet', ...words]);
-const eventually = (what: string, look: () => Promise<unknown>) => waitFor(what, { withinMs: 90_000, everyMs: 500 }, look);
+const inOldLogin = (host: Host, ...words: string[]) =>
+  host.check(['setpriv', '--reuid=admin', '--regid=admin', '--clear-groups', 'robonet', ...words]);
+const eventually = (what: string, look: () => Promise<unknown>) =>
+  waitFor(what, { withinMs: 90_000, everyMs: 500 }, look);
 let blank: Snapshot;
 
 test('sudo init installs the program and its service, and the user needs no sudo afterwards', async () => {
@@ -29,7 +31,9 @@ test('sudo init installs the program and its service, and the user needs no sudo
   await copyFile(robonetProgram(), laptop.path('/home/admin/download'));
   await laptop.check(['chown', 'admin', '/home/admin/download']);
   expect((await laptop.run(['/home/admin/download', 'init', 'home', '--dry-run'], asUser)).code).toBe(77);
-  expect(await laptop.check(['sudo', '/home/admin/download', 'init', 'home', '--dry-run'], asUser)).toContain('copy this program to /usr/local/bin/robonet');
+  expect(await laptop.check(['sudo', '/home/admin/download', 'init', 'home', '--dry-run'], asUser)).toContain(
+    'copy this program to /usr/local/bin/robonet',
+  );
   expect(laptop.has('/usr/local/bin/robonet')).toBe(false);
 
   await laptop.check(['sh', '-c', 'sudo ~/download init home && rm ~/download && robonet invite'], asUser);
@@ -68,11 +72,16 @@ test('provision reports another build of the agent, and upgrades it only on requ
   await lan.host('laptop').writeFile(`/opt/next/robonet-linux-${process.arch}.gz`, gzipSync(next, { level: 0 }));
   const words = ['--via', asAdmin(lan.host('attic')), '--agents', '/opt/next', ...hosts.map(asAdmin)];
 
-  expect((await run(...words, '--yes')).hosts).toMatchObject(hosts.map(() => ({ result: 'already-member', upgrade: 'available' })));
+  expect((await run(...words, '--yes')).hosts).toMatchObject(
+    hosts.map(() => ({ result: 'already-member', upgrade: 'available' })),
+  );
   const upgraded = await run(...words, '--upgrade');
   expect(upgraded.hosts, upgraded.result.stdout).toMatchObject(hosts.map(() => ({ upgrade: 'done' })));
   for (const host of hosts) {
-    expect(JSON.parse((await host.run(['robonet', 'status', '--json'], asUser)).stdout)).toMatchObject({ state: 'member', agent: { build: '0123456789ab' } });
+    expect(JSON.parse((await host.run(['robonet', 'status', '--json'], asUser)).stdout)).toMatchObject({
+      state: 'member',
+      agent: { build: '0123456789ab' },
+    });
   }
 });
 
@@ -80,7 +89,8 @@ test('undo refuses to remove the only voter while no member can take its vote', 
   const [attic, shed] = [lan.host('attic'), lan.host('shed')];
   await robonetOk(shed, ['agent', 'stop']);
   await eventually('the voter knows that it is alone', () => robonetRefused(attic, ['leave', '--dry-run']));
-  for (const flags of [['--dry-run'], []]) expect((await run('--undo', asAdmin(attic), ...flags)).of(attic).error?.code).toBe('RN-PROV-080');
+  for (const flags of [['--dry-run'], []])
+    expect((await run('--undo', asAdmin(attic), ...flags)).of(attic).error?.code).toBe('RN-PROV-080');
   await robonetOk(attic, ['invite']);
 });
 

@@ -7,11 +7,17 @@ import { startReceiver, until } from '../stage/monitoring.ts';
 import { robonetProgram } from '../stage/programs.ts';
 import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
 
 // Only `nas` has systemd.
 const lan = useLan(
-  () => ['laptop', 'attic', 'nas'].map((name) => ({ name, programs: { robonet: robonetProgram() }, ...(name === 'nas' && { kind: 'booted' as const }) })),
+  () =>
+    ['laptop', 'attic', 'nas'].map((name) => ({
+      name,
+      programs: { robonet: robonetProgram() },
+      ...(name === 'nas' && { kind: 'booted' as const }),
+    })),
   async () => {
     stageBoard(lan.host('attic').path('/srv/facts'), 'raspberry-pi-4b');
     stageFacts(lan.host('attic').path('/srv/facts'), stagings['under-voltage']);
@@ -28,11 +34,15 @@ test('a bad rule is refused with its line, and a default rule reaches ntfy', asy
   onTestFinished(receiver.stop);
   const file = `receivers:\n  - ntfy: ${receiver.url}/my-topic\nrules:\n  - name: busy\n    when: cpu > 90\n    for: 10m\n`;
   await lan.host('laptop').writeFile('/srv/alerts.yaml', file.replace('cpu', 'cpuu'));
-  expect(await sh('! robonet alerts apply /srv/alerts.yaml 2>&1')).toMatch(/alerts.yaml:5:\d+: there is no metric 'cpuu'; did you mean cpu\?/);
+  expect(await sh('! robonet alerts apply /srv/alerts.yaml 2>&1')).toMatch(
+    /alerts.yaml:5:\d+: there is no metric 'cpuu'; did you mean cpu\?/,
+  );
   await lan.host('laptop').writeFile('/srv/alerts.yaml', file);
   await sh('robonet alerts apply /srv/alerts.yaml');
   await until('the test is delivered', () => sh('robonet alerts test'));
-  await until('the alert fires', async () => expect(await sh('robonet alerts')).toMatch(/under-voltage +warning +firing .* Supply voltage too low: attic/));
+  await until('the alert fires', async () =>
+    expect(await sh('robonet alerts')).toMatch(/under-voltage +warning +firing .* Supply voltage too low: attic/),
+  );
   await until('ntfy has it', () => expect(receiver.bodies('/my-topic')).toContain('Supply voltage too low: attic'));
   await sh('robonet alerts acknowledge under-voltage; robonet alerts silence --on attic --for 2h');
   expect(await sh('robonet alerts')).toMatch(/acknowledged by laptop[^]*all rules on attic until/);
@@ -51,7 +61,9 @@ test('top is live, and metrics draws the history', async () => {
 test('logs, timeline and trace find what happened', async () => {
   expect(await sh('robonet logs CONDITION --since 2d')).toMatch(/attic +\w+ +CONDITION_BEGAN/);
   expect(await sh('robonet timeline --around "$(date +%H:%M)"')).toContain('ALERT_FIRING');
-  expect(await sh('id=$(robonet run --detach --on nas -- true); robonet trace $id')).toMatch(/laptop +send → nas: accepted/);
+  expect(await sh('id=$(robonet run --detach --on nas -- true); robonet trace $id')).toMatch(
+    /laptop +send → nas: accepted/,
+  );
 });
 
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));

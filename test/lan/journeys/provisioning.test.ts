@@ -17,10 +17,16 @@ const lan = useLan(
 
 test('a firewall on the laptop is named, with the port to open', async () => {
   const [laptop, near] = [lan.host('laptop'), lan.host('near')];
-  await laptop.check(['nft', 'add table inet t; add chain inet t c { type filter hook input priority 0; }; add rule inet t c iif != lo tcp dport 7411 reject']);
+  await laptop.check([
+    'nft',
+    'add table inet t; add chain inet t c { type filter hook input priority 0; }; add rule inet t c iif != lo tcp dport 7411 reject',
+  ]);
   const run = await provision(laptop, [asAdmin(near), '--accept-new']);
   await laptop.check(['nft', 'delete table inet t']);
-  expect(run.of(near).error).toMatchObject({ message: expect.stringContaining('firewall'), next: expect.stringContaining('ufw allow 7411') });
+  expect(run.of(near).error).toMatchObject({
+    message: expect.stringContaining('firewall'),
+    next: expect.stringContaining('ufw allow 7411'),
+  });
 });
 
 test('the host behind a ProxyCommand joins by password and is undone, and the one at its HostName is left alone', async () => {
@@ -30,7 +36,8 @@ test('the host behind a ProxyCommand joins by password and is undone, and the on
     `Host cabin\n HostName ${near.address}\n HostKeyAlias cabin\n User pi\n ProxyCommand ssh -W localhost:22 ${asAdmin(far)}\n`,
   );
   const login = ['cabin', '--accept-new', '--password-file', await passwordFile(laptop, 'password', labPasswords.pi)];
-  const installed = () => Promise.all([near, far].map(async (host) => (await host.run(['test', '-e', '/usr/local/bin/robonet'])).code === 0));
+  const installed = () =>
+    Promise.all([near, far].map(async (host) => (await host.run(['test', '-e', '/usr/local/bin/robonet'])).code === 0));
   expect(await laptop.check(['provision', ...login, '--dry-run', '--verbose'])).toContain('zstd -dc');
   expect((await provision(laptop, login)).hosts).toMatchObject([{ result: 'joined' }]);
   expect(await installed()).toEqual([false, true]);

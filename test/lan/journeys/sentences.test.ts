@@ -23,7 +23,8 @@ const confirmed = async (sentence) => ['robonet', 'do', sentence, '--confirm', (
 
 // Only `nas` has systemd, and only `pi-attic` has a temperature sensor.
 const lan = useLan(
-  () => NAMES.map((name) => ({ name, kind: name === 'nas' ? 'booted' : 'light', programs: { robonet: robonetProgram() } })),
+  () =>
+    NAMES.map((name) => ({ name, kind: name === 'nas' ? 'booted' : 'light', programs: { robonet: robonetProgram() } })),
   async () => {
     stageBoard(lan.host('pi-attic').path(FACTS), 'raspberry-pi-5');
     stageFacts(lan.host('pi-attic').path(FACTS), stagings.heat);
@@ -57,15 +58,21 @@ test('TASK-06 a sentence has the same plan on every node, and its answer cites v
   expect(nodes).toMatchObject([{ name: 'pi-attic', values: ['temperature 83.2 °C'] }]);
   expect(unknown.map(({ name }) => name)).toEqual(['laptop', 'nas']);
   expect((await robonetOk(lan.host('nas'), ['do', '--plan', sentence])).id).toBe(id);
-  const { result } = await robonet(laptop(), ['do', 'Run a security scan on all nodes with AI capability and report anomalies']);
+  const { result } = await robonet(laptop(), [
+    'do',
+    'Run a security scan on all nodes with AI capability and report anomalies',
+  ]);
   expect([result.code, result.stdout]).toEqual([69, expect.stringContaining('ai-inference')]);
 });
 
 test('TASK-07 a destructive, misspelt or unconfirmed sentence changes nothing', async () => {
-  expect((await robonetRefused(laptop(), ['do', 'wipe the old ones'])).message).toMatch(/class: irreversible.*Which nodes/);
+  expect((await robonetRefused(laptop(), ['do', 'wipe the old ones'])).message).toMatch(
+    /class: irreversible.*Which nodes/,
+  );
   expect((await robonetRefused(laptop(), ['do', 'rebot nas'])).message).toContain('1. "reboot nas"');
   expect((await robonetRefused(laptop(), ['do', 'can I reboot nas?'])).code).toBe('RN-TASK-008');
-  for (const sentence of examples('Change')) expect((await say(sentence, '--plan')).outlook).toMatchObject({ targets: [expect.any(String)], risk: 'service' });
+  for (const sentence of examples('Change'))
+    expect((await say(sentence, '--plan')).outlook).toMatchObject({ targets: [expect.any(String)], risk: 'service' });
   expect((await robonetRefused(laptop(), ['do', examples('Change')[0]])).code).toBe('RN-ACT-005');
 });
 
@@ -73,14 +80,18 @@ test('two steps run in order after one confirmation', async () => {
   const pids = () => lan.host('nas').check(['systemctl', 'show', '--property=MainPID', 'ssh', 'worker']);
   await lan.host('nas').check(['systemd-run', '--unit=worker', 'sleep', '600']);
   const before = (await pids()).split(/\s+/).filter(Boolean);
-  const said = await laptop().check(await confirmed('restart worker on nas, then restart ssh on it'), { timeoutMs: 120_000 });
+  const said = await laptop().check(await confirmed('restart worker on nas, then restart ssh on it'), {
+    timeoutMs: 120_000,
+  });
   expect(said).toBe('nas: worker.service restarted\nnas: ssh.service restarted\n');
   expect((await pids()).split(/\s+/).filter((pid) => before.includes(pid))).toEqual([]);
 });
 
 test("the guide's schedules are kept", async () => {
   for (const sentence of examples('Later')) await laptop().check(await confirmed(sentence));
-  expect(await laptop().check(['robonet', 'schedule'])).toMatch(/^(?=[^]*:00 +- +every hour tell me)(?=[^]* 06:00 +- +reboot pi-attic)/);
+  expect(await laptop().check(['robonet', 'schedule'])).toMatch(
+    /^(?=[^]*:00 +- +every hour tell me)(?=[^]* 06:00 +- +reboot pi-attic)/,
+  );
 });
 
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));

@@ -13,7 +13,8 @@ const sh = async (script) => {
   const words = ['bash', '-eo', 'pipefail', '-c', `export RESTIC_PASSWORD=secret; cd /srv; ${script}`];
   return (await lan.host('attic').check(words, { timeoutMs: 180_000 })).trim();
 };
-const until = (script) => waitFor(script, { withinMs: 90_000, everyMs: 200, evidence: lan.evidence }, () => sh(script).then(() => true));
+const until = (script) =>
+  waitFor(script, { withinMs: 90_000, everyMs: 200, evidence: lan.evidence }, () => sh(script).then(() => true));
 
 const lan = useLan(
   () => {
@@ -35,14 +36,20 @@ test('the examples of the guide work', async () => {
   expect(out).toContain('stored docs/report.pdf (68.4 KiB), 3 copies');
   expect(out).toContain('it survives the loss of any 2 nodes');
   expect(out).toMatch(/\n70000$/);
-  await sh('diff -r photos copy-of-photos; robonet store get albums albums; diff -r photos albums; robonet store get archive/photos.tar - | tar -d');
+  await sh(
+    'diff -r photos copy-of-photos; robonet store get albums albums; diff -r photos albums; robonet store get archive/photos.tar - | tar -d',
+  );
 });
 
 test('rclone syncs in parts, checks, moves and purges', async () => {
-  await sh(`${S3} rclone sync --s3-upload-cutoff 5M photos robonet:synced; rclone check --download photos robonet:synced`);
-  expect(await sh(`${S3} rclone moveto robonet:synced/cat.jpg robonet:synced/dog.jpg; rclone lsf -R --files-only robonet:synced | sort`)).toBe(
-    '2024/grüße & co\ndog.jpg',
+  await sh(
+    `${S3} rclone sync --s3-upload-cutoff 5M photos robonet:synced; rclone check --download photos robonet:synced`,
   );
+  expect(
+    await sh(
+      `${S3} rclone moveto robonet:synced/cat.jpg robonet:synced/dog.jpg; rclone lsf -R --files-only robonet:synced | sort`,
+    ),
+  ).toBe('2024/grüße & co\ndog.jpg');
   expect(await sh(`${S3} rclone purge robonet:synced; rclone lsf robonet:`)).not.toContain('synced');
 });
 

@@ -10,8 +10,10 @@ const lan = useLan(() => [
   { name: 'laptop', programs: { robonet: robonetProgram() } },
   { name: 'pi', kind: 'booted', programs: { robonet: robonetProgram() } },
 ]);
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
-const eventually = (script, host?) => waitFor(script, { withinMs: 90_000, everyMs: 500, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 90_000, everyMs: 500, evidence: lan.evidence }, () => sh(script, host).then(() => true));
 
 test('a new member pipes 40 MB to a slow reader', async () => {
   await found(lan.host('laptop'));

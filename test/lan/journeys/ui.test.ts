@@ -33,8 +33,15 @@ afterAll(async () => {
 });
 
 async function enroll(user, role, name) {
-  await sh(PIS[0], `robonet operator add ${name} '${(await sh('laptop', 'robonet operator key', user)).trim()}' --role ${role}`);
-  await sh('laptop', `robonet context add ${lan.host(PIS[0]).address} --fingerprint ${await fingerprintOf(lan.host(PIS[0]))}`, user);
+  await sh(
+    PIS[0],
+    `robonet operator add ${name} '${(await sh('laptop', 'robonet operator key', user)).trim()}' --role ${role}`,
+  );
+  await sh(
+    'laptop',
+    `robonet context add ${lan.host(PIS[0]).address} --fingerprint ${await fingerprintOf(lan.host(PIS[0]))}`,
+    user,
+  );
 }
 
 const newSocket = () => join(mkdtempSync(join(LAB_DIRECTORY, 'ui-')), 'socket');
@@ -48,7 +55,9 @@ async function shows(text, on = page) {
   try {
     await on.getByText(text).first().waitFor();
   } catch (error) {
-    throw new Error(`the page does not show "${text}", but:\n${await on.locator('body').innerText()}`, { cause: error });
+    throw new Error(`the page does not show "${text}", but:\n${await on.locator('body').innerText()}`, {
+      cause: error,
+    });
   }
 }
 
@@ -76,7 +85,8 @@ test('the overview and the charts show real metrics', async () => {
   await eventually('every node has its three meters', async () => (await page.locator('.meter').count()) === 12);
   expect(await accessibilityViolations(page)).toEqual([]);
   // `SCREENSHOT=docs/ui.png` renews the picture in the README.
-  if (process.env.SCREENSHOT) await page.reload().then(() => shows('4 of 4').then(() => page.screenshot({ path: process.env.SCREENSHOT })));
+  if (process.env.SCREENSHOT)
+    await page.reload().then(() => shows('4 of 4').then(() => page.screenshot({ path: process.env.SCREENSHOT })));
   await page.getByRole('table').getByRole('link', { name: 'pi-attic' }).click();
   await page.getByRole('img', { name: /^Memory: between/ }).waitFor();
 });
@@ -88,9 +98,12 @@ test('a viewer on a phone, over HTTPS, sees a request and cannot answer it; the 
   expect(command.stdout()).toContain(`https://${laptop.address}:7481/#token=`);
   const socket = newSocket();
   await exposePort(laptop, 7481, socket);
-  const phone = (await open(new URL(command.stdout().split('\n')[0]), socket, { ...PHONE, ignoreHTTPSErrors: true })).page;
+  const phone = (await open(new URL(command.stdout().split('\n')[0]), socket, { ...PHONE, ignoreHTTPSErrors: true }))
+    .page;
   const asking = sh(PIS[1], 'robonet policy admission token');
-  await eventually('the voters ask for a person', async () => (await sh(PIS[0], 'robonet events')).includes('manual approval is needed'));
+  await eventually('the voters ask for a person', async () =>
+    (await sh(PIS[0], 'robonet events')).includes('manual approval is needed'),
+  );
   await go('Approvals', phone);
   await shows('admission: token', phone);
   expect(await phone.getByRole('button', { name: /^(Approve|Deny) / }).count()).toBe(0);
@@ -112,7 +125,8 @@ test('a sentence that changes something is signed with the key on the laptop', a
   await page.getByLabel('Question or command').fill('restart ssh on pi-garage');
   await page.keyboard.press('Enter');
   await page.getByRole('button', { name: 'Confirm and run' }).click();
-  const signed = async () => (await sh('laptop', 'robonet audit --json', 'admin')).split('"operators":["ada"]').length - 1;
+  const signed = async () =>
+    (await sh('laptop', 'robonet audit --json', 'admin')).split('"operators":["ada"]').length - 1;
   await eventually('a second request is signed', async () => (await signed()) === 2);
   await page.getByRole('button', { name: 'Close' }).click();
 });

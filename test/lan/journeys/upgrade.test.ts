@@ -34,9 +34,13 @@ test('state written by the last release opens whole, and the mesh keeps deciding
 
   await invite(attic);
   expect((await robonetRefused(laptop, ['update', '--finalize'])).message).toContain('shed is offline');
-  await robonetOk(attic, ['identity', 'rotate', '--next-key', '-'], { stdin: await laptop.check(['provision', 'escrow', 'show', 'attic']) });
+  await robonetOk(attic, ['identity', 'rotate', '--next-key', '-'], {
+    stdin: await laptop.check(['provision', 'escrow', 'show', 'attic']),
+  });
   await expect.poll(async () => (await atticSeen()).rotation, PATIENT).toBe(1);
-  expect((await eventsOf(laptop)).filter(({ code }) => ['STATE_DEGRADED', 'LEDGER_DIVERGED'].includes(code))).toEqual([]);
+  expect((await eventsOf(laptop)).filter(({ code }) => ['STATE_DEGRADED', 'LEDGER_DIVERGED'].includes(code))).toEqual(
+    [],
+  );
 });
 
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));

@@ -11,7 +11,8 @@ import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 import { ask, furnish, VoiceTerminal } from '../stage/voice.ts';
 
 const base = await speechTree();
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
 let room;
 
 // The laptop has systemd, so its agent runs in the hardened unit. The engines of test/lan/voice.test.ts run without it.
@@ -29,8 +30,12 @@ const lan = useLan(
 afterAll(() => room?.close());
 
 test('a missing engine or microphone gets a clear message, and setup checks both', async () => {
-  expect(await sh('! robonet voice listen 2>&1', 'pi-attic')).toMatch(/no reachable node has an engine[^]*sudo robonet voice setup/);
-  expect(await sh('robonet voice setup --dry-run', 'pi-attic')).toContain('install alsa-utils, pocketsphinx, pocketsphinx-en-us, espeak-ng, flite');
+  expect(await sh('! robonet voice listen 2>&1', 'pi-attic')).toMatch(
+    /no reachable node has an engine[^]*sudo robonet voice setup/,
+  );
+  expect(await sh('robonet voice setup --dry-run', 'pi-attic')).toContain(
+    'install alsa-utils, pocketsphinx, pocketsphinx-en-us, espeak-ng, flite',
+  );
   expect(await sh('! robonet voice listen 2>&1')).toMatch(/"default" cannot be used[^]*arecord -L/);
   room = await furnish(lan.host('laptop'));
   expect(await sh('robonet voice setup')).toMatch(/speech +ok.*\nmicrophone +ok.*\nspeaker +ok/);
@@ -42,9 +47,17 @@ test('VOIC-01 the mesh status is spoken and printed without the internet', async
   await terminal.say('okay robo net, status');
   room.takePlayed();
   const detectedAt = performance.now() + 2_000;
-  expect(await terminal.sees(/fine/)).toMatchObject({ transcript: 'status', answer: expect.stringContaining('All 2 nodes are fine.') });
+  expect(await terminal.sees(/fine/)).toMatchObject({
+    transcript: 'status',
+    answer: expect.stringContaining('All 2 nodes are fine.'),
+  });
   const { at } = await terminal.sees('speaking');
-  record({ useCase: 'VOIC-01', what: 'detected end of speech to the spoken answer', measuredMs: Math.round(at - detectedAt), promisedMs: 2_000 });
+  record({
+    useCase: 'VOIC-01',
+    what: 'detected end of speech to the spoken answer',
+    measuredMs: Math.round(at - detectedAt),
+    promisedMs: 2_000,
+  });
   await terminal.sees('silent');
   expect(levelOf(room.takePlayed())).toBeGreaterThan(500);
   expect(await terminal.stop()).toBe(0);
@@ -52,7 +65,11 @@ test('VOIC-01 the mesh status is spoken and printed without the internet', async
 
 test('VOIC-02 a spoken and a typed request have the same plan and result', async () => {
   const spoken = await ask(lan.host('laptop'), 'attic address', ['--out', '/tmp/answer.wav'], { gapMs: 1_200 });
-  expect(spoken).toMatchObject({ code: 0, transcript: 'attic address', plan: JSON.parse(await sh('robonet do --json "address of pi-attic"')).id });
+  expect(spoken).toMatchObject({
+    code: 0,
+    transcript: 'attic address',
+    plan: JSON.parse(await sh('robonet do --json "address of pi-attic"')).id,
+  });
   const [typed] = (await sh('robonet do "address of pi-attic"')).split('\n');
   expect(spoken.answer).toContain(typed);
   expect(typed).toContain(lan.host('pi-attic').address);
@@ -60,12 +77,16 @@ test('VOIC-02 a spoken and a typed request have the same plan and result', async
 });
 
 test('with personal settings and a personal phrase, slow speech restarts a node', async () => {
-  await sh('robonet voice settings --pause 4s --strictness lenient --rate 80; robonet voice phrase add "wake up" "reboot attic"');
+  await sh(
+    'robonet voice settings --pause 4s --strictness lenient --rate 80; robonet voice phrase add "wake up" "reboot attic"',
+  );
   await lan.host('pi-attic').writeFile('/usr/local/sbin/reboot', '#!/bin/sh\ntouch /srv/rebooted\n');
   await sh('chmod +x /usr/local/sbin/reboot', 'pi-attic');
   const { answer, challenge } = await ask(lan.host('laptop'), 'wake up', [], { speed: 0.6 });
   expect(answer).toContain('Reboot: 1 node, pi-attic. To confirm, say:');
-  expect((await ask(lan.host('laptop'), challenge.join(' '), [], { gapMs: 3_000 })).answer).toBe('The request is approved and under way.');
+  expect((await ask(lan.host('laptop'), challenge.join(' '), [], { gapMs: 3_000 })).answer).toBe(
+    'The request is approved and under way.',
+  );
   await expect.poll(() => lan.host('pi-attic').has('/srv/rebooted'), { timeout: 60_000 }).toBe(true);
   expect(await sh('robonet voice audit')).toMatch(/laptop +root +confirmed +Reboot/);
 });

@@ -20,7 +20,11 @@ const eventually = (what, look) => waitFor(what, { withinMs: 120_000, everyMs: 2
 const statusAt = (name) => apiOf(lan.host(name)).call('status', {});
 
 async function provisionUntilVoters(names, voters) {
-  const { result } = await provision(lan.host('laptop'), [...names.map((name) => asAdmin(lan.host(name))), '--accept-new', '--yes'], asUser);
+  const { result } = await provision(
+    lan.host('laptop'),
+    [...names.map((name) => asAdmin(lan.host(name))), '--accept-new', '--yes'],
+    asUser,
+  );
   expect(result.code, result.stdout).toBe(0);
   const { elapsedMs } = await eventually(`the voters are ${voters}`, async () => {
     expect(
@@ -31,7 +35,12 @@ async function provisionUntilVoters(names, voters) {
     ).toBe(voters);
     return true;
   });
-  record({ useCase: 'START', what: `from provisioning to the voters ${voters}`, measuredMs: Math.round(elapsedMs), promisedMs: 60_000 });
+  record({
+    useCase: 'START',
+    what: `from provisioning to the voters ${voters}`,
+    measuredMs: Math.round(elapsedMs),
+    promisedMs: 60_000,
+  });
 }
 
 test('sudo init gives the user an operator key, and provisioned machines become voters', async () => {
@@ -53,7 +62,9 @@ test('a reboot that would lose quorum says so, and Ctrl-C cancels it', async () 
   );
   const reboot = a.run(['sh', '-c', 'echo $$ >/tmp/pid; exec robonet reboot --on b 2>/tmp/progress']);
   await eventually('it says why it waits', async () =>
-    (await a.readFile('/tmp/progress')).includes('Approved. Waiting for laptop: rebooting b now would lose quorum. Ctrl-C cancels.'),
+    (await a.readFile('/tmp/progress')).includes(
+      'Approved. Waiting for laptop: rebooting b now would lose quorum. Ctrl-C cancels.',
+    ),
   );
   expect((await a.run(['robonet', 'status'])).stdout).toContain('is waiting for laptop');
   await robonetOk(a, ['drill', 'b']);
@@ -69,14 +80,24 @@ test('the laptop hands its vote to a third machine, and its user still confirms 
   await provisionUntilVoters(['c'], 'a b c');
   await robonetOk(laptop, ['drill'], asUser);
   expect(await laptop.check(['robonet', 'audit'], asUser)).toMatch(/admin \(laptop\) +run a drill/);
-  expect((await eventsOf(lan.host('b'))).filter(({ code, text }) => code === 'COMMAND_TURN' && text.includes('reboot'))).toEqual([]);
+  expect(
+    (await eventsOf(lan.host('b'))).filter(({ code, text }) => code === 'COMMAND_TURN' && text.includes('reboot')),
+  ).toEqual([]);
 });
 
 test('the leader loses power: writes go on, and one command forgets it', async () => {
   const { leader } = (await statusAt('a')).mesh;
   await lan.host(leader).powerCut();
-  const { elapsedMs } = await eventually('a write succeeds', async () => (await write(lan.host(leader === 'a' ? 'b' : 'a'))).answer === 'done');
-  record({ useCase: 'MESH-04', what: 'from a power cut of the leader to a write, on default settings', measuredMs: Math.round(elapsedMs), promisedMs: 3_000 });
+  const { elapsedMs } = await eventually(
+    'a write succeeds',
+    async () => (await write(lan.host(leader === 'a' ? 'b' : 'a'))).answer === 'done',
+  );
+  record({
+    useCase: 'MESH-04',
+    what: 'from a power cut of the leader to a write, on default settings',
+    measuredMs: Math.round(elapsedMs),
+    promisedMs: 3_000,
+  });
   await robonetOk(lan.host('laptop'), ['node', 'forget', leader], asUser);
   expect((await statusAt('laptop')).nodes.map(({ name }) => name)).not.toContain(leader);
 });

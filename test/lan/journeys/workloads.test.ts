@@ -6,8 +6,10 @@ import { robonetProgram } from '../stage/programs.ts';
 import { expectNobodyQuarantined } from '../stage/sentinel.ts';
 
 const programs = () => ({ robonet: robonetProgram(), busybox: '/bin/busybox' });
-const sh = async (script, host = 'laptop') => (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
-const eventually = (script, host?) => waitFor(script, { withinMs: 90_000, everyMs: 500, evidence: lan.evidence }, () => sh(script, host).then(() => true));
+const sh = async (script, host = 'laptop') =>
+  (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 120_000 })).trim();
+const eventually = (script, host?) =>
+  waitFor(script, { withinMs: 90_000, everyMs: 500, evidence: lan.evidence }, () => sh(script, host).then(() => true));
 const get = (host) => `busybox wget -qO- http://${lan.host(host).address}:8080/`;
 const SERVER = `sh -c 'echo "$PAGE" > ~/index.html; echo "serving $PAGE"; exec busybox httpd -f -p 8080'`;
 const NODES = ['pi', 'box'];
@@ -21,7 +23,9 @@ const lan = useLan(
   ],
   async () => {
     for (const name of NODES) {
-      await lan.host(name).writeFile('/etc/robonet/config.yaml', 'skills: {snap: [sh, -c, "head -c3 /dev/video0 > /srv/clips/x"]}\n');
+      await lan
+        .host(name)
+        .writeFile('/etc/robonet/config.yaml', 'skills: {snap: [sh, -c, "head -c3 /dev/video0 > /srv/clips/x"]}\n');
       await sh('mknod -m 660 /dev/video0 c 1 5; mkdir -m 770 /srv/clips; chgrp video /dev/video0 /srv/clips', name);
     }
     await found(lan.host('laptop'));
@@ -36,7 +40,8 @@ test.each(NODES)('a task on %s has a name and a home folder, and returns files',
 });
 
 test('a skill opens a device and writes to a folder only while it has a grant', async () => {
-  const exitCodes = async () => JSON.parse(await sh('robonet run --all --skill snap --json || true')).results.map(({ exitCode }) => exitCode);
+  const exitCodes = async () =>
+    JSON.parse(await sh('robonet run --all --skill snap --json || true')).results.map(({ exitCode }) => exitCode);
   expect(await exitCodes()).toEqual([2, 2]);
   await sh('robonet task grant snap --device /dev/video0 --write /srv/clips --yes; robonet run --all --skill snap');
   for (const node of NODES) expect(await sh('wc -c < /srv/clips/x', node)).toBe('3');
@@ -47,7 +52,9 @@ test('a skill opens a device and writes to a folder only while it has a grant', 
 
 test('one run as root needs confirmation', async () => {
   expect(await sh('! robonet run --on pi --user root -- id 2>&1')).toContain('--yes');
-  await sh(`robonet run --all --user root --workdir /etc --yes --output who --output-dir /srv/all -- sh -c 'whoami > who'`);
+  await sh(
+    `robonet run --all --user root --workdir /etc --yes --output who --output-dir /srv/all -- sh -c 'whoami > who'`,
+  );
   expect(await sh('cat /srv/all/{pi,box}/who')).toBe('root\nroot');
   expect(await sh('robonet run --on pi --user pi --yes -- printenv HOME')).toBe('/home/pi');
 });
@@ -57,7 +64,9 @@ test('tasks and services get a secret, and their output hides it', async () => {
   await sh(`printf %s 'hun"ter $2' | robonet secret set token --on pi --on box`);
   const options = `--on pi --on box --secret T=token --yes -- sh -c 'echo "\${#T} $T"; sleep $0'`;
   expect(await sh(`robonet run --all ${options} 0`)).toMatch(/^.*\n10 \*{10}$/);
-  const logs = await sh(`robonet service run vault --replicas 2 ${options} 600; robonet service logs vault; robonet service stop vault`);
+  const logs = await sh(
+    `robonet service run vault --replicas 2 ${options} 600; robonet service logs vault; robonet service stop vault`,
+  );
   for (const node of NODES) expect(logs).toContain(`${node} | 10 `);
   expect(logs).not.toContain('hun"ter');
 });
@@ -67,7 +76,9 @@ test('a timeout above the limit points to services', async () => {
 });
 
 test('a web server runs on two nodes, and a bad update gives way to the healthy version', async () => {
-  await sh(`robonet service run web --needs skill=snap --replicas 2 --port 8080 --health / --env PAGE=one --write /srv/clips --yes -- ${SERVER}`);
+  await sh(
+    `robonet service run web --needs skill=snap --replicas 2 --port 8080 --health / --env PAGE=one --write /srv/clips --yes -- ${SERVER}`,
+  );
   for (const node of NODES) expect(await sh('robonet service logs web')).toContain(`${node} | serving one`);
   expect(await sh('! robonet service update web --yes -- no-such-program 2>&1')).toMatch(/not found[^]*--rollback/);
   expect(await sh(`${get('pi')} || true; ${get('box')} || true`)).toContain('one');

@@ -9,7 +9,18 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { runChecked } from './command.ts';
 
-const PACKAGES = ['openssh-server', 'avahi-daemon', 'dbus', 'sudo', 'systemd-sysv', 'iproute2', 'iputils-ping', 'libnss-mdns', 'procps', 'nftables'];
+const PACKAGES = [
+  'openssh-server',
+  'avahi-daemon',
+  'dbus',
+  'sudo',
+  'systemd-sysv',
+  'iproute2',
+  'iputils-ping',
+  'libnss-mdns',
+  'procps',
+  'nftables',
+];
 
 /** Debian 13, on which today's Raspberry Pi OS is based, then Debian 12. */
 export const SUITES = ['trixie', 'bookworm'] as const;
@@ -21,7 +32,10 @@ const RECIPE = 3;
 export const labPasswords = { pi: 'raspberry', root: 'toor' } as const;
 
 /** Where the tree is, building it when it is not there yet (about 20 s). */
-export async function baseTree(progress: (text: string) => void = () => undefined, extraPackages: readonly string[] = []): Promise<string> {
+export async function baseTree(
+  progress: (text: string) => void = () => undefined,
+  extraPackages: readonly string[] = [],
+): Promise<string> {
   const packages = [...PACKAGES, ...extraPackages];
   const suite = labSuite();
   return cachedFolder('base', [RECIPE, suite, packages], async (folder) => {
@@ -32,7 +46,11 @@ export async function baseTree(progress: (text: string) => void = () => undefine
 }
 
 /** The folder that `build` makes, kept until `recipe` changes. */
-export async function cachedFolder(kind: string, recipe: readonly unknown[], build: (folder: string) => Promise<void>): Promise<string> {
+export async function cachedFolder(
+  kind: string,
+  recipe: readonly unknown[],
+  build: (folder: string) => Promise<void>,
+): Promise<string> {
   const key = createHash('sha256')
     .update(JSON.stringify([...recipe, process.arch]))
     .digest('hex')
@@ -65,23 +83,44 @@ export function speechTree(): Promise<string> {
 /** The tree of `full` hosts: a container engine, btrfs and network tools. Like `cloudInitTree`, it must first be built outside the lab. */
 export function appsTree(extraPackages: readonly string[] = []): Promise<string> {
   const containers = ['podman', 'crun', 'netavark', 'aardvark-dns', 'catatonit', 'iptables', 'uidmap'];
-  return baseTree(undefined, [...containers, 'btrfs-progs', 'iputils-arping', 'curl', 'sqlite3', 'busybox', ...extraPackages]);
+  return baseTree(undefined, [
+    ...containers,
+    'btrfs-progs',
+    'iputils-arping',
+    'curl',
+    'sqlite3',
+    'busybox',
+    ...extraPackages,
+  ]);
 }
 
 /** The tree of virtual machines, which need a kernel. Like `cloudInitTree`, it must first be built outside the lab. */
 export function machineTree(): Promise<string> {
-  return baseTree(undefined, [`linux-image-cloud-${process.arch === 'x64' ? 'amd64' : 'arm64'}`, 'udev', 'zstd', 'btrfs-progs', 'sqlite3', 'busybox']);
+  return baseTree(undefined, [
+    `linux-image-cloud-${process.arch === 'x64' ? 'amd64' : 'arm64'}`,
+    'udev',
+    'zstd',
+    'btrfs-progs',
+    'sqlite3',
+    'busybox',
+  ]);
 }
 
 /** The Debian release that the hosts run: the first of `SUITES`, or `ROBONET_LAB_SUITE`. */
 function labSuite(): string {
   const suite = process.env['ROBONET_LAB_SUITE'] ?? SUITES[0];
-  if (!SUITES.some((known) => known === suite)) throw new Error(`ROBONET_LAB_SUITE is "${suite}"; use ${SUITES.join(' or ')}`);
+  if (!SUITES.some((known) => known === suite))
+    throw new Error(`ROBONET_LAB_SUITE is "${suite}"; use ${SUITES.join(' or ')}`);
   return suite;
 }
 
 /** Installs the packages into `target`. The variant `extract` only unpacks them and their dependencies. */
-export async function bootstrap(suite: string, target: string, packages: readonly string[], variant: 'minbase' | 'extract' = 'minbase'): Promise<void> {
+export async function bootstrap(
+  suite: string,
+  target: string,
+  packages: readonly string[],
+  variant: 'minbase' | 'extract' = 'minbase',
+): Promise<void> {
   const sources = await debianSources(suite);
   const config = await runChecked(['apt-config', 'dump', '--no-empty', '--format', '%f "%v";%n', 'Acquire']);
   const passedOn = config.stdout.split('\n').filter((line) => /^Acquire::(Check-|https?::|Retries)/.test(line));
@@ -96,13 +135,21 @@ export async function bootstrap(suite: string, target: string, packages: readonl
     '--aptopt=APT::Install-Recommends "false"',
   ];
   for (const option of passedOn) argv.push(`--aptopt=${option.replace(/;$/, '')}`);
-  for (const unwanted of ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*', '/usr/share/info/*']) argv.push(`--dpkgopt=path-exclude=${unwanted}`);
+  for (const unwanted of ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*', '/usr/share/info/*'])
+    argv.push(`--dpkgopt=path-exclude=${unwanted}`);
   await runChecked([...argv, suite, target, ...sources], { timeoutMs: 900_000 });
 }
 
 /** The machine's Debian mirrors, asked for `suite`. Empty on another distribution, where mmdebstrap uses its default mirror. */
 async function debianSources(suite: string): Promise<readonly string[]> {
-  const listing = await runChecked(['apt-get', 'indextargets', '--format', '$(SITE) $(CODENAME) $(COMPONENT)', 'Created-By: Packages', 'Origin: Debian']);
+  const listing = await runChecked([
+    'apt-get',
+    'indextargets',
+    '--format',
+    '$(SITE) $(CODENAME) $(COMPONENT)',
+    'Created-By: Packages',
+    'Origin: Debian',
+  ]);
   const lines = listing.stdout.split('\n').flatMap((line) => {
     const [, site, pocket = ''] = /^(\S+) [a-z]+(-updates|-security)? main$/.exec(line) ?? [];
     return site === undefined ? [] : [`deb ${site} ${suite}${pocket} main`];
@@ -112,7 +159,10 @@ async function debianSources(suite: string): Promise<readonly string[]> {
 
 async function customize(tree: string): Promise<void> {
   const inTree = async (argv: readonly string[], stdin = ''): Promise<void> => {
-    await runChecked(['chroot', tree, ...argv], { stdin, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' } });
+    await runChecked(['chroot', tree, ...argv], {
+      stdin,
+      env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' },
+    });
   };
   await inTree(['useradd', '-m', '-s', '/bin/bash', '-G', 'sudo', 'pi']);
   await inTree(['useradd', '-m', '-s', '/bin/bash', 'admin']);

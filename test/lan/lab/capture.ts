@@ -21,10 +21,25 @@ export class Capture {
   static async start(host: Host, filter: string): Promise<Capture> {
     const file = join(host.description.root.logs, `capture-${performance.now().toFixed(0)}.pcap`);
     const command = host.startOnNetwork(
-      ['tcpdump', '-i', host.card.name, '--immediate-mode', '-U', '-s', '0', '-w', file, '-Z', 'root', ...filter.split(' ')],
+      [
+        'tcpdump',
+        '-i',
+        host.card.name,
+        '--immediate-mode',
+        '-U',
+        '-s',
+        '0',
+        '-w',
+        file,
+        '-Z',
+        'root',
+        ...filter.split(' '),
+      ],
       { timeoutMs: 600_000 },
     );
-    await waitFor('tcpdump listens', { withinMs: 10_000, everyMs: 20, evidence: () => command.stderr() }, () => command.stderr().includes('listening on'));
+    await waitFor('tcpdump listens', { withinMs: 10_000, everyMs: 20, evidence: () => command.stderr() }, () =>
+      command.stderr().includes('listening on'),
+    );
     return new Capture(file, command);
   }
 

@@ -65,7 +65,14 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
     });
     child.once('close', (code, signal) => {
       clearTimeout(timer);
-      resolve({ argv, code, signal, stdout: stdout(), stderr: stderr(), elapsedMs: Math.round(performance.now() - startedAt) });
+      resolve({
+        argv,
+        code,
+        signal,
+        stdout: stdout(),
+        stderr: stderr(),
+        elapsedMs: Math.round(performance.now() - startedAt),
+      });
     });
   });
   return { child, stdout, stderr, ended };
@@ -86,7 +93,11 @@ export async function runChecked(argv: readonly string[], options: CommandOption
 /** Everything a person needs to understand a failed command. */
 export function describeResult(result: CommandResult): string {
   const ending = result.signal === null ? `exit ${result.code}` : `killed by ${result.signal}`;
-  return [`${result.argv.join(' ')}: ${ending} after ${result.elapsedMs} ms`, indent('stdout', result.stdout), indent('stderr', result.stderr)]
+  return [
+    `${result.argv.join(' ')}: ${ending} after ${result.elapsedMs} ms`,
+    indent('stdout', result.stdout),
+    indent('stderr', result.stderr),
+  ]
     .filter((part) => part !== '')
     .join('\n');
 }

@@ -57,7 +57,8 @@ const BASE = {
   programs: ['usr/bin/busybox', 'usr/bin/setpriv'],
   data: [],
   files: {
-    'etc/passwd': 'root:x:0:0::/root:/bin/sh\npostgres:x:70:70::/var/lib/postgresql:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n',
+    'etc/passwd':
+      'root:x:0:0::/root:/bin/sh\npostgres:x:70:70::/var/lib/postgresql:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n',
     'etc/group': 'root:x:0:\npostgres:x:70:\nnogroup:x:65534:\n',
   },
 };
@@ -77,7 +78,9 @@ const RECIPES = {
   postgres: {
     tag: 'localhost/postgres:17',
     programs: [
-      ...['postgres', 'initdb', 'pg_ctl', 'pg_isready', 'pg_dump', 'pgbench', 'psql'].map((name) => `${PG}/bin/${name}`),
+      ...['postgres', 'initdb', 'pg_ctl', 'pg_isready', 'pg_dump', 'pgbench', 'psql'].map(
+        (name) => `${PG}/bin/${name}`,
+      ),
       ...['plpgsql', 'dict_snowball', 'hstore', 'amcheck'].map((name) => `${PG}/lib/${name}.so`),
     ],
     data: ['usr/share/postgresql/17', 'usr/share/zoneinfo'],
@@ -96,7 +99,12 @@ const RECIPES = {
     programs: ['usr/bin/miniflux'],
     data: [],
     files: {},
-    config: { Env: [PATH, 'LISTEN_ADDR=0.0.0.0:8080'], User: '65534', Cmd: ['miniflux'], ExposedPorts: { '8080/tcp': {} } },
+    config: {
+      Env: [PATH, 'LISTEN_ADDR=0.0.0.0:8080'],
+      User: '65534',
+      Cmd: ['miniflux'],
+      ExposedPorts: { '8080/tcp': {} },
+    },
   },
 } as const satisfies Readonly<Record<string, Recipe>>;
 
@@ -109,15 +117,26 @@ export async function debianImages(): Promise<DebianImages> {
     const work = join(target, 'work');
     const base = await layerOf(tree, BASE, await skeleton(tree, join(work, 'base')));
     for (const [name, recipe] of Object.entries(RECIPES))
-      await writeArchive(join(target, `${name}.tar`), recipe, [base, await layerOf(tree, recipe, join(work, name))], join(work, `${name}-archive`));
+      await writeArchive(
+        join(target, `${name}.tar`),
+        recipe,
+        [base, await layerOf(tree, recipe, join(work, name))],
+        join(work, `${name}-archive`),
+      );
     await rm(work, { recursive: true });
   });
-  return { nginx: join(folder, 'nginx.tar'), postgres: join(folder, 'postgres.tar'), miniflux: join(folder, 'miniflux.tar') };
+  return {
+    nginx: join(folder, 'nginx.tar'),
+    postgres: join(folder, 'postgres.tar'),
+    miniflux: join(folder, 'miniflux.tar'),
+  };
 }
 
 async function unpack(tree: string): Promise<void> {
   await bootstrap('trixie', tree, PACKAGES, 'extract');
-  await runChecked(['sh', '-ec', 'for name in lib lib64; do [ -e $name ] || ln -s usr/$name $name; done'], { cwd: tree });
+  await runChecked(['sh', '-ec', 'for name in lib lib64; do [ -e $name ] || ln -s usr/$name $name; done'], {
+    cwd: tree,
+  });
 }
 
 /** The folders and links that the packages' installation scripts would make. */
@@ -128,16 +147,29 @@ async function skeleton(tree: string, root: string): Promise<string> {
   await mkdir(join(root, 'var'));
   await symlink('../run', join(root, 'var/run'));
   const applets = (await runChecked(['chroot', tree, '/usr/bin/busybox', '--list'])).stdout.trim().split('\n');
-  for (const applet of applets) if (!['busybox', 'setpriv'].includes(applet)) await symlink('busybox', join(root, 'usr/bin', applet));
+  for (const applet of applets)
+    if (!['busybox', 'setpriv'].includes(applet)) await symlink('busybox', join(root, 'usr/bin', applet));
   return root;
 }
 
 /** An uncompressed tar file. */
-async function layerOf(tree: string, { programs, data, files }: Pick<Recipe, 'programs' | 'data' | 'files'>, root: string): Promise<Buffer> {
+async function layerOf(
+  tree: string,
+  { programs, data, files }: Pick<Recipe, 'programs' | 'data' | 'files'>,
+  root: string,
+): Promise<Buffer> {
   const paths = new Set(programs);
   const loader = process.arch === 'x64' ? '/lib64/ld-linux-x86-64.so.2' : '/lib/ld-linux-aarch64.so.1';
   for (const program of programs) {
-    const { stdout } = await runChecked(['chroot', tree, '/usr/bin/busybox', 'env', 'LD_TRACE_LOADED_OBJECTS=1', loader, `/${program}`]);
+    const { stdout } = await runChecked([
+      'chroot',
+      tree,
+      '/usr/bin/busybox',
+      'env',
+      'LD_TRACE_LOADED_OBJECTS=1',
+      loader,
+      `/${program}`,
+    ]);
     for (const library of stdout.match(/\/lib\S+/g) ?? []) paths.add(`usr${library}`);
   }
   await mkdir(root, { recursive: true });
@@ -152,7 +184,12 @@ async function layerOf(tree: string, { programs, data, files }: Pick<Recipe, 'pr
   return readFile(`${root}.tar`);
 }
 
-async function writeArchive(file: string, { tag, config }: Recipe, layers: readonly Buffer[], folder: string): Promise<void> {
+async function writeArchive(
+  file: string,
+  { tag, config }: Recipe,
+  layers: readonly Buffer[],
+  folder: string,
+): Promise<void> {
   const digests = layers.map((layer) => hash('sha256', layer));
   const configuration = JSON.stringify({
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
@@ -161,10 +198,25 @@ async function writeArchive(file: string, { tag, config }: Recipe, layers: reado
     rootfs: { type: 'layers', diff_ids: digests.map((digest) => `sha256:${digest}`) },
     history: layers.map(() => ({})),
   });
-  const manifest = { Config: `${hash('sha256', configuration)}.json`, RepoTags: [tag], Layers: digests.map((digest) => `${digest}.tar`) };
+  const manifest = {
+    Config: `${hash('sha256', configuration)}.json`,
+    RepoTags: [tag],
+    Layers: digests.map((digest) => `${digest}.tar`),
+  };
   await mkdir(folder);
   await writeFile(join(folder, 'manifest.json'), JSON.stringify([manifest]));
   await writeFile(join(folder, manifest.Config), configuration);
-  for (const [index, layer] of layers.entries()) await writeFile(join(folder, manifest.Layers[index] ?? ''), gzipSync(layer, { level: 1 }));
-  await runChecked(['tar', '--create', '--file', file, '--directory', folder, 'manifest.json', manifest.Config, ...manifest.Layers]);
+  for (const [index, layer] of layers.entries())
+    await writeFile(join(folder, manifest.Layers[index] ?? ''), gzipSync(layer, { level: 1 }));
+  await runChecked([
+    'tar',
+    '--create',
+    '--file',
+    file,
+    '--directory',
+    folder,
+    'manifest.json',
+    manifest.Config,
+    ...manifest.Layers,
+  ]);
 }

@@ -55,7 +55,10 @@ export class SwitchFaults {
   /** So many of a hundred frames to and from a port are lost, at random. */
   async lose(port: string, percent: number): Promise<Fault> {
     const chance = `numgen random mod 100 < ${percent}`;
-    return this.#add(`${percent} % of all frames of ${port} are lost`, [`iifname "${port}" ${chance}`, `oifname "${port}" ${chance}`]);
+    return this.#add(`${percent} % of all frames of ${port} are lost`, [
+      `iifname "${port}" ${chance}`,
+      `oifname "${port}" ${chance}`,
+    ]);
   }
 
   /** Heals everything. */
@@ -84,10 +87,19 @@ export class SwitchFaults {
 
   /** Replaces the whole table; counters of faults still in force start again. */
   async #apply(): Promise<void> {
-    const rules = [...this.#rules].flatMap(([id, { matches }]) => matches.map((match) => `    ${match} counter drop comment "fault ${id}"`));
-    const table = [`table bridge ${this.#table} {`, '  chain faults {', '    type filter hook forward priority 0; policy accept;', ...rules, '  }', '}'].join(
-      '\n',
+    const rules = [...this.#rules].flatMap(([id, { matches }]) =>
+      matches.map((match) => `    ${match} counter drop comment "fault ${id}"`),
     );
-    await runChecked(['nft', '-f', '-'], { stdin: `add table bridge ${this.#table}\ndelete table bridge ${this.#table}\n${table}\n` });
+    const table = [
+      `table bridge ${this.#table} {`,
+      '  chain faults {',
+      '    type filter hook forward priority 0; policy accept;',
+      ...rules,
+      '  }',
+      '}',
+    ].join('\n');
+    await runChecked(['nft', '-f', '-'], {
+      stdin: `add table bridge ${this.#table}\ndelete table bridge ${this.#table}\n${table}\n`,
+    });
   }
 }

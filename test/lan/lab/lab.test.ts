@@ -1,6 +1,12 @@
 /** The lab itself: what the use-case tests stand on must hold before they are believed. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { announcingServices, pretend32BitUserland, pretendMachine, withoutStandardCxx, withoutSudo } from './host/alterations.ts';
+import {
+  announcingServices,
+  pretend32BitUserland,
+  pretendMachine,
+  withoutStandardCxx,
+  withoutSudo,
+} from './host/alterations.ts';
 import { compareSnapshots, describeChanges } from './host/snapshot.ts';
 import type { Host } from './host/host.ts';
 import { Capture } from './capture.ts';
@@ -29,16 +35,31 @@ describe('the virtual LAN', () => {
     const startedAt = performance.now();
     quick = await lab.addHost({ name: 'quick' });
     expect(quick.isOn).toBe(true);
-    record({ useCase: 'LAB', what: 'a light host starts', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 2_000 });
+    record({
+      useCase: 'LAB',
+      what: 'a light host starts',
+      measuredMs: Math.round(performance.now() - startedAt),
+      promisedMs: 2_000,
+    });
   });
 
   test('hosts find each other by mDNS name and log in with the key', async () => {
-    const seen = await waitFor('pi-kitchen.local resolves', { withinMs: 15_000, evidence: () => lab.evidence() }, async () => {
-      const found = await laptop.run(['getent', 'ahostsv4', 'pi-kitchen.local']);
-      return found.code === 0 && found.stdout.includes(pi.address);
-    });
+    const seen = await waitFor(
+      'pi-kitchen.local resolves',
+      { withinMs: 15_000, evidence: () => lab.evidence() },
+      async () => {
+        const found = await laptop.run(['getent', 'ahostsv4', 'pi-kitchen.local']);
+        return found.code === 0 && found.stdout.includes(pi.address);
+      },
+    );
     expect(seen.value).toBe(true);
-    const ssh = await laptop.check(['ssh', '-o', 'StrictHostKeyChecking=accept-new', 'admin@pi-kitchen.local', 'hostname; sudo -n id -u']);
+    const ssh = await laptop.check([
+      'ssh',
+      '-o',
+      'StrictHostKeyChecking=accept-new',
+      'admin@pi-kitchen.local',
+      'hostname; sudo -n id -u',
+    ]);
     expect(ssh).toBe('pi-kitchen\n0\n');
     expect(await pi.authLog()).toMatch(/Accepted publickey for admin/);
   });
@@ -54,7 +75,11 @@ describe('the virtual LAN', () => {
   });
 
   test('a person at a terminal sees the screen and answers', async () => {
-    const screen = await Terminal.open(laptop, ['bash', '-c', 'tput cols; read -rsp "your name? " name; echo; echo "hello $name"; exit 7']);
+    const screen = await Terminal.open(laptop, [
+      'bash',
+      '-c',
+      'tput cols; read -rsp "your name? " name; echo; echo "hello $name"; exit 7',
+    ]);
     expect((await screen.sees(/^\d+/m)).value[0]).toBe('140');
     await screen.sees(/your name\?/);
     screen.type(`ada${keys.enter}`);
@@ -85,7 +110,8 @@ describe('the virtual LAN', () => {
   });
 
   test('a pulled cable is silent and comes back', async () => {
-    const reach = async (): Promise<boolean> => (await laptop.run(['ping', '-c', '1', '-W', '1', pi.address])).code === 0;
+    const reach = async (): Promise<boolean> =>
+      (await laptop.run(['ping', '-c', '1', '-W', '1', pi.address])).code === 0;
     expect(await reach()).toBe(true);
     await pi.unplug();
     expect(await reach()).toBe(false);
@@ -96,12 +122,16 @@ describe('the virtual LAN', () => {
 
   test('a multicast fault eats multicast only, and counts what it ate', async () => {
     const fault = await lab.dropMulticast(laptop, pi);
-    const resolves = async (): Promise<boolean> => (await laptop.run(['getent', 'ahostsv4', 'pi-kitchen.local'])).code === 0;
+    const resolves = async (): Promise<boolean> =>
+      (await laptop.run(['getent', 'ahostsv4', 'pi-kitchen.local'])).code === 0;
     await laptop.check(['pkill', '-HUP', 'avahi-daemon']);
     await waitFor(
       'the name no longer resolves',
       { withinMs: 15_000 },
-      async () => !(await laptop.run(['sh', '-c', 'avahi-daemon -k; avahi-daemon -D; getent ahostsv4 pi-kitchen.local'])).stdout.includes(pi.address),
+      async () =>
+        !(
+          await laptop.run(['sh', '-c', 'avahi-daemon -k; avahi-daemon -D; getent ahostsv4 pi-kitchen.local'])
+        ).stdout.includes(pi.address),
     );
     expect((await laptop.run(['ping', '-c', '1', '-W', '1', pi.address])).code).toBe(0);
     expect(await fault.count()).toBeGreaterThan(0);
@@ -115,7 +145,17 @@ describe('the virtual LAN', () => {
     expect(blocked.code).toBe(124);
     expect(await fault.count()).toBeGreaterThan(0);
     await fault.heal();
-    expect((await laptop.run(['timeout', '5', 'bash', '-c', `exec 3<>/dev/tcp/${pi.address}/22; read -r line <&3; echo $line`])).stdout).toMatch(/^SSH-2/);
+    expect(
+      (
+        await laptop.run([
+          'timeout',
+          '5',
+          'bash',
+          '-c',
+          `exec 3<>/dev/tcp/${pi.address}/22; read -r line <&3; echo $line`,
+        ])
+      ).stdout,
+    ).toMatch(/^SSH-2/);
   });
 
   test('a host that lost power is gone, keeps its files and boots again', async () => {
@@ -143,7 +183,9 @@ describe('the virtual LAN', () => {
     expect(await quick.check(['find', '/usr/lib', '-name', 'libstdc++.so.6'])).not.toBe('');
     expect(await small.check(['find', '/usr/lib', '-name', 'libstdc++.so.6'])).toBe('');
     expect((await frozen.run(['touch', '/usr/local/x'])).stderr).toMatch(/Read-only file system/);
-    expect((await laptop.run(['ssh', '-o', 'StrictHostKeyChecking=accept-new', `admin@${frozen.address}`, 'true'])).code).toBe(0);
+    expect(
+      (await laptop.run(['ssh', '-o', 'StrictHostKeyChecking=accept-new', `admin@${frozen.address}`, 'true'])).code,
+    ).toBe(0);
   });
 });
 
@@ -158,9 +200,17 @@ describe('a booted host', () => {
         return answer === 'running' || answer === 'degraded' ? answer : undefined;
       });
       if (state.value === 'degraded') throw new Error(await host.check(['systemctl', '--failed', '--no-pager']));
-      record({ useCase: 'LAB', what: 'a host boots systemd', measuredMs: Math.round(performance.now() - startedAt), promisedMs: 20_000 });
+      record({
+        useCase: 'LAB',
+        what: 'a host boots systemd',
+        measuredMs: Math.round(performance.now() - startedAt),
+        promisedMs: 20_000,
+      });
       const before = await host.snapshot();
-      await host.writeFile('/etc/systemd/system/probe.service', '[Service]\nType=exec\nExecStart=/bin/sleep 1000\nProtectSystem=strict\nPrivateTmp=yes\n');
+      await host.writeFile(
+        '/etc/systemd/system/probe.service',
+        '[Service]\nType=exec\nExecStart=/bin/sleep 1000\nProtectSystem=strict\nPrivateTmp=yes\n',
+      );
       await host.check(['systemctl', 'daemon-reload']);
       await host.check(['systemctl', 'start', 'probe']);
       expect((await host.processes()).some((process) => process.command.includes('sleep 1000'))).toBe(true);

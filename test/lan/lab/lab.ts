@@ -90,10 +90,37 @@ export class Lab {
     const directory = join(LAB_DIRECTORY, id);
     await mkdir(directory, { recursive: true });
     await runChecked(['mount', '-t', 'tmpfs', '-o', 'mode=755,size=80%', `lab-${id}`, directory]);
-    await runChecked(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-C', 'owner@laptop', '-f', join(directory, 'key')]);
-    const key = { privateText: await readFile(join(directory, 'key'), 'utf8'), publicText: await readFile(join(directory, 'key.pub'), 'utf8') };
+    await runChecked([
+      'ssh-keygen',
+      '-q',
+      '-t',
+      'ed25519',
+      '-N',
+      '',
+      '-C',
+      'owner@laptop',
+      '-f',
+      join(directory, 'key'),
+    ]);
+    const key = {
+      privateText: await readFile(join(directory, 'key'), 'utf8'),
+      publicText: await readFile(join(directory, 'key.pub'), 'utf8'),
+    };
     const lab = new Lab(id, directory, base, key);
-    await runChecked(['ip', 'link', 'add', lab.bridge, 'type', 'bridge', 'mcast_snooping', '0', 'stp_state', '0', 'forward_delay', '0']);
+    await runChecked([
+      'ip',
+      'link',
+      'add',
+      lab.bridge,
+      'type',
+      'bridge',
+      'mcast_snooping',
+      '0',
+      'stp_state',
+      '0',
+      'forward_delay',
+      '0',
+    ]);
     await runChecked(['ip', 'link', 'set', lab.bridge, 'up']);
     return lab;
   }
@@ -114,8 +141,11 @@ export class Lab {
       await writeHomeFile(root, keyOwner, '.ssh/id_ed25519', this.#key.privateText, 0o600);
       await writeHomeFile(root, keyOwner, '.ssh/id_ed25519.pub', this.#key.publicText, 0o644);
     }
-    for (const [name, file] of Object.entries(options.programs ?? {})) await lendProgram(file, join(root.merged, 'usr/local/bin', name));
-    const cards = Array.from({ length: options.cards ?? 1 }, (_, index) => this.#card(number, index, options.maker ?? 'raspberry-pi-4'));
+    for (const [name, file] of Object.entries(options.programs ?? {}))
+      await lendProgram(file, join(root.merged, 'usr/local/bin', name));
+    const cards = Array.from({ length: options.cards ?? 1 }, (_, index) =>
+      this.#card(number, index, options.maker ?? 'raspberry-pi-4'),
+    );
     const address = options.selfGiven === true ? `169.254.77.${number}` : `10.77.0.${number}`;
     const host = new Host({
       name: options.name,
@@ -127,7 +157,8 @@ export class Lab {
       directory,
       root,
       smallDisks: options.smallDisks ?? [],
-      ext4: options.ext4 === undefined ? null : await Ext4Disk.make(root.merged, join(directory, 'ext4.img'), options.ext4),
+      ext4:
+        options.ext4 === undefined ? null : await Ext4Disk.make(root.merged, join(directory, 'ext4.img'), options.ext4),
       readOnly: options.readOnly ?? false,
       avahi: options.avahi ?? true,
       extras: options.extras ?? [],

@@ -26,13 +26,25 @@ trap : INT
 /** Runs a command inside a fresh outer namespace; resolves with its exit code. */
 export async function runOuterNamespace(argv: readonly string[], spawn: typeof spawnFunction): Promise<number> {
   if (process.getuid?.() !== 0) {
-    process.stderr.write('the virtual LAN needs root (network namespaces, mounts); nothing was started. Next: run the same line with sudo.\n');
+    process.stderr.write(
+      'the virtual LAN needs root (network namespaces, mounts); nothing was started. Next: run the same line with sudo.\n',
+    );
     return 69;
   }
   sweepCgroups();
   // Inside there is no network to build them from.
   await Promise.all([baseTree((text) => void process.stderr.write(`${text}\n`)), appsTree()]);
-  const isolation = ['-n', '-m', '-p', '-i', '--fork', '--kill-child=SIGKILL', '--propagation', 'private', '--mount-proc'];
+  const isolation = [
+    '-n',
+    '-m',
+    '-p',
+    '-i',
+    '--fork',
+    '--kill-child=SIGKILL',
+    '--propagation',
+    'private',
+    '--mount-proc',
+  ];
   // pdeathsig: should this very process be killed, the namespace goes with it.
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...isolation, 'bash', '-c', INIT, 'lab', ...argv], {
     stdio: 'inherit',
@@ -49,7 +61,11 @@ export async function runOuterNamespace(argv: readonly string[], spawn: typeof s
   });
   process.off('SIGINT', endSoon).off('SIGTERM', end).off('SIGHUP', end);
   // The kernel takes a moment to bury what it has killed.
-  await waitFor('the control groups of the lab are gone', { withinMs: SWEEP_WITHIN_MS, everyMs: 20 }, sweepCgroups).catch(() => undefined);
+  await waitFor(
+    'the control groups of the lab are gone',
+    { withinMs: SWEEP_WITHIN_MS, everyMs: 20 },
+    sweepCgroups,
+  ).catch(() => undefined);
   return code;
 }
 

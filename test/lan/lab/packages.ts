@@ -4,7 +4,25 @@
  */
 
 /** Debian packages whose commands the lab calls. */
-export const labPackages: readonly string[] = ['mmdebstrap', 'systemd-container', 'iproute2', 'nftables', 'tcpdump', 'openssh-client', 'util-linux', 'procps'];
+export const labPackages: readonly string[] = [
+  'mmdebstrap',
+  'systemd-container',
+  'iproute2',
+  'nftables',
+  'tcpdump',
+  'openssh-client',
+  'util-linux',
+  'procps',
+];
 
 /** One command per package that proves it is there. */
-export const labCommands: readonly string[] = ['mmdebstrap', 'systemd-nspawn', 'ip', 'nft', 'tcpdump', 'ssh-keygen', 'unshare', 'nsenter'];
+export const labCommands: readonly string[] = [
+  'mmdebstrap',
+  'systemd-nspawn',
+  'ip',
+  'nft',
+  'tcpdump',
+  'ssh-keygen',
+  'unshare',
+  'nsenter',
+];

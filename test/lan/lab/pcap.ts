@@ -30,7 +30,12 @@ export function tcpDirections(pcap: Buffer): readonly TcpDirection[] {
     const known = directions.get(key);
     // A new SYN is a new connection, even from the same port.
     if (known === undefined || segment.isSyn)
-      directions.set(key, { from: segment.from, to: segment.to, start: segment.sequence + (segment.isSyn ? 1 : 0), chunks: new Map() });
+      directions.set(key, {
+        from: segment.from,
+        to: segment.to,
+        start: segment.sequence + (segment.isSyn ? 1 : 0),
+        chunks: new Map(),
+      });
     if (segment.data.length > 0) directions.get(key)?.chunks.set(segment.sequence, segment.data);
   }
   return [...directions.values()].map(({ from, to, start, chunks }) => ({ from, to, bytes: inOrder(start, chunks) }));
@@ -49,7 +54,9 @@ function inOrder(start: number, chunks: ReadonlyMap<number, Buffer>): Buffer {
   return Buffer.concat(parts);
 }
 
-function tcpSegment(packet: Buffer): { from: string; to: string; sequence: number; isSyn: boolean; data: Buffer } | undefined {
+function tcpSegment(
+  packet: Buffer,
+): { from: string; to: string; sequence: number; isSyn: boolean; data: Buffer } | undefined {
   if (packet.length < ETHERNET_HEADER_BYTES + 40 || packet.readUInt16BE(12) !== 0x0800) return undefined;
   const ip = packet.subarray(ETHERNET_HEADER_BYTES);
   const ipBytes = ((ip[0] ?? 0) & 0x0f) * 4;

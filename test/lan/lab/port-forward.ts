@@ -13,7 +13,9 @@ export async function relay(from: ListenOptions, to: NetConnectOpts): Promise<Se
 
 /** Connections to the socket at `path` reach `port` on the host. */
 export async function exposePort(host: Host, port: number, path: string): Promise<RunningCommand> {
-  const running = host.startOnNetwork([process.execPath, import.meta.filename, path, String(port)], { timeoutMs: 2 ** 31 - 1 });
+  const running = host.startOnNetwork([process.execPath, import.meta.filename, path, String(port)], {
+    timeoutMs: 2 ** 31 - 1,
+  });
   const failed = running.ended.then(({ stderr }) => new Error(`the relay ended: ${stderr}`));
   const first = await Promise.race([once(running.child.stdout ?? running.child, 'data'), failed]);
   if (first instanceof Error) throw first;

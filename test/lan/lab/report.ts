@@ -27,7 +27,9 @@ export function record(measurement: Measurement): void {
 
 /** The measurements of the last finished run. */
 export function readReport(): readonly Measurement[] {
-  return existsSync(REPORT) ? (JSON.parse(readFileSync(REPORT, 'utf8')) as { measurements: Measurement[] }).measurements : [];
+  return existsSync(REPORT)
+    ? (JSON.parse(readFileSync(REPORT, 'utf8')) as { measurements: Measurement[] }).measurements
+    : [];
 }
 
 /** Forgets earlier runs. */

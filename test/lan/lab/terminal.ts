@@ -8,7 +8,14 @@ import type { Host, HostCommandOptions } from './host/host.ts';
 import { type Waited, waitFor } from './wait-for.ts';
 
 /** Keys a person presses. */
-export const keys = { enter: '\r', up: '\u001b[A', down: '\u001b[B', space: ' ', escape: '\u001b', interrupt: '\u0003' } as const;
+export const keys = {
+  enter: '\r',
+  up: '\u001b[A',
+  down: '\u001b[B',
+  space: ' ',
+  escape: '\u001b',
+  interrupt: '\u0003',
+} as const;
 
 const COLUMNS = 140;
 const ROWS = 50;
@@ -24,7 +31,11 @@ export class Terminal {
   /** Starts a program in a host, at a terminal of 140 by 50. */
   static async open(host: Host, argv: readonly string[], options: HostCommandOptions = {}): Promise<Terminal> {
     const line = `stty cols ${COLUMNS} rows ${ROWS}; exec ${argv.map(quote).join(' ')}`;
-    const command = await host.start(['script', '-q', '-f', '-e', '-c', line, '/dev/null'], { timeoutMs: 180_000, ...options, keepInputOpen: true });
+    const command = await host.start(['script', '-q', '-f', '-e', '-c', line, '/dev/null'], {
+      timeoutMs: 180_000,
+      ...options,
+      keepInputOpen: true,
+    });
     return new Terminal(command);
   }
 
@@ -35,11 +46,16 @@ export class Terminal {
 
   /** Waits until the screen shows something after what was last waited for. */
   async sees(pattern: RegExp, withinMs = 30_000): Promise<Waited<RegExpExecArray>> {
-    const waited = await waitFor(`the screen shows ${pattern}`, { withinMs, everyMs: 40, evidence: () => this.text() }, () => {
-      const match = pattern.exec(this.text().slice(this.#seen));
-      if (match === null && this.#command.child.exitCode !== null) throw new Error(`the program ended with exit ${this.#command.child.exitCode}`);
-      return match ?? undefined;
-    });
+    const waited = await waitFor(
+      `the screen shows ${pattern}`,
+      { withinMs, everyMs: 40, evidence: () => this.text() },
+      () => {
+        const match = pattern.exec(this.text().slice(this.#seen));
+        if (match === null && this.#command.child.exitCode !== null)
+          throw new Error(`the program ended with exit ${this.#command.child.exitCode}`);
+        return match ?? undefined;
+      },
+    );
     this.#seen += waited.value.index + waited.value[0].length;
     return waited;
   }

@@ -24,13 +24,18 @@ const EVERY_MS_DEFAULT = 100;
  * Polls until `look` returns something other than `undefined` or `false`. Errors thrown by `look` count as "not yet"; the
  * last one is shown when time is up.
  */
-export async function waitFor<T>(what: string, options: WaitOptions, look: () => Promise<T | undefined | false> | T | undefined | false): Promise<Waited<T>> {
+export async function waitFor<T>(
+  what: string,
+  options: WaitOptions,
+  look: () => Promise<T | undefined | false> | T | undefined | false,
+): Promise<Waited<T>> {
   const startedAt = performance.now();
   let last = 'nothing was seen';
   for (;;) {
     try {
       const value = await look();
-      if (value !== undefined && value !== false) return { value, elapsedMs: Math.round(performance.now() - startedAt) };
+      if (value !== undefined && value !== false)
+        return { value, elapsedMs: Math.round(performance.now() - startedAt) };
     } catch (error) {
       last = error instanceof Error ? error.message : String(error);
     }

@@ -28,14 +28,19 @@ async function request(host: Host, query: string): Promise<string> {
   if (host.name !== 'laptop') return sh(host, `curl -sS --fail-with-body -m 20 'http://notes.local${path}'`);
   // The laptop has no mDNS resolver, so it asks a Pi's proxy for the name.
   const { nodes } = JSON.parse(await robonet(host, 'nodes --json'));
-  const address = nodes.find(({ self, liveness }: NodeView) => !self && liveness === 'up')?.address?.replace(/:\d+$/, '');
+  const address = nodes
+    .find(({ self, liveness }: NodeView) => !self && liveness === 'up')
+    ?.address?.replace(/:\d+$/, '');
   return sh(host, `timeout 20 busybox wget -qO- --header 'Host: notes.local' 'http://${address}${path}'`);
 }
 
 export const APP_USE: FeatureUse = {
   name: 'apps',
   setUp: async ({ laptop }) => {
-    await laptop.check(['robonet', 'image', 'push', '-'], { stdin: await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }), timeoutMs: 120_000 });
+    await laptop.check(['robonet', 'image', 'push', '-'], {
+      stdin: await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }),
+      timeoutMs: 120_000,
+    });
     await sh(laptop, 'mkdir -p site/cgi-bin');
     await laptop.writeFile('/srv/compose.yaml', COMPOSE);
     await laptop.writeFile('/srv/site/cgi-bin/notes', SCRIPT);
@@ -48,7 +53,9 @@ export const APP_USE: FeatureUse = {
     await waitFor('the standbys have the record', { withinMs: COPIED_WITHIN_MS, everyMs: 500 }, async () => {
       const waitedMs = performance.now() - writtenAt;
       const [{ copies }] = JSON.parse(await robonet(host, 'volume show notes --json')).volumes;
-      return copies.length === 2 && copies.every(({ ageMs }: { ageMs: number | null }) => (ageMs ?? Infinity) < waitedMs);
+      return (
+        copies.length === 2 && copies.every(({ ageMs }: { ageMs: number | null }) => (ageMs ?? Infinity) < waitedMs)
+      );
     });
   },
   read: async (host, tags) => expect((await request(host, '')).split('\n')).toEqual(expect.arrayContaining([...tags])),

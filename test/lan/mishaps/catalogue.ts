@@ -79,7 +79,12 @@ function wrongClock(name: string, offsetMs: () => number): Mishap {
       await setClock(victim, offsetMs());
       const restarts = rng.next() < 0.5;
       if (restarts) await sh(victim, 'systemctl restart --no-block robonet');
-      return { text: `${name}${restarts ? ' at start' : ''}`, cause: /clock/, advice: /time|NTP|clock/, end: () => setClock(victim, 0) };
+      return {
+        text: `${name}${restarts ? ' at start' : ''}`,
+        cause: /clock/,
+        advice: /time|NTP|clock/,
+        end: () => setClock(victim, 0),
+      };
     },
   };
 }
@@ -111,7 +116,12 @@ export const MISHAPS: readonly Mishap[] = [
     name: 'disk full',
     strike: async (victim) => {
       victim.ext4.fillUp();
-      return { text: 'disk full', cause: /full|space/, advice: /free|delete|remove/i, end: async () => victim.ext4.makeRoom() };
+      return {
+        text: 'disk full',
+        cause: /full|space/,
+        advice: /free|delete|remove/i,
+        end: async () => victim.ext4.makeRoom(),
+      };
     },
   },
   {
@@ -152,7 +162,10 @@ export const MISHAPS: readonly Mishap[] = [
           () => false,
         );
       for (const size of [65_000, 4_000, 200, 1]) while (await put(size));
-      const end = () => waitFor('deleting works', { withinMs: 120_000, everyMs: 2_000 }, () => robonet(laptop, 'kv delete filler/ --prefix'));
+      const end = () =>
+        waitFor('deleting works', { withinMs: 120_000, everyMs: 2_000 }, () =>
+          robonet(laptop, 'kv delete filler/ --prefix'),
+        );
       return { text: 'kv quota filled', end };
     },
   },
@@ -176,7 +189,11 @@ export const MISHAPS: readonly Mishap[] = [
     strike: async (victim) => {
       const pid = await signalAgent(victim, 'SIGSTOP');
       // The watchdog of systemd may have replaced it meanwhile.
-      return { text: 'agent frozen', cause: OFFLINE, end: async () => (await agentPid(victim)) === pid && process.kill(pid, 'SIGCONT') };
+      return {
+        text: 'agent frozen',
+        cause: OFFLINE,
+        end: async () => (await agentPid(victim)) === pid && process.kill(pid, 'SIGCONT'),
+      };
     },
   },
   {
@@ -186,7 +203,10 @@ export const MISHAPS: readonly Mishap[] = [
       const before = await attempt(laptop, 'robonet kv put leader/value old');
       const pid = await signalAgent(victim, 'SIGSTOP');
       await victim.unplug();
-      const after = await attempt(laptop, 'for try in 1 2 3 4; do robonet kv put leader/value new && exit; done; false');
+      const after = await attempt(
+        laptop,
+        'for try in 1 2 3 4; do robonet kv put leader/value new && exit; done; false',
+      );
       const read = attempt(victim, 'robonet kv get leader/value');
       await waitFor(
         'the read waits for the agent',
@@ -196,7 +216,8 @@ export const MISHAPS: readonly Mishap[] = [
       process.kill(pid, 'SIGCONT');
       await victim.replug();
       const { code, stdout } = await read;
-      if (before.code === 0 && after.code === 0 && code === 0) expect(stdout.trim(), 'what the resumed leader read').toBe('new');
+      if (before.code === 0 && after.code === 0 && code === 0)
+        expect(stdout.trim(), 'what the resumed leader read').toBe('new');
       return { text: 'leader suspended and resumed' };
     },
   },

@@ -43,7 +43,11 @@ function store(host: Host, name: string): Promise<void> {
 function expectStored(host: Host, prefix: string, tags: readonly string[]): Promise<void> {
   return inFolder(async (folder) => {
     await robonet(host, ['store', 'get', prefix, join(folder, prefix)]);
-    expect(tags.map((tag) => `${prefix}/${tag}`).filter((name) => readFileSync(join(folder, name), 'utf8') !== content(name))).toEqual([]);
+    expect(
+      tags
+        .map((tag) => `${prefix}/${tag}`)
+        .filter((name) => readFileSync(join(folder, name), 'utf8') !== content(name)),
+    ).toEqual([]);
   });
 }
 
@@ -52,7 +56,9 @@ export const FEATURE_USES: readonly FeatureUse[] = [
     name: 'kv',
     use: (host, tag) => robonet(host, `kv put notes/${tag} ${tag}`),
     read: async (host, tags) =>
-      expect((await robonet(host, 'kv list notes/')).split(/\s+/)).toEqual(expect.arrayContaining(tags.flatMap((tag) => [`notes/${tag}`, tag]))),
+      expect((await robonet(host, 'kv list notes/')).split(/\s+/)).toEqual(
+        expect.arrayContaining(tags.flatMap((tag) => [`notes/${tag}`, tag])),
+      ),
   },
   {
     name: 'store',
@@ -72,16 +78,21 @@ export const FEATURE_USES: readonly FeatureUse[] = [
     use: async (host, tag) => {
       if (host.name === 'laptop') return store(host, `albums/${tag}`);
       await host.writeFile('/srv/upload', content(`albums/${tag}`));
-      const curl = 'curl -m 25 -sS --fail-with-body --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY"';
+      const curl =
+        'curl -m 25 -sS --fail-with-body --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY"';
       const keys = await robonet(host, 'store s3 --env');
-      return sh(host, `${keys}\n${curl} -H x-amz-content-sha256:UNSIGNED-PAYLOAD -T upload "$AWS_ENDPOINT_URL/albums/${tag}"`);
+      return sh(
+        host,
+        `${keys}\n${curl} -H x-amz-content-sha256:UNSIGNED-PAYLOAD -T upload "$AWS_ENDPOINT_URL/albums/${tag}"`,
+      );
     },
     read: (host, tags) => expectStored(host, 'albums', tags),
   },
   {
     // Through the executable, which must also start on a host whose disk fails.
     name: 'tasks',
-    use: async (host, tag) => expect(await sh(host, `timeout 25 robonet run --on ${host.name} -- echo ${tag}`)).toBe(tag),
+    use: async (host, tag) =>
+      expect(await sh(host, `timeout 25 robonet run --on ${host.name} -- echo ${tag}`)).toBe(tag),
   },
   {
     name: 'services and secrets',
@@ -96,7 +107,8 @@ export const FEATURE_USES: readonly FeatureUse[] = [
   {
     name: 'floating address',
     setUp: onLaptop(`robonet service update web --address ${FLOATING_ADDRESS} --publish-port 81:8080 --yes`),
-    use: async (host) => expect(await sh(host, `timeout 20 busybox wget -qO- http://${FLOATING_ADDRESS}:81/`)).toBe(SECRET),
+    use: async (host) =>
+      expect(await sh(host, `timeout 20 busybox wget -qO- http://${FLOATING_ADDRESS}:81/`)).toBe(SECRET),
   },
   {
     name: 'config',
@@ -119,13 +131,18 @@ export const FEATURE_USES: readonly FeatureUse[] = [
     name: 'plugins',
     setUp: onLaptop(`robonet plugin new greet; robonet plugin install ./greet ${ON_PIS}`),
     use: async (host, tag) =>
-      expect(await robonet(host, `run --no-input ${host.name === 'laptop' ? '' : `--on ${host.name} `}--skill greet ${tag}`)).toContain(tag),
+      expect(
+        await robonet(host, `run --no-input ${host.name === 'laptop' ? '' : `--on ${host.name} `}--skill greet ${tag}`),
+      ).toContain(tag),
   },
   {
     name: 'monitoring',
     setUp: async ({ laptop }) => {
       const { url } = startReceiver(laptop, { timeoutMs: SERVERS_RUN_FOR_MS });
-      await laptop.writeFile('/srv/alerts.yaml', `receivers: [{ ntfy: '${url}/home' }]\nrules: [{ name: swapping, when: memory > 99.9, for: 1h }]\n`);
+      await laptop.writeFile(
+        '/srv/alerts.yaml',
+        `receivers: [{ ntfy: '${url}/home' }]\nrules: [{ name: swapping, when: memory > 99.9, for: 1h }]\n`,
+      );
       await sh(laptop, 'robonet alerts apply alerts.yaml');
     },
     use: async (host) => {

@@ -38,7 +38,13 @@ export function mishapHosts(): readonly HostOptions[] {
   const card = { path: STATE, bytes: 768 * 2 ** 20 };
   return [
     { name: 'laptop', programs },
-    ...PIS.map((name): HostOptions => ({ name, kind: 'full', programs, ext4: card, alterations: [followOwnClock, usbDisk] })),
+    ...PIS.map((name): HostOptions => ({
+      name,
+      kind: 'full',
+      programs,
+      ext4: card,
+      alterations: [followOwnClock, usbDisk],
+    })),
   ];
 }
 
@@ -62,20 +68,31 @@ export async function sh(host: Host, script: string, timeoutMs?: number): Promis
 export async function robonet(host: Host, command: string | readonly string[]): Promise<string> {
   const words = typeof command === 'string' ? command.split(' ') : command;
   const signal = AbortSignal.timeout(USE_TIMEOUT_MS);
-  const { code, out, err } = await runRobonet(host.path('/run/robonet/agent.sock'), words, signal, { HOME: host.path('/root'), USER: 'root' });
+  const { code, out, err } = await runRobonet(host.path('/run/robonet/agent.sock'), words, signal, {
+    HOME: host.path('/root'),
+    USER: 'root',
+  });
   if (code !== 0 || signal.aborted)
-    throw new Error(`on ${host.name}: robonet ${words.join(' ')}: ${signal.aborted ? 'timed out' : `exit ${code}`}\n${out}${err}`);
+    throw new Error(
+      `on ${host.name}: robonet ${words.join(' ')}: ${signal.aborted ? 'timed out' : `exit ${code}`}\n${out}${err}`,
+    );
   return out.trim();
 }
 
 export async function formMesh(lab: Lab): Promise<Mesh> {
-  const [laptop, ...pis] = ['laptop', ...PIS].map((name) => lab.hosts.find((host) => host.name === name)!) as [Host, ...Host[]];
+  const [laptop, ...pis] = ['laptop', ...PIS].map((name) => lab.hosts.find((host) => host.name === name)!) as [
+    Host,
+    ...Host[],
+  ];
   await found(laptop);
   await adopt(laptop, pis);
   await waitForMembers(laptop, ['laptop', ...PIS]);
-  for (const name of PIS) for (const command of ['node verify', 'voters add']) await robonet(laptop, `${command} ${name}`);
+  for (const name of PIS)
+    for (const command of ['node verify', 'voters add']) await robonet(laptop, `${command} ${name}`);
   await waitFor('the Pis vote', { withinMs: 120_000, everyMs: 1_000 }, async () =>
-    JSON.parse(await robonet(laptop, 'nodes --json')).nodes.every(({ name, voter }: NodeView) => voter || name === 'laptop'),
+    JSON.parse(await robonet(laptop, 'nodes --json')).nodes.every(
+      ({ name, voter }: NodeView) => voter || name === 'laptop',
+    ),
   );
   await sh(laptop, 'robonet voters remove laptop');
   return { lab, laptop, pis };

@@ -68,7 +68,13 @@ export class MishapRounds {
   /** Any pair, except one that destroys state on two nodes, which is beyond the redundancy of three voters. */
   async #strike(rng: Rng, seed: number): Promise<readonly Occurrence[]> {
     const order = (mishap: Mishap): number =>
-      mishap.victim !== undefined || mishap.name.includes('quota') ? 0 : mishap.name.startsWith('file') ? 1 : mishap.takes === undefined ? 2 : 3;
+      mishap.victim !== undefined || mishap.name.includes('quota')
+        ? 0
+        : mishap.name.startsWith('file')
+          ? 1
+          : mishap.takes === undefined
+            ? 2
+            : 3;
     const first = pick(rng, MISHAPS);
     const second = pick(
       rng,
@@ -79,7 +85,12 @@ export class MishapRounds {
     for (const mishap of [first, second].sort((a, b) => order(a) - order(b))) {
       const previous = occurrences[0]?.victim;
       const others = this.#mesh.pis.filter((pi) => pi !== previous);
-      const candidates = earlier?.takes === 'agent' ? others : earlier?.takes === 'state' && mishap.takes === 'state' ? [previous!] : this.#mesh.pis;
+      const candidates =
+        earlier?.takes === 'agent'
+          ? others
+          : earlier?.takes === 'state' && mishap.takes === 'state'
+            ? [previous!]
+            : this.#mesh.pis;
       const victim = (await mishap.victim?.(this.#mesh)) ?? pick(rng, candidates);
       occurrences.push({ victim, ...(await mishap.strike(victim, this.#mesh, rng.fork(mishap.name))) });
       this.#say(`seed ${seed}: ${victim.name}: ${occurrences.at(-1)!.text}`);
@@ -93,23 +104,32 @@ export class MishapRounds {
     for (const occurrence of occurrences) {
       const { victim, cause, advice = /\w/ } = occurrence;
       // A node that does not run, or has left the network because it cannot write, can only be reported as offline.
-      const isHidden = occurrences.some((other) => other !== occurrence && other.victim === victim && /power cut|frozen|read-only/.test(other.text));
+      const isHidden = occurrences.some(
+        (other) => other !== occurrence && other.victim === victim && /power cut|frozen|read-only/.test(other.text),
+      );
       if (cause === undefined || isHidden) continue;
       await this.#waitForProblem(
         `status names "${occurrence.text}" on ${victim.name}`,
-        (problem) => `${problem.node} ${problem.text}`.includes(victim.name) && cause.test(problem.text) && advice.test(problem.next),
+        (problem) =>
+          `${problem.node} ${problem.text}`.includes(victim.name) &&
+          cause.test(problem.text) &&
+          advice.test(problem.next),
       );
     }
     let failures = await this.#use(user, FEATURE_USES);
-    await waitFor(`status explains what fails on ${user.name}`, { withinMs: NOTICED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
-      if (failures.size === 0 || (await this.#problems()).length > 0) return true;
-      failures = await this.#use(
-        user,
-        FEATURE_USES.filter(({ name }) => failures.has(name)),
-      );
-      if (failures.size > 0) throw new Error(`status reports nothing, but: ${[...failures].join('\n')}`);
-      return true;
-    });
+    await waitFor(
+      `status explains what fails on ${user.name}`,
+      { withinMs: NOTICED_WITHIN_MS, everyMs: LOOK_EVERY_MS },
+      async () => {
+        if (failures.size === 0 || (await this.#problems()).length > 0) return true;
+        failures = await this.#use(
+          user,
+          FEATURE_USES.filter(({ name }) => failures.has(name)),
+        );
+        if (failures.size > 0) throw new Error(`status reports nothing, but: ${[...failures].join('\n')}`);
+        return true;
+      },
+    );
   }
 
   async #waitForProblem(what: string, matches: (problem: NodeProblem) => boolean): Promise<void> {
@@ -123,19 +143,25 @@ export class MishapRounds {
   /** Runs the commands that `status` prints, until it reports no problem. */
   async #followStatus(): Promise<void> {
     const dueAt = new Map<string, number>();
-    await waitFor('the next steps clear every problem', { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
-      const problems = await this.#problems();
-      for (const problem of problems) {
-        expect(problem.code, `a mishap on one node must not disable a plugin everywhere: ${problem.text}`).not.toBe('PLUGIN_DISABLED');
-        const key = `${problem.node} ${problem.code} ${problem.next}`;
-        if (!dueAt.has(key)) dueAt.set(key, performance.now() + PATIENCE_MS);
-        if (performance.now() < dueAt.get(key)!) continue;
-        dueAt.set(key, performance.now() + FOLLOW_AGAIN_MS);
-        await this.#follow(problem);
-      }
-      if (problems.length > 0) throw new Error(problems.map(lineOf).join('\n'));
-      return true;
-    });
+    await waitFor(
+      'the next steps clear every problem',
+      { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS },
+      async () => {
+        const problems = await this.#problems();
+        for (const problem of problems) {
+          expect(problem.code, `a mishap on one node must not disable a plugin everywhere: ${problem.text}`).not.toBe(
+            'PLUGIN_DISABLED',
+          );
+          const key = `${problem.node} ${problem.code} ${problem.next}`;
+          if (!dueAt.has(key)) dueAt.set(key, performance.now() + PATIENCE_MS);
+          if (performance.now() < dueAt.get(key)!) continue;
+          dueAt.set(key, performance.now() + FOLLOW_AGAIN_MS);
+          await this.#follow(problem);
+        }
+        if (problems.length > 0) throw new Error(problems.map(lineOf).join('\n'));
+        return true;
+      },
+    );
   }
 
   async #follow(problem: NodeProblem): Promise<void> {
@@ -143,9 +169,15 @@ export class MishapRounds {
     const { laptop, pis } = this.#mesh;
     for (const [, sudo, command] of problem.next.matchAll(COMMAND)) {
       if (/\b[A-Z]{3,}\b|^robonet (node (forget|bar)|leave)/.test(command!)) continue;
-      const isLocal = sudo !== undefined || /^(systemctl|robonet agent)/.test(command!) || problem.next.includes(`on ${problem.node}`);
+      const isLocal =
+        sudo !== undefined ||
+        /^(systemctl|robonet agent)/.test(command!) ||
+        problem.next.includes(`on ${problem.node}`);
       const host = (isLocal ? pis.find(({ name }) => name === problem.node) : undefined) ?? laptop;
-      const { code, stderr } = await attempt(host, `printf %s '${SECRET}' | ${command}${command!.startsWith('robonet') ? ` || ${command} --yes` : ''}`);
+      const { code, stderr } = await attempt(
+        host,
+        `printf %s '${SECRET}' | ${command}${command!.startsWith('robonet') ? ` || ${command} --yes` : ''}`,
+      );
       this.#say(`    ${host.name}$ ${command}: exit ${code} ${stderr.trim()}`);
     }
   }
@@ -154,14 +186,18 @@ export class MishapRounds {
   async #expectWorking(hosts: readonly Host[]): Promise<void> {
     for (const host of hosts) {
       let pending = FEATURE_USES;
-      await waitFor(`every feature works on ${host.name}`, { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS }, async () => {
-        const failures = await this.#use(host, pending);
-        pending = pending.filter(({ name }) => failures.has(name));
-        if (failures.size === 0) return true;
-        this.#say(`  not yet on ${host.name}: ${[...failures].join('; ').replaceAll('\n', ' ').slice(0, 400)}`);
-        await this.#followStatus();
-        throw new Error([...failures].join('\n'));
-      });
+      await waitFor(
+        `every feature works on ${host.name}`,
+        { withinMs: CURED_WITHIN_MS, everyMs: LOOK_EVERY_MS },
+        async () => {
+          const failures = await this.#use(host, pending);
+          pending = pending.filter(({ name }) => failures.has(name));
+          if (failures.size === 0) return true;
+          this.#say(`  not yet on ${host.name}: ${[...failures].join('; ').replaceAll('\n', ' ').slice(0, 400)}`);
+          await this.#followStatus();
+          throw new Error([...failures].join('\n'));
+        },
+      );
       await Promise.all(FEATURE_USES.map(async ({ name, read }) => read?.(host, this.#acknowledged.get(name)!)));
     }
   }
@@ -182,8 +218,8 @@ export class MishapRounds {
   }
 
   async #problems(ignored: string | null = AFTERMATH): Promise<readonly NodeProblem[]> {
-    return (await createClient(this.#mesh.laptop.path('/run/robonet/agent.sock')).call('status.checked', {})).problems.filter(
-      ({ severity, code }) => severity !== 'notice' && code !== ignored,
-    );
+    return (
+      await createClient(this.#mesh.laptop.path('/run/robonet/agent.sock')).call('status.checked', {})
+    ).problems.filter(({ severity, code }) => severity !== 'notice' && code !== ignored);
   }
 }

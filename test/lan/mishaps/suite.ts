@@ -9,9 +9,12 @@ const SEED_TIMEOUT_MS = 20 * 60_000;
 
 /** Nodes may disagree, and the laptop's `status` shows only one of them. */
 async function viewsOf(lab: Lab | undefined): Promise<string> {
-  const script = 'for command in status "store status" "volume list"; do timeout 10 robonet $command 2>&1 || true; done';
+  const script =
+    'for command in status "store status" "volume list"; do timeout 10 robonet $command 2>&1 || true; done';
   const hosts = lab?.hosts.filter(({ isOn }) => isOn) ?? [];
-  return (await Promise.all(hosts.map(async (host) => `== seen from ${host.name}\n${(await attempt(host, script)).stdout}`))).join('');
+  return (
+    await Promise.all(hosts.map(async (host) => `== seen from ${host.name}\n${(await attempt(host, script)).stdout}`))
+  ).join('');
 }
 
 export function testMishaps(seeds: readonly number[]): void {
@@ -23,22 +26,26 @@ export function testMishaps(seeds: readonly number[]): void {
     [lab, rounds] = [undefined, undefined];
   };
   afterAll(tearDown);
-  test.each(seeds)('two mishaps lose nothing, and status tells the truth: seed %i', { timeout: SEED_TIMEOUT_MS }, async (seed) => {
-    try {
-      if (lab === undefined || rounds === undefined) {
-        lab = await Lab.up();
-        await lab.addHosts(mishapHosts());
-        rounds = new MishapRounds(await formMesh(lab), say);
-        await rounds.setUp();
+  test.each(seeds)(
+    'two mishaps lose nothing, and status tells the truth: seed %i',
+    { timeout: SEED_TIMEOUT_MS },
+    async (seed) => {
+      try {
+        if (lab === undefined || rounds === undefined) {
+          lab = await Lab.up();
+          await lab.addHosts(mishapHosts());
+          rounds = new MishapRounds(await formMesh(lab), say);
+          await rounds.setUp();
+        }
+        await rounds.run(seed);
+        if (seed === seeds.at(-1)) await rounds.expectNoProblemLeft();
+        await expectNobodyQuarantined({ lab });
+        say(`seed ${seed}: clean`);
+      } catch (error) {
+        say(`seed ${seed}: FAILED: ${String(error)}\n${await viewsOf(lab)}\n${await lab?.evidence()}`);
+        await tearDown();
+        throw error;
       }
-      await rounds.run(seed);
-      if (seed === seeds.at(-1)) await rounds.expectNoProblemLeft();
-      await expectNobodyQuarantined({ lab });
-      say(`seed ${seed}: clean`);
-    } catch (error) {
-      say(`seed ${seed}: FAILED: ${String(error)}\n${await viewsOf(lab)}\n${await lab?.evidence()}`);
-      await tearDown();
-      throw error;
-    }
-  });
+    },
+  );
 }

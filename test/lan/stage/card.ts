@@ -31,7 +31,14 @@ export function startingFromCard(seed: string): Alteration {
   return async (root) => {
     const recipe = findRecipes(resolve(import.meta.dirname, '../../../images')).find(({ id }) => id === 'raspberry-pi');
     if (recipe === undefined) throw new Error('there is no recipe for a Raspberry Pi');
-    await writeTree(new Map([...filesOf(recipe)].map(([path, file]) => [path.slice(1), file] as const).filter(([path]) => !NOT_HERE.test(path))), root);
+    await writeTree(
+      new Map(
+        [...filesOf(recipe)]
+          .map(([path, file]) => [path.slice(1), file] as const)
+          .filter(([path]) => !NOT_HERE.test(path)),
+      ),
+      root,
+    );
     await mkdir(join(root, 'boot/firmware'), { recursive: true });
     await writeFile(join(root, SEED_PATH), seed);
     // As a plug leaves it that was pulled while the first start made it.
@@ -59,11 +66,20 @@ export async function smallImage(folder: string): Promise<string> {
 export async function withAgentOf(laptop: Host, folder: string): Promise<Readonly<Record<string, string>>> {
   const program = join(folder, 'robonet');
   if (!existsSync(program)) await symlink(robonetProgram(), program);
-  return { PATH: `${folder}:${process.env['PATH'] ?? ''}`, HOME: folder, ROBONET_SOCKET: laptop.path('/run/robonet/agent.sock') };
+  return {
+    PATH: `${folder}:${process.env['PATH'] ?? ''}`,
+    HOME: folder,
+    ROBONET_SOCKET: laptop.path('/run/robonet/agent.sock'),
+  };
 }
 
 /** Make cards with `provision image --personalise`, invited by the agent of `laptop`; gives back the disk files. */
-export async function cardsFrom(laptop: Host, image: string, folder: string, options: readonly string[]): Promise<readonly string[]> {
+export async function cardsFrom(
+  laptop: Host,
+  image: string,
+  folder: string,
+  options: readonly string[],
+): Promise<readonly string[]> {
   const words = ['image', '--personalise', image, '--out', folder, '--json', ...options];
   const env = await withAgentOf(laptop, folder);
   const { stdout } = await runChecked([provisionProgram(), ...words], { env, timeoutMs: 600_000 });

@@ -23,7 +23,10 @@ export async function followOwnClock(root: string): Promise<void> {
   await copyFile(INSTALLED_LIBRARY, `${root}${LIBRARY}`);
   await writeFile(`${root}${OFFSET}`, '+0\n');
   await mkdir(`${root}/etc/systemd/system/robonet.service.d`);
-  await writeFile(`${root}/etc/systemd/system/robonet.service.d/clock.conf`, `[Service]\nUnsetEnvironment=\nEnvironment=${variables(1).join(' ')}\n`);
+  await writeFile(
+    `${root}/etc/systemd/system/robonet.service.d/clock.conf`,
+    `[Service]\nUnsetEnvironment=\nEnvironment=${variables(1).join(' ')}\n`,
+  );
 }
 
 /** The agent starts again, with a clock that {@link setClock} sets. It ends with its host. */
@@ -36,7 +39,13 @@ export async function restartWithOwnClock(host: Host): Promise<void> {
 export async function startWithOwnClock(host: Host, aheadMs: Millis): Promise<void> {
   await copyFile(INSTALLED_LIBRARY, host.path(LIBRARY));
   await setClock(host, aheadMs);
-  await host.check(['sh', '-c', 'setsid -f env "$@" robonet agent </dev/null >>/var/lib/robonet/agent.log 2>&1', 'start', ...variables(CACHE_SECONDS)]);
+  await host.check([
+    'sh',
+    '-c',
+    'setsid -f env "$@" robonet agent </dev/null >>/var/lib/robonet/agent.log 2>&1',
+    'start',
+    ...variables(CACHE_SECONDS),
+  ]);
 }
 
 /** Within a second the agent's wall clock is so far ahead of the real one. */

@@ -6,7 +6,10 @@ import { type Header, pack } from 'tar-stream';
 import { runChecked } from '../lab/command.ts';
 
 const BUSYBOX = '/bin/busybox';
-const APPLETS = 'cat chmod date echo env false find grep head httpd id ln ls mkdir nc nslookup printf sh sleep stat test touch true wc wget'.split(' ');
+const APPLETS =
+  'cat chmod date echo env false find grep head httpd id ln ls mkdir nc nslookup printf sh sleep stat test touch true wc wget'.split(
+    ' ',
+  );
 
 type Entry = readonly [header: Partial<Header> & { name: string }, content?: string | Buffer];
 
@@ -34,7 +37,10 @@ export async function tinyImage({
   const libraries = (await runChecked(['ldd', BUSYBOX, ...programs])).stdout.match(/\/\S+(?= \()/g) ?? [];
   const layers = [
     await tarOf([
-      ...[...new Set([BUSYBOX, ...programs, ...libraries])].map((path): Entry => [{ name: path.slice(1), mode: 0o755 }, readFileSync(path)]),
+      ...[...new Set([BUSYBOX, ...programs, ...libraries])].map((path): Entry => [
+        { name: path.slice(1), mode: 0o755 },
+        readFileSync(path),
+      ]),
       ...APPLETS.map((applet): Entry => [{ name: `bin/${applet}`, type: 'symlink', linkname: 'busybox' }]),
       [{ name: 'tmp', type: 'directory', mode: 0o1777 }],
       [{ name: 'data', type: 'directory', uid: 1000, gid: 1000 }],
@@ -46,7 +52,12 @@ export async function tinyImage({
   const configuration = JSON.stringify({
     architecture,
     os: 'linux',
-    config: { Env: ['PATH=/bin'], Cmd: ['httpd', '-f', '-v', '-p', '8080', '-h', '/www'], StopSignal: 'SIGKILL', ...config },
+    config: {
+      Env: ['PATH=/bin'],
+      Cmd: ['httpd', '-f', '-v', '-p', '8080', '-h', '/www'],
+      StopSignal: 'SIGKILL',
+      ...config,
+    },
     rootfs: { type: 'layers', diff_ids: layers.map((layer) => `sha256:${hash('sha256', layer)}`) },
     history: layers.map(() => ({})),
   });

@@ -49,19 +49,28 @@ export async function robonet<T = Readonly<Record<string, unknown>>>(
 }
 
 /** The same for a command that must succeed. */
-export async function robonetOk<T = Readonly<Record<string, unknown>>>(host: Host, args: readonly string[], options: HostCommandOptions = {}): Promise<T> {
+export async function robonetOk<T = Readonly<Record<string, unknown>>>(
+  host: Host,
+  args: readonly string[],
+  options: HostCommandOptions = {},
+): Promise<T> {
   const result = await host.run(['robonet', ...args, '--json'], options);
   if (result.code !== 0) throw new Error(`on ${host.name}: ${describeResult(result)}`);
   return documented<T>(result);
 }
 
 /** The same for a command that must be refused: its error document and exit code. */
-export async function robonetRefused(host: Host, args: readonly string[], options: HostCommandOptions = {}): Promise<ErrorDocument> {
+export async function robonetRefused(
+  host: Host,
+  args: readonly string[],
+  options: HostCommandOptions = {},
+): Promise<ErrorDocument> {
   const result = await host.run(['robonet', ...args, '--json'], options);
   if (result.code === 0) throw new Error(`on ${host.name} this should have been refused: ${describeResult(result)}`);
   const document = documented<{ readonly error: ErrorDocument }>(result);
   if (document.error === undefined) throw new Error(`on ${host.name} no error document: ${describeResult(result)}`);
-  if (document.error.exit !== result.code) throw new Error(`exit code and document disagree: ${describeResult(result)}`);
+  if (document.error.exit !== result.code)
+    throw new Error(`exit code and document disagree: ${describeResult(result)}`);
   return document.error;
 }
 
@@ -69,7 +78,8 @@ export async function robonetRefused(host: Host, args: readonly string[], option
 function documented<T>(result: CommandResult): T {
   const document = parseDocument<T>(result);
   const fault = isCurrentRelease ? documentFault(document) : undefined;
-  if (fault !== undefined) throw new Error(`a document is not as docs/reference/json.md says: ${fault}\n${describeResult(result)}`);
+  if (fault !== undefined)
+    throw new Error(`a document is not as docs/reference/json.md says: ${fault}\n${describeResult(result)}`);
   return document;
 }
 

@@ -38,14 +38,24 @@ export async function writeFeatureData(laptop: Host): Promise<void> {
 
 /** Every feature returns its data and takes new work. */
 export async function expectFeatureData(host: Host, attic: Host): Promise<void> {
-  const prints = (script: string, expected: RegExp): Promise<void> => expect.poll(() => shell(host, script), { ...PATIENT, message: script }).toMatch(expected);
+  const prints = (script: string, expected: RegExp): Promise<void> =>
+    expect.poll(() => shell(host, script), { ...PATIENT, message: script }).toMatch(expected);
   await prints('robonet kv get garden/pump', /^on$/);
   await prints('robonet config get tasks_per_user; robonet run --needs room=roof -- hostname', /\b9\b[^]*attic$/);
-  await prints('robonet store get photos/cat.jpg - | cmp - <(seq 4000); robonet store get photos/note.txt -', /^small$/);
-  await prints('robonet store versions photos/cat.jpg; robonet store versions photos/deleted.jpg', /18\.5 KiB[^]*13\.6 KiB[^]*23\.3 KiB/);
+  await prints(
+    'robonet store get photos/cat.jpg - | cmp - <(seq 4000); robonet store get photos/note.txt -',
+    /^small$/,
+  );
+  await prints(
+    'robonet store versions photos/cat.jpg; robonet store versions photos/deleted.jpg',
+    /18\.5 KiB[^]*13\.6 KiB[^]*23\.3 KiB/,
+  );
   await prints('robonet store get results/out.txt -; robonet tasks', /^result\n[^]*tee out\.txt/);
   await prints(`busybox wget -qO- http://${attic.address}:8080/; robonet service list`, /^hunter2\n[^]*1\/1/);
-  await prints('robonet pool jobs primes done; robonet pool jobs later waiting; robonet pool submit primes 15 --wait', /91: 7 13[^]*35[^]*15: 3 5$/);
+  await prints(
+    'robonet pool jobs primes done; robonet pool jobs later waiting; robonet pool submit primes 15 --wait',
+    /91: 7 13[^]*35[^]*15: 3 5$/,
+  );
   await prints('robonet workflow run note --input tag=after; robonet workflow logs note', /after/);
   await prints('robonet alerts rules', /swapping/);
   await prints('robonet run --skill greet Ada', /^Hello, Ada, from attic$/);
@@ -53,5 +63,8 @@ export async function expectFeatureData(host: Host, attic: Host): Promise<void> 
 
 /** The credentials and the backup that the laptop was given still hold. */
 export async function expectLaptopData(laptop: Host): Promise<void> {
-  await shell(laptop, 'robonet store s3 --env | grep AWS_SECRET | grep -Ff - /root/s3.env; robonet store restore --from /root/backup --dry-run');
+  await shell(
+    laptop,
+    'robonet store s3 --env | grep AWS_SECRET | grep -Ff - /root/s3.env; robonet store restore --from /root/backup --dry-run',
+  );
 }

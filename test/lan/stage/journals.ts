@@ -21,7 +21,12 @@ export async function writeRecords(host: Host, path: string, records: readonly U
 }
 
 /** The same, with one byte of one record changed and its checksum as it was. */
-export async function writeDamaged(host: Host, path: string, records: readonly Uint8Array[], index: number): Promise<void> {
+export async function writeDamaged(
+  host: Host,
+  path: string,
+  records: readonly Uint8Array[],
+  index: number,
+): Promise<void> {
   const bytes = journalOf(records);
   const at = journalOf(records.slice(0, index)).length + RECORD_HEAD_BYTES + 40;
   bytes[at] = (bytes[at] ?? 0) ^ 1;

@@ -16,7 +16,10 @@ export interface Lan {
 }
 
 /** Declares the LAN of this test file; `hosts` are switched on together, then `prepare` runs. */
-export function useLan(hosts: () => readonly HostOptions[], prepare: (lan: Lan) => Promise<void> = async () => undefined): Lan {
+export function useLan(
+  hosts: () => readonly HostOptions[],
+  prepare: (lan: Lan) => Promise<void> = async () => undefined,
+): Lan {
   let current: Lab | undefined;
   const lan: Lan = {
     get lab() {

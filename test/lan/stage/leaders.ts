@@ -56,12 +56,17 @@ export async function expectAsAnswered(hosts: readonly Host[], writes: readonly 
   for (const host of hosts) {
     const all = await apiOf(host).call('invitations', {});
     for (const { label, answer } of writes)
-      expect(TIMES[answer] ?? [], `${label} at ${host.name}, answered ${answer}`).toContain(all.filter((one) => one.label === label).length);
+      expect(TIMES[answer] ?? [], `${label} at ${host.name}, answered ${answer}`).toContain(
+        all.filter((one) => one.label === label).length,
+      );
   }
 }
 
 /** Until something is over no two of these hosts, which stay on and have one clock, hold a lease at one time; nor had a term two leaders. Who held one, in order. */
-export async function expectOneLeaderDuring(hosts: readonly Host[], span: Promise<unknown>): Promise<readonly string[]> {
+export async function expectOneLeaderDuring(
+  hosts: readonly Host[],
+  span: Promise<unknown>,
+): Promise<readonly string[]> {
   const leases: { readonly name: string; readonly from: number; readonly until: number }[] = [];
   const look = async (host: Host): Promise<void> => {
     const until = (await apiOf(host).call('status', {})).raft?.lease ?? 0;
@@ -69,9 +74,17 @@ export async function expectOneLeaderDuring(hosts: readonly Host[], span: Promis
     if (until > from) leases.push({ name: host.name, from, until });
   };
   await Promise.all(hosts.map((host) => repeatDuring(span, LOOK_MS, () => look(host))));
-  expect(leases.filter((one) => leases.some(({ name, from, until }) => name !== one.name && from <= one.from && one.from < until))).toEqual([]);
-  const elected = (await Promise.all(hosts.map((host) => eventsOf(host, 500)))).flat().filter(({ code }) => code === 'LEADER_CHANGED');
-  expect(elected.filter((one) => elected.some(({ aid, data }) => data['term'] === one.data['term'] && aid !== one.aid))).toEqual([]);
+  expect(
+    leases.filter((one) =>
+      leases.some(({ name, from, until }) => name !== one.name && from <= one.from && one.from < until),
+    ),
+  ).toEqual([]);
+  const elected = (await Promise.all(hosts.map((host) => eventsOf(host, 500))))
+    .flat()
+    .filter(({ code }) => code === 'LEADER_CHANGED');
+  expect(
+    elected.filter((one) => elected.some(({ aid, data }) => data['term'] === one.data['term'] && aid !== one.aid)),
+  ).toEqual([]);
   return leases.map(({ name }) => name).filter((name, at, names) => name !== names[at - 1]);
 }
 

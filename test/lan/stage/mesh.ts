@@ -55,32 +55,40 @@ export async function waitForMembers(
   withinMs = SEEN_WITHIN_MS,
 ): Promise<Waited<readonly NodeView[]>> {
   const wanted = [...names].sort().join(' ');
-  return waitFor(`${observer.name} sees ${wanted} up`, { withinMs, ...(evidence === undefined ? {} : { evidence }) }, async () => {
-    const nodes = await nodesOf(observer);
-    const seen = nodes.map((node) => `${node.name}:${node.liveness}`).sort();
-    if (
-      seen.join(' ') ===
-      [...names]
-        .map((name) => `${name}:up`)
-        .sort()
-        .join(' ')
-    )
-      return nodes;
-    throw new Error(`sees ${seen.join(' ')}`);
-  });
+  return waitFor(
+    `${observer.name} sees ${wanted} up`,
+    { withinMs, ...(evidence === undefined ? {} : { evidence }) },
+    async () => {
+      const nodes = await nodesOf(observer);
+      const seen = nodes.map((node) => `${node.name}:${node.liveness}`).sort();
+      if (
+        seen.join(' ') ===
+        [...names]
+          .map((name) => `${name}:up`)
+          .sort()
+          .join(' ')
+      )
+        return nodes;
+      throw new Error(`sees ${seen.join(' ')}`);
+    },
+  );
 }
 
 /** What is told of a machine may be as old as the last look at it. */
 const HEALTHY_WITHIN_MS = 60_000;
 
 /** Throws unless every host is a member that sees all the others up and soon reports no critical problem. */
-export async function expectHealthy(hosts: readonly Host[], members: readonly string[] = hosts.map((host) => host.name)): Promise<void> {
+export async function expectHealthy(
+  hosts: readonly Host[],
+  members: readonly string[] = hosts.map((host) => host.name),
+): Promise<void> {
   for (const host of hosts) {
     await waitForMembers(host, members);
     await waitFor(`${host.name} is healthy`, { withinMs: HEALTHY_WITHIN_MS }, async () => {
       const status = await statusOf(host);
       const critical = status.problems.filter((problem) => problem.severity === 'critical');
-      if (status.state !== 'member' || critical.length > 0) throw new Error(`${status.state} ${JSON.stringify(critical)}`);
+      if (status.state !== 'member' || critical.length > 0)
+        throw new Error(`${status.state} ${JSON.stringify(critical)}`);
       return true;
     });
   }
@@ -92,7 +100,9 @@ const CONFIG = '/etc/robonet/config.yaml';
 
 /** Lets members spend together, in seconds, what takes minutes in life, such as earning trust, until `until` holds; then they run at the speed of life again. */
 export async function quickTime(hosts: readonly Host[], until: () => Promise<unknown>): Promise<void> {
-  const configs = await Promise.all(hosts.map(async (host) => (host.has(CONFIG) ? await host.check(['cat', CONFIG]) : '')));
+  const configs = await Promise.all(
+    hosts.map(async (host) => (host.has(CONFIG) ? await host.check(['cat', CONFIG]) : '')),
+  );
   const runWith = async (extra: string): Promise<void> => {
     await Promise.all(
       hosts.map(async (host, index) => {
@@ -124,7 +134,11 @@ export async function agentPid(host: Host): Promise<number | undefined> {
 
 /** What a person orders at `owner`, and others approve at the nodes that the mesh has given votes to by then, if any. */
 export async function withApproval(owner: Host, words: readonly string[], others: readonly Host[]): Promise<void> {
-  await waitFor('a leader is there', { withinMs: SEEN_WITHIN_MS }, async () => (await statusOf(owner)).mesh?.leader ?? undefined);
+  await waitFor(
+    'a leader is there',
+    { withinMs: SEEN_WITHIN_MS },
+    async () => (await statusOf(owner)).mesh?.leader ?? undefined,
+  );
   let isDone = false;
   const approveAll = async (): Promise<void> => {
     while (!isDone) {

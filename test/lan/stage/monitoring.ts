@@ -20,7 +20,9 @@ export async function until(what: string, check: () => unknown, withinMs = 120_0
 export function startReceiver(host: Host, lifetime = LIFETIME) {
   const server = host.startOnNetwork([process.execPath, '-e', RECEIVER], lifetime);
   const bodies = (path: string): string[] =>
-    (server.stdout().match(/.+(?=\n)/g) ?? []).map((line) => JSON.parse(line)).flatMap(({ url, body }) => (url.startsWith(path) ? [body] : []));
+    (server.stdout().match(/.+(?=\n)/g) ?? [])
+      .map((line) => JSON.parse(line))
+      .flatMap(({ url, body }) => (url.startsWith(path) ? [body] : []));
   return { url: `http://${host.address}:8080`, bodies, stop: () => void server.child.kill() };
 }
 
@@ -29,11 +31,23 @@ export function startPrometheus(host: Host, scrapeConfigs: string, certificate: 
   const often = scrapeConfigs.replace(/^( +)- url: .*$/m, '$&\n$1  refresh_interval: 2s');
   writeFileSync(join(folder, 'prometheus.yml'), `global: {scrape_interval: 3s}\n${often}`);
   writeFileSync(join(folder, 'robonet.pem'), certificate);
-  const flags = [`--config.file=${folder}/prometheus.yml`, `--storage.tsdb.path=${folder}/data`, '--web.listen-address=127.0.0.1:9090'];
+  const flags = [
+    `--config.file=${folder}/prometheus.yml`,
+    `--storage.tsdb.path=${folder}/data`,
+    '--web.listen-address=127.0.0.1:9090',
+  ];
   const server = host.startOnNetwork(['prometheus', ...flags], LIFETIME);
   return {
     query: async (expression: string): Promise<{ metric: Record<string, string>; value: [number, string] }[]> => {
-      const { stdout, stderr } = await host.startOnNetwork(['promtool', 'query', 'instant', '-o', 'json', 'http://127.0.0.1:9090', expression]).ended;
+      const { stdout, stderr } = await host.startOnNetwork([
+        'promtool',
+        'query',
+        'instant',
+        '-o',
+        'json',
+        'http://127.0.0.1:9090',
+        expression,
+      ]).ended;
       if (stdout === '') throw new Error(stderr + server.stderr().slice(-500));
       return JSON.parse(stdout);
     },

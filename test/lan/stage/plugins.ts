@@ -19,15 +19,22 @@ export function pluginHosts(): readonly HostOptions[] {
 }
 
 export async function shell(host: Host, script: string): Promise<string> {
-  return (await host.check(['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 150_000 })).trim();
+  return (
+    await host.check(['env', '-C', '/srv', 'bash', '-eo', 'pipefail', '-c', script], { timeoutMs: 150_000 })
+  ).trim();
 }
 
 export async function preparePluginMesh({ lab }: { readonly lab: Lab }): Promise<void> {
-  const [laptop, pi, nas, box] = ['laptop', 'pi', 'nas', 'box'].map((name) => lab.hosts.find((host) => host.name === name)) as [Host, Host, Host, Host];
+  const [laptop, pi, nas, box] = ['laptop', 'pi', 'nas', 'box'].map((name) =>
+    lab.hosts.find((host) => host.name === name),
+  ) as [Host, Host, Host, Host];
   // A light host starts without control groups.
-  const mounts = readFileSync('/proc/self/mounts', 'utf8').matchAll(/^\S+ (\/sys\/fs\/cgroup\S*) (cgroup2|cgroup(?= \S*\b(?:cpu|memory|pids)\b)) (\S+)/gm);
+  const mounts = readFileSync('/proc/self/mounts', 'utf8').matchAll(
+    /^\S+ (\/sys\/fs\/cgroup\S*) (cgroup2|cgroup(?= \S*\b(?:cpu|memory|pids)\b)) (\S+)/gm,
+  );
   const mounting = [...mounts].map(
-    ([, point, type, options]) => `mkdir -p ${point}; mount -t ${type} ${type === 'cgroup' ? `-o ${options}` : ''} cgroup ${point}`,
+    ([, point, type, options]) =>
+      `mkdir -p ${point}; mount -t ${type} ${type === 'cgroup' ? `-o ${options}` : ''} cgroup ${point}`,
   );
   await shell(box, ['mount -t tmpfs cgroups /sys/fs/cgroup', ...mounting].join('; '));
   await pi.enableControllers(['cpu', 'cpuacct', 'pids']);
@@ -40,5 +47,6 @@ export async function preparePluginMesh({ lab }: { readonly lab: Lab }): Promise
 /** Writes the plugin to /srv/NAME. */
 export async function putPlugin(host: Host, name: string, code: string, manifest: object = {}): Promise<void> {
   await shell(host, `rm -rf ${name}; mkdir ${name}`);
-  for (const [file, text] of Object.entries(pluginFiles(name, code, manifest))) await host.writeFile(`/srv/${name}/${file}`, text);
+  for (const [file, text] of Object.entries(pluginFiles(name, code, manifest)))
+    await host.writeFile(`/srv/${name}/${file}`, text);
 }

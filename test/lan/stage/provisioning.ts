@@ -35,7 +35,11 @@ export interface ProvisionRun {
 const RUN_WITHIN_MS = 180_000;
 
 /** Runs `provision ARGS --json` as root of the laptop. */
-export async function provision(laptop: Host, args: readonly string[], options: HostCommandOptions = {}): Promise<ProvisionRun> {
+export async function provision(
+  laptop: Host,
+  args: readonly string[],
+  options: HostCommandOptions = {},
+): Promise<ProvisionRun> {
   const result = await laptop.run(['provision', ...args, '--json'], { timeoutMs: RUN_WITHIN_MS, ...options });
   return readRun(result);
 }
@@ -53,7 +57,10 @@ export function readRun(result: CommandResult): ProvisionRun {
     of: (host) => {
       const found = hosts.find(
         (each) =>
-          each.address === host.address || [host.name, host.address, `${host.name}.local`].some((name) => each.host === name || each.host.endsWith(`@${name}`)),
+          each.address === host.address ||
+          [host.name, host.address, `${host.name}.local`].some(
+            (name) => each.host === name || each.host.endsWith(`@${name}`),
+          ),
       );
       if (found === undefined) throw new Error(`the recap does not speak of ${host.name}: ${describeResult(result)}`);
       return found;
@@ -81,12 +88,17 @@ export async function passwordFile(laptop: Host, name: string, password: string)
 
 /** Waits until a host has no trace of roboNet left, compared with an earlier snapshot; returns how long that took. */
 export async function waitForNoTrace(host: Host, before: Snapshot, withinMs: number): Promise<number> {
-  const waited = await waitFor(`${host.name} is as it was`, { withinMs, everyMs: 500, evidence: () => host.evidence() }, async () => {
-    const changes = await compareSnapshots(before, await host.snapshot());
-    const ours = (await host.processes()).filter((process) => /robonet/.test(process.command));
-    if (changes.length > 0 || ours.length > 0) throw new Error(`${describeChanges(changes)}\n${ours.map((process) => process.command).join('\n')}`);
-    return true;
-  });
+  const waited = await waitFor(
+    `${host.name} is as it was`,
+    { withinMs, everyMs: 500, evidence: () => host.evidence() },
+    async () => {
+      const changes = await compareSnapshots(before, await host.snapshot());
+      const ours = (await host.processes()).filter((process) => /robonet/.test(process.command));
+      if (changes.length > 0 || ours.length > 0)
+        throw new Error(`${describeChanges(changes)}\n${ours.map((process) => process.command).join('\n')}`);
+      return true;
+    },
+  );
   return waited.elapsedMs;
 }
 

@@ -30,7 +30,9 @@ export function releasedProgram(name: 'robonet' | 'provision', release: Release 
     execFileSync('git', ['archive', '--output', join(source, 'source.tar'), release], { cwd: ROOT });
     execFileSync('tar', ['-xf', 'source.tar'], { cwd: source });
     symlinkSync(join(ROOT, 'node_modules'), join(source, 'node_modules'));
-    execFileSync(process.execPath, ['scripts/build.ts', '--only', `agent-${process.arch},provision-${process.arch}`], { cwd: source });
+    execFileSync(process.execPath, ['scripts/build.ts', '--only', `agent-${process.arch},provision-${process.arch}`], {
+      cwd: source,
+    });
     renameSync(join(source, 'dist'), dist);
     rmSync(source, { recursive: true });
   }
@@ -39,12 +41,20 @@ export function releasedProgram(name: 'robonet' | 'provision', release: Release 
 
 function call(host: Host, method: string, body: object): Promise<{ readonly tokenId?: string }> {
   return new Promise((done, fail) => {
-    const options = { socketPath: host.path('/run/robonet/agent.sock'), method: 'POST', path: `/v1/${method}`, agent: false };
+    const options = {
+      socketPath: host.path('/run/robonet/agent.sock'),
+      method: 'POST',
+      path: `/v1/${method}`,
+      agent: false,
+    };
     request(
       options,
       (response) =>
         void json(response).then(
-          (value) => (response.statusCode === 200 ? done((value as { result: object }).result) : fail(new Error(JSON.stringify(value)))),
+          (value) =>
+            response.statusCode === 200
+              ? done((value as { result: object }).result)
+              : fail(new Error(JSON.stringify(value))),
           fail,
         ),
     )
@@ -60,7 +70,8 @@ export async function fillLogToSnapshot(leader: Host): Promise<void> {
     const { tokenId } = await call(leader, 'invite', { role: 'member', uses: 1, expiresInMs: 60_000, label: null });
     await call(leader, 'revoke-invitation', { tokenId });
   };
-  for (let index = commitIndex % 1_000; index < 1_020; index += 20) await Promise.all(Array.from({ length: 10 }, inviteAndRevoke));
+  for (let index = commitIndex % 1_000; index < 1_020; index += 20)
+    await Promise.all(Array.from({ length: 10 }, inviteAndRevoke));
 }
 
 /** The stored data of a node as its commands report it, without what changes by itself. */
@@ -79,7 +90,12 @@ export async function storedData(host: Host) {
     members: nodes.map(({ name, aid, joinedAt }) => ({ name, aid, joinedAt })),
     invitations: invitations.filter(({ label }) => label !== null),
     tasks: await Promise.all(
-      finished.map(async ({ id, command, exitCode }) => ({ id, command, exitCode, output: await host.check(['robonet', 'task', String(id)]) })),
+      finished.map(async ({ id, command, exitCode }) => ({
+        id,
+        command,
+        exitCode,
+        output: await host.check(['robonet', 'task', String(id)]),
+      })),
     ),
     schedules: schedules.map(({ id, sentence }) => ({ id, sentence })),
     sites: [federation.self, ...federation.sites].map(({ name, fingerprint }) => ({ name, fingerprint })),

@@ -32,7 +32,12 @@ export class Publisher {
   }
 
   /** Sign a release under this name, packed where the name says so. `comment` is what the signer says of it. */
-  async publish(name: string, changes: readonly Change[], alter: (bytes: Buffer) => void = () => undefined, comment = `robonet ${name}`): Promise<void> {
+  async publish(
+    name: string,
+    changes: readonly Change[],
+    alter: (bytes: Buffer) => void = () => undefined,
+    comment = `robonet ${name}`,
+  ): Promise<void> {
     const bytes = await readFile(robonetProgram(this.#arch));
     for (const [from, to] of changes) {
       if (from.length !== to.length) throw new Error(`${from} and ${to} are not equally long`);
@@ -42,6 +47,15 @@ export class Publisher {
     }
     alter(bytes);
     await writeFile(join(this.folder, name), name.endsWith('.gz') ? gzipSync(bytes, { level: 1 }) : bytes);
-    await runChecked(['minisign', '-S', '-s', join(this.folder, 'release.key'), '-m', join(this.folder, name), '-t', comment]);
+    await runChecked([
+      'minisign',
+      '-S',
+      '-s',
+      join(this.folder, 'release.key'),
+      '-m',
+      join(this.folder, name),
+      '-t',
+      comment,
+    ]);
   }
 }

@@ -14,19 +14,29 @@ const DEPTH_MAX = 4;
 /** Waits until more than this many bytes of an upload have arrived in a file that was not there before; returns how many. */
 export async function bytesArriving(host: Host, atLeast: number): Promise<number> {
   const known = new Set((await largeFiles(host, atLeast)).map(({ path }) => path));
-  const seen = await waitFor(`an upload arrives on ${host.name}`, { withinMs: ARRIVING_WITHIN_MS, everyMs: 10, evidence: () => host.evidence() }, async () =>
-    (await largeFiles(host, atLeast)).find(({ path }) => !known.has(path)),
+  const seen = await waitFor(
+    `an upload arrives on ${host.name}`,
+    { withinMs: ARRIVING_WITHIN_MS, everyMs: 10, evidence: () => host.evidence() },
+    async () => (await largeFiles(host, atLeast)).find(({ path }) => !known.has(path)),
   );
   return seen.value.bytes;
 }
 
-async function largeFiles(host: Host, atLeast: number): Promise<readonly { readonly path: string; readonly bytes: number }[]> {
+async function largeFiles(
+  host: Host,
+  atLeast: number,
+): Promise<readonly { readonly path: string; readonly bytes: number }[]> {
   const found: { readonly path: string; readonly bytes: number }[] = [];
   for (const place of LANDING_PLACES) await look(host.path(place), 0, atLeast, found);
   return found;
 }
 
-async function look(folder: string, depth: number, atLeast: number, found: { readonly path: string; readonly bytes: number }[]): Promise<void> {
+async function look(
+  folder: string,
+  depth: number,
+  atLeast: number,
+  found: { readonly path: string; readonly bytes: number }[],
+): Promise<void> {
   // Folders may vanish between two looks.
   for (const entry of await readdir(folder, { withFileTypes: true }).catch(() => [])) {
     const path = join(folder, entry.name);

@@ -19,7 +19,12 @@ export interface Line {
   readonly challenge?: readonly string[];
 }
 
-export async function ask(host: Host, text: string, options: readonly string[] = [], manner: Manner = {}): Promise<Line & { readonly code: number | null }> {
+export async function ask(
+  host: Host,
+  text: string,
+  options: readonly string[] = [],
+  manner: Manner = {},
+): Promise<Line & { readonly code: number | null }> {
   await host.writeFile('/tmp/in.wav', encodeWav(speak(text, { voice: VOICE, ...manner })));
   const { code, stdout } = await host.run(['robonet', 'voice', 'ask', '/tmp/in.wav', '--json', ...options]);
   return { code, ...(JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as Line) };
@@ -64,9 +69,12 @@ export class VoiceTerminal {
 
   /** Waits for the next line with this state, or with an answer or offered item that matches. */
   async sees(expected: string | RegExp): Promise<Line & { readonly at: number }> {
-    const matches = ({ state, answer, item }: Line): boolean => (typeof expected === 'string' ? state === expected : expected.test(answer ?? item ?? ''));
+    const matches = ({ state, answer, item }: Line): boolean =>
+      typeof expected === 'string' ? state === expected : expected.test(answer ?? item ?? '');
     const evidence = (): string => this.#command.stdout().slice(-3_000) + this.#command.stderr();
-    const { value } = await waitFor(String(expected), { withinMs: 90_000, everyMs: 10, evidence }, () => this.lines.slice(this.#next).find(matches));
+    const { value } = await waitFor(String(expected), { withinMs: 90_000, everyMs: 10, evidence }, () =>
+      this.lines.slice(this.#next).find(matches),
+    );
     this.#next = this.lines.indexOf(value) + 1;
     return value;
   }

@@ -29,9 +29,13 @@ export async function startVpn(hub: Host, peers: readonly VpnPeer[], delayMs: nu
   const hubKey = keyPair();
   const keyed = peers.map((peer) => ({ ...peer, key: keyPair() }));
   hub.startOnNetwork([process.execPath, '-e', RELAY, String(delayMs)], { timeoutMs: HOUR_MS });
-  const sections = keyed.map(({ key, addresses }) => `[Peer]\nPublicKey=${key.public}\nAllowedIPs=${addresses.join(',')}\n`);
+  const sections = keyed.map(
+    ({ key, addresses }) => `[Peer]\nPublicKey=${key.public}\nAllowedIPs=${addresses.join(',')}\n`,
+  );
   await hub.startOnNetwork(['sysctl', '-w', 'net.ipv4.ip_forward=1', 'net.ipv6.conf.all.forwarding=1']).ended;
-  await startDevice(hub, `[Interface]\nPrivateKey=${hubKey.private}\nListenPort=${HUB_PORT}\n${sections.join('')}`, ['100.100.100.100']);
+  await startDevice(hub, `[Interface]\nPrivateKey=${hubKey.private}\nListenPort=${HUB_PORT}\n${sections.join('')}`, [
+    '100.100.100.100',
+  ]);
   for (const { host, addresses, key, isRemote } of keyed) {
     if (isRemote === true) await isolate(host);
     const peer = `[Peer]\nPublicKey=${hubKey.public}\nAllowedIPs=${RANGES.join(',')}\nEndpoint=${hub.address}:${RELAY_PORT}\nPersistentKeepalive=25\n`;
@@ -48,8 +52,13 @@ async function startDevice(host: Host, config: string, addresses: readonly strin
   for range in ${RANGES.join(' ')}; do ip route add "$range" dev tailscale0; done
   echo ready ) &
 exec wireguard-go --foreground tailscale0`;
-  const daemon = host.startOnNetwork(['unshare', '--mount', 'sh', '-ec', script, 'sh', ...addresses], { stdin: config, timeoutMs: HOUR_MS });
-  await waitFor(`${host.name} is on the VPN`, { withinMs: 30_000, evidence: () => daemon.stderr() }, () => daemon.stdout().includes('ready'));
+  const daemon = host.startOnNetwork(['unshare', '--mount', 'sh', '-ec', script, 'sh', ...addresses], {
+    stdin: config,
+    timeoutMs: HOUR_MS,
+  });
+  await waitFor(`${host.name} is on the VPN`, { withinMs: 30_000, evidence: () => daemon.stderr() }, () =>
+    daemon.stdout().includes('ready'),
+  );
 }
 
 async function isolate(host: Host): Promise<void> {
@@ -64,5 +73,8 @@ async function isolate(host: Host): Promise<void> {
 
 function keyPair(): { readonly private: string; readonly public: string } {
   const { d = '', x = '' } = generateKeyPairSync('x25519').privateKey.export({ format: 'jwk' });
-  return { private: Buffer.from(d, 'base64url').toString('base64'), public: Buffer.from(x, 'base64url').toString('base64') };
+  return {
+    private: Buffer.from(d, 'base64url').toString('base64'),
+    public: Buffer.from(x, 'base64url').toString('base64'),
+  };
 }

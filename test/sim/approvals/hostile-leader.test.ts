@@ -12,7 +12,11 @@ const ENTRY = `export { KeyRegistry } from '../crypto/sim-crypto.ts'; export { W
 const LIAR = `this.#node.facts.name === 'node-1'`;
 
 async function meshWith(changes: readonly SourceChange[]) {
-  const { KeyRegistry, World, meshOfNodes, valueOf } = (await loadBroken(ENTRY, import.meta.dirname, changes)) as typeof worlds & {
+  const { KeyRegistry, World, meshOfNodes, valueOf } = (await loadBroken(
+    ENTRY,
+    import.meta.dirname,
+    changes,
+  )) as typeof worlds & {
     readonly World: typeof SomeWorld;
     readonly KeyRegistry: typeof Keys;
   };
@@ -45,7 +49,11 @@ test('a leader that keeps approvals out of the log is not followed any more; the
 test('nor one that keeps requests out of it', async () => {
   const from = '  #enter(entry: RequestEntry, mesh: MeshState, done: (failed: Refusal | undefined) => void): void {\n';
   const { world, nodes, phase } = await meshWith([
-    { file: 'mesh/node/approvals/approval-requests.ts', from, to: `${from}    if (${LIAR} && entry.order.operation === 'drill') return;\n` },
+    {
+      file: 'mesh/node/approvals/approval-requests.ts',
+      from,
+      to: `${from}    if (${LIAR} && entry.order.operation === 'drill') return;\n`,
+    },
   ]);
   const [, two, three] = nodes;
   const id = world.command(two!, drill);
@@ -53,5 +61,7 @@ test('nor one that keeps requests out of it', async () => {
   expect(two!.replies.get(id)).toMatchObject({ kind: 'refused' });
   world.runUntil(() => two!.swarm!.log().length > 0 && two!.codes.includes('LEADER_DISTRUSTED'), 150_000);
   world.runUntil(() => three!.codes.includes('COMMAND_TURN'), 60_000);
-  expect(nodes.map((node) => node.swarm!.status().approvals.filter((view) => phase(node, view.id) === 'open'))).toEqual([[], [], []]);
+  expect(nodes.map((node) => node.swarm!.status().approvals.filter((view) => phase(node, view.id) === 'open'))).toEqual(
+    [[], [], []],
+  );
 });

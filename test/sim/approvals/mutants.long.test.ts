@@ -71,7 +71,13 @@ const MUTANTS: readonly Mutant[] = [
   {
     rule: 'Q-2',
     name: 'approvals of one request are good for another',
-    changes: [['certificate.ts', 'bytesEqual(certificate.digest, request.digest) &&', 'bytesEqual(certificate.digest, request.digest) ||']],
+    changes: [
+      [
+        'certificate.ts',
+        'bytesEqual(certificate.digest, request.digest) &&',
+        'bytesEqual(certificate.digest, request.digest) ||',
+      ],
+    ],
     seed: 3,
     checkers: ['only-if-approved'],
   },
@@ -101,8 +107,16 @@ const MUTANTS: readonly Mutant[] = [
     rule: 'Q-1',
     name: 'who asked is not verified',
     changes: [
-      ['apply.ts', 'if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request)) return', 'if (verifyRequest.length < 0) return'],
-      ['certificate.ts', 'verifyRequest(crypto, electorate.keyOf(request.initiator), request)', 'verifyRequest.length > 0'],
+      [
+        'apply.ts',
+        'if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request)) return',
+        'if (verifyRequest.length < 0) return',
+      ],
+      [
+        'certificate.ts',
+        'verifyRequest(crypto, electorate.keyOf(request.initiator), request)',
+        'verifyRequest.length > 0',
+      ],
     ],
     seed: 25,
     checkers: ['only-if-approved'],
@@ -110,7 +124,9 @@ const MUTANTS: readonly Mutant[] = [
   {
     rule: 'Q-11',
     name: 'a request is taken again',
-    changes: [['apply.ts', 'if (approvals.requests.has(hex(request.id))) return', 'if (approvals.requests.size < 0) return']],
+    changes: [
+      ['apply.ts', 'if (approvals.requests.has(hex(request.id))) return', 'if (approvals.requests.size < 0) return'],
+    ],
     seed: 5,
     checkers: ['in-turn-and-once', 'only-if-approved'],
   },
@@ -150,7 +166,13 @@ const MUTANTS: readonly Mutant[] = [
   {
     rule: 'Q-12',
     name: 'others tell the outcome of a machine',
-    changes: [['apply.ts', 'if (!verifyOutcome(crypto, electorate.keyOf(outcome.executor), outcome)) return', 'if (verifyOutcome.length < 0) return']],
+    changes: [
+      [
+        'apply.ts',
+        'if (!verifyOutcome(crypto, electorate.keyOf(outcome.executor), outcome)) return',
+        'if (verifyOutcome.length < 0) return',
+      ],
+    ],
     seed: 14,
     checkers: ['in-turn-and-once'],
   },

@@ -18,6 +18,9 @@ describe('approvals in a mesh that goes wrong', () => {
   });
 
   test('a seed gives the same trace again', () => {
-    for (const seed of [1, 77]) expect(runApprovalsTrace(new KeyRegistry().port(), seed)).toEqual(runApprovalsTrace(new KeyRegistry().port(), seed));
+    for (const seed of [1, 77])
+      expect(runApprovalsTrace(new KeyRegistry().port(), seed)).toEqual(
+        runApprovalsTrace(new KeyRegistry().port(), seed),
+      );
   });
 });

@@ -77,7 +77,8 @@ export class Truth {
     if (asked.order !== orderText(order)) return 'it is not what was asked';
     if (index > asked.notAfterIndex || index <= requestIndex) return 'its place in the log is out of time';
     if (timeIsTrue && tookMs > VALIDITY_MS) return `it was approved after ${tookMs} ms`;
-    if (this.vetoes.get(digest)?.some((at) => at > requestIndex && at < index) === true) return 'a person had vetoed it';
+    if (this.vetoes.get(digest)?.some((at) => at > requestIndex && at < index) === true)
+      return 'a person had vetoed it';
     const parties = new Set<string>();
     for (const [voter, key] of electorate.voters) {
       const word = this.words.get(digest)?.get(voter);
@@ -87,7 +88,9 @@ export class Truth {
     }
     if (
       electorate.voters.size === 1 &&
-      ![...electorate.voters.keys()].some((voter) => electorate.liars.has(voter) || this.words.get(digest)?.get(voter)?.person === true)
+      ![...electorate.voters.keys()].some(
+        (voter) => electorate.liars.has(voter) || this.words.get(digest)?.get(voter)?.person === true,
+      )
     )
       return 'one voter decided, and no person said so';
     const needed = this.#needed(asked, electorate.voters.size, quorums);
@@ -111,10 +114,14 @@ export class Truth {
     const majority = Math.floor(voters / 2) + 1;
     const of = ({ name, risk }: TrueCommand): number => {
       const set = quorums.get(name) ?? quorums.get(risk);
-      return set === undefined ? Math.floor((voters + (voters > 3 ? 1 : 0)) / 2) + 1 : Math.min(voters, Math.max(majority, set));
+      return set === undefined
+        ? Math.floor((voters + (voters > 3 ? 1 : 0)) / 2) + 1
+        : Math.min(voters, Math.max(majority, set));
     };
     const own = of(asked.command);
-    return asked.setting === null ? own : Math.max(own, ...asked.setting.commands.map(of), Math.min(voters, asked.setting.quorum ?? 0));
+    return asked.setting === null
+      ? own
+      : Math.max(own, ...asked.setting.commands.map(of), Math.min(voters, asked.setting.quorum ?? 0));
   }
 }
 

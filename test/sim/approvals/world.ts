@@ -14,7 +14,14 @@ import type { Electorate } from '#mesh/approvals/electorate.ts';
 import { makeOutcome, packOutcome } from '#mesh/approvals/outcome.ts';
 import { readQuorumArgs, writeQuorumArgs } from '#mesh/approvals/quorum-args.ts';
 import { encodeRequestEntry, makeRequest, type Order, type RequestEntry } from '#mesh/approvals/request.ts';
-import { type Approvals, approvalsDigest, NO_APPROVALS, openRequests, outcomeOf, type RequestState } from '#mesh/approvals/state.ts';
+import {
+  type Approvals,
+  approvalsDigest,
+  NO_APPROVALS,
+  openRequests,
+  outcomeOf,
+  type RequestState,
+} from '#mesh/approvals/state.ts';
 import { runningRequests } from '#mesh/approvals/rollout.ts';
 import { nextRolloutStep } from '#mesh/approvals/rollout-step.ts';
 import { orderText, Truth, type TrueElectorate } from './truth.ts';
@@ -92,7 +99,14 @@ class World {
   readonly #decisions: Decision[] = [];
   readonly #proposals: { kind: string; body: Uint8Array }[] = [];
   readonly #digests = new Map<number, string>();
-  readonly #result = { violations: [] as { checker: string; what: string }[], certified: 0, ran: 0, vetoed: 0, expired: 0, voided: 0 };
+  readonly #result = {
+    violations: [] as { checker: string; what: string }[],
+    certified: 0,
+    ran: 0,
+    vetoed: 0,
+    expired: 0,
+    voided: 0,
+  };
 
   constructor(crypto: CryptoPort, seed: number) {
     this.#crypto = crypto;
@@ -150,10 +164,14 @@ class World {
 
   #ask(): void {
     const operation = this.#next() < 0.5 ? 'agent-restart' : this.#pick(ASKED);
-    const targets = operationOf(operation)?.targets === 'some' ? this.#shuffled(this.#nodes).slice(0, 1 + this.#below(3)) : [];
+    const targets =
+      operationOf(operation)?.targets === 'some' ? this.#shuffled(this.#nodes).slice(0, 1 + this.#below(3)) : [];
     const args =
       operation === 'quorum-set'
-        ? writeQuorumArgs({ command: this.#pick(['agent-restart', 'quorum-set', 'reboot', 'service']), quorum: this.#next() < 0.2 ? null : 2 + this.#below(6) })
+        ? writeQuorumArgs({
+            command: this.#pick(['agent-restart', 'quorum-set', 'reboot', 'service']),
+            quorum: this.#next() < 0.2 ? null : 2 + this.#below(6),
+          })
         : Uint8Array.of(this.#below(4));
     const order: Order = { operation, args, targets: targets.map(({ aid }) => aid) };
     const initiator = this.#pick(this.#nodes);
@@ -165,7 +183,10 @@ class World {
       const other = this.#pick(this.#nodes).aid;
       const swapped = {
         request: asked.request,
-        order: this.#next() < 0.5 ? { ...order, args: Uint8Array.of(9) } : { ...order, targets: order.targets.map(() => other) },
+        order:
+          this.#next() < 0.5
+            ? { ...order, args: Uint8Array.of(9) }
+            : { ...order, targets: order.targets.map(() => other) },
       };
       this.#append(APPROVAL_ENTRIES.request, encodeRequestEntry(swapped));
     }
@@ -218,7 +239,8 @@ class World {
     const floor = this.#liars.size > 0 ? 4 : 1;
     const outside = this.#nodes.filter(({ name }) => !this.#voters.includes(name));
     const leaver = this.#pick(this.#voters);
-    if (this.#next() < 0.5 && this.#voters.length > floor && leaver !== this.#leader) this.#voters = this.#voters.filter((name) => name !== leaver);
+    if (this.#next() < 0.5 && this.#voters.length > floor && leaver !== this.#leader)
+      this.#voters = this.#voters.filter((name) => name !== leaver);
     else if (outside.length > 0 && this.#voters.length < 7) this.#voters = [...this.#voters, this.#pick(outside).name];
     else return;
     this.#append('voters', new Uint8Array(0));
@@ -226,7 +248,10 @@ class World {
 
   #rotate(): void {
     const node = this.#pick(this.#nodes);
-    node.keys = [...node.keys, this.#crypto.signKey(this.#crypto.sha256(utf8(`${node.name} ${node.keys.length} ${this.#next()}`)))];
+    node.keys = [
+      ...node.keys,
+      this.#crypto.signKey(this.#crypto.sha256(utf8(`${node.name} ${node.keys.length} ${this.#next()}`))),
+    ];
     this.#append('rotate', new Uint8Array(0));
   }
 
@@ -234,7 +259,11 @@ class World {
   #restart(): void {
     const node = this.#pick(this.#nodes);
     if (node.approvals.index === 0) return;
-    Object.assign(node, { approvals: NO_APPROVALS, quorums: new Map(), collector: new DecisionCollector(this.#crypto) });
+    Object.assign(node, {
+      approvals: NO_APPROVALS,
+      quorums: new Map(),
+      collector: new DecisionCollector(this.#crypto),
+    });
   }
 
   /** Things that need no leader: everything that was ever said comes again. */
@@ -252,11 +281,22 @@ class World {
     const { request } = target;
     const all = this.#voters.map((name) => this.#node(name));
     const forge = (voter: Node, key = signKeyOf(liar), digest = request.digest, approves = true): Decision =>
-      makeDecision(this.#crypto, key, { id: request.id, digest, voter: voter.aid, approves, person: true, why: 'forged' });
+      makeDecision(this.#crypto, key, {
+        id: request.id,
+        digest,
+        voter: voter.aid,
+        approves,
+        person: true,
+        why: 'forged',
+      });
     const true_ = this.#decisions.filter(({ digest }) => hex(digest) === hex(request.digest));
     const own = forge(liar);
     const commit = (decisions: readonly Decision[]): void => {
-      if (decisions.length > 0) this.#append(APPROVAL_ENTRIES.commit, encodeDecisions({ digest: request.digest, decisions: decisions.slice(0, 7) }));
+      if (decisions.length > 0)
+        this.#append(
+          APPROVAL_ENTRIES.commit,
+          encodeDecisions({ digest: request.digest, decisions: decisions.slice(0, 7) }),
+        );
     };
     switch (this.#below(10)) {
       case 0:
@@ -273,7 +313,11 @@ class World {
         return commit([own, ...new Map(others.map((decision) => [hex(decision.voter), decision])).values()]);
       }
       case 5: {
-        const order: Order = { operation: 'agent-restart', args: Uint8Array.of(7), targets: [this.#pick(this.#nodes).aid] };
+        const order: Order = {
+          operation: 'agent-restart',
+          args: Uint8Array.of(7),
+          targets: [this.#pick(this.#nodes).aid],
+        };
         const victim = this.#pick(this.#nodes);
         const forged = this.#request(victim, victim, order, signKeyOf(liar));
         if (victim.name === liar.name) this.#note(forged, victim, victim);
@@ -285,20 +329,33 @@ class World {
         const victim = running?.order.targets.find((aid) => outcomeOf(running, aid) === undefined);
         if (running?.decided == null || victim === undefined) return;
         const { term, index } = running.decided;
-        const outcome = makeOutcome(this.#crypto, signKeyOf(liar), { digest: running.request.digest, executor: victim, result: 'done', why: '', term, index });
+        const outcome = makeOutcome(this.#crypto, signKeyOf(liar), {
+          digest: running.request.digest,
+          executor: victim,
+          result: 'done',
+          why: '',
+          term,
+          index,
+        });
         return this.#append(APPROVAL_ENTRIES.outcome, packOutcome(outcome));
       }
       case 7:
         return this.#append(
           APPROVAL_ENTRIES.veto,
-          encodeDecisions({ digest: request.digest, decisions: [forge(this.#pick(all), signKeyOf(liar), request.digest, false)] }),
+          encodeDecisions({
+            digest: request.digest,
+            decisions: [forge(this.#pick(all), signKeyOf(liar), request.digest, false)],
+          }),
         );
       case 8: {
         const old = this.#pick(this.#log.length === 0 ? [undefined] : this.#log);
         return old?.kind.startsWith('approval') === true ? this.#append(old.kind, old.body) : undefined;
       }
       default:
-        return this.#append(APPROVAL_ENTRIES.commit, this.#bent(encodeDecisions({ digest: request.digest, decisions: [own, ...true_].slice(0, 7) })));
+        return this.#append(
+          APPROVAL_ENTRIES.commit,
+          this.#bent(encodeDecisions({ digest: request.digest, decisions: [own, ...true_].slice(0, 7) })),
+        );
     }
   }
 
@@ -319,7 +376,11 @@ class World {
       true: { voters, liars: this.#liars },
       real: {
         meshId: this.#mesh,
-        voters: this.#voters.map((name) => ({ aid: this.#node(name).aid, signKey: signKeyOf(this.#node(name)).publicKey, score: null })),
+        voters: this.#voters.map((name) => ({
+          aid: this.#node(name).aid,
+          signKey: signKeyOf(this.#node(name)).publicKey,
+          score: null,
+        })),
         memberCount: this.#nodes.length,
         keyOf: (aid) => keys.get(hex(aid)),
         scoreMin: 0,
@@ -376,7 +437,8 @@ class World {
         else if (effect.kind === 'certified') this.#believed(node, effect.state, electorate.true, quorums);
       }
       node.quorums = new Map(approvals.quorums);
-      if (effects.some(({ kind }) => kind !== 'void')) this.#same(entry.index, hex(approvalsDigest(this.#crypto, approvals)));
+      if (effects.some(({ kind }) => kind !== 'void'))
+        this.#same(entry.index, hex(approvalsDigest(this.#crypto, approvals)));
     }
   }
 
@@ -394,8 +456,18 @@ class World {
     if (asked === undefined || made === undefined) return;
     const timeIsTrue = !asked.byLiar && !made.byLiar;
     const tookMs = made.trueAt - asked.trueAt;
-    const fault = this.#truth.fault({ digest: hex(request.digest), order, requestIndex, index: decided.index, timeIsTrue, tookMs, electorate, quorums });
-    if (fault !== undefined) this.#violated('only-if-approved', `${node.name} believes ${order.operation} at ${decided.index}: ${fault}`);
+    const fault = this.#truth.fault({
+      digest: hex(request.digest),
+      order,
+      requestIndex,
+      index: decided.index,
+      timeIsTrue,
+      tookMs,
+      electorate,
+      quorums,
+    });
+    if (fault !== undefined)
+      this.#violated('only-if-approved', `${node.name} believes ${order.operation} at ${decided.index}: ${fault}`);
   }
 
   /** An honest voter says what it thinks of every request that it sees, once; a liar says yes to everything. */
@@ -429,7 +501,8 @@ class World {
   #propose(leader: Node): void {
     const electorate = this.#electorates[this.#log.length];
     if (electorate === undefined || leader.approvals.index < this.#log.length) return;
-    for (const { kind, set } of leader.collector.ripe(leader.approvals, electorate.real)) this.#append(APPROVAL_ENTRIES[kind], encodeDecisions(set));
+    for (const { kind, set } of leader.collector.ripe(leader.approvals, electorate.real))
+      this.#append(APPROVAL_ENTRIES[kind], encodeDecisions(set));
   }
 
   #act(node: Node): void {
@@ -453,11 +526,22 @@ class World {
       this.#result.ran += 1;
       node.fence = { ...turn.fence };
       const fault = this.#truth.run(node.name, key, new Set());
-      if (fault !== undefined) this.#violated('in-turn-and-once', `${node.name} runs ${turn.state.order.operation} of entry ${decided.index}: ${fault}`);
+      if (fault !== undefined)
+        this.#violated(
+          'in-turn-and-once',
+          `${node.name} runs ${turn.state.order.operation} of entry ${decided.index}: ${fault}`,
+        );
     }
     const { term, index } = decided;
     const result = turn.kind === 'refuse' ? 'refused' : 'done';
-    const outcome = makeOutcome(this.#crypto, signKeyOf(node), { digest: request.digest, executor: node.aid, result, why: '', term, index });
+    const outcome = makeOutcome(this.#crypto, signKeyOf(node), {
+      digest: request.digest,
+      executor: node.aid,
+      result,
+      why: '',
+      term,
+      index,
+    });
     this.#proposals.push({ kind: APPROVAL_ENTRIES.outcome, body: packOutcome(outcome) });
   }
 

@@ -13,13 +13,15 @@ export function unsettled(world: World, voter: Machine | undefined): string | un
   const ledgers = new Map<string, string>();
   for (const machine of machines) {
     const view = machine.run?.view;
-    if (view === undefined || view.state !== 'member') return `${machine.name} is ${view?.state ?? 'off'} (${view?.stateReason ?? ''})`;
+    if (view === undefined || view.state !== 'member')
+      return `${machine.name} is ${view?.state ?? 'off'} (${view?.stateReason ?? ''})`;
     if (view.mesh?.parting != null) return `${machine.name} knows two histories of the mesh`;
     for (const other of voter === undefined ? [] : machines) {
       const node = view.nodes.find(({ aid }) => aid === other.lineage.text);
       if (node?.liveness !== 'up') return `${machine.name} sees ${other.name} as ${node?.liveness ?? 'unknown'}`;
       if (node.contest?.believed === true) return `${machine.name} sees ${other.name} on two machines`;
-      if (node.trust !== null && node.trust.standing !== 'clear') return `${other.name} is ${node.trust.standing} to ${machine.name}`;
+      if (node.trust !== null && node.trust.standing !== 'clear')
+        return `${other.name} is ${node.trust.standing} to ${machine.name}`;
     }
     const end = ledgerEnd(machine);
     ledgers.set(end, `${machine.name} (${end})`);

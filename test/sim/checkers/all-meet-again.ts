@@ -17,7 +17,13 @@ export const allMeetAgain: MakeChecker = ({ world, truth }) => ({
     const single = world.machines.filter((machine) => {
       const { lineage, run } = machine;
       const waits = lineage.forked && run?.view.state === 'contested';
-      return lineage.machines.length === 1 && !lineage.lying && !truth.equivocated(lineage.text) && !waits && !hasOldKey(machine);
+      return (
+        lineage.machines.length === 1 &&
+        !lineage.lying &&
+        !truth.equivocated(lineage.text) &&
+        !waits &&
+        !hasOldKey(machine)
+      );
     });
     const ends = new Set<string>();
     let told = false;
@@ -46,7 +52,9 @@ function isSpeechless(single: readonly Machine[]): boolean {
   const longest = single.toSorted((a, b) => commitOf(b) - commitOf(a) || storedOf(b) - storedOf(a))[0];
   const config = longest === undefined ? undefined : newestConfiguration(longest);
   if (config === undefined || config.voters.length === 1) return false;
-  return config.voters.filter((voter) => single.some(({ lineage }) => lineage.text === voter)).length < quorumOf(config);
+  return (
+    config.voters.filter((voter) => single.some(({ lineage }) => lineage.text === voter)).length < quorumOf(config)
+  );
 }
 
 function storedOf({ crypto, disk }: Machine): number {

@@ -28,7 +28,8 @@ export const breaksHaveCauses: MakeChecker = (scene) => ({
       if (lineage === undefined || node.trust === null) continue;
       // Only classes of which there is one are in the view.
       for (const breakClass of Object.keys(node.trust.breaks) as BreakClass[])
-        if (!lineage.lying && !MAY[breakClass](lineage, scene)) return `${machine.name} holds ${breakClass} against ${node.name} without a cause`;
+        if (!lineage.lying && !MAY[breakClass](lineage, scene))
+          return `${machine.name} holds ${breakClass} against ${node.name} without a cause`;
     }
     return undefined;
   },

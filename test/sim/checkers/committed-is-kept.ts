@@ -54,12 +54,19 @@ export const committedIsKept: MakeChecker = ({ world }) => {
 
   const isExcused = (index: number, voters: readonly string[]): boolean =>
     world.lineages.some(({ text, cloned, forked }) => (cloned || forked) && voters.includes(text)) ||
-    relapses.some(({ machine, from, through, told }) => voters.includes(machine.lineage.text) && from <= index && index <= through && told < index);
+    relapses.some(
+      ({ machine, from, through, told }) =>
+        voters.includes(machine.lineage.text) && from <= index && index <= through && told < index,
+    );
 
   const toldTo = (machine: Machine): number => {
     const voters = machine.run?.swarm.decided?.config.voters ?? [];
-    const isNear = (other: Machine): boolean => other !== machine && world.network.isOpen(machine, other) && world.network.isOpen(other, machine);
-    return Math.max(0, ...world.machines.filter((other) => voters.includes(other.lineage.text) && isNear(other)).map(committedAt));
+    const isNear = (other: Machine): boolean =>
+      other !== machine && world.network.isOpen(machine, other) && world.network.isOpen(other, machine);
+    return Math.max(
+      0,
+      ...world.machines.filter((other) => voters.includes(other.lineage.text) && isNear(other)).map(committedAt),
+    );
   };
 
   const take = (decision: Decision): string | undefined => {
@@ -71,7 +78,9 @@ export const committedIsKept: MakeChecker = ({ world }) => {
     if (bytesEqual(first.sealed.digest, digest)) return undefined;
     hasParted = true;
     if ([first, decision].some(({ sealed }) => sealed.entry.kind === 'raft-repair')) return undefined;
-    return isExcused(entry.index, [...first.voters, ...decision.voters]) ? undefined : `${wordsOf(first)}, and ${wordsOf(decision)}`;
+    return isExcused(entry.index, [...first.voters, ...decision.voters])
+      ? undefined
+      : `${wordsOf(first)}, and ${wordsOf(decision)}`;
   };
 
   return {
@@ -87,7 +96,9 @@ export const committedIsKept: MakeChecker = ({ world }) => {
       return undefined;
     },
     onStep(machine) {
-      for (const relapse of relapses) if (relapse.told > 0 && world.now < relapse.at + WARY_MS) relapse.told = Math.min(relapse.told, toldTo(relapse.machine));
+      for (const relapse of relapses)
+        if (relapse.told > 0 && world.now < relapse.at + WARY_MS)
+          relapse.told = Math.min(relapse.told, toldTo(relapse.machine));
       const [own, log] = [seen.get(machine), machine.run?.swarm.decided];
       if (own === undefined || log == null) return undefined;
       own.stored = Math.max(own.stored, log.storedIndex);

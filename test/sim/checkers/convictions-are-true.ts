@@ -6,6 +6,8 @@ export const convictionsAreTrue: MakeChecker = ({ truth }) => ({
   onView(machine, view) {
     const convicted = [...view.nodes.filter((node) => (node.trust?.breaks['B5'] ?? 0) > 0), ...view.barred];
     const wrong = convicted.find(({ aid }) => !truth.equivocated(aid));
-    return wrong === undefined ? undefined : `${machine.name} has convicted ${wrong.name}, which never said two things in one place`;
+    return wrong === undefined
+      ? undefined
+      : `${machine.name} has convicted ${wrong.name}, which never said two things in one place`;
   },
 });

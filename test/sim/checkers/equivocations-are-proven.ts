@@ -11,7 +11,12 @@ export function provableEquivocations(
       .map((judge) => {
         const view = judge.run?.view;
         const breaks = view?.nodes.find((node) => node.aid === aid)?.trust?.breaks ?? {};
-        return { aid, judge: judge.name, place, proven: (breaks['B5'] ?? 0) > 0 || view?.barred.some((barred) => barred.aid === aid) === true };
+        return {
+          aid,
+          judge: judge.name,
+          place,
+          proven: (breaks['B5'] ?? 0) > 0 || view?.barred.some((barred) => barred.aid === aid) === true,
+        };
       }),
   );
 }
@@ -21,6 +26,8 @@ export const equivocationsAreProven: MakeChecker = (scene) => ({
   pending() {
     const missed = provableEquivocations(scene).find(({ proven }) => !proven);
     const name = scene.world.lineages.find(({ text }) => text === missed?.aid)?.name ?? '';
-    return missed === undefined ? undefined : `${missed.judge} has verified two heads of ${name} for ${missed.place} and has not convicted it`;
+    return missed === undefined
+      ? undefined
+      : `${missed.judge} has verified two heads of ${name} for ${missed.place} and has not convicted it`;
   },
 });

@@ -15,7 +15,8 @@ export const incarnationsNeverRepeat: MakeChecker = () => {
       const boot = machine.run?.start.identity.boot;
       if (boot === undefined || how === 'remembered') return undefined;
       const name = `${machine.lineage.text} ${boot.incarnation} ${hex(boot.nonce)}`;
-      if (given.has(name)) return `${machine.name} began incarnation ${boot.incarnation} with a nonce that was used before`;
+      if (given.has(name))
+        return `${machine.name} began incarnation ${boot.incarnation} with a nonce that was used before`;
       given.add(name);
       const before = newest.get(machine);
       newest.set(machine, { incarnation: boot.incarnation, disk: machine.disk });

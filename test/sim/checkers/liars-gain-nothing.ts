@@ -15,7 +15,8 @@ export const liarsGainNothing: MakeChecker = (scene) => ({
       for (const { lineage } of honest) {
         const node = view.nodes.find(({ aid }) => aid === lineage.text);
         if (node?.contest?.believed === true) return `${machine.name} takes ${lineage.name} for two machines`;
-        if (node?.trust != null && node.trust.standing !== 'clear') return `${lineage.name} is ${node.trust.standing} to ${machine.name}`;
+        if (node?.trust != null && node.trust.standing !== 'clear')
+          return `${lineage.name} is ${node.trust.standing} to ${machine.name}`;
       }
     }
     return undefined;

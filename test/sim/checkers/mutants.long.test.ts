@@ -19,7 +19,11 @@ test.each([
   {
     name: 'C-52: a card that was put back helps to elect a short log',
     story: 'restored-leader.txt',
-    change: { file: 'mesh/consensus/node/receive.ts', from: 'if (electsTooShort(replica, message, now)) return;', to: '' },
+    change: {
+      file: 'mesh/consensus/node/receive.ts',
+      from: 'if (electsTooShort(replica, message, now)) return;',
+      to: '',
+    },
   },
   {
     name: 'C-9: a leader commits what it alone has',

@@ -16,8 +16,13 @@ export const newsReachesEverybody: MakeChecker = (scene) => ({
         const standing = nodes.find(({ aid }) => aid === text)?.trust?.standing;
         return standing === undefined ? [] : [{ machine, standing }];
       });
-      const worst = NEWS.find((news) => (news !== 'contested' || !(forked || lying)) && standings.some(({ standing }) => standing === news));
-      const behind = worst === undefined ? undefined : standings.find(({ standing }) => standing !== worst && standing !== 'convicted');
+      const worst = NEWS.find(
+        (news) => (news !== 'contested' || !(forked || lying)) && standings.some(({ standing }) => standing === news),
+      );
+      const behind =
+        worst === undefined
+          ? undefined
+          : standings.find(({ standing }) => standing !== worst && standing !== 'convicted');
       if (worst !== undefined && behind !== undefined)
         return `${name} is ${worst} in the eyes of others, and ${behind.standing} in those of ${behind.machine.name}`;
     }

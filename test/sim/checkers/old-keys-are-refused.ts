@@ -12,7 +12,8 @@ export const oldKeysAreRefused: MakeChecker = (scene) => ({
       if (view === undefined || !hasOldKey(machine)) continue;
       for (const judge of honestMachines(scene)) {
         const known = judge.run?.view.nodes.find(({ aid }) => aid === machine.lineage.text)?.rotation ?? 0;
-        const linked = view.nodes.find(({ aid }) => aid === judge.lineage.text)?.liveness === 'up' && view.state === 'member';
+        const linked =
+          view.nodes.find(({ aid }) => aid === judge.lineage.text)?.liveness === 'up' && view.state === 'member';
         if (linked && known > machine.identity.established.rotations)
           return `${machine.name} is linked to ${judge.name} with the key of rotation ${machine.identity.established.rotations}, and ${judge.name} knows rotation ${known}`;
       }

@@ -32,10 +32,16 @@ export const onlyTheAbsentAreDown: MakeChecker = (scene) => {
         return undefined;
       const mistaken = view.nodes.find((node) => {
         const other = world.machines.find(({ lineage }) => lineage.text === node.aid);
-        const isThere = other?.run?.view.state === 'member' && isHonest(scene, node.aid) && isCalm(node.aid) && !isNew(node.joinedAt, wall);
+        const isThere =
+          other?.run?.view.state === 'member' &&
+          isHonest(scene, node.aid) &&
+          isCalm(node.aid) &&
+          !isNew(node.joinedAt, wall);
         return isThere && (node.liveness === 'down' || node.liveness === 'suspect') && node.trust?.standing === 'clear';
       });
-      return mistaken === undefined ? undefined : `${machine.name} sees ${mistaken.name} as ${mistaken.liveness}, which has been there all the time`;
+      return mistaken === undefined
+        ? undefined
+        : `${machine.name} sees ${mistaken.name} as ${mistaken.liveness}, which has been there all the time`;
     },
   };
 };

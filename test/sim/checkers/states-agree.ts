@@ -13,7 +13,10 @@ export const statesAgree: MakeChecker = ({ world }) => {
     name: 'states-agree',
     onView(machine, view) {
       const forked = view.mesh?.repairs.find(({ kind }) => kind === 'forked');
-      if (forked !== undefined && !world.lineages.some((lineage) => lineage.cloned || lineage.restored || lineage.forked))
+      if (
+        forked !== undefined &&
+        !world.lineages.some((lineage) => lineage.cloned || lineage.restored || lineage.forked)
+      )
         return `${machine.name}: ${forked.text}`;
       const fresh = machine.events.slice(looked.get(machine) ?? 0);
       looked.set(machine, machine.events.length);

@@ -18,7 +18,13 @@ export const trustSurvivesRotation: MakeChecker = (scene) => {
       for (const node of view.nodes) {
         const before = known.get(node.aid);
         known.set(node.aid, node);
-        if (before?.trust == null || node.trust === null || before.rotation === null || (node.rotation ?? 0) <= before.rotation) continue;
+        if (
+          before?.trust == null ||
+          node.trust === null ||
+          before.rotation === null ||
+          (node.rotation ?? 0) <= before.rotation
+        )
+          continue;
         if (breakCount(node) > breakCount(before)) continue;
         if (node.trust.lengthCredit < before.trust.lengthCredit || node.trust.timeCreditMs < before.trust.timeCreditMs)
           return `${node.name} has rotated and ${machine.name} gives it ${node.trust.lengthCredit} frames and ${node.trust.timeCreditMs} ms after ${before.trust.lengthCredit} and ${before.trust.timeCreditMs}`;

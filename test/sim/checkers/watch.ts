@@ -32,7 +32,11 @@ export class Watch {
   /** Breaks, levels and standings are written down or told in the step in which they change. */
   onStep(machine: Machine, _input: unknown, effects: SwarmEffects): void {
     for (const checker of this.#stepwise) this.#note(checker, checker.onStep?.(machine));
-    if (effects.events.some(({ severity }) => severity !== 'info') || effects.persist.some(({ kind }) => kind === 'peer')) this.#look(machine);
+    if (
+      effects.events.some(({ severity }) => severity !== 'info') ||
+      effects.persist.some(({ kind }) => kind === 'peer')
+    )
+      this.#look(machine);
   }
 
   lookAtAll(): void {
@@ -46,6 +50,7 @@ export class Watch {
   }
 
   #note(checker: Checker, text: string | undefined): void {
-    if (text !== undefined && this.#violations.length < 20) this.#violations.push({ checker: checker.name, text, at: this.#world.now });
+    if (text !== undefined && this.#violations.length < 20)
+      this.#violations.push({ checker: checker.name, text, at: this.#world.now });
   }
 }

@@ -79,7 +79,15 @@ export class Clients {
   call(client: number, operation: Operation): Open {
     this.#request += 1;
     this.#clock += 1;
-    const call: Open = { client, request: this.#request, operation, from: this.#clock, attempt: 0, result: null, to: Number.POSITIVE_INFINITY };
+    const call: Open = {
+      client,
+      request: this.#request,
+      operation,
+      from: this.#clock,
+      attempt: 0,
+      result: null,
+      to: Number.POSITIVE_INFINITY,
+    };
     this.calls.push(call);
     this.#try(call, null);
     return call;
@@ -93,7 +101,8 @@ export class Clients {
     if (call.attempt > 400) return this.#next(call.client);
     const { attempt } = call;
     const up = this.#world.servers.filter(({ machine }) => machine !== null);
-    const server = (hint === null ? undefined : this.#world.serverOf(hint)) ?? up[Math.floor(this.#rng.next() * up.length)];
+    const server =
+      (hint === null ? undefined : this.#world.serverOf(hint)) ?? up[Math.floor(this.#rng.next() * up.length)];
     this.#world.later(1 + this.#rng.next() * 5, () => {
       if (server !== undefined && server.machine !== null) this.#send(call, server);
     });
@@ -110,7 +119,11 @@ export class Clients {
     }
     const key = { aid: this.#aidOf(call.client), incarnation: 1, request: call.request };
     this.#byKey.set(proposalText(key), call);
-    this.#world.input(server, { kind: 'propose', class: 'ordinary', proposal: { key, kind: OPERATION_KIND, body: encodeOperation(call.operation) } });
+    this.#world.input(server, {
+      kind: 'propose',
+      class: 'ordinary',
+      proposal: { key, kind: OPERATION_KIND, body: encodeOperation(call.operation) },
+    });
   }
 
   #aidOf(client: number): Uint8Array {
@@ -124,7 +137,11 @@ export class Clients {
         const result = this.#world.results.get(answer.index);
         if (call === undefined) return;
         if (result === undefined)
-          return this.#world.truth.blame('answers-are-true', `a proposal is said to be settled at ${answer.index}, and is not`, this.#world.now);
+          return this.#world.truth.blame(
+            'answers-are-true',
+            `a proposal is said to be settled at ${answer.index}, and is not`,
+            this.#world.now,
+          );
         return this.#done(call, result);
       }
       case 'readable': {
@@ -134,7 +151,8 @@ export class Clients {
       }
       case 'refused':
       case 'unreadable': {
-        const call = answer.kind === 'refused' ? this.#byKey.get(proposalText(answer.key)) : this.#byRead.get(answer.id)?.call;
+        const call =
+          answer.kind === 'refused' ? this.#byKey.get(proposalText(answer.key)) : this.#byRead.get(answer.id)?.call;
         if (call === undefined) return;
         const { attempt } = call;
         return this.#world.later(30 + this.#rng.next() * 60, () => {

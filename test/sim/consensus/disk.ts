@@ -74,7 +74,8 @@ export class ServerDisk {
     if (truncateFrom !== null) this.entries = this.entries.filter(({ entry }) => entry.index < truncateFrom);
     this.entries.push(...append);
     if (hard === null) return;
-    if (hard.vote !== null && (hard.vote !== this.hard.vote || hard.term !== this.hard.term)) this.#beforeVote = this.hard;
+    if (hard.vote !== null && (hard.vote !== this.hard.vote || hard.term !== this.hard.term))
+      this.#beforeVote = this.hard;
     this.hard = hard;
     // The start has been told, and its first write says so for ever.
     if (hard.damagedSince !== null) this.intact = true;

@@ -148,7 +148,11 @@ export class Faults {
         return true;
       case 'bridge':
         // One voter does not hear the leader, and is heard by those that do.
-        return world.leader !== undefined && world.leader !== server && this.#cut((other) => other === world.leader, server, span, 'both');
+        return (
+          world.leader !== undefined &&
+          world.leader !== server &&
+          this.#cut((other) => other === world.leader, server, span, 'both')
+        );
       case 'fade':
         return this.#fade(unit, span);
       case 'strike':
@@ -161,9 +165,15 @@ export class Faults {
       case 'isolate':
         return this.#cut((other) => other !== server, server, span, 'both');
       case 'one-way':
-        return this.#cut((other) => other !== server && this.#rng.next() < 0.8, server, span, this.#rng.next() < 0.5 ? 'in' : 'out');
+        return this.#cut(
+          (other) => other !== server && this.#rng.next() < 0.8,
+          server,
+          span,
+          this.#rng.next() < 0.5 ? 'in' : 'out',
+        );
       case 'flap':
-        for (let at = 0; at < span; at += unit * 0.3) world.later(at, () => void this.#cut((other) => other !== server, server, unit * 0.15, 'both'));
+        for (let at = 0; at < span; at += unit * 0.3)
+          world.later(at, () => void this.#cut((other) => other !== server, server, unit * 0.15, 'both'));
         return true;
       case 'split': {
         const side = new Set(world.servers.filter(() => this.#rng.next() < 0.5));
@@ -237,7 +247,9 @@ export class Faults {
       this.#world.crash(server);
       counts['fell'] = (counts['fell'] ?? 0) + 1;
     });
-    this.#world.later(this.#world.mesh.timing.electionMsMin * (1 + this.#rng.next() * 4), () => this.#world.start(server));
+    this.#world.later(this.#world.mesh.timing.electionMsMin * (1 + this.#rng.next() * 4), () =>
+      this.#world.start(server),
+    );
   }
 
   /** One voter has not heard the leader for long; then those whose answers the lease stands on restart, and hear only the one. */
@@ -245,7 +257,9 @@ export class Faults {
     const world = this.#world;
     const { leader } = world;
     const voters = leader?.view?.config.voters ?? [];
-    const others = world.servers.filter((server) => server.isUp && server !== leader && voters.includes(server.persona.id));
+    const others = world.servers.filter(
+      (server) => server.isUp && server !== leader && voters.includes(server.persona.id),
+    );
     const [rival, ...rest] = others.sort(() => this.#rng.next() - 0.5);
     if (leader === undefined || rival === undefined || leader.view === null) return false;
     const defectors = rest.slice(0, quorumOf(leader.view.config) - 1);
@@ -267,7 +281,10 @@ export class Faults {
     const world = this.#world;
     const { leader } = world;
     if (leader === undefined) return false;
-    const others = world.servers.filter(({ isUp, persona }) => isUp && persona !== leader.persona && leader.view?.config.voters.includes(persona.id) === true);
+    const others = world.servers.filter(
+      ({ isUp, persona }) =>
+        isUp && persona !== leader.persona && leader.view?.config.voters.includes(persona.id) === true,
+    );
     const confidant = others[Math.floor(this.#rng.next() * others.length)];
     const fall = unit * (0.1 + this.#rng.next() * 0.5);
     this.#cut((other) => other !== leader && other !== confidant, leader, fall, 'both');
@@ -302,11 +319,19 @@ export class Faults {
       change = id === undefined ? undefined : { kind: 'demote', id, promote: this.#rng.next() < 0.7 };
     } else {
       const least = majority(config.voters.length);
-      change = { kind: 'set-quorum', quorum: this.#rng.next() < 0.6 ? null : least - 1 + Math.floor(this.#rng.next() * (config.voters.length - least + 3)) };
+      change = {
+        kind: 'set-quorum',
+        quorum:
+          this.#rng.next() < 0.6 ? null : least - 1 + Math.floor(this.#rng.next() * (config.voters.length - least + 3)),
+      };
     }
     if (change === undefined) return false;
     this.#request += 1;
-    world.input(leader, { kind: 'change', change, key: { aid: leader.persona.aid, incarnation: 1_000, request: this.#request } });
+    world.input(leader, {
+      kind: 'change',
+      change,
+      key: { aid: leader.persona.aid, incarnation: 1_000, request: this.#request },
+    });
     return true;
   }
 
@@ -315,7 +340,8 @@ export class Faults {
     const config = this.#world.leader?.view?.config ?? server.view?.config;
     const open = this.#damaged;
     const isOpen =
-      this.#world.now < this.#damageAt || (open !== null && (!open.isUp || open.machine?.view.damaged === true || open.machine?.view.votes !== true));
+      this.#world.now < this.#damageAt ||
+      (open !== null && (!open.isUp || open.machine?.view.damaged === true || open.machine?.view.votes !== true));
     return config !== undefined && !isOpen && quorumOf(config) <= config.voters.length - 1;
   }
 
@@ -323,11 +349,16 @@ export class Faults {
   #damage(server: Server, span: number): boolean {
     const world = this.#world;
     const { leader } = world;
-    const victim = leader !== server && leader?.view?.config.voters.includes(server.persona.id) === true ? server : undefined;
+    const victim =
+      leader !== server && leader?.view?.config.voters.includes(server.persona.id) === true ? server : undefined;
     if (leader === undefined || victim === undefined || !this.#mayLose(victim)) return false;
     if (world.servers.some(({ machine, run }) => run > 0 && machine === null)) return false;
     const quorum = leader.view === null ? 0 : quorumOf(leader.view.config);
-    const near = new Set([leader, victim, ...world.servers.filter(({ isUp }) => isUp).slice(0, Math.max(0, quorum - 2))]);
+    const near = new Set([
+      leader,
+      victim,
+      ...world.servers.filter(({ isUp }) => isUp).slice(0, Math.max(0, quorum - 2)),
+    ]);
     const unit = world.mesh.timing.electionMsMin;
     this.#cut((other) => !near.has(other), leader, unit * 0.6, 'both');
     this.#damaged = victim;
@@ -358,7 +389,12 @@ export class Faults {
       [candidate, server],
     ] as const)
       world.network.mend(from.persona.number, to.persona.number);
-    this.#cut((other) => other !== candidate && other !== server, candidate, electionMsMin * (1 + this.#rng.next() * 5), 'both');
+    this.#cut(
+      (other) => other !== candidate && other !== server,
+      candidate,
+      electionMsMin * (1 + this.#rng.next() * 5),
+      'both',
+    );
     server.forgetsVote = false;
     world.crash(server);
     if (server.disk.loseVote()) {

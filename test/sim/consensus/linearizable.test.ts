@@ -3,8 +3,14 @@ import { type Call, misfit } from './linearizable.ts';
 import type { Operation, Result } from './settings.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
-const call = (operation: Operation, from: number, to: number, result: Result | null): Call => ({ operation, from, to, result });
-const set = (value: number, from: number, to: number): Call => call({ kind: 'set', key: 'a', value }, from, to, to === NEVER ? null : true);
+const call = (operation: Operation, from: number, to: number, result: Result | null): Call => ({
+  operation,
+  from,
+  to,
+  result,
+});
+const set = (value: number, from: number, to: number): Call =>
+  call({ kind: 'set', key: 'a', value }, from, to, to === NEVER ? null : true);
 const get = (value: number, from: number, to: number): Call => call({ kind: 'get', key: 'a' }, from, to, value);
 const swap = (was: number, value: number, from: number, to: number, took: boolean | null): Call =>
   call({ kind: 'swap', key: 'a', from: was, value }, from, to, took);

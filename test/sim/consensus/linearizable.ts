@@ -48,8 +48,14 @@ export function misfit(calls: readonly Call[]): string | undefined {
 
 function fits(calls: readonly Call[]): boolean | 'undecided' {
   // Unanswered writes of values that nobody ever saw are seldom needed, and each of them doubles the orders: first without.
-  const seen = new Set(calls.flatMap(({ operation, result }) => (operation.kind === 'get' ? [result] : operation.kind === 'swap' ? [operation.from] : [])));
-  const needed = calls.filter(({ operation, to }) => to !== Number.POSITIVE_INFINITY || operation.kind === 'get' || seen.has(operation.value));
+  const seen = new Set(
+    calls.flatMap(({ operation, result }) =>
+      operation.kind === 'get' ? [result] : operation.kind === 'swap' ? [operation.from] : [],
+    ),
+  );
+  const needed = calls.filter(
+    ({ operation, to }) => to !== Number.POSITIVE_INFINITY || operation.kind === 'get' || seen.has(operation.value),
+  );
   return fit(needed) === true ? true : fit(calls);
 }
 

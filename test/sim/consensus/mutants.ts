@@ -53,7 +53,12 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'votes are given while a leader is heard',
     rule: 'C-5',
     file: 'raft/election.ts',
-    changes: [change("return node.role === 'leader' || node.now.mono - node.heardAt < node.timing.electionMsMin;", 'return false;')],
+    changes: [
+      change(
+        "return node.role === 'leader' || node.now.mono - node.heardAt < node.timing.electionMsMin;",
+        'return false;',
+      ),
+    ],
     class: 'partition',
     checkers: ['one-lease'],
   },
@@ -69,7 +74,12 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'entries of old terms are committed by counting',
     rule: 'C-9',
     file: 'raft/lead.ts',
-    changes: [change('if (index <= node.commit || node.log.termAt(index) !== node.term) return;', 'if (index <= node.commit) return;')],
+    changes: [
+      change(
+        'if (index <= node.commit || node.log.termAt(index) !== node.term) return;',
+        'if (index <= node.commit) return;',
+      ),
+    ],
     class: 'churn',
     checkers: ['leader-completeness', 'state-machine-safety'],
   },
@@ -139,7 +149,12 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a lease lasts as long as the promise of the voters, whatever their clocks',
     rule: 'C-12',
     file: 'lease/lease.ts',
-    changes: [change('return Math.max(0, this.#timing.leaseMs - mono);', 'return Math.max(0, 2.2 * this.#timing.leaseMs - mono);')],
+    changes: [
+      change(
+        'return Math.max(0, this.#timing.leaseMs - mono);',
+        'return Math.max(0, 2.2 * this.#timing.leaseMs - mono);',
+      ),
+    ],
     class: 'partition',
     checkers: ['one-lease'],
   },
@@ -148,7 +163,10 @@ export const MUTANTS: readonly Mutant[] = [
     rule: 'C-28',
     file: 'raft/propose.ts',
     changes: [
-      change('leading.reads.push({ id, round: leading.lease.round, index: node.commit });', 'leading.reads.push({ id, round: 0, index: node.commit });'),
+      change(
+        'leading.reads.push({ id, round: leading.lease.round, index: node.commit });',
+        'leading.reads.push({ id, round: 0, index: node.commit });',
+      ),
     ],
     class: 'clock',
     checkers: ['linearizable'],
@@ -165,7 +183,12 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a new leader reads before it has committed anything of its own term',
     rule: 'C-10',
     file: 'raft/lead.ts',
-    changes: [change('return node.leading !== null && node.commit >= node.leading.firstIndex;', 'return node.leading !== null;')],
+    changes: [
+      change(
+        'return node.leading !== null && node.commit >= node.leading.firstIndex;',
+        'return node.leading !== null;',
+      ),
+    ],
     class: 'crash',
     checkers: ['linearizable', 'leader-completeness'],
   },
@@ -187,7 +210,8 @@ export interface Broken {
 /** Bundle the simulator over the machine with one rule broken; `undefined` breaks none. */
 export async function breakRule(mutant: Mutant | undefined, of: TraceClass): Promise<Broken> {
   const entry = `export { drawConsensusTrace } from './options.ts'; export { runConsensusTrace } from './run.ts';`;
-  const changes = mutant === undefined ? [] : mutant.changes.map((change) => ({ file: `mesh/consensus/${mutant.file}`, ...change }));
+  const changes =
+    mutant === undefined ? [] : mutant.changes.map((change) => ({ file: `mesh/consensus/${mutant.file}`, ...change }));
   const { drawConsensusTrace, runConsensusTrace } = (await loadBroken(entry, import.meta.dirname, changes)) as {
     drawConsensusTrace(seed: string, chosen: TraceClass): ConsensusTrace;
     runConsensusTrace(options: ConsensusTrace): ConsensusResult;

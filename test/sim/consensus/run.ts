@@ -70,12 +70,14 @@ function settle(world: ConsensusWorld, clients: Clients, faults: Faults): boolea
   world.tell('all is healed');
   // What a hanging disk was given takes as long as was drawn then: until it is done, not all is healed.
   const healedAt = Math.max(...world.servers.map(({ diskBusyUntil }) => diskBusyUntil));
-  const bound = (): number => Math.max(0, healedAt - world.now) + world.mesh.timing.electionMsMax * SETTLE_ELECTIONS + SETTLE_MS;
+  const bound = (): number =>
+    Math.max(0, healedAt - world.now) + world.mesh.timing.electionMsMax * SETTLE_ELECTIONS + SETTLE_MS;
   if (!world.waitFor(() => isWhole(world), bound())) return isBeyondQuorum(world);
   clients.stop();
   const last = clients.call(99, { kind: 'set', key: 'last', value: 1 });
   const read = clients.call(98, { kind: 'get', key: 'last' });
-  const isDone = (): boolean => last.to !== Number.POSITIVE_INFINITY && read.to !== Number.POSITIVE_INFINITY && isLevel(world);
+  const isDone = (): boolean =>
+    last.to !== Number.POSITIVE_INFINITY && read.to !== Number.POSITIVE_INFINITY && isLevel(world);
   return world.waitFor(isDone, bound());
 }
 
@@ -97,7 +99,9 @@ function isWhole(world: ConsensusWorld): boolean {
  * A voter lost its memory while another one was being removed: by the newest configuration, which counts committed or not, those that may vote are too few. Only whoever has more of the log than all others could be elected, and nobody votes for it.
  */
 function isBeyondQuorum(world: ConsensusWorld): boolean {
-  const newest = world.servers.flatMap(({ machine }) => machine?.view ?? []).toSorted((a, b) => b.lastIndex - a.lastIndex)[0];
+  const newest = world.servers
+    .flatMap(({ machine }) => machine?.view ?? [])
+    .toSorted((a, b) => b.lastIndex - a.lastIndex)[0];
   if (newest === undefined) return false;
   const voting = newest.config.voters.filter((id) => world.serverOf(id)?.machine?.view.damaged === false);
   return voting.length < quorumOf(newest.config);

@@ -125,11 +125,18 @@ export class Server {
       mesh: mesh.id,
       self: { id: persona.id, aid: persona.aid, incarnation, signKey: persona.signKey },
       keyOf: (signer) => keys.get(typeof signer === 'string' ? signer : aidText(signer)),
-      lineage: () => ({ keyFor: ({ voter }) => keys.get(aidText(voter)), keyOf: (id) => keys.get(id), took: () => undefined }),
+      lineage: () => ({
+        keyFor: ({ voter }) => keys.get(aidText(voter)),
+        keyOf: (id) => keys.get(id),
+        took: () => undefined,
+      }),
       areTrusted: () => true,
       votes: {
         sign: (vote) => {
-          const made = makeStatement(crypto, persona.signKey, scope, tip, { kind: 'vote', body: encodeVote(mesh.id, vote) });
+          const made = makeStatement(crypto, persona.signKey, scope, tip, {
+            kind: 'vote',
+            body: encodeVote(mesh.id, vote),
+          });
           ({ tip } = made);
           return made.object;
         },

@@ -23,10 +23,43 @@ for (const kind of CLASSES) {
 
 it('there were faults of every kind that was asked for, and consequences that they should have', () => {
   const sum = (name: string): number =>
-    results.reduce((total, { counts, faults }) => total + (counts[name] ?? 0) + (faults[name as keyof typeof faults] ?? 0), 0);
-  const expected = ['elections', 'commits', 'leases', 'lost', 'doubled', 'late', 'cut', 'discarded', 'stepped-down', 'lease-voided', 'snapshot-taken'];
-  const faults = ['crash', 'crash-all', 'blink', 'fade', 'fell', 'isolate', 'split', 'sleep', 'change', 'transfer', 'vote-forgotten', 'hung-disk', 'full-disk'];
-  expect([...expected, ...faults, 'writesLost', 'damaged', 'restored', 'configuration', 'snapshot-installed'].filter((name) => sum(name) === 0)).toEqual([]);
+    results.reduce(
+      (total, { counts, faults }) => total + (counts[name] ?? 0) + (faults[name as keyof typeof faults] ?? 0),
+      0,
+    );
+  const expected = [
+    'elections',
+    'commits',
+    'leases',
+    'lost',
+    'doubled',
+    'late',
+    'cut',
+    'discarded',
+    'stepped-down',
+    'lease-voided',
+    'snapshot-taken',
+  ];
+  const faults = [
+    'crash',
+    'crash-all',
+    'blink',
+    'fade',
+    'fell',
+    'isolate',
+    'split',
+    'sleep',
+    'change',
+    'transfer',
+    'vote-forgotten',
+    'hung-disk',
+    'full-disk',
+  ];
+  expect(
+    [...expected, ...faults, 'writesLost', 'damaged', 'restored', 'configuration', 'snapshot-installed'].filter(
+      (name) => sum(name) === 0,
+    ),
+  ).toEqual([]);
   expect(sum('answered')).toBeGreaterThan(1_000);
 });
 

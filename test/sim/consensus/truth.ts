@@ -101,7 +101,8 @@ export class Truth {
       this.#stood(server, output.write, now);
     }
     for (const { to, message } of output.send) {
-      if (message.kind === 'pre-vote-reply' && message.granted) this.#support(`${to}/${message.term}`, server.persona.number);
+      if (message.kind === 'pre-vote-reply' && message.granted)
+        this.#support(`${to}/${message.term}`, server.persona.number);
       if (message.kind === 'timeout-now') this.#support(`${to}/${message.term + 1}`, -1);
     }
     for (const { message } of output.send) {
@@ -117,7 +118,8 @@ export class Truth {
   #candidateOf(body: Uint8Array | undefined, servers: readonly Server[], term: number): string | undefined {
     if (body === undefined) return undefined;
     const text = hex(body);
-    return servers.find(({ persona }) => hex(encodeVote(this.meshId, { term, candidate: persona.id })) === text)?.persona.id;
+    return servers.find(({ persona }) => hex(encodeVote(this.meshId, { term, candidate: persona.id })) === text)
+      ?.persona.id;
   }
 
   #support(campaign: string, by: number): void {
@@ -134,7 +136,11 @@ export class Truth {
     const supporters = this.#supporters.get(`${id}/${hard.term}`);
     const needed = server.view === null ? 0 : quorumOf(server.view.config) - 1;
     if (supporters?.has(-1) !== true && (supporters?.size ?? 0) < needed)
-      this.blame('asked-before-standing', `server ${server.persona.number} stands in term ${hard.term} and ${supporters?.size ?? 0} would vote for it`, now);
+      this.blame(
+        'asked-before-standing',
+        `server ${server.persona.number} stands in term ${hard.term} and ${supporters?.size ?? 0} would vote for it`,
+        now,
+      );
   }
 
   #written(server: Server, { append, truncateFrom, snapshot }: Write, now: Millis): void {
@@ -145,7 +151,11 @@ export class Truth {
       if (entry.kind === ENTRY_KINDS.config && server.view?.role === 'leader' && entry.term === server.view.term) {
         const pending = this.#changes.get(`${server.persona.number}/${entry.term}`) ?? 0;
         if (pending > server.view.commit)
-          this.blame('one-change-at-a-time', `entry ${entry.index} changes the configuration while the change of entry ${pending} is not committed`, now);
+          this.blame(
+            'one-change-at-a-time',
+            `entry ${entry.index} changes the configuration while the change of entry ${pending} is not committed`,
+            now,
+          );
         this.#changes.set(`${server.persona.number}/${entry.term}`, entry.index);
       }
       const text = hex(digest);
@@ -153,7 +163,8 @@ export class Truth {
       const place = `${entry.index}/${entry.term}`;
       const known = this.#places.get(place);
       this.#places.set(place, known ?? text);
-      if (known !== undefined && known !== text) this.blame('log-matching', `two entries at index ${entry.index} of term ${entry.term}`, now);
+      if (known !== undefined && known !== text)
+        this.blame('log-matching', `two entries at index ${entry.index} of term ${entry.term}`, now);
     }
     this.#logs.set(server, log);
   }
@@ -165,7 +176,8 @@ export class Truth {
     this.#commits.set(server, view.commit);
     if (view.role !== 'leader') return;
     const voters = view.config.voters.length;
-    if (voters > CONFIG_LIMITS.votersMax) this.blame('voter-cap', `server ${server.persona.number} leads ${voters} voters`, now);
+    if (voters > CONFIG_LIMITS.votersMax)
+      this.blame('voter-cap', `server ${server.persona.number} leads ${voters} voters`, now);
     const known = this.#leaders.get(view.term);
     if (known === undefined) {
       this.#leaders.set(view.term, server);
@@ -175,15 +187,28 @@ export class Truth {
       const base = server.disk.snapshot?.base.index ?? 0;
       for (const [index, entry] of this.committed.entries())
         if (entry !== undefined && entry.term < view.term && index > base && log[index] !== entry.digest)
-          return this.blame('leader-completeness', `the leader of term ${view.term} lacks entry ${index}, committed in term ${entry.term}`, now);
-    } else if (known !== server) this.blame('one-leader-per-term', `servers ${known.persona.number} and ${server.persona.number} lead term ${view.term}`, now);
+          return this.blame(
+            'leader-completeness',
+            `the leader of term ${view.term} lacks entry ${index}, committed in term ${entry.term}`,
+            now,
+          );
+    } else if (known !== server)
+      this.blame(
+        'one-leader-per-term',
+        `servers ${known.persona.number} and ${server.persona.number} lead term ${view.term}`,
+        now,
+      );
     if (view.commit <= before) return;
     // Counting is looked at where it happens: at the leader, at once.
     const digest = this.#logs.get(server)?.[view.commit];
     const holders = digest === undefined ? undefined : this.#durable.get(digest);
     const count = view.config.voters.filter((voter) => holders?.has(voter) === true).length;
     if (digest !== undefined && count < quorumOf(view.config))
-      this.blame('quorum-on-disk', `entry ${view.commit} counts as committed and is on ${count} of ${view.config.voters.length} disks`, now);
+      this.blame(
+        'quorum-on-disk',
+        `entry ${view.commit} counts as committed and is on ${count} of ${view.config.voters.length} disks`,
+        now,
+      );
   }
 
   #leased(servers: readonly Server[], now: Millis): void {
@@ -193,7 +218,12 @@ export class Truth {
       const lease = server.machine.lease(server.clock(now));
       if (lease === null) continue;
       this.counts.leases += 1;
-      if (holder !== undefined) this.blame('one-lease', `servers ${holder.server.persona.number} and ${server.persona.number} hold the lease`, now);
+      if (holder !== undefined)
+        this.blame(
+          'one-lease',
+          `servers ${holder.server.persona.number} and ${server.persona.number} hold the lease`,
+          now,
+        );
       holder = { server, term: lease.fence.term };
     }
     // Whether or not the later leader is still there: what it decided is.
@@ -215,13 +245,19 @@ export class Truth {
       if (!isDuplicate && !Object.values<string>(ENTRY_KINDS).includes(entry.kind)) {
         const key = proposalText(entry.key);
         const first = this.#applied.get(key);
-        if (first !== undefined) this.blame('applied-once', `one proposal was applied at ${first} and at ${entry.index}`, now);
+        if (first !== undefined)
+          this.blame('applied-once', `one proposal was applied at ${first} and at ${entry.index}`, now);
         this.#applied.set(key, entry.index);
       }
-    } else if (known.digest !== text) this.blame('state-machine-safety', `server ${server.persona.number} applied another entry ${entry.index}`, now);
+    } else if (known.digest !== text)
+      this.blame('state-machine-safety', `server ${server.persona.number} applied another entry ${entry.index}`, now);
     const other = this.#sums.get(entry.index);
     this.#sums.set(entry.index, other ?? sum);
     if (other !== undefined && other !== sum)
-      this.blame('state-machine-safety', `server ${server.persona.number} has another state after entry ${entry.index}`, now);
+      this.blame(
+        'state-machine-safety',
+        `server ${server.persona.number} has another state after entry ${entry.index}`,
+        now,
+      );
   }
 }

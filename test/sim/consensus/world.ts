@@ -9,7 +9,14 @@ import { type Millis, NEVER } from '#core/time/time.ts';
 import type { Configuration } from '#mesh/consensus/config/configuration.ts';
 import { TIMING_PROFILES } from '#mesh/consensus/config/timing.ts';
 import { ENTRY_KINDS } from '#mesh/consensus/raft/config-history.ts';
-import type { Answer, Committed, ConsensusEvent, ConsensusInput, ConsensusOutput, Present } from '#mesh/consensus/raft/inputs.ts';
+import type {
+  Answer,
+  Committed,
+  ConsensusEvent,
+  ConsensusInput,
+  ConsensusOutput,
+  Present,
+} from '#mesh/consensus/raft/inputs.ts';
 import type { ConsensusMessage } from '#mesh/consensus/raft/messages.ts';
 import { KeyRegistry } from '../crypto/sim-crypto.ts';
 import { EventQueue } from '../event-queue.ts';
@@ -57,17 +64,30 @@ export class ConsensusWorld {
     this.#chance = this.rng.fork('chance');
     this.network = new LossyNetwork(this.queue, this.rng.fork('network'), options.weather);
     const crypto = new KeyRegistry().port();
-    const personas = Array.from({ length: options.voters + options.learners + SPARES }, (_, number) => makePersona(crypto, number));
+    const personas = Array.from({ length: options.voters + options.learners + SPARES }, (_, number) =>
+      makePersona(crypto, number),
+    );
     const founded: Configuration = {
       voters: personas.slice(0, options.voters).map(({ id }) => id),
-      learners: personas.slice(options.voters, options.voters + options.learners).map(({ id }) => ({ id, promote: false, incarnation: 0 })),
+      learners: personas
+        .slice(options.voters, options.voters + options.learners)
+        .map(({ id }) => ({ id, promote: false, incarnation: 0 })),
       quorum: options.quorum,
-      ...(options.hasWitness ? { witnesses: personas.slice(options.voters - 1, options.voters).map(({ id }) => id) } : {}),
+      ...(options.hasWitness
+        ? { witnesses: personas.slice(options.voters - 1, options.voters).map(({ id }) => id) }
+        : {}),
     };
     const keys = new Map(personas.map(({ id, signKey }) => [id, signKey.publicKey]));
     // One entry a message where logs are to differ entry by entry.
     const limits = options.class === 'churn' ? { ...SMALL_LIMITS, appendBytesMax: 1 } : SMALL_LIMITS;
-    this.mesh = { crypto, limits, id: crypto.sha256(utf8('mesh')), timing: TIMING_PROFILES[options.timing], founded, keys };
+    this.mesh = {
+      crypto,
+      limits,
+      id: crypto.sha256(utf8('mesh')),
+      timing: TIMING_PROFILES[options.timing],
+      founded,
+      keys,
+    };
     this.truth = new Truth(this.mesh.id);
     const clocks = this.rng.fork('clocks');
     this.servers = personas.map((persona) => {
@@ -179,7 +199,8 @@ export class ConsensusWorld {
     if (output.restore !== null) server.settings = Settings.decode(output.restore.state);
     const captured: { readonly index: number; readonly state: Uint8Array }[] = [];
     for (const committed of output.committed) this.#apply(server, committed, captured);
-    for (const { index, state } of captured) this.later(0, () => this.input(server, { kind: 'captured', index, captured: { form: 1, state, kept: [] } }));
+    for (const { index, state } of captured)
+      this.later(0, () => this.input(server, { kind: 'captured', index, captured: { form: 1, state, kept: [] } }));
     for (const event of output.events) this.#count(server, event);
   }
 
@@ -189,19 +210,28 @@ export class ConsensusWorld {
     const writes = server.disk.confirm(upTo);
     this.truth.confirmed(server, writes, this.now);
     this.input(server, { kind: 'persisted', upTo });
-    const given = server.forgetsVote ? writes.findLast(({ hard }) => hard?.vote != null && hard.vote !== server.persona.id)?.hard?.vote : null;
+    const given = server.forgetsVote
+      ? writes.findLast(({ hard }) => hard?.vote != null && hard.vote !== server.persona.id)?.hard?.vote
+      : null;
     if (given != null) this.onVoteConfirmed(server, given);
   }
 
   #send(from: Server, id: string, message: ConsensusMessage): void {
     const to = this.serverOf(id);
     if (to === undefined) return;
-    this.network.send(this.now, from.persona.number, to.persona.number, () => this.input(to, { kind: 'receive', from: from.persona.id, message }));
+    this.network.send(this.now, from.persona.number, to.persona.number, () =>
+      this.input(to, { kind: 'receive', from: from.persona.id, message }),
+    );
   }
 
-  #apply(server: Server, { sealed, duplicateOf, capture }: Committed, captured: { readonly index: number; readonly state: Uint8Array }[]): void {
+  #apply(
+    server: Server,
+    { sealed, duplicateOf, capture }: Committed,
+    captured: { readonly index: number; readonly state: Uint8Array }[],
+  ): void {
     const { entry } = sealed;
-    if (entry.kind === OPERATION_KIND && duplicateOf === null) this.results.set(entry.index, server.settings.apply(entry.body));
+    if (entry.kind === OPERATION_KIND && duplicateOf === null)
+      this.results.set(entry.index, server.settings.apply(entry.body));
     this.truth.applied(server, sealed, duplicateOf !== null, server.settings.sum, this.now);
     if (capture) captured.push({ index: entry.index, state: server.settings.encode() });
   }

@@ -18,8 +18,14 @@ test('a key that was made in no world signs nothing there', () => {
 test('ports of one registry understand each other, and a witness sees what each does', () => {
   const registry = new KeyRegistry();
   const seen: string[] = [];
-  const ada = witnessed(registry.port(), { signed: () => seen.push('ada signed'), verified: () => seen.push('ada verified') });
-  const bob = witnessed(registry.port(), { signed: () => seen.push('bob signed'), verified: () => seen.push('bob verified') });
+  const ada = witnessed(registry.port(), {
+    signed: () => seen.push('ada signed'),
+    verified: () => seen.push('ada verified'),
+  });
+  const bob = witnessed(registry.port(), {
+    signed: () => seen.push('bob signed'),
+    verified: () => seen.push('bob verified'),
+  });
   const key = ada.signKey(new Uint8Array(32).fill(5));
   const signature = ada.sign(key, Uint8Array.of(1));
   expect(bob.verify(key.publicKey, signature, Uint8Array.of(1))).toBe(true);

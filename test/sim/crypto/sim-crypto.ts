@@ -15,7 +15,18 @@ const SIGNATURE_BYTES = 64;
 const scratch = new Uint8Array(TAG_BYTES);
 const signed = new Uint8Array(SIGNATURE_BYTES);
 /** Purposes keep the uses of the one hash apart. */
-const PURPOSE = { sha: 1, hmac: 2, hkdf: 3, sign: 4, signPublic: 5, dhPublic: 6, dhShared: 7, dhStranger: 8, tag: 9, stream: 10 } as const;
+const PURPOSE = {
+  sha: 1,
+  hmac: 2,
+  hkdf: 3,
+  sign: 4,
+  signPublic: 5,
+  dhPublic: 6,
+  dhShared: 7,
+  dhStranger: 8,
+  tag: 9,
+  stream: 10,
+} as const;
 
 /** All keys of one simulated world. */
 export class KeyRegistry {
@@ -59,7 +70,8 @@ function simulatedPort(signing: Map<string, Uint8Array>, agreement: Map<string, 
       const raw = rawKey(key);
       const body = sealed.subarray(0, sealed.length - TAG_BYTES);
       mixInto(scratch, PURPOSE.tag, [raw, nonce, aad.length, aad, body]);
-      for (let index = 0; index < TAG_BYTES; index += 1) if (scratch[index] !== sealed[body.length + index]) return undefined;
+      for (let index = 0; index < TAG_BYTES; index += 1)
+        if (scratch[index] !== sealed[body.length + index]) return undefined;
       const plaintext = fresh(body.length);
       mask(raw, nonce, body, plaintext);
       return plaintext;
@@ -76,7 +88,8 @@ function simulatedPort(signing: Map<string, Uint8Array>, agreement: Map<string, 
       return out;
     },
     verify(publicKey, given, ...parts) {
-      const seed = publicKey.length === 32 && given.length === SIGNATURE_BYTES ? signing.get(nameOf(publicKey)) : undefined;
+      const seed =
+        publicKey.length === 32 && given.length === SIGNATURE_BYTES ? signing.get(nameOf(publicKey)) : undefined;
       if (seed === undefined) return false;
       mixInto(signed, PURPOSE.sign, [seed, ...parts]);
       for (let index = 0; index < SIGNATURE_BYTES; index += 1) if (signed[index] !== given[index]) return false;

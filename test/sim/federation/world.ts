@@ -50,7 +50,8 @@ export function runFederationWorld(crypto: CryptoPort, seed: string, count: numb
     join(mesh, meshes[(at + 1) % count]);
     if (rng.next() < 0.5) join(mesh, pick(meshes));
   }
-  const isLinked = (): boolean => meshes.every(({ border, sites }) => border?.readings().filter(({ up }) => up).length === sites.known.size);
+  const isLinked = (): boolean =>
+    meshes.every(({ border, sites }) => border?.readings().filter(({ up }) => up).length === sites.known.size);
   const linkedMs = world.runUntil(isLinked, 10 * MINUTE);
   const digest = (): string => meshes.map(({ border }) => border?.readings().map(({ news }) => news.length)).join();
   let settledMs = linkedMs;
@@ -61,13 +62,18 @@ export function runFederationWorld(crypto: CryptoPort, seed: string, count: numb
   const before = world.delivered;
   world.run(5 * MINUTE);
   const idleFrames = (world.delivered - before) / count / 5;
-  const known = meshes.reduce((sum, { border }) => sum + new Set(border?.readings().flatMap(({ news }) => news.map(({ way }) => way.at(-1)?.join()))).size, 0);
+  const known = meshes.reduce(
+    (sum, { border }) =>
+      sum + new Set(border?.readings().flatMap(({ news }) => news.map(({ way }) => way.at(-1)?.join()))).size,
+    0,
+  );
   const ids: { readonly from: TestSite; readonly to: TestSite; readonly id: string }[] = [];
   let [cuts, gateways] = [0, 0];
   for (let step = 0; step < steps; step += 1) {
     const [from, to, victim] = [pick(meshes), pick(meshes), pick(meshes)];
     const draw = rng.next();
-    if (from !== undefined && to !== undefined && from !== to && from.border?.wayTo(to.aid) !== undefined) ids.push({ from, to, id: world.ask(from, to) });
+    if (from !== undefined && to !== undefined && from !== to && from.border?.wayTo(to.aid) !== undefined)
+      ids.push({ from, to, id: world.ask(from, to) });
     if (victim !== undefined && draw < 0.2) {
       world.cutOff(victim);
       cuts += 1;
@@ -83,7 +89,8 @@ export function runFederationWorld(crypto: CryptoPort, seed: string, count: numb
   world.cut.clear();
   world.commitMs = 5;
   for (const mesh of meshes) mesh.answering = mesh.seats.length;
-  const answers = (): readonly (string | undefined)[] => ids.map(({ from, id }) => from.sites.asked.get(id)?.answer?.content.kind);
+  const answers = (): readonly (string | undefined)[] =>
+    ids.map(({ from, id }) => from.sites.asked.get(id)?.answer?.content.kind);
   const violations: string[] = [];
   const healAt = world.now;
   const isWhole = (): boolean => isLinked() && !answers().includes(undefined);
@@ -94,10 +101,12 @@ export function runFederationWorld(crypto: CryptoPort, seed: string, count: numb
     if (times > 1) violations.push(`${id} was done ${times} times`);
   }
   const kinds = answers();
-  if (kinds.includes(undefined)) violations.push(`${kinds.filter((kind) => kind === undefined).length} requests have no answer`);
+  if (kinds.includes(undefined))
+    violations.push(`${kinds.filter((kind) => kind === undefined).length} requests have no answer`);
   if (!isLinked()) violations.push('a line is down after everything has healed');
   for (const { name, events } of meshes)
-    for (const { code, text } of events) if (code === 'SITE_BROKE' || code === 'SITE_DIFFERS') violations.push(`${name}: ${text}`);
+    for (const { code, text } of events)
+      if (code === 'SITE_BROKE' || code === 'SITE_DIFFERS') violations.push(`${name}: ${text}`);
   return {
     violations,
     lines,

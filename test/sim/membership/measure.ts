@@ -95,7 +95,11 @@ export function measure(nodes: number, seed: string, instruments: Instruments): 
   };
 }
 
-function rate(world: SwimWorld, spanMs: Millis, begin: () => void = () => undefined): { readonly perNodeSecond: number; readonly spanMs: Millis } {
+function rate(
+  world: SwimWorld,
+  spanMs: Millis,
+  begin: () => void = () => undefined,
+): { readonly perNodeSecond: number; readonly spanMs: Millis } {
   const before = world.messages;
   begin();
   world.run(spanMs);
@@ -103,7 +107,13 @@ function rate(world: SwimWorld, spanMs: Millis, begin: () => void = () => undefi
 }
 
 /** How long until all others see this member so. */
-function spread(world: SwimWorld, event: Spread['event'], id: string, wanted: 'down' | 'stopped' | 'up', begin: () => void): Spread {
+function spread(
+  world: SwimWorld,
+  event: Spread['event'],
+  id: string,
+  wanted: 'down' | 'stopped' | 'up',
+  begin: () => void,
+): Spread {
   const startedAt = world.now;
   let firstMs = Number.NaN;
   const waiting = new Set<string>();
@@ -118,7 +128,8 @@ function spread(world: SwimWorld, event: Spread['event'], id: string, wanted: 'd
     if (Number.isNaN(firstMs)) firstMs = world.now - startedAt;
     waiting.delete(at.id);
   };
-  for (const node of world.running) if (node.id !== id && (wanted !== 'up' || node.machine.state(id) !== 'up')) waiting.add(node.id);
+  for (const node of world.running)
+    if (node.id !== id && (wanted !== 'up' || node.machine.state(id) !== 'up')) waiting.add(node.id);
   begin();
   const all = world.run(SPREAD_MS_MAX, () => waiting.size === 0);
   const allMs = all ? world.now - startedAt : null;

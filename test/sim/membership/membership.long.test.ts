@@ -11,14 +11,18 @@ const SEEDS = ['1', '2', '3'];
 
 /** The states that all running members see of one, each named once. */
 function seen(world: SwimWorld, id: string): string {
-  return [...new Set(world.running.filter((node) => node.id !== id).map((node) => node.machine.state(id)))].sort().join(' ');
+  return [...new Set(world.running.filter((node) => node.id !== id).map((node) => node.machine.state(id)))]
+    .sort()
+    .join(' ');
 }
 
 /** Pairs (who sees it, whom) of running members of which the first takes the second for gone. */
 function mistaken(world: SwimWorld): string[] {
   const { running } = world;
   return running.flatMap((at) =>
-    running.filter(({ id }) => id !== at.id && !['up', 'suspect'].includes(at.machine.state(id))).map(({ id }) => `${at.id} ${id}`),
+    running
+      .filter(({ id }) => id !== at.id && !['up', 'suspect'].includes(at.machine.state(id)))
+      .map(({ id }) => `${at.id} ${id}`),
   );
 }
 
@@ -227,9 +231,20 @@ describe('a mesh in virtual time', () => {
           for (const to of world.node(liar).links) {
             if (to === victim) continue;
             const accusers = ['n00001', 'n00002', 'n00004', 'n00005'].filter((id) => id !== to);
-            world.forge(liar, to, { kind: 'news', updates: accusers.map((by) => ({ kind: 'accuse', id: victim, version, by })) });
-            world.forge(liar, to, { kind: 'news', updates: [{ kind: 'farewell', id: victim, version, forGood: true }] });
-            world.forge(liar, to, { kind: 'rows', buckets: [0], rows: [{ id: victim, version, state: 'down', accusers }], answer: false });
+            world.forge(liar, to, {
+              kind: 'news',
+              updates: accusers.map((by) => ({ kind: 'accuse', id: victim, version, by })),
+            });
+            world.forge(liar, to, {
+              kind: 'news',
+              updates: [{ kind: 'farewell', id: victim, version, forGood: true }],
+            });
+            world.forge(liar, to, {
+              kind: 'rows',
+              buckets: [0],
+              rows: [{ id: victim, version, state: 'down', accusers }],
+              answer: false,
+            });
           }
         });
       world.run(60_000);

@@ -72,7 +72,8 @@ export class SwimWorld {
     else {
       for (const node of this.nodes.values()) for (const other of node.machine.view) this.#join(node.id, other);
       // Links that were there before the world began are no news.
-      for (const node of this.nodes.values()) for (const id of node.links) this.#feed(node, { kind: 'linked', id, incarnation: 1 }, false);
+      for (const node of this.nodes.values())
+        for (const id of node.links) this.#feed(node, { kind: 'linked', id, incarnation: 1 }, false);
       for (const node of this.nodes.values()) this.#schedule(node);
     }
   }
@@ -168,8 +169,20 @@ export class SwimWorld {
 
   #make(id: string, incarnation: number, settled: boolean): SwimNode {
     const assumed = settled ? ({ version: { incarnation: 1, counter: 0 }, state: 'up' } as const) : UNHEARD;
-    const machine = new Swim({ self: id, incarnation, rng: this.#rng.fork(`${id} ${incarnation}`), directory: this.directory, assumed }, this.now);
-    return { id, machine, incarnation, running: true, links: new Set(), dialling: new Map(), wakeAt: NEVER, stalledUntil: 0 };
+    const machine = new Swim(
+      { self: id, incarnation, rng: this.#rng.fork(`${id} ${incarnation}`), directory: this.directory, assumed },
+      this.now,
+    );
+    return {
+      id,
+      machine,
+      incarnation,
+      running: true,
+      links: new Set(),
+      dialling: new Map(),
+      wakeAt: NEVER,
+      stalledUntil: 0,
+    };
   }
 
   #start(node: SwimNode): void {
@@ -234,24 +247,33 @@ export class SwimWorld {
     const reaches = this.passes(node.id, id) && this.passes(id, node.id);
     const refused = reaches && !other.running && this.#refuses.has(id);
     const works = reaches && other.running;
-    this.#queue.add(this.now + (works ? 3 : refused ? 1 : 0) * this.#latency() + (works || refused ? 0 : DIAL_TIMEOUT_MS), () => {
-      node.dialling.delete(id);
-      if (!node.running || this.nodes.get(node.id) !== node || node.links.has(id)) return;
-      const there = this.node(id);
-      if (works && there.running && this.passes(node.id, id) && this.passes(id, node.id)) {
-        this.#join(node.id, id);
-        this.#feed(node, { kind: 'linked', id, incarnation: there.incarnation });
-        this.#feed(there, { kind: 'linked', id: node.id, incarnation: node.incarnation });
-        if (!kept) this.#closeWhenIdle(node.id, id);
-        return;
-      }
-      this.#feed(node, { kind: 'dial-failed', id, refused });
-      const wait = Math.min(BACKOFF_MS_MAX, 1_000 * 2 ** Math.min(5, failures)) * (0.75 + this.#rng.next() / 2);
-      if (node.machine.view.includes(id)) this.after(wait, () => node.running && node.machine.view.includes(id) && this.#dial(node, id, true, failures + 1));
-    });
+    this.#queue.add(
+      this.now + (works ? 3 : refused ? 1 : 0) * this.#latency() + (works || refused ? 0 : DIAL_TIMEOUT_MS),
+      () => {
+        node.dialling.delete(id);
+        if (!node.running || this.nodes.get(node.id) !== node || node.links.has(id)) return;
+        const there = this.node(id);
+        if (works && there.running && this.passes(node.id, id) && this.passes(id, node.id)) {
+          this.#join(node.id, id);
+          this.#feed(node, { kind: 'linked', id, incarnation: there.incarnation });
+          this.#feed(there, { kind: 'linked', id: node.id, incarnation: node.incarnation });
+          if (!kept) this.#closeWhenIdle(node.id, id);
+          return;
+        }
+        this.#feed(node, { kind: 'dial-failed', id, refused });
+        const wait = Math.min(BACKOFF_MS_MAX, 1_000 * 2 ** Math.min(5, failures)) * (0.75 + this.#rng.next() / 2);
+        if (node.machine.view.includes(id))
+          this.after(
+            wait,
+            () => node.running && node.machine.view.includes(id) && this.#dial(node, id, true, failures + 1),
+          );
+      },
+    );
   }
 
-  readonly #refuses = { has: (id: string): boolean => this.nodes.get(id)?.links.size === 0 && this.nodes.get(id)?.running === false };
+  readonly #refuses = {
+    has: (id: string): boolean => this.nodes.get(id)?.links.size === 0 && this.nodes.get(id)?.running === false,
+  };
 
   #join(a: string, b: string): void {
     this.node(a).links.add(b);

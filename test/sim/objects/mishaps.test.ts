@@ -21,9 +21,12 @@ async function mesh(...trusted) {
 }
 const content = (text) => Buffer.from(text.padEnd(40, '.'));
 const put = ({ node }, name, text, options) => world.finish(node.unlocked.writer.put(name, [content(text)], options));
-const names = ({ node }) => node.unlocked.catalog.list({ prefix: '', after: '', delimiter: '', limit: 100 }).entries.map(({ name }) => name);
+const names = ({ node }) =>
+  node.unlocked.catalog.list({ prefix: '', after: '', delimiter: '', limit: 100 }).entries.map(({ name }) => name);
 async function read({ node: { unlocked } }, name, entry = unlocked.catalog.latest(name)) {
-  const pieces = await world.finish(unlocked.reader.load(entry).then((version) => Array.fromAsync(unlocked.reader.read(version, 0, entry.size))));
+  const pieces = await world.finish(
+    unlocked.reader.load(entry).then((version) => Array.fromAsync(unlocked.reader.read(version, 0, entry.size))),
+  );
   return String(Buffer.concat(pieces)).replace(/\.+$/, '');
 }
 async function pass(ms, machines = world.machines) {
@@ -42,7 +45,12 @@ test('a sole node rebuilds its index from the journal, with its trash', async ()
   world.loseIndex(a);
   world.boot(a);
   await world.run(3_000);
-  expect([a.node.isComplete, names(a), await read(a, 'kept'), a.node.report().unreferencedBytes]).toEqual([true, ['kept'], 'one', 0]);
+  expect([a.node.isComplete, names(a), await read(a, 'kept'), a.node.report().unreferencedBytes]).toEqual([
+    true,
+    ['kept'],
+    'one',
+    0,
+  ]);
   expect(await read(a, 'purged', a.node.unlocked.trash.versions('purged')[0])).toBe('two');
 });
 
@@ -75,7 +83,12 @@ test('a rebuild waits for a complete peer, and finds the only copies on a node w
   world.loseIndex(b);
   world.boot(b);
   await world.run(20_000);
-  expect([a.node.isComplete, b.node.isComplete, await read(a, 'photo'), a.files.size]).toEqual([true, true, 'one', b.files.size]);
+  expect([a.node.isComplete, b.node.isComplete, await read(a, 'photo'), a.files.size]).toEqual([
+    true,
+    true,
+    'one',
+    b.files.size,
+  ]);
 });
 
 test('a read error that passes does not cost the only copy', async () => {
@@ -110,26 +123,31 @@ test('a folder has its own retention', async () => {
   a.policy = { ...POLICY, folderKeepMs: new Map([['short', 1_000]]) };
   for (const name of ['short/x', 'shorter/x', 'short']) for (const text of ['one', 'two']) await put(a, name, text);
   await pass(2_000);
-  expect(['short/x', 'shorter/x', 'short'].map((name) => a.node.unlocked.catalog.versions(name).length)).toEqual([1, 2, 2]);
+  expect(['short/x', 'shorter/x', 'short'].map((name) => a.node.unlocked.catalog.versions(name).length)).toEqual([
+    1, 2, 2,
+  ]);
 });
 
-test.each([40 * DAY, -40 * DAY, -1_799_000_000_000])('a clock that is off by %i ms does not decide between concurrent writes', async (offset) => {
-  const [a, b] = await mesh(true, true, true);
-  b.clockOffsetMs = offset;
-  await world.run(4_000);
-  for (const [name, first, second] of [
-    ['x', a, b],
-    ['y', b, a],
-  ]) {
-    b.side = 1;
-    await put(first, name, 'older', { acceptRisk: true });
-    await world.run(1_000);
-    await put(second, name, 'newer', { acceptRisk: true });
-    b.side = 0;
-    await world.run(10_000);
-    expect([await read(a, name), await read(b, name)]).toEqual(['newer', 'newer']);
-  }
-});
+test.each([40 * DAY, -40 * DAY, -1_799_000_000_000])(
+  'a clock that is off by %i ms does not decide between concurrent writes',
+  async (offset) => {
+    const [a, b] = await mesh(true, true, true);
+    b.clockOffsetMs = offset;
+    await world.run(4_000);
+    for (const [name, first, second] of [
+      ['x', a, b],
+      ['y', b, a],
+    ]) {
+      b.side = 1;
+      await put(first, name, 'older', { acceptRisk: true });
+      await world.run(1_000);
+      await put(second, name, 'newer', { acceptRisk: true });
+      b.side = 0;
+      await world.run(10_000);
+      expect([await read(a, name), await read(b, name)]).toEqual(['newer', 'newer']);
+    }
+  },
+);
 
 test('a purge is held, repaired and handed to a node that was away, until a list is approved', async () => {
   const [a, b, c, d] = await mesh(true, true, true, false);
@@ -152,7 +170,8 @@ test('a purge is held, repaired and handed to a node that was away, until a list
 test('a sender cannot replace a chunk, or pass a purge off as an expiry or an upload', async () => {
   const [a, b] = await mesh(true, true);
   const { id } = await put(a, 'photo', 'one');
-  for (const chunk of a.files.keys()) await world.finish(a.node.serve(b.id, 'put', { value: { claim: [id, chunk] }, data: [Buffer.alloc(36)] }));
+  for (const chunk of a.files.keys())
+    await world.finish(a.node.serve(b.id, 'put', { value: { claim: [id, chunk] }, data: [Buffer.alloc(36)] }));
   await world.finish(a.node.serve(b.id, 'push', { value: { records: [KEY.purgeRecord(id)] } }));
   b.files.clear();
   await pass(POLICY.purgeGraceMs / 2);
@@ -175,7 +194,8 @@ test('records are not pulled from a node that has the key but is no longer trust
 test("a revert undoes one node's overwrites, deletions, purges and new names, whatever its clock says", async () => {
   const [a, b] = await mesh(true, true);
   const versions = {};
-  for (const name of ['overwritten', 'deleted', 'purged', 'later', 'earlier']) versions[name] = await put(a, name, 'good');
+  for (const name of ['overwritten', 'deleted', 'purged', 'later', 'earlier'])
+    versions[name] = await put(a, name, 'good');
   await put(b, 'earlier', 'kept');
   await world.run(1_000);
   const since = world.now;
@@ -202,7 +222,9 @@ test("a revert keeps an operator's versions whose signature has not arrived, and
   await put(b, 'overwritten', 'bad');
   await world.finish(b.node.unlocked.writer.purge([purged.id]));
   const { log, database } = a.node.unlocked;
-  await world.finish(database.commit(() => log.apply(log.read(late.id), { kind: 'push', from: b.id, operator: 'kim' })));
+  await world.finish(
+    database.commit(() => log.apply(log.read(late.id), { kind: 'push', from: b.id, operator: 'kim' })),
+  );
   const plan = (includeUnverified) => world.finish(planRevert(a.node.unlocked, b.id, 0, includeUnverified));
   expect((await plan(true)).reversals).toEqual([{ name: 'kept' }, { name: 'overwritten' }]);
   const { skips } = await world.finish(revert(a.node.unlocked.writer, await plan(false), { name: 'admin' }));
@@ -215,9 +237,14 @@ test("a revert keeps an operator's purge whose signature has not arrived, and ac
   const [kept, late] = [await put(a, 'kept', 'good'), await put(a, 'late', 'good')];
   await world.finish(b.node.unlocked.writer.purge([kept.id, late.id], { author: { name: 'kim', operator: 'kim' } }));
   const { log, database } = a.node.unlocked;
-  await world.finish(database.commit(() => log.apply(log.read(late.id), { kind: 'push', from: b.id, operator: 'kim' })));
+  await world.finish(
+    database.commit(() => log.apply(log.read(late.id), { kind: 'push', from: b.id, operator: 'kim' })),
+  );
   const plan = (includeUnverified) => world.finish(planRevert(a.node.unlocked, b.id, 0, includeUnverified));
-  expect(await plan(false)).toEqual({ reversals: [], skips: [{ name: 'kept', reason: expect.stringContaining('kim') }] });
+  expect(await plan(false)).toEqual({
+    reversals: [],
+    skips: [{ name: 'kept', reason: expect.stringContaining('kim') }],
+  });
   expect((await plan(true)).reversals).toMatchObject([{ name: 'kept', restore: { id: kept.id } }]);
 });
 
@@ -225,14 +252,20 @@ test('the journal reader reports any damage, and returns every frame that it did
   const rng = createRng('journal');
   const below = (bound) => Math.floor(rng.next() * bound);
   for (let round = 0; round < 300; round += 1) {
-    const frames = Array.from({ length: 8 }, (_, seq) => encodeFrame({ seq, record: { id: 'x', purged: false, body: Buffer.alloc(below(6_000), 'RNJ1') } }));
+    const frames = Array.from({ length: 8 }, (_, seq) =>
+      encodeFrame({ seq, record: { id: 'x', purged: false, body: Buffer.alloc(below(6_000), 'RNJ1') } }),
+    );
     const bytes = Buffer.concat(frames);
     const start = below(bytes.length);
     const end = Math.min(bytes.length, start + 1 + below(5_000));
     for (let at = start; at < end; at += 1) bytes[at] ^= 1 + below(255);
     let offset = 0;
-    const untouched = frames.flatMap(({ length }, seq) => ((offset += length) <= start || offset - length >= end ? [seq] : []));
-    const found = [...readFrames({ size: () => bytes.length, read: (at, length) => bytes.subarray(at, at + length) }, 0)];
+    const untouched = frames.flatMap(({ length }, seq) =>
+      (offset += length) <= start || offset - length >= end ? [seq] : [],
+    );
+    const found = [
+      ...readFrames({ size: () => bytes.length, read: (at, length) => bytes.subarray(at, at + length) }, 0),
+    ];
     expect([found.includes(null), found.flatMap((frame) => frame?.seq ?? [])]).toEqual([true, untouched]);
   }
 });

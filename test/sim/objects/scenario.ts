@@ -6,7 +6,14 @@
 import { hash } from 'node:crypto';
 import type { Entry } from '#agent/features/objects/engine/catalog.ts';
 import type { Unlocked } from '#agent/features/objects/engine/storage-node.ts';
-import { chunksOf, conflictCopyOf, isLater, type Summary, supersedes, type Version } from '#agent/features/objects/engine/version.ts';
+import {
+  chunksOf,
+  conflictCopyOf,
+  isLater,
+  type Summary,
+  supersedes,
+  type Version,
+} from '#agent/features/objects/engine/version.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { KEY, type Machine, POLICY, World } from './world.ts';
 
@@ -22,7 +29,10 @@ interface Acknowledged {
 
 /** Throws at a violation. Returns counts of what happened. */
 export async function simulate(seed: number): Promise<ReadonlyMap<string, number>> {
-  const world = new World(`objects ${seed}`, [true, true, seed % 4 !== 0, true, seed % 2 === 0].slice(0, 3 + (seed % 3)));
+  const world = new World(
+    `objects ${seed}`,
+    [true, true, seed % 4 !== 0, true, seed % 2 === 0].slice(0, 3 + (seed % 3)),
+  );
   try {
     await new Scenario(world).play(seed % 10 === 0 ? 2 : 1);
     return world.counts;
@@ -63,7 +73,8 @@ class Scenario {
       await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.collect())));
       const versions = [...this.#versions.values()];
       for (const version of versions)
-        if (this.#purged.has(version.id) || versions.some((other) => this.#follows(other, version))) this.#expirable.add(version.id);
+        if (this.#purged.has(version.id) || versions.some((other) => this.#follows(other, version)))
+          this.#expirable.add(version.id);
       for (const machine of world.machines) machine.skippedMs += POLICY.keepMs;
       world.trouble = this.#pick([0, 0.02, 0.1]);
       for (let step = 0; step < STEPS; step += 1) {
@@ -83,7 +94,20 @@ class Scenario {
     const world = this.#world;
     const { node, isServing } = this.#pick(world.machines);
     if (!isServing) return;
-    const kind = this.#pick(['put', 'put', 'put', 'put', 'copy', 'copy', 'remove', 'purge', 'free', 'read', 'collect', 'collect'] as const);
+    const kind = this.#pick([
+      'put',
+      'put',
+      'put',
+      'put',
+      'copy',
+      'copy',
+      'remove',
+      'purge',
+      'free',
+      'read',
+      'collect',
+      'collect',
+    ] as const);
     if (kind === 'collect') return node?.collect();
     if (node?.unlocked === undefined || !node.isComplete) return;
     const { writer, catalog, replicator } = node.unlocked;
@@ -150,16 +174,20 @@ class Scenario {
       for (const each of world.machines) each.side = kind === 'split' ? world.below(2) : 0;
       world.updateViews();
     } else if (kind === 'full') machine.isFull = !machine.isFull;
-    else if (kind === 'clock') machine.clockOffsetMs = this.#pick([0, 40 * 86_400_000, -40 * 86_400_000, 1e6 - world.now]);
+    else if (kind === 'clock')
+      machine.clockOffsetMs = this.#pick([0, 40 * 86_400_000, -40 * 86_400_000, 1e6 - world.now]);
     else if (kind === 'resize') machine.totalBytes = this.#pick([1e5, 1e6, 1e7]);
-    else if (kind === 'drain') for (const each of world.machines) each.isDraining = each === machine && world.machines.length > POLICY.copies;
+    else if (kind === 'drain')
+      for (const each of world.machines) each.isDraining = each === machine && world.machines.length > POLICY.copies;
     else if (this.#destructions < POLICY.copies - 1) {
       this.#destructions += 1;
       if (kind === 'disk') world.replaceDisk(machine);
       else if (kind === 'index') {
         world.loseIndex(machine);
         if (world.chance(0.3)) world.loseJournal(machine);
-      } else for (const [chunk, data] of machine.files) if (world.chance(0.7)) machine.files.set(chunk, flipBit(data, world.below(8 * data.length)));
+      } else
+        for (const [chunk, data] of machine.files)
+          if (world.chance(0.7)) machine.files.set(chunk, flipBit(data, world.below(8 * data.length)));
       world.after(world.below(2_000), () => world.boot(machine));
     }
   }
@@ -173,10 +201,17 @@ class Scenario {
     }
     world.updateViews();
     await world.run(3_500);
-    await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.replicator.pullAll().then(() => node.rebuild()))));
+    await world.finish(
+      Promise.all(world.machines.map(async ({ node }) => node?.replicator.pullAll().then(() => node.rebuild()))),
+    );
     if (world.machines.some(({ node }) => node?.isComplete !== true)) throw new Error('an index was not rebuilt');
-    if (this.#destructions > 0) await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.scrub({ checkedBytes: 0, unavailable: [] }))));
-    await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.collect().then(() => node.adoptFiles()))));
+    if (this.#destructions > 0)
+      await world.finish(
+        Promise.all(world.machines.map(async ({ node }) => node?.scrub({ checkedBytes: 0, unavailable: [] }))),
+      );
+    await world.finish(
+      Promise.all(world.machines.map(async ({ node }) => node?.collect().then(() => node.adoptFiles()))),
+    );
     await this.#untilSettled();
     await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.freeUnreferenced())));
     await world.run(200);
@@ -188,7 +223,9 @@ class Scenario {
     for (let tries = 0, calm = 0; tries < 40 && calm < 2; tries += 1) {
       await world.finish(Promise.all(world.machines.map(async ({ node }) => node?.replicator.pullAll())));
       await world.run(1_050);
-      calm = this.#unlocked().every(({ repair, catalog }) => repair.isSettled && catalog.contested().length === 0) ? calm + 1 : 0;
+      calm = this.#unlocked().every(({ repair, catalog }) => repair.isSettled && catalog.contested().length === 0)
+        ? calm + 1
+        : 0;
     }
   }
 
@@ -197,8 +234,14 @@ class Scenario {
     const [error] = this.#world.errors;
     if (error !== undefined) throw error;
     for (const { version, copies } of this.#acknowledged)
-      if (!this.#freed.has(version.id) && !this.#expirable.has(version.id) && this.#intactCopies(version) < copies - this.#destructions)
-        throw new Error(`${version.id} stated ${copies} copies, and has ${this.#intactCopies(version)} after ${this.#destructions} losses`);
+      if (
+        !this.#freed.has(version.id) &&
+        !this.#expirable.has(version.id) &&
+        this.#intactCopies(version) < copies - this.#destructions
+      )
+        throw new Error(
+          `${version.id} stated ${copies} copies, and has ${this.#intactCopies(version)} after ${this.#destructions} losses`,
+        );
   }
 
   async #checkHealed(): Promise<void> {
@@ -206,7 +249,8 @@ class Scenario {
     this.#checkCopies();
     const nodes = this.#unlocked();
     const node = this.#pick(nodes);
-    const everything = ({ catalog }: Unlocked): readonly Entry[] => catalog.listVersions({ prefix: '', after: '', delimiter: '', limit: 1_000 }).entries;
+    const everything = ({ catalog }: Unlocked): readonly Entry[] =>
+      catalog.listVersions({ prefix: '', after: '', delimiter: '', limit: 1_000 }).entries;
     const listings = new Set(
       nodes.map((each) =>
         everything(each)
@@ -216,22 +260,30 @@ class Scenario {
     );
     if (listings.size > 1) throw new Error('the nodes list different versions');
     for (const { id, files, node: own } of world.machines) {
-      const trashed = [...this.#versions.values()].filter((version) => own?.holder.satisfies([version.id, '']) === false);
+      const trashed = [...this.#versions.values()].filter(
+        (version) => own?.holder.satisfies([version.id, '']) === false,
+      );
       const needed = new Set(
         [...everything(node).map((entry) => this.#versionOf(node, entry.id)), ...trashed].flatMap((version) =>
           Array.from(chunksOf(version), (chunk) => chunk.id),
         ),
       );
-      for (const chunk of files.keys()) if (!needed.has(chunk)) throw new Error(`${id} keeps the unused chunk ${chunk}`);
+      for (const chunk of files.keys())
+        if (!needed.has(chunk)) throw new Error(`${id} keeps the unused chunk ${chunk}`);
     }
 
-    const survivors = this.#acknowledged.splice(0).filter(({ version, copies }) => copies > this.#destructions && !this.#purged.has(version.id));
+    const survivors = this.#acknowledged
+      .splice(0)
+      .filter(({ version, copies }) => copies > this.#destructions && !this.#purged.has(version.id));
     for (const { version } of survivors) {
       const others = [...this.#versions.values()].filter((other) => this.#follows(other, version));
       const entry = node.catalog.byId(version.id);
-      if (entry === undefined && !version.deleted && !this.#expirable.has(version.id)) throw new Error(`${version.id} is gone`);
+      if (entry === undefined && !version.deleted && !this.#expirable.has(version.id))
+        throw new Error(`${version.id} is gone`);
       if (version.deleted) continue;
-      const isReplaced = others.some((other) => supersedes(other, version) || other.etag === version.etag || this.#purged.has(other.id));
+      const isReplaced = others.some(
+        (other) => supersedes(other, version) || other.etag === version.etag || this.#purged.has(other.id),
+      );
       const visible = isReplaced || entry?.isCurrent === true ? entry : node.catalog.byId(conflictCopyOf(version).id);
       if (visible === undefined && !isReplaced) throw new Error(`${version.id} lost a conflict and was not kept`);
       if (visible === undefined) continue;
@@ -255,7 +307,10 @@ class Scenario {
 
   #intactCopies(version: Version): number {
     const holds = ({ files }: Machine, chunk: string): boolean => isIntact(chunk, files.get(chunk));
-    return Math.min(POLICY.copies, ...Array.from(chunksOf(version), ({ id }) => this.#world.machines.filter((machine) => holds(machine, id)).length));
+    return Math.min(
+      POLICY.copies,
+      ...Array.from(chunksOf(version), ({ id }) => this.#world.machines.filter((machine) => holds(machine, id)).length),
+    );
   }
 
   #unlocked(): Unlocked[] {

@@ -132,7 +132,10 @@ export class World {
   cutPower(machine: Machine): void {
     [machine.node, machine.isServing] = [undefined, false];
     if (this.chance(0.5))
-      machine.journal = machine.journal.subarray(0, machine.journalSyncedBytes + this.below(machine.journal.length - machine.journalSyncedBytes + 1));
+      machine.journal = machine.journal.subarray(
+        0,
+        machine.journalSyncedBytes + this.below(machine.journal.length - machine.journalSyncedBytes + 1),
+      );
     machine.database.exec(`${this.chance(0.3) ? 'COMMIT' : 'ROLLBACK'}; BEGIN`);
     this.updateViews();
   }
@@ -161,7 +164,9 @@ export class World {
     for (const observer of this.machines)
       this.after(this.below(2_000), () => {
         observer.seenDown.clear();
-        for (const other of this.machines) if (other !== observer && (other.node === undefined || other.side !== observer.side)) observer.seenDown.add(other);
+        for (const other of this.machines)
+          if (other !== observer && (other.node === undefined || other.side !== observer.side))
+            observer.seenDown.add(other);
       });
   }
 
@@ -194,10 +199,16 @@ export class World {
       size: () => current().length,
       read: (offset, length) => current().subarray(offset, offset + length),
       append: (bytes) =>
-        void (rewritten === undefined ? (machine.journal = Buffer.concat([machine.journal, bytes])) : (rewritten = Buffer.concat([rewritten, bytes]))),
+        void (rewritten === undefined
+          ? (machine.journal = Buffer.concat([machine.journal, bytes]))
+          : (rewritten = Buffer.concat([rewritten, bytes]))),
       sync: () => later(() => void (machine.journalSyncedBytes = machine.journal.length)),
       beginRewrite: () => void (rewritten = Buffer.alloc(0)),
-      endRewrite: () => later(() => void ([machine.journal, machine.journalSyncedBytes, rewritten] = [current(), current().length, undefined])),
+      endRewrite: () =>
+        later(
+          () =>
+            void ([machine.journal, machine.journalSyncedBytes, rewritten] = [current(), current().length, undefined]),
+        ),
     };
     const onError = (error: unknown): void => void (isFault(error) || this.errors.push(error));
     const disk: Disk = {
@@ -210,7 +221,11 @@ export class World {
       read: (chunk) => later(() => files.get(chunk)),
       remove: (chunk) => later(() => void (files.delete(chunk) && this.#count('file removed'))),
       list: () => [...files.keys()],
-      space: () => ({ totalBytes: machine.totalBytes, freeBytes: machine.isFull ? 0 : machine.totalBytes, isReadOnly: false }),
+      space: () => ({
+        totalBytes: machine.totalBytes,
+        freeBytes: machine.isFull ? 0 : machine.totalBytes,
+        isReadOnly: false,
+      }),
     };
     return {
       self: machine.id,
@@ -230,7 +245,8 @@ export class World {
       call: (id, method, request) =>
         new Promise((resolve, reject) => {
           const peer = this.machines.find((each) => each.id === id) as Machine;
-          if (REQUESTS[method].access === 'work' && !machine.isTrusted) this.errors.push(new Error(`an untrusted node called ${method}`));
+          if (REQUESTS[method].access === 'work' && !machine.isTrusted)
+            this.errors.push(new Error(`an untrusted node called ${method}`));
           const cancel = after(TIMEOUT_MS, () => reject(new Error('timeout')));
           const passes = (): boolean => peer.side === machine.side && !this.chance(this.trouble / 4);
           this.after(this.#delay(), () => {

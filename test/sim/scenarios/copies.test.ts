@@ -13,7 +13,12 @@ describe('copies of one disk', () => {
     world.cutPower(ada);
     world.network.heal();
     for (const other of world.machines) if (other !== bob && other !== copy) world.network.block(copy, other);
-    world.input(bob, { kind: 'hint', address: copy.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+    world.input(bob, {
+      kind: 'hint',
+      address: copy.address,
+      meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+      origin: 'mdns',
+    });
     world.run(30_000);
     expect(codesOf(bob)).toContain('DUP_CONN');
     expect(codesOf(bob).concat(codesOf(copy))).not.toContain('SEQ');
@@ -40,9 +45,18 @@ describe('copies of one disk', () => {
       [bob, copy],
       [copy, bob],
     ] as const)
-      world.input(from, { kind: 'hint', address: to.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+      world.input(from, {
+        kind: 'hint',
+        address: to.address,
+        meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+        origin: 'mdns',
+      });
     world.run(30_000);
-    for (const voter of [founder, copy]) world.command(voter, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    for (const voter of [founder, copy])
+      world.command(voter, {
+        kind: 'invite',
+        options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+      });
     world.run(5_000);
     const commits = [ada, bob].map((machine) => machine.run?.swarm.status().mesh?.commitIndex);
     expect(commits[0]).toBe(commits[1]);
@@ -74,7 +88,9 @@ describe('copies of one disk', () => {
     world.command(founder, { kind: 'settle', who: 'founder', copy: null });
     world.run(5_000);
     expect([ada.disk.ledger, bob.disk.ledger]).toEqual([founder.disk.ledger, founder.disk.ledger]);
-    expect(bob.events.find(({ code }) => code === 'LEDGER_REPLACED')?.text).toContain('2 invitations are void, 1 more invitation is open');
+    expect(bob.events.find(({ code }) => code === 'LEDGER_REPLACED')?.text).toContain(
+      '2 invitations are void, 1 more invitation is open',
+    );
     for (const machine of [founder, ada, bob]) expect(machine.run?.swarm.status().mesh?.parting).toBeNull();
   });
 
@@ -86,16 +102,25 @@ describe('copies of one disk', () => {
     const sight = (): void => {
       for (const from of [founder, copy, ada, bob])
         for (const to of [founder, copy, ada, bob])
-          if (from !== to) world.input(from, { kind: 'hint', address: to.address, meshTag: ada.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+          if (from !== to)
+            world.input(from, {
+              kind: 'hint',
+              address: to.address,
+              meshTag: ada.run?.swarm.status().mesh?.tag ?? null,
+              origin: 'mdns',
+            });
     };
     sight();
     world.run(20_000);
     world.start(founder);
     sight();
     world.run(20_000);
-    const up = (judge: Machine): unknown => judge.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)?.liveness;
+    const up = (judge: Machine): unknown =>
+      judge.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)?.liveness;
     expect([up(copy), up(founder)]).toEqual(['up', 'down']);
-    const boot = founder.run?.swarm.status().self.contest?.holders.find(({ address }) => address !== founder.address.host)?.boot;
+    const boot = founder.run?.swarm
+      .status()
+      .self.contest?.holders.find(({ address }) => address !== founder.address.host)?.boot;
     expect(boot).toBeDefined();
     world.command(founder, { kind: 'settle', who: 'founder', copy: boot ?? '' });
     world.run(30_000);
@@ -104,13 +129,19 @@ describe('copies of one disk', () => {
     expect(copy.lineage).not.toBe(founder.lineage);
     for (const judge of [ada, bob]) {
       expect(judge.disk.ledger).toEqual(founder.disk.ledger);
-      expect(judge.run?.swarm.status().nodes.find(({ aid }) => aid === founder.lineage.text)).toMatchObject({ liveness: 'up', trust: { standing: 'clear' } });
+      expect(judge.run?.swarm.status().nodes.find(({ aid }) => aid === founder.lineage.text)).toMatchObject({
+        liveness: 'up',
+        trust: { standing: 'clear' },
+      });
     }
   });
 
   it('a voter that was put back while the one member that had heard its last decision was away: two histories are told of, and nobody is blamed', () => {
     const { world, founder, ada, bob } = trio('voter put back');
-    const invite = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } } as const;
+    const invite = {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    } as const;
     const image = founder.disk.image();
     world.stop(bob);
     world.command(founder, invite);

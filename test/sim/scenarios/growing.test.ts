@@ -28,7 +28,8 @@ it('C-64: a member without a vote keeps up where the second voter dies just befo
   const { world, founder, second, others } = withTwoVoters(4);
   world.cutPower(second);
   world.run(10_000);
-  for (const machine of others) expect(meshAt(machine)).toMatchObject({ voters: 3, commitIndex: meshAt(founder)?.commitIndex });
+  for (const machine of others)
+    expect(meshAt(machine)).toMatchObject({ voters: 3, commitIndex: meshAt(founder)?.commitIndex });
 });
 
 it('C-65: who got its vote while it was off helps to elect a leader where the founder has died since', () => {
@@ -50,7 +51,10 @@ it('A-48: a machine that waits at a voter which loses its vote asks at another o
   const owner = new Owner(world, tag, []);
   world.command(guest, { kind: 'leave' });
   world.run(10_000);
-  world.command(guest, { kind: 'join', options: { mode: 'request', mesh: tag, expect: null, peers: [bob.address.host] } });
+  world.command(guest, {
+    kind: 'join',
+    options: { mode: 'request', mesh: tag, expect: null, peers: [bob.address.host] },
+  });
   world.run(2_000);
   expect(guest.run?.view.state).toBe('lobby');
   world.lookAround(tag);

@@ -21,14 +21,20 @@ export function lateQuarantine(): { readonly violations: readonly Violation[]; r
   const [founder] = machines;
   assert(founder !== undefined, 'a mesh has a founder');
   const before = founder.events.length;
-  const id = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null } });
+  const id = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null },
+  });
   world.run(1_000);
   const reply = founder.replies.get(id);
   assert(reply?.kind === 'done', 'the founder gives an invitation');
   const come = (name: string): void => {
     const machine = world.add(name, identityFrom(name));
     world.start(machine);
-    world.command(machine, { kind: 'join', options: { mode: 'token', token: (reply.value as Invitation).token, peers: [] } });
+    world.command(machine, {
+      kind: 'join',
+      options: { mode: 'token', token: (reply.value as Invitation).token, peers: [] },
+    });
     world.input(machine, { kind: 'hint', address: founder.address, meshTag: tag, origin: 'mdns' });
     world.run(10_000);
   };

@@ -21,7 +21,14 @@ describe('one member that lies', () => {
     const liar = turned(world, bob);
     for (const victim of [founder, ada]) {
       for (let round = 0; round < 6; round += 1) {
-        liar.visit(victim, { refusal: (peer) => ({ kind: 'refuse', code: 'IDENTITY_CONTESTED', why: 'a lie', evidence: [peer.bootObject] }) });
+        liar.visit(victim, {
+          refusal: (peer) => ({
+            kind: 'refuse',
+            code: 'IDENTITY_CONTESTED',
+            why: 'a lie',
+            evidence: [peer.bootObject],
+          }),
+        });
         world.run(2_000);
       }
       expect(victim.run?.swarm.status().state).toBe('member');
@@ -30,7 +37,10 @@ describe('one member that lies', () => {
       expect(codesOf(victim).filter((code) => code === 'HISTORY_RENEWED').length).toBeLessThanOrEqual(2);
     }
     world.run(20_000);
-    expect(ada.run?.swarm.status().nodes.find(({ aid }) => aid === founder.lineage.text)).toMatchObject({ liveness: 'up', trust: { standing: 'clear' } });
+    expect(ada.run?.swarm.status().nodes.find(({ aid }) => aid === founder.lineage.text)).toMatchObject({
+      liveness: 'up',
+      trust: { standing: 'clear' },
+    });
   });
 
   it('A-21: as one of two voters it cannot tell the other one that it was removed, while a member keeps its link', () => {
@@ -57,8 +67,16 @@ describe('one member that lies', () => {
     const view = () => founder.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text);
     expect(view()?.liveness).toBe('up');
     const [first, second] = boots.map((boot) => ({ boot, address: null, macs: [] }));
-    const body = encodeNotice({ aid: ada.identity.established.aid, establishment: ada.identity.established.events, holders: [first!, second!], at: 1 });
-    liar.visit(founder).send({ kind: 'gossip', topic: GOSSIP_TOPIC.CONTEST, origin: bob.identity.established.aid, serial: 0, body }).run(50);
+    const body = encodeNotice({
+      aid: ada.identity.established.aid,
+      establishment: ada.identity.established.events,
+      holders: [first!, second!],
+      at: 1,
+    });
+    liar
+      .visit(founder)
+      .send({ kind: 'gossip', topic: GOSSIP_TOPIC.CONTEST, origin: bob.identity.established.aid, serial: 0, body })
+      .run(50);
     expect(view()?.contest).toMatchObject({ believed: false, observers: ['bob'] });
     world.network.heal();
     world.run(30_000);

@@ -11,7 +11,13 @@ const INVITE = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs
 /** Three voters, of which founder leads, and cyd, who asks; what cyd is answered, and how many invitations there are in the end. */
 function askAndLose(hurt: (world: World, machines: readonly Machine[]) => void): readonly unknown[] {
   const crypto = new KeyRegistry().port();
-  const world = new World({ seed: 'lost answer', cryptoOf: () => crypto, choosesVoters: false, memories: false, timing: 'lan' });
+  const world = new World({
+    seed: 'lost answer',
+    cryptoOf: () => crypto,
+    choosesVoters: false,
+    memories: false,
+    timing: 'lan',
+  });
   const { machines } = found(world, 4, 3);
   const [, ada, , cyd] = machines;
   world.command(ada!, { kind: 'verify', who: 'cyd' });

@@ -25,7 +25,8 @@ describe('a memory that is put back', () => {
 
   it('H-31: with nothing signed since: the word of a peer that has looked into its own record is enough, at once and soon again', () => {
     const { world, founder, ada, bob } = trio('memory put back, nothing signed');
-    const isUp = (judge: Machine): boolean => judge.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)?.liveness === 'up';
+    const isUp = (judge: Machine): boolean =>
+      judge.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)?.liveness === 'up';
     for (let round = 1; round <= 2; round += 1) {
       const incarnation = ada.run?.start.identity.boot.incarnation ?? 0;
       const snapshot = world.remember(ada);
@@ -47,7 +48,12 @@ describe('a memory that is put back', () => {
     const twin = world.addOf(ada.lineage, ada.disk.image());
     world.wake(twin, world.remember(ada), true);
     for (const judge of [founder, bob])
-      world.input(twin, { kind: 'hint', address: judge.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+      world.input(twin, {
+        kind: 'hint',
+        address: judge.address,
+        meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+        origin: 'mdns',
+      });
     world.run(60_000);
     const runs = [ada, twin].map((machine) => machine.run?.start.identity.boot.incarnation ?? 0);
     expect(runs[0]).not.toBe(runs[1]);

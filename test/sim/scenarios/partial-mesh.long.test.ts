@@ -16,21 +16,42 @@ const votes = (machine: Machine) => machine.run!.swarm.status().self.voter;
 
 function joinTogether(count: number, trustProfile: TrustProfile = 'home') {
   const registry = new KeyRegistry();
-  const world = new World({ seed: 'partial mesh', cryptoOf: () => registry.port(), choosesVoters: true, memories: false });
-  const machines = Array.from({ length: count }, (_, index) => world.add(`pi-${index}`, identityFrom(`partial/${index}`)));
+  const world = new World({
+    seed: 'partial mesh',
+    cryptoOf: () => registry.port(),
+    choosesVoters: true,
+    memories: false,
+  });
+  const machines = Array.from({ length: count }, (_, index) =>
+    world.add(`pi-${index}`, identityFrom(`partial/${index}`)),
+  );
   for (const machine of machines) world.start(machine);
   const founder = machines[0]!;
   world.command(founder, { kind: 'found', options: { name: 'lab', admission: 'token', trustProfile } });
-  const invited = world.command(founder, { kind: 'invite', options: { role: 'member', uses: count, expiresInMs: HOUR, label: null } });
+  const invited = world.command(founder, {
+    kind: 'invite',
+    options: { role: 'member', uses: count, expiresInMs: HOUR, label: null },
+  });
   world.run(100);
   const { token } = (founder.replies.get(invited) as { value: Invitation }).value;
-  const joins = machines.slice(1).map((machine) => ({ machine, id: world.command(machine, { kind: 'join', options: { mode: 'token', token, peers: [] } }) }));
+  const joins = machines
+    .slice(1)
+    .map((machine) => ({
+      machine,
+      id: world.command(machine, { kind: 'join', options: { mode: 'token', token, peers: [] } }),
+    }));
   world.run(15_000);
   const unlinkedPair = () => {
     const from = machines.findLast((machine) => machine.run !== null && !votes(machine))!;
     return [from, machines.find((to) => to !== from && to.run !== null && seen(from, to).link === 'none')!] as const;
   };
-  return { world, machines, founder, unlinkedPair, joined: joins.map(({ machine, id }) => machine.replies.get(id)?.kind) };
+  return {
+    world,
+    machines,
+    founder,
+    unlinkedPair,
+    joined: joins.map(({ machine, id }) => machine.replies.get(id)?.kind),
+  };
 }
 
 let mesh: ReturnType<typeof joinTogether>;
@@ -48,7 +69,9 @@ it('admits everybody at a steady pace; all know all, and nobody is suspected', (
   const admitted = mesh.founder.events.filter(({ code }) => code === 'MEMBER_JOINED').map(({ at }) => at);
   expect(admitted.at(-1)! - admitted[0]!).toBeGreaterThan(1_000);
   for (const machine of mesh.machines) {
-    expect(others(machine).filter(({ liveness, capabilities }) => liveness === 'up' && capabilities !== null)).toHaveLength(29);
+    expect(
+      others(machine).filter(({ liveness, capabilities }) => liveness === 'up' && capabilities !== null),
+    ).toHaveLength(29);
     expect(codesOf(machine)).not.toContain('MEMBER_SUSPECT');
   }
 });
@@ -117,5 +140,8 @@ it('still calls on demand when every voter is off', () => {
 it("trust growth reaches members without a link through the voters' scores", () => {
   const { world, unlinkedPair } = joinTogether(17, 'lab');
   world.run(10.5 * MINUTE);
-  expect(seen(...unlinkedPair())).toMatchObject({ trust: { level: 2, fromVoters: true }, access: { admission: 'invited', rights: { work: true } } });
+  expect(seen(...unlinkedPair())).toMatchObject({
+    trust: { level: 2, fromVoters: true },
+    access: { admission: 'invited', rights: { work: true } },
+  });
 });

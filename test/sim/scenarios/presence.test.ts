@@ -52,7 +52,11 @@ it('MONR-02: a node without power is suspect within 3 s and down within 10 s, up
     until(world, () => others.every((machine) => seen(machine, victim!).startsWith('down')), 7_000);
     world.run(60_000);
     world.start(victim!);
-    until(world, () => others.every((machine) => seen(machine, victim!) === 'up open' && seen(victim!, machine) === 'up open'), 10_000);
+    until(
+      world,
+      () => others.every((machine) => seen(machine, victim!) === 'up open' && seen(victim!, machine) === 'up open'),
+      10_000,
+    );
     expect(othersTold(others, victim!, 0)).toEqual([]);
   }
 });
@@ -64,7 +68,11 @@ it('M-3: a killed process is known to all within half a second; one that was sto
   until(world, () => others.every((machine) => seen(machine, killed!).startsWith('down')), 500);
   world.stop(stopped!);
   until(world, () => others.every((machine) => seen(machine, stopped!).startsWith('stopped')), 500);
-  expect(others.flatMap(({ events }) => events).filter(({ code, aid }) => code === 'MEMBER_DOWN' && aid === stopped!.lineage.text)).toEqual([]);
+  expect(
+    others
+      .flatMap(({ events }) => events)
+      .filter(({ code, aid }) => code === 'MEMBER_DOWN' && aid === stopped!.lineage.text),
+  ).toEqual([]);
 });
 
 it('M-21: a connection that died while both its ends live is given up; who is reached through others stays up, and is told apart', () => {
@@ -76,7 +84,11 @@ it('M-21: a connection that died while both its ends live is given up; who is re
   world.run(120_000);
   expect([seen(founder!, ada!), seen(ada!, founder!)]).toEqual(['up failing', 'up failing']);
   for (const machine of others) expect([seen(machine, founder!), seen(machine, ada!)]).toEqual(['up open', 'up open']);
-  expect(machines.flatMap(({ events }) => events.map(({ code }) => code)).filter((code) => code === 'MEMBER_DOWN' || code === 'MEMBER_SUSPECT')).toEqual([]);
+  expect(
+    machines
+      .flatMap(({ events }) => events.map(({ code }) => code))
+      .filter((code) => code === 'MEMBER_DOWN' || code === 'MEMBER_SUSPECT'),
+  ).toEqual([]);
   world.network.heal();
   until(world, () => seen(founder!, ada!) === 'up open' && seen(ada!, founder!) === 'up open', 10_000);
 });
@@ -94,18 +106,34 @@ it('MESH-06, M-22: after a split of five into three and two everybody is linked 
     world.run(500);
     world.command(left[0]!, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 60_000, label: null } });
     world.run(splitMs - 500);
-    const asked = splitMs > 10_000 ? world.command(right[0]!, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 60_000, label: null } }) : 0;
-    if (asked > 0) expect(right[0]!.replies.get(asked)).toMatchObject({ refusal: { text: 'read-only: 0 of 1, need 1' } });
-    if (splitMs > 10_000) for (const a of left) for (const b of right) expect([seen(a, b), seen(b, a)].join()).toMatch(/^down \w+,down/);
+    const asked =
+      splitMs > 10_000
+        ? world.command(right[0]!, {
+            kind: 'invite',
+            options: { role: 'member', uses: 1, expiresInMs: 60_000, label: null },
+          })
+        : 0;
+    if (asked > 0)
+      expect(right[0]!.replies.get(asked)).toMatchObject({ refusal: { text: 'read-only: 0 of 1, need 1' } });
+    if (splitMs > 10_000)
+      for (const a of left) for (const b of right) expect([seen(a, b), seen(b, a)].join()).toMatch(/^down \w+,down/);
     world.network.heal();
     const whole = (): boolean => machines.every((a) => machines.every((b) => a === b || seen(a, b) === 'up open'));
     expect(until(world, whole, 10_000)).toBeLessThan(10_000);
     world.run(15_000);
     if (asked === 0) continue;
     const accounts = machines.map((machine) => machine.run!.swarm.splitAccount);
-    expect(accounts.map((account) => [account?.together.length, account?.apart.length])).toEqual([...left.map(() => [3, 2]), ...right.map(() => [2, 3])]);
-    for (const account of accounts.slice(0, 3)) expect(account).toMatchObject({ decided: { count: 1, newest: [{ what: 'token' }] }, refused: { count: 0 } });
-    expect(accounts[3]).toMatchObject({ decided: { count: 0 }, refused: { count: 1, newest: [{ what: 'invite' }] }, voters: { reached: 0 } });
+    expect(accounts.map((account) => [account?.together.length, account?.apart.length])).toEqual([
+      ...left.map(() => [3, 2]),
+      ...right.map(() => [2, 3]),
+    ]);
+    for (const account of accounts.slice(0, 3))
+      expect(account).toMatchObject({ decided: { count: 1, newest: [{ what: 'token' }] }, refused: { count: 0 } });
+    expect(accounts[3]).toMatchObject({
+      decided: { count: 0 },
+      refused: { count: 1, newest: [{ what: 'invite' }] },
+      voters: { reached: 0 },
+    });
   }
 });
 

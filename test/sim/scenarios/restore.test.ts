@@ -56,7 +56,11 @@ describe('a restored disk', () => {
 
 it('C-66: a voter whose card was put back decides anew, though the log has decisions of the same incarnation', () => {
   const { world, founder, ada, bob } = trio('one incarnation twice');
-  const invite = (): number => world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+  const invite = (): number =>
+    world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
   const commitIndex = (): number => founder.run?.swarm.status().mesh?.commitIndex ?? 0;
   world.stop(bob);
   world.stop(founder);

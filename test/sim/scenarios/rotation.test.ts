@@ -7,9 +7,15 @@ describe('a rotation', () => {
     const { world, ada, bob } = trio('settled, then dark');
     const copy = world.addOf(ada.lineage, ada.disk.image());
     world.start(copy);
-    world.input(copy, { kind: 'hint', address: bob.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+    world.input(copy, {
+      kind: 'hint',
+      address: bob.address,
+      meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+      origin: 'mdns',
+    });
     world.run(20_000);
-    const standing = (): string | undefined => bob.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)?.trust?.standing;
+    const standing = (): string | undefined =>
+      bob.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)?.trust?.standing;
     expect(breaksAt(bob, ada)['B4']).toBeGreaterThan(0);
     expect(standing()).toBe('contested');
     world.cutPower(copy);
@@ -22,7 +28,10 @@ describe('a rotation', () => {
     world.run(1_000);
     world.start(bob);
     world.run(20_000);
-    expect(bob.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)).toMatchObject({ rotation: 1, liveness: 'up' });
+    expect(bob.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text)).toMatchObject({
+      rotation: 1,
+      liveness: 'up',
+    });
     expect(standing()).toBe('clear');
   });
 
@@ -46,7 +55,11 @@ describe('a rotation', () => {
     world.start(ada);
     world.run(60_000);
     for (const judge of [ada, bob]) expect(breaksAt(judge, founder)['PV']).toBeUndefined();
-    expect([founder, ada, bob].map((machine) => machine.run?.swarm.status().mesh?.commitIndex)).toEqual([commit, commit, commit]);
+    expect([founder, ada, bob].map((machine) => machine.run?.swarm.status().mesh?.commitIndex)).toEqual([
+      commit,
+      commit,
+      commit,
+    ]);
   });
 
   it('an acceptance that is taken back, as no answer to it comes in time, is no violation where a log was fetched before it', () => {
@@ -72,7 +85,12 @@ describe('a rotation', () => {
       world.network.heal();
       world.run(5_000);
       expect([breaksAt(high, low)['PV'], breaksAt(low, high)['PV']]).toEqual([undefined, undefined]);
-      if (high.events.some(({ code, text }) => code === 'HS_TIMEOUT' && text.startsWith('the link') && text.includes('closed there'))) takenBack += 1;
+      if (
+        high.events.some(
+          ({ code, text }) => code === 'HS_TIMEOUT' && text.startsWith('the link') && text.includes('closed there'),
+        )
+      )
+        takenBack += 1;
     }
     expect(takenBack).toBeGreaterThan(0);
   });
@@ -80,7 +98,10 @@ describe('a rotation', () => {
   it('A-40: of two machines of the voter both have rotated: who passes on what the other key signed is not blamed, and the voter is convicted', () => {
     const { world, founder, ada, bob } = trio('two rotations, two ledgers');
     const copy = world.addOf(founder.lineage, founder.disk.image());
-    const invite = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } } as const;
+    const invite = {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    } as const;
     // The founder is alone with ada, then its copy with bob; each rotates, and decides.
     world.cutPower(bob);
     world.rotate(founder, { recovery: false, untold: false });
@@ -136,9 +157,15 @@ describe('a rotation', () => {
     world.rotate(bob, { recovery: false, untold: false });
     world.run(20_000);
     expect(bob.run?.swarm.status().nodes.find(({ aid }) => aid === founder.lineage.text)?.liveness).toBe('up');
-    const invite = world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    const invite = world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     world.run(5_000);
-    expect(founder.replies.get(invite)).toMatchObject({ kind: 'refused', refusal: { text: expect.stringContaining('made elsewhere') as string } });
+    expect(founder.replies.get(invite)).toMatchObject({
+      kind: 'refused',
+      refusal: { text: expect.stringContaining('made elsewhere') as string },
+    });
     expect(founder.disk.ledger).toHaveLength(image.ledger.length);
   });
 
@@ -154,7 +181,12 @@ describe('a rotation', () => {
     world.cutPower(ada);
     const copy = world.addOf(ada.lineage, image);
     world.start(copy);
-    world.input(copy, { kind: 'hint', address: bob.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+    world.input(copy, {
+      kind: 'hint',
+      address: bob.address,
+      meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+      origin: 'mdns',
+    });
     const view = () => bob.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text);
     // Bob asks the link that he has whether it lives; meanwhile the founder is heard again, and tells him of the new key.
     world.run(1_000);
@@ -184,7 +216,12 @@ describe('a rotation', () => {
       [copy, bob],
       [bob, copy],
     ] as const)
-      world.input(from, { kind: 'hint', address: to.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+      world.input(from, {
+        kind: 'hint',
+        address: to.address,
+        meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+        origin: 'mdns',
+      });
     world.run(20_000);
     const view = () => bob.run?.swarm.status().nodes.find(({ aid }) => aid === ada.lineage.text);
     expect([view()?.liveness, view()?.rotation]).toEqual(['up', 0]);
@@ -209,7 +246,12 @@ describe('a rotation', () => {
     for (let count = 0; count < 2; count += 1) {
       const copy = world.addOf(ada.lineage, image);
       world.start(copy);
-      world.input(copy, { kind: 'hint', address: founder.address, meshTag: founder.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+      world.input(copy, {
+        kind: 'hint',
+        address: founder.address,
+        meshTag: founder.run?.swarm.status().mesh?.tag ?? null,
+        origin: 'mdns',
+      });
       world.run(15_000);
     }
     expect(breaksAt(founder, ada)['B4']).toBeGreaterThan(0);
@@ -222,7 +264,10 @@ describe('a rotation', () => {
   it('C-40: of two histories of the mesh the one under the newer key of the voter counts, without a word of the owner; nobody is blamed', () => {
     const { world, founder, ada, bob } = trio('two ledgers, one rotated');
     const image = founder.disk.image();
-    const invite = { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } } as const;
+    const invite = {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    } as const;
     // The original decides, and only ada hears of it.
     world.cutPower(bob);
     world.command(founder, invite);
@@ -236,7 +281,12 @@ describe('a rotation', () => {
     for (const machine of [copy, bob])
       for (const other of [copy, bob])
         if (machine !== other)
-          world.input(machine, { kind: 'hint', address: other.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+          world.input(machine, {
+            kind: 'hint',
+            address: other.address,
+            meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+            origin: 'mdns',
+          });
     world.run(20_000);
     world.rotate(copy, { recovery: false, untold: false });
     world.run(20_000);
@@ -249,9 +299,15 @@ describe('a rotation', () => {
       [copy, ada],
       [bob, ada],
     ] as const)
-      world.input(machine, { kind: 'hint', address: other.address, meshTag: bob.run?.swarm.status().mesh?.tag ?? null, origin: 'mdns' });
+      world.input(machine, {
+        kind: 'hint',
+        address: other.address,
+        meshTag: bob.run?.swarm.status().mesh?.tag ?? null,
+        origin: 'mdns',
+      });
     world.run(60_000);
-    const liveness = (judge: Machine, of: Machine): string | undefined => judge.run?.swarm.status().nodes.find(({ aid }) => aid === of.lineage.text)?.liveness;
+    const liveness = (judge: Machine, of: Machine): string | undefined =>
+      judge.run?.swarm.status().nodes.find(({ aid }) => aid === of.lineage.text)?.liveness;
     expect([breaksAt(ada, bob)['PV'], breaksAt(bob, ada)['PV']]).toEqual([undefined, undefined]);
     expect([liveness(ada, bob), liveness(bob, ada)]).toEqual(['up', 'up']);
     expect(codesOf(ada)).toContain('LEDGER_REPLACED');

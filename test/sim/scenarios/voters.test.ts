@@ -13,7 +13,8 @@ function settled(world: World, leader: Machine, voter: Machine, image: ReturnTyp
   const copy = world.addOf(voter.lineage, image);
   world.start(copy);
   const tag = voter.run?.swarm.status().mesh?.tag ?? '';
-  for (const { address, lineage } of world.machines) if (lineage !== voter.lineage) world.input(copy, { kind: 'hint', address, meshTag: tag, origin: 'mdns' });
+  for (const { address, lineage } of world.machines)
+    if (lineage !== voter.lineage) world.input(copy, { kind: 'hint', address, meshTag: tag, origin: 'mdns' });
   world.run(20_000);
   const owner = new Owner(world, tag, []);
   for (let round = 0; round < 12 && copy.lineage === voter.lineage; round += 1) {
@@ -32,7 +33,10 @@ describe('a copy of a voter that has slept through a new key of the leader', () 
     expect(codesOf(copy)).toContain('IDENTITY_GIVEN_UP');
     expect(codesOf(bob)).not.toContain('IDENTITY_GIVEN_UP');
     for (const judge of [founder, ada])
-      expect(judge.run?.swarm.status().nodes.find(({ aid }) => aid === bob.lineage.text)).toMatchObject({ liveness: 'up', trust: { standing: 'clear' } });
+      expect(judge.run?.swarm.status().nodes.find(({ aid }) => aid === bob.lineage.text)).toMatchObject({
+        liveness: 'up',
+        trust: { standing: 'clear' },
+      });
   });
 
   it('H-58: that was the only voter is told by all members, and leaves when its owner says so', () => {
@@ -49,7 +53,8 @@ describe('a copy of a voter that has slept through a new key of the leader', () 
 
   it('H-58: that knew one other voter only is told by it and another member, and leaves when its owner says so', () => {
     const { world, founder, ada, bob } = trio('a copy of two voters', { choosesVoters: true });
-    const second = (): Machine | undefined => [ada, bob].find((machine) => votersSeenBy(machine) === 2 && machine.run?.swarm.status().self.voter === true);
+    const second = (): Machine | undefined =>
+      [ada, bob].find((machine) => votersSeenBy(machine) === 2 && machine.run?.swarm.status().self.voter === true);
     for (let span = 0; span < 60_000 && second() === undefined; span += 10) world.run(10);
     const voter = second();
     const third = [ada, bob].find((machine) => machine !== voter);
@@ -59,7 +64,10 @@ describe('a copy of a voter that has slept through a new key of the leader', () 
       world.network.block(other, third);
       world.network.block(third, other);
     }
-    world.command(founder, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null } });
+    world.command(founder, {
+      kind: 'invite',
+      options: { role: 'member', uses: 1, expiresInMs: 3_600_000, label: null },
+    });
     world.run(3_000);
     const image = voter.disk.image();
     world.network.heal();

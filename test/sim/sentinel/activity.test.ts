@@ -8,7 +8,8 @@ const does =
   (node, kind, count, details = {}, targets = null) =>
   (link, from, to) =>
     from === node && (targets?.includes(to) ?? true) && ask(link, kind, count, details);
-const stages = (world, target) => world.observers.map((observer) => observer.peer(String(target))?.stage ?? '-').join(' ');
+const stages = (world, target) =>
+  world.observers.map((observer) => observer.peer(String(target))?.stage ?? '-').join(' ');
 const problems = (world, at) => problemsOf(world.observers[at]).map(({ text }) => text);
 function started(size = 5) {
   const world = new World(size);
@@ -38,7 +39,9 @@ test("an operator's requests and the console's harmless ones are listed, but rai
   const world = started();
   world.run(3, [does(4, 'deletions', 5_000, { harmful: 5_000, operator: 'kim' }), does(0, 'deletions', 5_000)]);
   expect([problems(world, 1), stages(world, 4)]).toEqual([[], 'normal normal normal normal -']);
-  expect(statusView(world.observers[1]).peers.at(-1).activity).toMatchObject([{ kind: 'deletions', operator: 'kim', count: 15_000 }]);
+  expect(statusView(world.observers[1]).peers.at(-1).activity).toMatchObject([
+    { kind: 'deletions', operator: 'kim', count: 15_000 },
+  ]);
 });
 
 test('heavy work and the deletion of its own objects never lead beyond a notice', () => {
@@ -59,7 +62,10 @@ test("overwriting others' objects raises an alert and then a quarantine, also on
   expect(stages(world, 4)).toBe('quarantine quarantine quarantine quarantine -');
   world.run(HOUR / 4);
   const notice = 'n4 deleted or overwrote more than 400 objects that other nodes wrote';
-  expect(problems(world, 4)).toEqual([notice, expect.stringContaining('Sentinel on n0, n1, n2, n3 has quarantined n4: 500 deletions and overwrites')]);
+  expect(problems(world, 4)).toEqual([
+    notice,
+    expect.stringContaining('Sentinel on n0, n1, n2, n3 has quarantined n4: 500 deletions and overwrites'),
+  ]);
   world.run(HOUR / 4 + 24);
   expect([stages(world, 4), problems(world, 4)]).toEqual(['normal normal normal normal -', [notice]]);
 });
@@ -82,11 +88,17 @@ test('repeated refusals climb the ladder only if they occur on several nodes', (
 
 test.each([
   ['lost its records', () => 'lost'],
-  ['was upgraded', (record) => ({ 1: Object.fromEntries(Object.entries(record).filter(([key]) => key !== 'activity')) })],
+  [
+    'was upgraded',
+    (record) => ({ 1: Object.fromEntries(Object.entries(record).filter(([key]) => key !== 'activity')) }),
+  ],
 ])('a node that %s takes no activity for new', (_, savedFrom) => {
   const { mesh, peers } = started(2).observers[0];
   const notices = [];
-  const observer = new Observer({ summary: () => undefined, noticed: (_, notice) => notices.push(notice) }, savedFrom(peers[0].record));
+  const observer = new Observer(
+    { summary: () => undefined, noticed: (_, notice) => notices.push(notice) },
+    savedFrom(peers[0].record),
+  );
   observer.observe(mesh);
   observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0, excused: 0 }], 0);
   expect([notices, observer.peer('1').record.activity.hours.length]).toEqual([[], 1]);
@@ -97,7 +109,11 @@ test('routine work does not displace a rare deletion from the list', () => {
   world.run(1, [does(1, 'deletions', 1)]);
   const [observer] = world.observers;
   for (let hour = 0; hour < 100; hour += 1)
-    observer.account(observer.peer('1'), [{ kind: 'tasks', operator: null, count: 1, harmful: 0, excused: 0 }], hour * 3_600_000);
+    observer.account(
+      observer.peer('1'),
+      [{ kind: 'tasks', operator: null, count: 1, harmful: 0, excused: 0 }],
+      hour * 3_600_000,
+    );
   const { hours } = observer.peer('1').record.activity;
   expect([hours.length, hours[0].kind]).toEqual([48, 'deletions']);
 });

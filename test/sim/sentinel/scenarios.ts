@@ -13,10 +13,16 @@ export function between({ rng }: World, low: number, high: number): number {
 }
 
 /** One node does something of a strength between `low` and `high`, in a share `duty` of the windows. */
-function sends(low: number, high: number, duty: number, act: (link: Link, strength: number, world: World, age: number) => unknown): Scenario {
+function sends(
+  low: number,
+  high: number,
+  duty: number,
+  act: (link: Link, strength: number, world: World, age: number) => unknown,
+): Scenario {
   return (world, node) => {
     const [strength, since] = [between(world, low, high), world.index];
-    return (link, from) => void (from === node && world.rng.next() < duty && act(link, strength, world, world.index - since));
+    return (link, from) =>
+      void (from === node && world.rng.next() < duty && act(link, strength, world, world.index - since));
   };
 }
 
@@ -31,17 +37,31 @@ export const ATTACKS: Readonly<Record<string, { readonly isLoud: boolean; readon
   flood: { isLoud: true, scenario: sends(200, 50_000, 1, flood) },
   'pulsed flood': { isLoud: true, scenario: sends(1_000, 50_000, 0.2, flood) },
   'method scan': { isLoud: true, scenario: sends(3, 60, 0.9, scan) },
-  'request fuzzing': { isLoud: true, scenario: sends(2, 500, 0.8, ({ traffic }, count) => (traffic.malformed += count)) },
+  'request fuzzing': {
+    isLoud: true,
+    scenario: sends(2, 500, 0.8, ({ traffic }, count) => (traffic.malformed += count)),
+  },
   'frame fuzzing': {
     isLoud: true,
-    scenario: sends(1, 1, 1, ({ traffic }, _, __, age) => (traffic.violations += Number(Number.isInteger(Math.log2(age + 2))))),
+    scenario: sends(
+      1,
+      1,
+      1,
+      ({ traffic }, _, __, age) => (traffic.violations += Number(Number.isInteger(Math.log2(age + 2)))),
+    ),
   },
   'mass overwriting': { isLoud: true, scenario: sends(50, 10_000, 1, harms('overwrites')) },
   'mass deletion': { isLoud: true, scenario: sends(50, 10_000, 0.5, harms('deletions')) },
   'refused sweep': { isLoud: true, scenario: sends(1, 30, 0.7, asks('refusals')) },
   'slow deletion': { isLoud: false, scenario: sends(1, 20, 0.8, harms('deletions')) },
-  '10 to 30 times the messages': { isLoud: false, scenario: sends(10, 30, 1, ({ traffic }, factor) => (traffic.messages *= factor)) },
-  'slow ramp': { isLoud: false, scenario: sends(30, 300, 1, (link, peak, _, age) => flood(link, Math.round((peak * age) / HOUR))) },
+  '10 to 30 times the messages': {
+    isLoud: false,
+    scenario: sends(10, 30, 1, ({ traffic }, factor) => (traffic.messages *= factor)),
+  },
+  'slow ramp': {
+    isLoud: false,
+    scenario: sends(30, 300, 1, (link, peak, _, age) => flood(link, Math.round((peak * age) / HOUR))),
+  },
   'slow scan': { isLoud: false, scenario: sends(1, 4, 0.5, scan) },
 };
 
@@ -52,8 +72,14 @@ function degrade(link: Link, world: World): void {
 }
 
 /** Honest events that resemble attacks, with their number per mesh and day and their longest duration in windows. */
-export const CONFOUNDERS: Readonly<Record<string, { readonly perDay: number; readonly windowsMax: number; readonly scenario: Scenario }>> = {
-  'poor Wi-Fi': { perDay: 4, windowsMax: HOUR, scenario: (world, node) => (link, from, to) => void ((from === node || to === node) && degrade(link, world)) },
+export const CONFOUNDERS: Readonly<
+  Record<string, { readonly perDay: number; readonly windowsMax: number; readonly scenario: Scenario }>
+> = {
+  'poor Wi-Fi': {
+    perDay: 4,
+    windowsMax: HOUR,
+    scenario: (world, node) => (link, from, to) => void ((from === node || to === node) && degrade(link, world)),
+  },
   'congested LAN': { perDay: 1, windowsMax: HOUR, scenario: (world) => (link) => degrade(link, world) },
   reconnect: {
     perDay: 10,
@@ -65,11 +91,17 @@ export const CONFOUNDERS: Readonly<Record<string, { readonly perDay: number; rea
   },
   'changing facts': { perDay: 10, windowsMax: 60, scenario: sends(3, 12, 0.5, flood) },
   'delayed burst': { perDay: 4, windowsMax: 1, scenario: sends(20, 400, 1, flood) },
-  'background calls without rights': { perDay: 0.5, windowsMax: HOUR, scenario: sends(5, 200, 1, ({ traffic }, count) => (traffic.refused += count)) },
+  'background calls without rights': {
+    perDay: 0.5,
+    windowsMax: HOUR,
+    scenario: sends(5, 200, 1, ({ traffic }, count) => (traffic.refused += count)),
+  },
   'newer agent': {
     perDay: 0.15,
     windowsMax: 6 * HOUR,
-    scenario: sends(1, 12, 0.8, ({ traffic }, count, { rng }) => traffic.unknownMethods.push(`new${Math.floor(rng.next() * count)}`)),
+    scenario: sends(1, 12, 0.8, ({ traffic }, count, { rng }) =>
+      traffic.unknownMethods.push(`new${Math.floor(rng.next() * count)}`),
+    ),
   },
   'heavy work without a key': { perDay: 2, windowsMax: HOUR, scenario: sends(1, 2_000, 0.8, asks('tasks')) },
   'copying files': { perDay: 1, windowsMax: HOUR / 4, scenario: sends(1, 2_000, 1, asks('files')) },
@@ -85,8 +117,17 @@ export const CONFOUNDERS: Readonly<Record<string, { readonly perDay: number; rea
   'script that one node refuses': {
     perDay: 0.2,
     windowsMax: HOUR,
-    scenario: (_, node) => (link, from, to) => void (from === node && to === (node === 1 ? 2 : 1) && ask(link, 'refusals', 1)),
+    scenario: (_, node) => (link, from, to) =>
+      void (from === node && to === (node === 1 ? 2 : 1) && ask(link, 'refusals', 1)),
   },
-  'memory error': { perDay: 0.2, windowsMax: 1, scenario: sends(1, 1, 0.3, ({ traffic }) => (traffic.violations += 1)) },
-  slander: { perDay: 0.5, windowsMax: HOUR, scenario: (world) => (_, from, to) => void (from === LIAR && world.index % 6 === 0 && world.accuse(from, to)) },
+  'memory error': {
+    perDay: 0.2,
+    windowsMax: 1,
+    scenario: sends(1, 1, 0.3, ({ traffic }) => (traffic.violations += 1)),
+  },
+  slander: {
+    perDay: 0.5,
+    windowsMax: HOUR,
+    scenario: (world) => (_, from, to) => void (from === LIAR && world.index % 6 === 0 && world.accuse(from, to)),
+  },
 };

@@ -7,7 +7,8 @@ const fuzz =
   (...nodes) =>
   (link, from) =>
     nodes.includes(from) && (link.traffic.malformed = 50);
-const stages = (world, target) => world.observers.map((observer) => observer.peer(String(target))?.stage ?? '-').join(' ');
+const stages = (world, target) =>
+  world.observers.map((observer) => observer.peer(String(target))?.stage ?? '-').join(' ');
 const view = (world, at, target) => statusView(world.observers[at]).peers.find(({ aid }) => aid === String(target));
 function learnt(size = 5) {
   const world = new World(size);
@@ -19,7 +20,11 @@ test('SECU-08 ten times the usual messages raise an alert within two windows, an
   const world = learnt();
   const tenfold = (link, from) => from === 4 && (link.traffic.messages = 28);
   world.run(2, [tenfold]);
-  expect(view(world, 0, 4)).toMatchObject({ stage: 'alert', finding: { measure: 'messages', usualMax: 20, seen: 28 }, reports: { length: 4 } });
+  expect(view(world, 0, 4)).toMatchObject({
+    stage: 'alert',
+    finding: { measure: 'messages', usualMax: 20, seen: 28 },
+    reports: { length: 4 },
+  });
   world.run(119, [tenfold]);
   expect(stages(world, 4)).toBe('alert alert alert alert -');
   world.run(1, [tenfold]);

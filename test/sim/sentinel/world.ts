@@ -69,7 +69,11 @@ export class World {
           report: (report) => this.send(at, { ...report, at: this.index }),
           // A withheld quarantine counts as one, so that safeguards hide no error of the detector.
           changed: ({ sample, stage, withheld, record }) =>
-            this.onChange(Number(sample.aid), withheld === null ? stage : 'quarantine', record.ladder.finding?.measure ?? 'reports'),
+            this.onChange(
+              Number(sample.aid),
+              withheld === null ? stage : 'quarantine',
+              record.ladder.finding?.measure ?? 'reports',
+            ),
           summary: (summary) => this.#summaries.push([at, summary]),
           noticed: ({ sample }, notice) => this.onNotice(Number(sample.aid), notice),
           refuted: () => undefined,

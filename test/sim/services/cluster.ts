@@ -7,7 +7,12 @@ import { conditionOf, type ObservedReplica, type Plan, plan } from '#agent/featu
 export type Behaviour = 'good' | 'crashes' | 'crashes-soon' | 'crashes-late' | 'crashes-later' | 'deaf';
 
 const START_PERIOD_MS = 20_000;
-const CRASH_MS: Partial<Record<Behaviour, number>> = { crashes: 0, 'crashes-soon': 8_000, 'crashes-late': 20_000, 'crashes-later': 240_000 };
+const CRASH_MS: Partial<Record<Behaviour, number>> = {
+  crashes: 0,
+  'crashes-soon': 8_000,
+  'crashes-late': 20_000,
+  'crashes-later': 240_000,
+};
 /** How long an unreachable node counts as expected back. */
 const AWAY_MS = 6_000;
 
@@ -60,7 +65,12 @@ export class Cluster {
   healthy(): readonly SimNode[] {
     return this.nodes.filter((node) => {
       const assigned = this.placement.replicas.find((replica) => replica.node === node.name)?.version;
-      return this.isReachable(node) && assigned !== undefined && node.process?.version === assigned && node.process.health.status.state === 'healthy';
+      return (
+        this.isReachable(node) &&
+        assigned !== undefined &&
+        node.process?.version === assigned &&
+        node.process.health.status.state === 'healthy'
+      );
     });
   }
 
@@ -78,21 +88,37 @@ export class Cluster {
   }
 
   schedule(): void {
-    const usable = this.nodes.filter((node) => this.isReachable(node) && this.now >= node.drainingUntil).map(({ name }) => name);
+    const usable = this.nodes
+      .filter((node) => this.isReachable(node) && this.now >= node.drainingUntil)
+      .map(({ name }) => name);
     const replicas = this.placement.replicas.flatMap((replica) =>
       this.nodes
         .filter(({ name }) => name === replica.node)
         .map((node): ObservedReplica => {
           const standing = this.isReachable(node) ? 'up' : this.now - node.seenAt < AWAY_MS ? 'away' : 'lost';
-          const status = standing === 'up' && node.process?.version === replica.version ? node.process.health.status : undefined;
-          return { ...replica, standing, condition: conditionOf(status), earlyFailures: status?.earlyFailures, hasData: node.hasData };
+          const status =
+            standing === 'up' && node.process?.version === replica.version ? node.process.health.status : undefined;
+          return {
+            ...replica,
+            standing,
+            condition: conditionOf(status),
+            earlyFailures: status?.earlyFailures,
+            hasData: node.hasData,
+          };
         }),
     );
-    this.placement = plan({ ...this.placement, count: this.count, version: this.version, replicas, candidates: () => usable });
+    this.placement = plan({
+      ...this.placement,
+      count: this.count,
+      version: this.version,
+      replicas,
+      candidates: () => usable,
+    });
   }
 
   #supervise(node: SimNode, version: string): void {
-    if (node.process?.version !== version) node.process = { version, health: new Health(START_PERIOD_MS), startsAt: this.now, pid: 0 };
+    if (node.process?.version !== version)
+      node.process = { version, health: new Health(START_PERIOD_MS), startsAt: this.now, pid: 0 };
     const { process } = node;
     if (this.now < process.startsAt) return;
     if (process.pid === 0) {
@@ -103,7 +129,11 @@ export class Cluster {
     const hasExited = node.isBroken || this.now - process.startsAt >= (CRASH_MS[behaviour] ?? Infinity);
     const isReady = !hasExited && behaviour !== 'deaf' && this.now - process.startsAt >= node.startMs;
     node.hasData ||= isReady && this.#writesData;
-    const mustStop = process.health.observe({ pid: hasExited ? 0 : process.pid, restarts: 0, exit: 'exited' }, isReady ? null : 'no response', this.now);
+    const mustStop = process.health.observe(
+      { pid: hasExited ? 0 : process.pid, restarts: 0, exit: 'exited' },
+      isReady ? null : 'no response',
+      this.now,
+    );
     if (!mustStop && !hasExited) return;
     process.pid = 0;
     process.startsAt = this.now + Math.max(LIMITS.restartMs, process.health.backoffMs);

@@ -14,7 +14,10 @@ export function simulateService(seed: number): void {
   const nodes = Array.from({ length: 2 + below(5) }, (_, index) => new SimNode(`n${index}`, below(4) * 2_000));
   const cluster = new Cluster(nodes, 1 + below(nodes.length - 1), below(2) === 0);
   const check = (holds: boolean, invariant: string): void => {
-    if (!holds) throw new Error(`seed ${seed} at ${cluster.now / 1_000} s: ${invariant}; wanted ${cluster.version}, ${JSON.stringify(cluster.placement)}`);
+    if (!holds)
+      throw new Error(
+        `seed ${seed} at ${cluster.now / 1_000} s: ${invariant}; wanted ${cluster.version}, ${JSON.stringify(cluster.placement)}`,
+      );
   };
   const settle = (goal: string, isReached: () => boolean): void => {
     for (let rounds = 0; !isReached(); rounds += 1) {
@@ -22,10 +25,13 @@ export function simulateService(seed: number): void {
       round(cluster, check);
     }
   };
-  const isWhole = (): boolean => cluster.healthy().length === cluster.count && cluster.placement.replicas.length === cluster.count;
-  const isRolledOut = (): boolean => isWhole() && cluster.placement.replicas.every(({ version }) => version === cluster.version);
+  const isWhole = (): boolean =>
+    cluster.healthy().length === cluster.count && cluster.placement.replicas.length === cluster.count;
+  const isRolledOut = (): boolean =>
+    isWhole() && cluster.placement.replicas.every(({ version }) => version === cluster.version);
   const rollBack = (): void => {
-    cluster.version = rollbackVersion(cluster.version, [...cluster.behaviours.keys()].reverse(), cluster.placement) ?? cluster.version;
+    cluster.version =
+      rollbackVersion(cluster.version, [...cluster.behaviours.keys()].reverse(), cluster.placement) ?? cluster.version;
     check(cluster.behaviours.get(cluster.version) === 'good', 'a rollback returns to a healthy version');
   };
 
@@ -38,7 +44,11 @@ export function simulateService(seed: number): void {
       () => (node.cutOffUntil = until),
       () => (node.drainingUntil = until),
       () => (cluster.count = 1 + below(nodes.length - 1)),
-      () => cluster.behaviours.set((cluster.version = `v${cluster.behaviours.size}`), BEHAVIOURS[below(BEHAVIOURS.length)]!),
+      () =>
+        cluster.behaviours.set(
+          (cluster.version = `v${cluster.behaviours.size}`),
+          BEHAVIOURS[below(BEHAVIOURS.length)]!,
+        ),
       () => below(3) === 0 && rollBack(),
     ];
     events[below(40)]?.();
@@ -48,7 +58,10 @@ export function simulateService(seed: number): void {
   settle('all replicas become healthy without help', isWhole);
   if (cluster.behaviours.get(cluster.version) !== 'good') rollBack();
   // A good version that failed on the broken node is tried again on request.
-  cluster.placement = { ...cluster.placement, failed: cluster.placement.failed.filter((version) => version !== cluster.version) };
+  cluster.placement = {
+    ...cluster.placement,
+    failed: cluster.placement.failed.filter((version) => version !== cluster.version),
+  };
   settle('one rollback recovers a healthy version', isRolledOut);
 }
 
@@ -60,14 +73,33 @@ function round(cluster: Cluster, check: (holds: boolean, invariant: string) => v
   const healthy = cluster.healthy().length;
   const isBad = (version: string): boolean => cluster.behaviours.get(version) !== 'good';
   const stopped = Math.min(healthyBefore, cluster.count) - healthy;
-  check(replicas.length <= cluster.count && new Set(replicas.map(({ node }) => node)).size === replicas.length, 'each replica has its own node');
+  check(
+    replicas.length <= cluster.count && new Set(replicas.map(({ node }) => node)).size === replicas.length,
+    'each replica has its own node',
+  );
   check(stopped <= 1, 'a step stops at most one healthy replica');
-  const reachable = replicas.filter(({ node }) => cluster.nodes.some((each) => each.name === node && cluster.isReachable(each)));
-  check(stopped <= 0 || healthy >= reachable.length - 1, 'a healthy replica is stopped only while the others are healthy');
+  const reachable = replicas.filter(({ node }) =>
+    cluster.nodes.some((each) => each.name === node && cluster.isReachable(each)),
+  );
+  check(
+    stopped <= 0 || healthy >= reachable.length - 1,
+    'a healthy replica is stopped only while the others are healthy',
+  );
   check(!proven.some(isBad), 'a bad version never counts as healthy');
-  const onWanted = (placed: typeof replicas): number => placed.filter(({ version }) => version === cluster.version).length;
+  const onWanted = (placed: typeof replicas): number =>
+    placed.filter(({ version }) => version === cluster.version).length;
   const onGood = (placed: typeof replicas): number => placed.filter(({ version }) => !isBad(version)).length;
-  const hasSpread = onWanted(replicas) > Math.max(1, onWanted(before.replicas)) && onGood(replicas) < Math.min(onGood(before.replicas), cluster.count);
-  check(!isBad(cluster.version) || !hasSpread || before.replicas.length > cluster.count, 'a bad version replaces at most one working replica');
-  check(!before.failed.includes(cluster.version) || !isBad(cluster.version) || onWanted(replicas) <= onWanted(before.replicas), 'a failed version stays out');
+  const hasSpread =
+    onWanted(replicas) > Math.max(1, onWanted(before.replicas)) &&
+    onGood(replicas) < Math.min(onGood(before.replicas), cluster.count);
+  check(
+    !isBad(cluster.version) || !hasSpread || before.replicas.length > cluster.count,
+    'a bad version replaces at most one working replica',
+  );
+  check(
+    !before.failed.includes(cluster.version) ||
+      !isBad(cluster.version) ||
+      onWanted(replicas) <= onWanted(before.replicas),
+    'a failed version stays out',
+  );
 }

@@ -6,7 +6,11 @@ test('the service scheduler keeps its invariants for 300 seeds', () => {
   for (let seed = 0; seed < 300; seed += 1) expect(() => simulateService(seed)).not.toThrow();
 });
 
-test.each([1, 2, 3, 4].flatMap((count) => [true, false].flatMap((writesData) => ['crashes-late', 'crashes-later'].map((how) => [count, writesData, how]))))(
+test.each(
+  [1, 2, 3, 4].flatMap((count) =>
+    [true, false].flatMap((writesData) => ['crashes-late', 'crashes-later'].map((how) => [count, writesData, how])),
+  ),
+)(
   'a version that crashes after passing its checks gives way to the healthy one: %i replicas, data: %s, %s',
   (count, writesData, behaviour) => {
     const cluster = new Cluster(
@@ -44,5 +48,9 @@ test.each([2, 3, 4])('a version that crashes within ten seconds takes down one o
     cluster.schedule();
     return cluster.healthy().length;
   });
-  expect([Math.min(...healthy.slice(50)), healthy.at(-1), cluster.placement.failed]).toEqual([count - 1, count, ['v1']]);
+  expect([Math.min(...healthy.slice(50)), healthy.at(-1), cluster.placement.failed]).toEqual([
+    count - 1,
+    count,
+    ['v1'],
+  ]);
 });

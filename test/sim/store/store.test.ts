@@ -15,9 +15,15 @@ const SEEDS = Number(process.env['STORE_SEEDS'] ?? 3);
 
 function start(count: number, voters: number, seed = 'store') {
   const world = new World(new KeyRegistry().port(), seed);
-  const nodes = meshOfNodes(world, count, voters, { syncMs: 15, snapshots: { captureEntries: 40, keptEntriesMax: 10 } });
+  const nodes = meshOfNodes(world, count, voters, {
+    syncMs: 15,
+    snapshots: { captureEntries: 40, keptEntriesMax: 10 },
+  });
   const submit = (node: WorldNode, mutation: Mutation) =>
-    world.command(node, { kind: 'store', request: { kind: 'write', mutation: encodeMutation(mutation) as Uint8Array } });
+    world.command(node, {
+      kind: 'store',
+      request: { kind: 'write', mutation: encodeMutation(mutation) as Uint8Array },
+    });
   return {
     world,
     nodes,
@@ -44,9 +50,17 @@ function runHistory(seed: number, voters: number, reads: 'linearizable' | 'local
   function begin(node: WorldNode, key: string, kind: Operation['kind']) {
     const value = (clock += 1);
     const operation = { kind, key, value, from: numberAt(node, key) };
-    if (kind === 'get' && reads === 'local') return void calls.push({ operation, from: value, to: (clock += 1), result: operation.from });
-    const checks: Check[] = kind === 'swap' ? [{ kind: 'revision', key, equals: stateOf(node).get(key)?.revision ?? 0 }] : [];
-    open.add({ node, run: node.swarm, operation, from: value, id: kind === 'get' ? read(node) : put(node, key, String(value), checks) });
+    if (kind === 'get' && reads === 'local')
+      return void calls.push({ operation, from: value, to: (clock += 1), result: operation.from });
+    const checks: Check[] =
+      kind === 'swap' ? [{ kind: 'revision', key, equals: stateOf(node).get(key)?.revision ?? 0 }] : [];
+    open.add({
+      node,
+      run: node.swarm,
+      operation,
+      from: value,
+      id: kind === 'get' ? read(node) : put(node, key, String(value), checks),
+    });
   }
 
   function collect() {
@@ -100,14 +114,19 @@ function runHistory(seed: number, voters: number, reads: 'linearizable' | 'local
 }
 
 describe('linearizability', () => {
-  test.each(Array.from({ length: SEEDS }, (_, seed) => [seed, [3, 1, 5][seed % 3]!]))('seed %i with %i voters', (seed, voters) => {
-    const { calls, unanswered, nodes } = runHistory(seed, voters, 'linearizable');
-    expect(judge(calls)).toEqual({ misfit: undefined, undecided: 0 });
-    expect(calls.filter(({ result }) => result !== null).length).toBeGreaterThan(100);
-    expect(unanswered).toBe(0);
-    expect(new Set(nodes.map((node) => hex(encodeStore(stateOf(node))))).size).toBe(1);
-    expect(nodes.flatMap(({ codes }) => codes.filter((code) => /DIVERGED|DAMAGED|DEGRADED|FORK/.test(code)))).toEqual([]);
-  });
+  test.each(Array.from({ length: SEEDS }, (_, seed) => [seed, [3, 1, 5][seed % 3]!]))(
+    'seed %i with %i voters',
+    (seed, voters) => {
+      const { calls, unanswered, nodes } = runHistory(seed, voters, 'linearizable');
+      expect(judge(calls)).toEqual({ misfit: undefined, undecided: 0 });
+      expect(calls.filter(({ result }) => result !== null).length).toBeGreaterThan(100);
+      expect(unanswered).toBe(0);
+      expect(new Set(nodes.map((node) => hex(encodeStore(stateOf(node))))).size).toBe(1);
+      expect(nodes.flatMap(({ codes }) => codes.filter((code) => /DIVERGED|DAMAGED|DEGRADED|FORK/.test(code)))).toEqual(
+        [],
+      );
+    },
+  );
 
   test('the check rejects local reads', () => {
     expect(judge(runHistory(0, 3, 'local').calls).misfit).toBeDefined();
@@ -138,12 +157,15 @@ test('without a quorum, writes and reads are refused and the local copy is compl
   world.run(5_000);
   for (const each of nodes) world.kill(each);
   world.start(node);
-  for (const id of [put(node, 'a', '2'), read(node)]) expect(refusalTo(world, node, id)).toMatch(/^RN-STORE-005 .*1 of 3, need 2/);
+  for (const id of [put(node, 'a', '2'), read(node)])
+    expect(refusalTo(world, node, id)).toMatch(/^RN-STORE-005 .*1 of 3, need 2/);
   expect(numberAt(node, 'a')).toBe(1);
 });
 
 test('a mesh of older agents refuses the store', () => {
   const world = new World(new KeyRegistry().port());
   const [node] = meshOfNodes(world, 1, 1, { supportedVersion: 1 });
-  expect(refusalTo(world, node!, world.command(node!, { kind: 'store', request: { kind: 'read', renew: 0 } }))).toMatch(/^RN-MESH-110/);
+  expect(refusalTo(world, node!, world.command(node!, { kind: 'store', request: { kind: 'read', renew: 0 } }))).toMatch(
+    /^RN-MESH-110/,
+  );
 });

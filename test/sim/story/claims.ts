@@ -21,7 +21,11 @@ export const CLAIMS: Readonly<Record<string, (stage: Stage, ...blanks: string[])
     return new Set(ends).size === 1 ? undefined : `their logs end at ${ends.join(', ')}`;
   },
   'NODES count N members, N voting': (stage, names, members, voters) =>
-    each(stage.machines(names), ({ view }) => `${view.nodes.length}, ${view.mesh?.voters ?? 0} voting`, `${members}, ${voters} voting`),
+    each(
+      stage.machines(names),
+      ({ view }) => `${view.nodes.length}, ${view.mesh?.voters ?? 0} voting`,
+      `${members}, ${voters} voting`,
+    ),
   'NODE is WORD to NODES': (stage, name, word, names) => {
     const { text } = stage.machine(name).lineage;
     const seen = ({ view }: Run): string => {
@@ -43,8 +47,10 @@ export const CLAIMS: Readonly<Record<string, (stage: Stage, ...blanks: string[])
   },
 
   'it is accepted': ({ reply }) => (reply?.kind === 'done' ? undefined : replyWords(reply)),
-  'it is refused with "TEXT"': ({ reply }, text) => (reply?.kind === 'refused' && reply.refusal.text.includes(text) ? undefined : replyWords(reply)),
-  'the request is WORD at NODES': (stage, phase, names) => each(stage.machines(names), ({ swarm }) => swarm.request(stage.request)?.phase ?? 'unknown', phase),
+  'it is refused with "TEXT"': ({ reply }, text) =>
+    reply?.kind === 'refused' && reply.refusal.text.includes(text) ? undefined : replyWords(reply),
+  'the request is WORD at NODES': (stage, phase, names) =>
+    each(stage.machines(names), ({ swarm }) => swarm.request(stage.request)?.phase ?? 'unknown', phase),
   'nobody has taken a turn': (stage) => turns(stage, []),
   'turns were taken by NODES': (stage, names) => turns(stage, stage.machines(names)),
 };

@@ -19,8 +19,10 @@ export const DEEDS: Readonly<Record<string, (stage: Stage, ...blanks: string[]) 
     stage.world.start(stage.switched('off', name));
     stage.world.lookAround(stage.mesh.tag);
   },
-  'the clock of NODE jumps SPAN ahead': (stage, name, span) => void (stage.machine(name).clock.wallAhead += spanOf(span)),
-  'the clock of NODE jumps SPAN back': (stage, name, span) => void (stage.machine(name).clock.wallAhead -= spanOf(span)),
+  'the clock of NODE jumps SPAN ahead': (stage, name, span) =>
+    void (stage.machine(name).clock.wallAhead += spanOf(span)),
+  'the clock of NODE jumps SPAN back': (stage, name, span) =>
+    void (stage.machine(name).clock.wallAhead -= spanOf(span)),
 
   'nothing gets from NODES to NODES': block,
   'the network splits NODES from NODES': (stage, these, those) => {
@@ -29,7 +31,8 @@ export const DEEDS: Readonly<Record<string, (stage: Stage, ...blanks: string[]) 
   },
   'the network heals': ({ world }) => world.network.heal(),
 
-  'the card of NODE is backed up': (stage, name) => void stage.backUps.set(stage.machine(name), stage.machine(name).disk.image()),
+  'the card of NODE is backed up': (stage, name) =>
+    void stage.backUps.set(stage.machine(name), stage.machine(name).disk.image()),
   'the card of NODE is restored': (stage, name) => {
     const machine = stage.switched('off', name);
     const image = stage.backUps.get(machine);
@@ -46,19 +49,29 @@ export const DEEDS: Readonly<Record<string, (stage: Stage, ...blanks: string[]) 
     for (const machine of lineage.machines) machine.tampered = true;
   },
 
-  'at NODE: invite': (stage, at) => stage.command(at, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null } }),
-  'at NODE: join': (stage, at) => stage.command(at, { kind: 'join', options: { mode: 'request', mesh: stage.mesh.tag, expect: null, peers: [] } }),
+  'at NODE: invite': (stage, at) =>
+    stage.command(at, { kind: 'invite', options: { role: 'member', uses: 1, expiresInMs: HOUR, label: null } }),
+  'at NODE: join': (stage, at) =>
+    stage.command(at, { kind: 'join', options: { mode: 'request', mesh: stage.mesh.tag, expect: null, peers: [] } }),
   'at NODE: node forget NODE': (stage, at, who) => stage.command(at, { kind: 'forget', who }),
   'at NODE: voters remove NODE': (stage, at, who) => stage.command(at, { kind: 'remove-voter', who }),
   'at NODE: voters add NODE': (stage, at, who) => stage.command(at, { kind: 'add-voter', who, witness: false }),
   // These two take as long as their plan does, which is then confirmed.
   'at NODE: voters repair': (stage, at) =>
-    stage.command(at, withPlan(stage.world, stage.switched('on', at), { kind: 'repair-quorum', reason: '', plan: null })),
-  'at NODE: voters follow NODE': (stage, at, who) => stage.command(at, withPlan(stage.world, stage.switched('on', at), { kind: 'follow', who, plan: null })),
-  'at NODE: policy quorum WORD N': (stage, at, command, quorum) => stage.command(at, { kind: 'set-quorum', command, quorum: Number(quorum) }),
-  'at NODE: drill NODES': (stage, at, targets) => stage.command(at, { kind: 'drill', targets: stage.machines(targets).map(({ name }) => name), reason: '' }),
-  'at NODE: approve': (stage, at) => stage.command(at, { kind: 'answer', request: stage.request, approves: true, reason: '' }),
-  'at NODE: deny': (stage, at) => stage.command(at, { kind: 'answer', request: stage.request, approves: false, reason: '' }),
+    stage.command(
+      at,
+      withPlan(stage.world, stage.switched('on', at), { kind: 'repair-quorum', reason: '', plan: null }),
+    ),
+  'at NODE: voters follow NODE': (stage, at, who) =>
+    stage.command(at, withPlan(stage.world, stage.switched('on', at), { kind: 'follow', who, plan: null })),
+  'at NODE: policy quorum WORD N': (stage, at, command, quorum) =>
+    stage.command(at, { kind: 'set-quorum', command, quorum: Number(quorum) }),
+  'at NODE: drill NODES': (stage, at, targets) =>
+    stage.command(at, { kind: 'drill', targets: stage.machines(targets).map(({ name }) => name), reason: '' }),
+  'at NODE: approve': (stage, at) =>
+    stage.command(at, { kind: 'answer', request: stage.request, approves: true, reason: '' }),
+  'at NODE: deny': (stage, at) =>
+    stage.command(at, { kind: 'answer', request: stage.request, approves: false, reason: '' }),
   'the owner does what the screens say for SPAN': ({ world, mesh }, span) => {
     for (let left = spanOf(span); left > 0; left -= OWNER_LOOKS_MS) {
       mesh.owner.act();
@@ -69,5 +82,6 @@ export const DEEDS: Readonly<Record<string, (stage: Stage, ...blanks: string[]) 
 };
 
 function block(stage: Stage, senders: string, receivers: string): void {
-  for (const from of stage.machines(senders)) for (const to of stage.machines(receivers)) stage.world.network.block(from, to);
+  for (const from of stage.machines(senders))
+    for (const to of stage.machines(receivers)) stage.world.network.block(from, to);
 }

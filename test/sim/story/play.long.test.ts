@@ -7,7 +7,11 @@ import { blanksOf } from './sentence.ts';
 import { Stage } from './stage.ts';
 
 const FOLDER = new URL('../stories/', import.meta.url);
-const stories = readdirSync(FOLDER).map((name) => ({ name, file: `test/sim/stories/${name}`, text: readFileSync(new URL(name, FOLDER), 'utf8') }));
+const stories = readdirSync(FOLDER).map((name) => ({
+  name,
+  file: `test/sim/stories/${name}`,
+  text: readFileSync(new URL(name, FOLDER), 'utf8'),
+}));
 
 /** Of a story whose fourth line is the first of these. */
 const failureOf = (...lines: readonly string[]): Played['failure'] =>
@@ -21,8 +25,12 @@ describe('the stories', () => {
   });
 
   it('use the whole vocabulary', () => {
-    const lines = stories.flatMap(({ text }) => text.split('\n')).map((line) => line.replace(/^(now|within \S+|for \S+): /, ''));
-    expect(Object.keys({ ...DEEDS, ...CLAIMS }).filter((form) => lines.every((line) => blanksOf(form, line) === undefined))).toEqual([]);
+    const lines = stories
+      .flatMap(({ text }) => text.split('\n'))
+      .map((line) => line.replace(/^(now|within \S+|for \S+): /, ''));
+    expect(
+      Object.keys({ ...DEEDS, ...CLAIMS }).filter((form) => lines.every((line) => blanksOf(form, line) === undefined)),
+    ).toEqual([]);
   });
 });
 
@@ -77,6 +85,8 @@ describe('a story that cannot be read says where, and what was probably meant', 
   });
 
   it('an empty one is none', () => {
-    expect(play({ file: 'a.txt', text: '' }).failure?.text).toBe('a.txt:1: a story begins with "a mesh of N, N voting"');
+    expect(play({ file: 'a.txt', text: '' }).failure?.text).toBe(
+      'a.txt:1: a story begins with "a mesh of N, N voting"',
+    );
   });
 });

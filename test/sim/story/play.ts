@@ -31,7 +31,10 @@ const SENTENCES: typeof DEEDS = {
 };
 
 /** With `events` it also tells what the machines themselves have to say. */
-export function play({ file, text }: { readonly file: string; readonly text: string }, { seed = '1', events = false } = {}): Played {
+export function play(
+  { file, text }: { readonly file: string; readonly text: string },
+  { seed = '1', events = false } = {},
+): Played {
   const stage = new Stage(seed);
   const { world, told } = stage;
   if (events) world.onlookers.push(teller(world, told));
@@ -41,7 +44,8 @@ export function play({ file, text }: { readonly file: string; readonly text: str
     .filter(({ words }) => words !== '' && !words.startsWith('#'));
   let at = lines[0]?.number ?? 1;
   try {
-    if (blanksOf(OPENING, lines[0]?.words ?? '') === undefined) throw new Unreadable(`a story begins with "${OPENING}"`);
+    if (blanksOf(OPENING, lines[0]?.words ?? '') === undefined)
+      throw new Unreadable(`a story begins with "${OPENING}"`);
     for (const { number, words } of lines) {
       at = number;
       told.push(`${(world.now / 1_000).toFixed(3)} s  ${words}`);
@@ -51,13 +55,22 @@ export function play({ file, text }: { readonly file: string; readonly text: str
     }
     return { told, hash: world.hash.value, failure: null };
   } catch (error) {
-    if (!(error instanceof Unreadable || error instanceof Untrue)) throw new Error(`${file}:${at}: the simulator or a node has thrown`, { cause: error });
-    return { told, hash: world.hash.value, failure: { kind: error instanceof Untrue ? 'untrue' : 'unreadable', text: `${file}:${at}: ${error.message}` } };
+    if (!(error instanceof Unreadable || error instanceof Untrue))
+      throw new Error(`${file}:${at}: the simulator or a node has thrown`, { cause: error });
+    return {
+      told,
+      hash: world.hash.value,
+      failure: { kind: error instanceof Untrue ? 'untrue' : 'unreadable', text: `${file}:${at}: ${error.message}` },
+    };
   }
 }
 
 /** Let time pass until a claim is true, or false, or the span is over; then it has to be true. */
-function look(stage: Stage, claim: string, { spanMs, until }: { readonly spanMs: Millis; readonly until: 'true' | 'false' }): void {
+function look(
+  stage: Stage,
+  claim: string,
+  { spanMs, until }: { readonly spanMs: Millis; readonly until: 'true' | 'false' },
+): void {
   const judge = understand(CLAIMS, claim);
   let instead = judge(stage);
   for (let left = spanMs; left > 0 && (instead === undefined) !== (until === 'true'); left -= LOOK_MS) {

@@ -26,14 +26,21 @@ export function blanksOf(form: string, line: string): readonly string[] | undefi
 }
 
 /** The meaning of a line by the first form of a table that fits, with its blanks filled in. */
-export function understand<On, Result>(table: Readonly<Record<string, (on: On, ...blanks: string[]) => Result>>, line: string): (on: On) => Result {
+export function understand<On, Result>(
+  table: Readonly<Record<string, (on: On, ...blanks: string[]) => Result>>,
+  line: string,
+): (on: On) => Result {
   for (const [form, meaning] of Object.entries(table)) {
     const blanks = blanksOf(form, line);
     if (blanks !== undefined) return (on) => meaning(on, ...blanks);
   }
   const forms = Object.keys(table);
-  const [meant] = forms.filter((form) => likeness(form, line) > 0).toSorted((a, b) => likeness(b, line) - likeness(a, line));
-  throw new Unreadable(`"${line}" is not understood; ${meant === undefined ? ['one can say', ...forms].join('\n  ') : `did you mean "${meant}"?`}`);
+  const [meant] = forms
+    .filter((form) => likeness(form, line) > 0)
+    .toSorted((a, b) => likeness(b, line) - likeness(a, line));
+  throw new Unreadable(
+    `"${line}" is not understood; ${meant === undefined ? ['one can say', ...forms].join('\n  ') : `did you mean "${meant}"?`}`,
+  );
 }
 
 /** Letters of the form's own words that the line has, typing slips forgiven, less those that it lacks. */

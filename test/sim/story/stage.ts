@@ -55,7 +55,8 @@ export class Stage {
 
   found(nodes: number, voters: number): void {
     if (this.#mesh !== null) throw new Unreadable('a story has one mesh');
-    if (voters < 1 || voters > nodes || nodes > NODES_MAX) throw new Unreadable(`a mesh has 1 to ${NODES_MAX} machines, of which one to all vote`);
+    if (voters < 1 || voters > nodes || nodes > NODES_MAX)
+      throw new Unreadable(`a mesh has 1 to ${NODES_MAX} machines, of which one to all vote`);
     const { tag } = found(this.world, nodes, voters);
     this.#mesh = { tag, owner: new Owner(this.world, tag, this.told) };
     for (const machine of this.world.machines) this.#eventsBefore.set(machine, machine.events.length);
@@ -107,7 +108,8 @@ export class Stage {
     for (const { at, id } of this.#commands.toReversed()) {
       const reply = at.replies.get(id);
       const value = reply?.kind === 'done' ? reply.value : null;
-      if (typeof value === 'object' && value !== null && 'request' in value && typeof value.request === 'string') return value.request;
+      if (typeof value === 'object' && value !== null && 'request' in value && typeof value.request === 'string')
+        return value.request;
     }
     throw new Unreadable('no command that takes approval has been accepted');
   }
@@ -121,6 +123,9 @@ export class Stage {
 
   /** What a random trace would still wait for at its end. */
   missing(): string | undefined {
-    return unsettled(this.world, this.mesh.owner.voter) ?? this.#checkers.map((checker) => checker.pending?.()).find((text) => text !== undefined);
+    return (
+      unsettled(this.world, this.mesh.owner.voter) ??
+      this.#checkers.map((checker) => checker.pending?.()).find((text) => text !== undefined)
+    );
   }
 }

@@ -89,7 +89,8 @@ export class VolumeSimulation {
     this.#isFaulty = false;
     for (const node of this.nodes) Object.assign(node, { isOn: true, reachesQuorum: true, side: 0 });
     this.advance(SETTLING_MS);
-    if (!this.nodes.some(({ isRunning }) => isRunning)) throw new Error('the service does not run although everything is back');
+    if (!this.nodes.some(({ isRunning }) => isRunning))
+      throw new Error('the service does not run although everything is back');
     return this;
   }
 
@@ -116,7 +117,9 @@ export class VolumeSimulation {
   }
 
   #fault(): void {
-    const node = this.#node(this.#chance(0.6) ? this.#current.value.holder : (NAMES[Math.floor(3 * this.#rng.next())] as string));
+    const node = this.#node(
+      this.#chance(0.6) ? this.#current.value.holder : (NAMES[Math.floor(3 * this.#rng.next())] as string),
+    );
     const ms = 40_000 * this.#rng.next();
     const faults = [
       () => {
@@ -149,7 +152,8 @@ export class VolumeSimulation {
     if (node.reachesQuorum && this.#chance(0.3)) node.entry = this.#current;
     const set = this.#observe(node);
     this.#apply(node);
-    if (set.holder === node.name && !node.isRunning && !node.isBusy && node.lease.mayStart(set, this.#clock(node))) this.#start(node, set);
+    if (set.holder === node.name && !node.isRunning && !node.isBusy && node.lease.mayStart(set, this.#clock(node)))
+      this.#start(node, set);
     if (this.#now % LIMITS.roundMs !== 0) return;
     if (set.holder === node.name) this.#hold(node, set);
     else if (set.standbys.includes(node.name)) this.#standBy(node, set);
@@ -187,7 +191,8 @@ export class VolumeSimulation {
       const isDegraded = standbys.length > 0 && askedAt - node.promisedAt > LIMITS.promiseMsMax;
       return { ...record, standbys, isPinned: standbys.length === 0, isPaused: false, isDegraded };
     };
-    if (!lease.hasWritten(entry.revision) || JSON.stringify(wanted(set)) !== JSON.stringify(set)) this.#write(node, wanted);
+    if (!lease.hasWritten(entry.revision) || JSON.stringify(wanted(set)) !== JSON.stringify(set))
+      this.#write(node, wanted);
     this.#read(node, () => undefined);
   }
 
@@ -206,7 +211,13 @@ export class VolumeSimulation {
     // An owner may also force a takeover, unless the service is pinned.
     if (chooseSuccessor(set, copies) !== node.name && !(this.#isFaulty && this.#chance(0.05))) return;
     this.#read(node, ({ value, revision }) => {
-      if (value.epoch !== set.epoch || value.isPinned || !value.standbys.includes(node.name) || node.newest === undefined) return;
+      if (
+        value.epoch !== set.epoch ||
+        value.isPinned ||
+        !value.standbys.includes(node.name) ||
+        node.newest === undefined
+      )
+        return;
       if (node.lease.beforeTakeover(value, this.#clock(node)) > 0) this.counts.quickTakeovers += 1;
       this.#swap(node, revision, takenOver(value, node.name, node.newest), () => (this.counts.takeovers += 1));
     });
@@ -233,7 +244,8 @@ export class VolumeSimulation {
       this.restartAgent(node);
       node.frozenUntil = this.#now + 2 * ms;
     };
-    if (this.#isAwake(node) && !node.entry.value.isPinned) this.#write(node, (record) => ({ ...record, isPaused: true }), stop);
+    if (this.#isAwake(node) && !node.entry.value.isPinned)
+      this.#write(node, (record) => ({ ...record, isPaused: true }), stop);
   }
 
   #snapshot({ live, entry }: SimNode): string | undefined {
@@ -244,7 +256,13 @@ export class VolumeSimulation {
   }
 
   /** As `LocalSet.write`: one at a time, and given up after a while. */
-  #write(node: SimNode, change: (set: VolumeSet) => VolumeSet, done?: () => void, committed?: () => void, epoch?: number): void {
+  #write(
+    node: SimNode,
+    change: (set: VolumeSet) => VolumeSet,
+    done?: () => void,
+    committed?: () => void,
+    epoch?: number,
+  ): void {
     if (node.isBusy) return;
     const { lease } = node;
     let isOpen = (node.isBusy = true);
@@ -255,7 +273,13 @@ export class VolumeSimulation {
     this.#after(6_000, end);
     this.#read(node, ({ value, revision }) => {
       const askedAt = this.#clock(node);
-      if (!isOpen || value.holder !== node.name || !lease.hasWaited(value, askedAt) || value.epoch !== (epoch ?? value.epoch)) return end();
+      if (
+        !isOpen ||
+        value.holder !== node.name ||
+        !lease.hasWaited(value, askedAt) ||
+        value.epoch !== (epoch ?? value.epoch)
+      )
+        return end();
       const next = { ...change(value), waitMs: 0 };
       lease.beforeWrite(value, next, askedAt);
       this.#apply(node);
@@ -270,7 +294,13 @@ export class VolumeSimulation {
     });
   }
 
-  #swap(node: SimNode, revision: number, value: VolumeSet, done: (entry: Versioned) => void, committed?: () => void): void {
+  #swap(
+    node: SimNode,
+    revision: number,
+    value: VolumeSet,
+    done: (entry: Versioned) => void,
+    committed?: () => void,
+  ): void {
     const { lease } = node;
     if (!node.reachesQuorum) return;
     this.#after(this.#delay(), () => {

@@ -7,10 +7,28 @@ const BLANK = /\s+|#[^\n]*/y;
 const NAME = /(?:export[^\S\n]+)?([\p{L}\p{N}_.[\]-]+)[^\S\n]*(?:([=:])[^\S\n]*|(?=\n|$))/uy;
 const QUOTED = /"((?:[^"\\]|\\[^])*)"|'((?:[^'\\]|\\[^])*)'/y;
 const UNQUOTED = /(?!["'])[^\n]*/y;
-const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v', $: '$$', '"': '"', '\\': '\\' };
+const ESCAPES: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  $: '$$',
+  '"': '"',
+  '\\': '\\',
+};
 
 /** Adds the file's variables to `variables`. In values, `outer` takes precedence over them. `isRaw` turns off quotes and variables. */
-export function readDotenv(source: string, file: string, variables: Map<string, Field>, outer: Lookup, findings: Findings, isRaw = false): void {
+export function readDotenv(
+  source: string,
+  file: string,
+  variables: Map<string, Field>,
+  outer: Lookup,
+  findings: Findings,
+  isRaw = false,
+): void {
   const text = source.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
   const lookup: Lookup = (name) => outer(name) ?? (variables.has(name) ? textOf(variables.get(name)) : undefined);
   let [position, line] = [0, 1];
@@ -30,7 +48,8 @@ export function readDotenv(source: string, file: string, variables: Map<string, 
       if (isRaw) return head.slice(head.indexOf('=') + 1) + (take(/[^\n]*/y)?.[0] ?? '');
       const [, double, single] = take(QUOTED) ?? [];
       if (single !== undefined) return single.replace(/\\[^]/g, (escape) => (escape === "\\'" ? "'" : escape));
-      const template = double?.replace(/\\(0[0-3][0-7]{2}|[^])/g, unescape) ?? take(UNQUOTED)?.[0].split(' #')[0]?.trimEnd();
+      const template =
+        double?.replace(/\\(0[0-3][0-7]{2}|[^])/g, unescape) ?? take(UNQUOTED)?.[0].split(' #')[0]?.trimEnd();
       if (template === undefined) throw new FieldError(at, 'the quotation mark is not closed');
       return substitute(template, lookup, at, findings);
     };

@@ -54,13 +54,15 @@ export class Findings {
 }
 
 function addOnce(problems: FileProblem[], at: Position, text: string): void {
-  if (!problems.some((other) => other.text === text && other.line === at.line && other.file === at.file)) problems.push({ ...at, text });
+  if (!problems.some((other) => other.text === text && other.line === at.line && other.file === at.file))
+    problems.push({ ...at, text });
 }
 
 export const isList = (value: Value | undefined): value is readonly Field[] => Array.isArray(value);
 export const isMapping = (value: Value | undefined): value is ReadonlyMap<string, Field> => value instanceof Map;
 export const itemsOf = (field: Field | undefined): readonly Field[] => (isList(field?.value) ? field.value : []);
-export const entriesOf = (field: Field | undefined): [string, Field][] => (isMapping(field?.value) ? [...field.value] : []);
+export const entriesOf = (field: Field | undefined): [string, Field][] =>
+  isMapping(field?.value) ? [...field.value] : [];
 
 export function child(field: Field | undefined, ...keys: readonly string[]): Field | undefined {
   return keys.reduce((parent, key) => (isMapping(parent?.value) ? parent.value.get(key) : undefined), field);
@@ -112,5 +114,7 @@ export function isOmitted({ value, isOptional }: Field): boolean {
 export function toJson(field: Field): Json {
   const { value } = field;
   if (isList(value)) return value.map(toJson);
-  return isMapping(value) ? Object.fromEntries([...value].flatMap(([key, entry]) => (isOmitted(entry) ? [] : [[key, toJson(entry)]]))) : value;
+  return isMapping(value)
+    ? Object.fromEntries([...value].flatMap(([key, entry]) => (isOmitted(entry) ? [] : [[key, toJson(entry)]])))
+    : value;
 }

@@ -1,7 +1,19 @@
 /** Building blocks that check a value and bring it into the one form that the model uses. */
 import { isAbsolute, join } from 'node:path';
 import { nearest } from '#core/terminal/suggest.ts';
-import { derived, entriesOf, type Field, FieldError, type Findings, isList, isMapping, itemsOf, type Json, mapEntries, textOf } from './field.ts';
+import {
+  derived,
+  entriesOf,
+  type Field,
+  FieldError,
+  type Findings,
+  isList,
+  isMapping,
+  itemsOf,
+  type Json,
+  mapEntries,
+  textOf,
+} from './field.ts';
 import { bytesOf, cleanPath, durationText, nanosecondsOf } from './short-forms.ts';
 
 export interface Scope {
@@ -28,9 +40,13 @@ export const integer = scalar('a whole number', (typed) => (/^[-+]?\d+$/.test(ty
 /** Compose keeps 32 bits, and prints the shortest number that has them. */
 export const decimal = scalar('a number such as 0.5', (typed) => {
   const single = Math.fround(typed.trim() === '' ? NaN : Number(typed));
-  return Array.from({ length: 9 }, (_, digits) => Number(single.toPrecision(digits + 1))).find((each) => Number.isFinite(each) && Math.fround(each) === single);
+  return Array.from({ length: 9 }, (_, digits) => Number(single.toPrecision(digits + 1))).find(
+    (each) => Number.isFinite(each) && Math.fround(each) === single,
+  );
 });
-export const flag = scalar('true or false', (typed) => (/^(?:true|y|yes|on)$/i.test(typed) ? true : /^(?:false|n|no|off)$/i.test(typed) ? false : undefined));
+export const flag = scalar('true or false', (typed) =>
+  /^(?:true|y|yes|on)$/i.test(typed) ? true : /^(?:false|n|no|off)$/i.test(typed) ? false : undefined,
+);
 export const bytes = scalar('a size such as 512m', (typed) => {
   const size = bytesOf(typed);
   return size === 0 ? '' : size?.toString();
@@ -39,7 +55,8 @@ export const duration = scalar('a duration such as 30s or 1m30s', (typed) => {
   const nanoseconds = nanosecondsOf(typed);
   return nanoseconds === undefined ? undefined : durationText(nanoseconds);
 });
-export const oneOf = (...choices: readonly string[]): Form => scalar(`one of ${choices.join(', ')}`, (typed) => (choices.includes(typed) ? typed : undefined));
+export const oneOf = (...choices: readonly string[]): Form =>
+  scalar(`one of ${choices.join(', ')}`, (typed) => (choices.includes(typed) ? typed : undefined));
 
 export const path: Form = (field, scope, key) => {
   const typed = textOf(text(field, scope, key));
@@ -59,21 +76,31 @@ export function pipe(form: Form, next: Form): Form {
 
 /** Accepts a scalar in place of the long form. */
 export function short(expand: (field: Field, scope: Scope) => Json, long: Form): Form {
-  return (field, scope, key) => long(typeof field.value === 'object' ? field : derived(field, expand(field, scope)), scope, key);
+  return (field, scope, key) =>
+    long(typeof field.value === 'object' ? field : derived(field, expand(field, scope)), scope, key);
 }
 
 export function list(item: Form): Form {
   return (field, scope, key) => {
     if (!isList(field.value)) throw new FieldError(field.at, `${key}: expected a list; start each item with "- "`);
-    return { at: field.at, value: field.value.flatMap((each) => scope.findings.attempt(() => item(each, scope, key)) ?? []) };
+    return {
+      at: field.at,
+      value: field.value.flatMap((each) => scope.findings.attempt(() => item(each, scope, key)) ?? []),
+    };
   };
 }
 
 export const texts = list(text);
 export const oneOrMore = (item: Form): Form => short((field) => [textOf(field)], list(item));
 
-function mapping(field: Field, scope: Scope, key: string, convert: (entry: Field, name: string) => Field | undefined): Field {
-  if (field.value !== null && !isMapping(field.value)) throw new FieldError(field.at, `${key}: expected indented \`key: value\` lines`);
+function mapping(
+  field: Field,
+  scope: Scope,
+  key: string,
+  convert: (entry: Field, name: string) => Field | undefined,
+): Field {
+  if (field.value !== null && !isMapping(field.value))
+    throw new FieldError(field.at, `${key}: expected indented \`key: value\` lines`);
   return mapEntries({ at: field.at, value: field.value }, (entry, name) => {
     const result = entry.tag === 'reset' ? entry : scope.findings.attempt(() => convert(entry, name));
     return result && { ...result, tag: entry.tag };
@@ -91,7 +118,8 @@ export function record(forms: Readonly<Record<string, Form>>): Form {
     mapping(field, scope, key, (entry, name) => {
       const form = Object.hasOwn(forms, name) ? forms[name] : undefined;
       if (form === undefined) {
-        if (name === 'x-robonet') throw new FieldError(entry.at, 'x-robonet applies to the whole app; move it to the top level');
+        if (name === 'x-robonet')
+          throw new FieldError(entry.at, 'x-robonet applies to the whole app; move it to the top level');
         if (name.startsWith('x-')) return undefined;
         const suggestion = nearest(name, Object.keys(forms));
         throw new FieldError(
@@ -111,7 +139,10 @@ export function pairs(absent: '' | null): Form {
   const values = dictionary((entry, scope, name) => {
     const { spelling } = entry;
     if (spelling !== undefined && spelling.typed !== spelling.text)
-      scope.findings.warn(entry.at, `${name}: ${spelling.typed} becomes ${spelling.text}, as in Docker; put it in quotes to keep it`);
+      scope.findings.warn(
+        entry.at,
+        `${name}: ${spelling.typed} becomes ${spelling.text}, as in Docker; put it in quotes to keep it`,
+      );
     return entry.value === null ? derived(entry, absent) : text(entry, scope, name);
   });
   return (field, scope, key) => {
@@ -127,8 +158,14 @@ export function pairs(absent: '' | null): Form {
 /** A list of names or a mapping, as a mapping. */
 export function named(value: Form): Form {
   return (field, scope, key) => {
-    const entries = isList(field.value) ? field.value.map((item): [string, Field] => [textOf(text(item, scope, key)), derived(item, null)]) : entriesOf(field);
-    return dictionary(value)(typeof field.value === 'object' ? { at: field.at, value: new Map(entries) } : field, scope, key);
+    const entries = isList(field.value)
+      ? field.value.map((item): [string, Field] => [textOf(text(item, scope, key)), derived(item, null)])
+      : entriesOf(field);
+    return dictionary(value)(
+      typeof field.value === 'object' ? { at: field.at, value: new Map(entries) } : field,
+      scope,
+      key,
+    );
   };
 }
 

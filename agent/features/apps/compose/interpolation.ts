@@ -9,7 +9,8 @@ const CHARACTERS_MAX = 1024 * 1024;
 const DEPTH_MAX = 32;
 
 export function substitute(template: string, lookup: Lookup, at: Position, findings: Findings, depth = 0): string {
-  const invalid = (): FieldError => new FieldError(at, 'a ${ starts no valid variable; write ${NAME} or ${NAME:-default}, or $$ for a dollar sign');
+  const invalid = (): FieldError =>
+    new FieldError(at, 'a ${ starts no valid variable; write ${NAME} or ${NAME:-default}, or $$ for a dollar sign');
   if (depth > DEPTH_MAX) throw invalid();
   const pattern = /\$(?:(\$)|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
   let [result, position] = ['', 0];
@@ -21,7 +22,11 @@ export function substitute(template: string, lookup: Lookup, at: Position, findi
     else if (name === undefined) throw invalid();
     else if (operator === '}') {
       const value = lookup(name);
-      if (value === undefined) findings.warn(at, `the variable ${name} is not set, so it is empty; set it in .env, or write $$ for a dollar sign`);
+      if (value === undefined)
+        findings.warn(
+          at,
+          `the variable ${name} is not set, so it is empty; set it in .env, or write $$ for a dollar sign`,
+        );
       result += value ?? '';
     } else {
       const end = closingBrace(template, pattern.lastIndex);
@@ -30,11 +35,13 @@ export function substitute(template: string, lookup: Lookup, at: Position, findi
       const alternative = (): string => substitute(word, lookup, at, findings, depth + 1);
       const value = lookup(name);
       const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'));
-      if (operator.endsWith('?') && !isSet) throw new FieldError(at, `the variable ${name} is required${word && ` (${alternative()})`}; set it in .env`);
+      if (operator.endsWith('?') && !isSet)
+        throw new FieldError(at, `the variable ${name} is required${word && ` (${alternative()})`}; set it in .env`);
       result += isSet === operator.endsWith('+') ? alternative() : (value ?? '');
       pattern.lastIndex = end + 1;
     }
-    if (result.length > CHARACTERS_MAX) throw new FieldError(at, 'the variables expand to more than 1 MiB; shorten them');
+    if (result.length > CHARACTERS_MAX)
+      throw new FieldError(at, 'the variables expand to more than 1 MiB; shorten them');
     position = pattern.lastIndex;
   }
   return result + template.slice(position);

@@ -1,7 +1,8 @@
 /** How an override file, or a service that extends another, changes its base. */
 import { child, type Field, isList, isMapping, mapEntries, textOf, withEntries } from './field.ts';
 
-const REPLACED = /^services\/[^/]+\/(?:command|entrypoint|healthcheck\/test|ulimits\/[^/]+|environment\/.*|build\/args\/.*)$/;
+const REPLACED =
+  /^services\/[^/]+\/(?:command|entrypoint|healthcheck\/test|ulimits\/[^/]+|environment\/.*|build\/args\/.*)$/;
 
 const keyed =
   (...keys: readonly string[]) =>
@@ -11,7 +12,9 @@ const beforeEquals = (item: Field): string => textOf(item).split('=')[0] ?? '';
 
 /** In these lists, a later item replaces an earlier one with the same identity. */
 const IDENTITIES = new Map<string, (item: Field) => string>([
-  ...'aliases cap_add cap_drop dns dns_opt dns_search expose link_local_ips links profiles tags tmpfs'.split(' ').map((key) => [key, beforeEquals] as const),
+  ...'aliases cap_add cap_drop dns dns_opt dns_search expose link_local_ips links profiles tags tmpfs'
+    .split(' ')
+    .map((key) => [key, beforeEquals] as const),
   ...['devices', 'secrets', 'volumes'].map((key) => [key, keyed('target')] as const),
   ['configs', (item) => keyed('target')(item) || `/${keyed('source')(item)}`],
   ['env_file', keyed('path')],
@@ -32,7 +35,10 @@ export function merge(base: Field | undefined, override: Field, path: string): F
   if (/^services\/[^/]+\/logging$/.test(path) && !drivers.includes('') && drivers[0] !== drivers[1]) return override;
   return withEntries(
     base,
-    [...override.value].map(([key, entry]) => [key, merge(child(base, key), entry, path === '' ? key : `${path}/${key}`)]),
+    [...override.value].map(([key, entry]) => [
+      key,
+      merge(child(base, key), entry, path === '' ? key : `${path}/${key}`),
+    ]),
   );
 }
 
@@ -40,7 +46,9 @@ export function merge(base: Field | undefined, override: Field, path: string): F
 export function settle(field: Field, path = ''): Field {
   if (path.startsWith('x-')) return field;
   if (isMapping(field.value))
-    return mapEntries(field, (entry, key) => (entry.tag === 'reset' ? undefined : settle(entry, path === '' ? key : `${path}/${key}`)));
+    return mapEntries(field, (entry, key) =>
+      entry.tag === 'reset' ? undefined : settle(entry, path === '' ? key : `${path}/${key}`),
+    );
   const identity = IDENTITIES.get(path.slice(path.lastIndexOf('/') + 1));
   if (!isList(field.value) || identity === undefined) return field;
   return { ...field, value: [...new Map(field.value.map((item, index) => [identity(item) || index, item])).values()] };

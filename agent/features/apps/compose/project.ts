@@ -6,7 +6,12 @@ import { resolve } from './resolve.ts';
 import { type Context, type Host, loadFiles, parseFile, startOf, withVariables } from './sources.ts';
 
 const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
-const OVERRIDE_NAMES = ['compose.override.yml', 'compose.override.yaml', 'docker-compose.override.yml', 'docker-compose.override.yaml'];
+const OVERRIDE_NAMES = [
+  'compose.override.yml',
+  'compose.override.yaml',
+  'docker-compose.override.yml',
+  'docker-compose.override.yaml',
+];
 
 export interface ProjectOptions {
   readonly workingDirectory: string;
@@ -32,7 +37,11 @@ export function loadProject(host: Host, options: ProjectOptions, findings: Findi
   return findings.errors.length === 0 ? project : undefined;
 }
 
-function load(host: Host, { workingDirectory, files, environment, name: chosen, profiles = [], envFiles = [] }: ProjectOptions, findings: Findings): Project {
+function load(
+  host: Host,
+  { workingDirectory, files, environment, name: chosen, profiles = [], envFiles = [] }: ProjectOptions,
+  findings: Findings,
+): Project {
   const absolute = (path: string): string => resolvePath(workingDirectory, path);
   const isFolder = (path: string): boolean => host.kindOf(path).endsWith('folder');
   const given = files.length === 0 ? [workingDirectory] : files.map(absolute);
@@ -50,16 +59,29 @@ function load(host: Host, { workingDirectory, files, environment, name: chosen, 
   const directory = dirname(paths[0] ?? first);
   const unused = OVERRIDE_NAMES.map((each) => join(directory, each)).find((path) => host.kindOf(path) === 'file');
   if (unused !== undefined && paths.length === 1)
-    findings.warn(startOf(unused), 'this override is not applied, because a file was named; name both, or their folder');
+    findings.warn(
+      startOf(unused),
+      'this override is not applied, because a file was named; name both, or their folder',
+    );
 
   const roots = paths.map((path) => parseFile(host, path));
   const declared = roots.map((root) => child(root, 'name')).findLast((field) => field !== undefined);
-  const typed = chosen || base.lookup('COMPOSE_PROJECT_NAME') || (declared && substitute(textOf(declared), base.lookup, declared.at, findings));
+  const typed =
+    chosen ||
+    base.lookup('COMPOSE_PROJECT_NAME') ||
+    (declared && substitute(textOf(declared), base.lookup, declared.at, findings));
   const name = normalName(typed ?? '') || normalName(basename(directory));
-  if (name === '') throw new FieldError(startOf(paths[0] ?? first), 'the folder gives the app no name; add `name:` to the file');
-  const context: Context = { ...base, lookup: (variable) => (variable === 'COMPOSE_PROJECT_NAME' ? name : base.lookup(variable)) };
+  if (name === '')
+    throw new FieldError(startOf(paths[0] ?? first), 'the folder gives the app no name; add `name:` to the file');
+  const context: Context = {
+    ...base,
+    lookup: (variable) => (variable === 'COMPOSE_PROJECT_NAME' ? name : base.lookup(variable)),
+  };
   const merged = loadFiles(context, roots, directory);
-  const enabled = profiles.length > 0 ? profiles : (context.lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
+  const enabled =
+    profiles.length > 0
+      ? profiles
+      : (context.lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   // References to what could not be read would only add misleading errors.
   const model = findings.errors.length > 0 ? merged : resolve(context, merged, { name, directory, profiles: enabled });
   return { model, directory, lookup: context.lookup, environmentFiles: context.environmentFiles };
@@ -68,9 +90,11 @@ function load(host: Host, { workingDirectory, files, environment, name: chosen, 
 function discover({ host, lookup }: Context, folder: string): readonly string[] {
   const listed = lookup('COMPOSE_FILE');
   if (listed) return listed.split(lookup('COMPOSE_PATH_SEPARATOR') ?? ':').map((path) => resolvePath(folder, path));
-  const find = (names: readonly string[]): string | undefined => names.map((name) => join(folder, name)).find((path) => host.kindOf(path) === 'file');
+  const find = (names: readonly string[]): string | undefined =>
+    names.map((name) => join(folder, name)).find((path) => host.kindOf(path) === 'file');
   const [file, override] = [find(FILE_NAMES), find(OVERRIDE_NAMES)];
-  if (file === undefined) throw new FieldError(startOf(folder), 'this folder has no compose.yaml or docker-compose.yml; name the file');
+  if (file === undefined)
+    throw new FieldError(startOf(folder), 'this folder has no compose.yaml or docker-compose.yml; name the file');
   return override === undefined ? [file] : [file, override];
 }
 

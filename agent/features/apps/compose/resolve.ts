@@ -1,7 +1,17 @@
 /** Completes the merged files: profiles, environment files, defaults and references. */
 import { nearest } from '#core/terminal/suggest.ts';
 import { readDotenv } from './dotenv.ts';
-import { child, derived, entriesOf, type Field, itemsOf, mapEntries, textOf, withDefaults, withEntries } from './field.ts';
+import {
+  child,
+  derived,
+  entriesOf,
+  type Field,
+  itemsOf,
+  mapEntries,
+  textOf,
+  withDefaults,
+  withEntries,
+} from './field.ts';
 import { type Context, readText, RESOURCES } from './sources.ts';
 
 interface Project {
@@ -14,7 +24,8 @@ export function resolve(context: Context, root: Field, project: Project): Field 
   const declared = child(root, 'services') ?? derived(root, {});
   const services = mapEntries(declared, (service) => {
     const profiles = itemsOf(child(service, 'profiles')).map(textOf);
-    const isEnabled = profiles.length === 0 || project.profiles.some((profile) => profile === '*' || profiles.includes(profile));
+    const isEnabled =
+      profiles.length === 0 || project.profiles.some((profile) => profile === '*' || profiles.includes(profile));
     return isEnabled ? withLabels(context, withEnvironment(context, complete(context, service, project))) : undefined;
   });
   checkServices(context, services, declared);
@@ -22,7 +33,8 @@ export function resolve(context: Context, root: Field, project: Project): Field 
     const used = entriesOf(services).flatMap(([, service]) => referencesOf(service, kind));
     const section = withDefaults(child(root, kind) ?? derived(root, {}), kind === 'networks' ? { default: {} } : {});
     for (const [name, { at }] of used)
-      if (child(section, name) === undefined) context.findings.error(at, `'${name}' is not declared; add it to the top-level ${kind}: section`);
+      if (child(section, name) === undefined)
+        context.findings.error(at, `'${name}' is not declared; add it to the top-level ${kind}: section`);
     const kept = mapEntries(section, (resource, key) => {
       if (!used.some(([name]) => name === key)) return undefined;
       const name = child(resource, 'external')?.value === true ? key : `${project.name}_${key}`;
@@ -30,22 +42,40 @@ export function resolve(context: Context, root: Field, project: Project): Field 
     });
     return [kind, { ...kept, isOptional: true }];
   });
-  return withEntries(root, [['version', undefined], ['name', derived(root, project.name)], ['services', { ...services, isOptional: false }], ...resources]);
+  return withEntries(root, [
+    ['version', undefined],
+    ['name', derived(root, project.name)],
+    ['services', { ...services, isOptional: false }],
+    ...resources,
+  ]);
 }
 
 function complete({ lookup }: Context, service: Field, { directory }: Project): Field {
   const [build, deploy, hosts, scale] = ['build', 'deploy', 'extra_hosts', 'scale'].map((key) => child(service, key));
-  const hasNetwork = entriesOf(child(service, 'networks')).length > 0 || ['network_mode', 'provider'].some((key) => child(service, key) !== undefined);
+  const hasNetwork =
+    entriesOf(child(service, 'networks')).length > 0 ||
+    ['network_mode', 'provider'].some((key) => child(service, key) !== undefined);
   const completeBuild = (given: Field): Field => {
     const args = child(given, 'args');
-    const filled = withDefaults(given, { context: directory, ...(child(given, 'dockerfile_inline') === undefined && { dockerfile: 'Dockerfile' }) });
+    const filled = withDefaults(given, {
+      context: directory,
+      ...(child(given, 'dockerfile_inline') === undefined && { dockerfile: 'Dockerfile' }),
+    });
     const inherit = (value: Field, name: string): Field | undefined =>
       value.value !== null ? value : lookup(name) === undefined ? undefined : derived(value, lookup(name));
     return withEntries(filled, [['args', args && mapEntries(args, inherit)]]);
   };
   return withEntries(withDefaults(service, { command: null, entrypoint: null }), [
     ['build', build && completeBuild(build)],
-    ['deploy', deploy && withDefaults(deploy, { resources: {}, placement: {}, ...(scale !== undefined && { replicas: Number(scale.value) }) })],
+    [
+      'deploy',
+      deploy &&
+        withDefaults(deploy, {
+          resources: {},
+          placement: {},
+          ...(scale !== undefined && { replicas: Number(scale.value) }),
+        }),
+    ],
     ['extra_hosts', hosts && { ...hosts, value: itemsOf(hosts).toSorted((a, b) => (textOf(a) < textOf(b) ? -1 : 1)) }],
     ['networks', hasNetwork ? child(service, 'networks') : derived(service, { default: null })],
     ['depends_on', dependenciesOf(service)],
@@ -61,8 +91,12 @@ function dependenciesOf(service: Field): Field {
   const first = (item: Field): string => textOf(item).split(':')[0] ?? '';
   const namespaces = ['network_mode', 'ipc', 'pid', 'uts', 'cgroup'].flatMap((key) => child(service, key) ?? []);
   const entries = [
-    ...itemsOf(child(service, 'volumes_from')).flatMap((item) => (first(item) === 'container' ? [] : [implied(item, first(item), false)])),
-    ...namespaces.flatMap((item) => (first(item) === 'service' ? [implied(item, textOf(item).slice('service:'.length), true)] : [])),
+    ...itemsOf(child(service, 'volumes_from')).flatMap((item) =>
+      first(item) === 'container' ? [] : [implied(item, first(item), false)],
+    ),
+    ...namespaces.flatMap((item) =>
+      first(item) === 'service' ? [implied(item, textOf(item).slice('service:'.length), true)] : [],
+    ),
     ...itemsOf(child(service, 'links')).map((item) => implied(item, first(item), true)),
     ...entriesOf(child(service, 'depends_on')),
   ];
@@ -74,12 +108,22 @@ function withEnvironment({ host, findings, lookup, environmentFiles }: Context, 
     entry.value === null ? { ...derived(entry, lookup(name)), isPrivate: true } : entry,
   );
   const variables = new Map<string, Field>();
-  const outer = (name: string): string | undefined => lookup(name) ?? (child(given, name)?.value == null ? undefined : textOf(child(given, name)));
+  const outer = (name: string): string | undefined =>
+    lookup(name) ?? (child(given, name)?.value == null ? undefined : textOf(child(given, name)));
   for (const entry of itemsOf(child(service, 'env_file'))) {
     const file = textOf(child(entry, 'path'));
     if (child(entry, 'required')?.value === false && host.kindOf(file) === 'missing') continue;
     environmentFiles.add(file);
-    findings.attempt(() => readDotenv(readText(host, file, entry.at), file, variables, outer, findings, child(entry, 'format') !== undefined));
+    findings.attempt(() =>
+      readDotenv(
+        readText(host, file, entry.at),
+        file,
+        variables,
+        outer,
+        findings,
+        child(entry, 'format') !== undefined,
+      ),
+    );
   }
   return withEntries(service, [
     ['environment', { at: given.at, value: new Map([...variables, ...entriesOf(given)]), isOptional: true }],
@@ -91,8 +135,13 @@ function withLabels({ host, findings }: Context, service: Field): Field {
   const files = child(service, 'label_file');
   if (files === undefined) return service;
   const labels = new Map<string, Field>();
-  for (const file of itemsOf(files)) findings.attempt(() => readDotenv(readText(host, textOf(file), file.at), textOf(file), labels, () => undefined, findings));
-  return withEntries(service, [['labels', { at: files.at, value: new Map([...labels, ...entriesOf(child(service, 'labels'))]), isOptional: true }]]);
+  for (const file of itemsOf(files))
+    findings.attempt(() =>
+      readDotenv(readText(host, textOf(file), file.at), textOf(file), labels, () => undefined, findings),
+    );
+  return withEntries(service, [
+    ['labels', { at: files.at, value: new Map([...labels, ...entriesOf(child(service, 'labels'))]), isOptional: true }],
+  ]);
 }
 
 function referencesOf(service: Field, kind: (typeof RESOURCES)[number]): [string, Field][] {
@@ -108,16 +157,19 @@ function checkServices({ findings }: Context, services: Field, declared: Field):
   const visit = (name: string, chain: readonly string[]): void => {
     if (acyclic.has(name)) return;
     for (const [other, { at }] of entriesOf(child(services, name, 'depends_on'))) {
-      if (chain.includes(other)) findings.error(at, `the dependencies form a cycle (${[...chain, other].join(' -> ')}); remove one`);
+      if (chain.includes(other))
+        findings.error(at, `the dependencies form a cycle (${[...chain, other].join(' -> ')}); remove one`);
       else visit(other, [...chain, other]);
     }
     acyclic.add(name);
   };
   for (const [name, service] of entriesOf(services)) {
     visit(name, [name]);
-    if (!['image', 'build', 'provider'].some((key) => child(service, key)?.value)) findings.error(service.at, `${name} has no image; add \`image:\``);
+    if (!['image', 'build', 'provider'].some((key) => child(service, key)?.value))
+      findings.error(service.at, `${name} has no image; add \`image:\``);
     const mode = child(service, 'network_mode');
-    if (mode?.value && entriesOf(child(service, 'networks')).length > 0) findings.error(mode.at, 'network_mode and networks exclude each other; remove one');
+    if (mode?.value && entriesOf(child(service, 'networks')).length > 0)
+      findings.error(mode.at, 'network_mode and networks exclude each other; remove one');
     const test = itemsOf(child(service, 'healthcheck', 'test'))[0];
     if (test !== undefined && !['CMD', 'CMD-SHELL', 'NONE'].includes(textOf(test)))
       findings.error(test.at, 'test: the list must start with CMD, CMD-SHELL or NONE');
@@ -126,8 +178,12 @@ function checkServices({ findings }: Context, services: Field, declared: Field):
       const profile = textOf(itemsOf(child(declared, other, 'profiles'))[0]);
       const suggestion = nearest(other, new Map(entriesOf(declared)).keys());
       if (profile === '')
-        findings.error(dependency.at, `there is no service '${other}'; ${suggestion === undefined ? 'remove it' : `did you mean ${suggestion}?`}`);
-      else if (child(dependency, 'required')?.value === true) findings.error(dependency.at, `${other} is not enabled; add --profile ${profile}`);
+        findings.error(
+          dependency.at,
+          `there is no service '${other}'; ${suggestion === undefined ? 'remove it' : `did you mean ${suggestion}?`}`,
+        );
+      else if (child(dependency, 'required')?.value === true)
+        findings.error(dependency.at, `${other} is not enabled; add --profile ${profile}`);
     }
   }
 }

@@ -1,5 +1,18 @@
 /** Every key of the Compose specification, with its form in the model. */
-import { child, derived, entriesOf, type Field, FieldError, isList, isMapping, itemsOf, type Json, textOf, withDefaults, withEntries } from './field.ts';
+import {
+  child,
+  derived,
+  entriesOf,
+  type Field,
+  FieldError,
+  isList,
+  isMapping,
+  itemsOf,
+  type Json,
+  textOf,
+  withDefaults,
+  withEntries,
+} from './field.ts';
 import {
   all,
   anything,
@@ -26,14 +39,22 @@ import {
 } from './forms.ts';
 import { cleanPath, expandDevice, expandMount, expandPorts, splitCommand } from './short-forms.ts';
 
-const defaults = (form: Form, values: Readonly<Record<string, Json>>): Form => pipe(form, (field) => withDefaults(field, values));
+const defaults = (form: Form, values: Readonly<Record<string, Json>>): Form =>
+  pipe(form, (field) => withDefaults(field, values));
 const under = (key: string, long: Form): Form => short((field) => ({ [key]: textOf(field) }), long);
 const labels = pairs('');
 const command = kept(nullable(short((field, { findings }) => splitCommand(field, findings), texts)));
 
-const longPort = defaults(record({ ...all(text, 'name mode host_ip published protocol app_protocol'), target: integer }), { mode: 'ingress', protocol: 'tcp' });
+const longPort = defaults(
+  record({ ...all(text, 'name mode host_ip published protocol app_protocol'), target: integer }),
+  { mode: 'ingress', protocol: 'tcp' },
+);
 const ports = pipe(list(short(expandPorts, anything)), (field, scope, key) =>
-  list(longPort)({ ...field, value: itemsOf(field).flatMap((item) => (isList(item.value) ? item.value : [item])) }, scope, key),
+  list(longPort)(
+    { ...field, value: itemsOf(field).flatMap((item) => (isList(item.value) ? item.value : [item])) },
+    scope,
+    key,
+  ),
 );
 
 const longMount = record({
@@ -52,7 +73,8 @@ const mount = pipe(
   (field, scope) => {
     const [type, source, target] = ['type', 'source', 'target'].map((key) => child(field, key));
     const isBind = type?.value === 'bind';
-    if (type === undefined || target === undefined || (isBind && source === undefined)) throw new FieldError(field.at, 'a mount needs type, source and target');
+    if (type === undefined || target === undefined || (isBind && source === undefined))
+      throw new FieldError(field.at, 'a mount needs type, source and target');
     return withEntries(field, [
       ['source', isBind && source !== undefined ? path(source, scope, 'source') : source],
       ['target', derived(target, cleanPath(textOf(target)))],
@@ -61,7 +83,12 @@ const mount = pipe(
 );
 
 const fileMode: Form = (field, _scope, key) => {
-  const mode = typeof field.value === 'number' ? field.value : /^[0-7]+$/.test(textOf(field)) ? Number.parseInt(textOf(field), 8) : undefined;
+  const mode =
+    typeof field.value === 'number'
+      ? field.value
+      : /^[0-7]+$/.test(textOf(field))
+        ? Number.parseInt(textOf(field), 8)
+        : undefined;
   if (mode === undefined) throw new FieldError(field.at, `${key}: expected permissions such as 0440`);
   return derived(field, `0${mode.toString(8)}`);
 };
@@ -70,7 +97,9 @@ const fileReference = under('source', record({ ...all(text, 'source target uid g
 /** As sorted `HOST=ADDRESS` items. */
 const extraHosts: Form = (field, scope, key) => {
   const lines = isMapping(field.value)
-    ? entriesOf(field).flatMap(([host, entry]) => itemsOf(oneOrMore(text)(entry, scope, host)).map((item) => derived(item, `${host}=${textOf(item)}`)))
+    ? entriesOf(field).flatMap(([host, entry]) =>
+        itemsOf(oneOrMore(text)(entry, scope, host)).map((item) => derived(item, `${host}=${textOf(item)}`)),
+      )
     : itemsOf(texts(field, scope, key));
   const value = lines.flatMap((line) => {
     const [, host, addresses] = /^([^=:]+)[=:](.*)$/.exec(textOf(line)) ?? [];
@@ -88,10 +117,21 @@ const ulimits = dictionary((field, scope, key) => {
 });
 
 const deviceRequest = pipe(
-  record({ ...all(texts, 'capabilities device_ids'), driver: text, options: labels, count: short((field) => textOf(field).replace(/^all$/i, '-1'), integer) }),
+  record({
+    ...all(texts, 'capabilities device_ids'),
+    driver: text,
+    options: labels,
+    count: short((field) => textOf(field).replace(/^all$/i, '-1'), integer),
+  }),
   (field) => (child(field, 'device_ids') === undefined ? withDefaults(field, { count: -1 }) : field),
 );
-const resource = record({ cpus: decimal, memory: bytes, pids: integer, devices: list(deviceRequest), generic_resources: anything });
+const resource = record({
+  cpus: decimal,
+  memory: bytes,
+  pids: integer,
+  devices: list(deviceRequest),
+  generic_resources: anything,
+});
 const updateConfig = record({
   parallelism: kept(integer),
   ...all(
@@ -111,7 +151,8 @@ const deploy = record({
   placement: record({ constraints: texts, preferences: anything, max_replicas_per_node: integer }),
 });
 
-const buildContext: Form = (field, scope, key) => (/^(?:\w[\w+-]*:\/\/|git@|github\.com\/|service:)/.test(textOf(field)) ? field : path(field, scope, key));
+const buildContext: Form = (field, scope, key) =>
+  /^(?:\w[\w+-]*:\/\/|git@|github\.com\/|service:)/.test(textOf(field)) ? field : path(field, scope, key);
 const build = record({
   context: buildContext,
   additional_contexts: pipe(labels, dictionary(buildContext)),
@@ -127,17 +168,34 @@ const build = record({
   ulimits,
 });
 
-const hook = record({ command, ...all(text, 'image user working_dir'), ...all(flag, 'privileged per_replica'), environment: pairs(null) });
+const hook = record({
+  command,
+  ...all(text, 'image user working_dir'),
+  ...all(flag, 'privileged per_replica'),
+  environment: pairs(null),
+});
 const watch = defaults(
-  record({ path, ...all(text, 'action target'), ...all(oneOrMore(text), 'ignore include'), exec: defaults(hook, { command: null }), initial_sync: flag }),
+  record({
+    path,
+    ...all(text, 'action target'),
+    ...all(oneOrMore(text), 'ignore include'),
+    exec: defaults(hook, { command: null }),
+    initial_sync: flag,
+  }),
   { exec: { command: null } },
 );
 const throttles = list(record({ path: text, rate: bytes }));
 
 const service = record({
-  ...all(text, 'cgroup cgroup_parent container_name cpuset domainname hostname image ipc isolation mac_address network_mode pid platform'),
+  ...all(
+    text,
+    'cgroup cgroup_parent container_name cpuset domainname hostname image ipc isolation mac_address network_mode pid platform',
+  ),
   ...all(text, 'restart runtime stop_signal user userns_mode uts working_dir'),
-  ...all(texts, 'cap_add cap_drop device_cgroup_rules dns_opt expose external_links group_add links profiles security_opt volumes_from'),
+  ...all(
+    texts,
+    'cap_add cap_drop device_cgroup_rules dns_opt expose external_links group_add links profiles security_opt volumes_from',
+  ),
   ...all(flag, 'oom_kill_disable privileged read_only stdin_open tty use_api_socket'),
   ...all(kept(flag), 'attach init'),
   ...all(integer, 'cpu_count cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares oom_score_adj pids_limit'),
@@ -149,15 +207,28 @@ const service = record({
   ...all(list(defaults(hook, { command: null })), 'pre_start post_start pre_stop'),
   ...all(anything, 'credential_spec models provider'),
   develop: record({ watch: list(watch) }),
-  blkio_config: record({ weight: integer, weight_device: anything, ...all(throttles, 'device_read_bps device_read_iops device_write_bps device_write_iops') }),
+  blkio_config: record({
+    weight: integer,
+    weight_device: anything,
+    ...all(throttles, 'device_read_bps device_read_iops device_write_bps device_write_iops'),
+  }),
   build: under('context', build),
   configs: list(fileReference),
-  secrets: list(pipe(fileReference, (field) => withDefaults(field, { target: `/run/secrets/${textOf(child(field, 'source'))}` }))),
+  secrets: list(
+    pipe(fileReference, (field) => withDefaults(field, { target: `/run/secrets/${textOf(child(field, 'source'))}` })),
+  ),
   depends_on: named(
-    defaults(record({ condition: oneOf('service_started', 'service_healthy', 'service_completed_successfully'), restart: flag, required: kept(flag) }), {
-      condition: 'service_started',
-      required: true,
-    }),
+    defaults(
+      record({
+        condition: oneOf('service_started', 'service_healthy', 'service_completed_successfully'),
+        restart: flag,
+        required: kept(flag),
+      }),
+      {
+        condition: 'service_started',
+        required: true,
+      },
+    ),
   ),
   deploy,
   devices: list(short(expandDevice, record(all(text, 'source target permissions')))),
@@ -210,7 +281,13 @@ function shared(forms: Readonly<Record<string, Form>>): Form {
 /** The `device` of a volume that binds a folder is a path. */
 const localBind: Form = (field, scope, key) => {
   const [options, device] = [child(field, 'driver_opts'), child(field, 'driver_opts', 'device')];
-  if (options === undefined || device === undefined || child(field, 'driver')?.value !== 'local' || child(options, 'o')?.value !== 'bind') return field;
+  if (
+    options === undefined ||
+    device === undefined ||
+    child(field, 'driver')?.value !== 'local' ||
+    child(options, 'o')?.value !== 'bind'
+  )
+    return field;
   return withEntries(field, [['driver_opts', withEntries(options, [['device', path(device, scope, key)]])]]);
 };
 

@@ -3,7 +3,19 @@ import { dirname, join } from 'node:path';
 import type { TextFile } from '#core/node/read-text-file.ts';
 import type { Position } from '#core/node/user-files/problem.ts';
 import { readDotenv } from './dotenv.ts';
-import { child, entriesOf, type Field, FieldError, type Findings, isMapping, itemsOf, mapEntries, textOf, toJson, withEntries } from './field.ts';
+import {
+  child,
+  entriesOf,
+  type Field,
+  FieldError,
+  type Findings,
+  isMapping,
+  itemsOf,
+  mapEntries,
+  textOf,
+  toJson,
+  withEntries,
+} from './field.ts';
 import { interpolate, type Lookup } from './interpolation.ts';
 import { merge, settle } from './merge.ts';
 import { composeFile } from './schema.ts';
@@ -43,7 +55,10 @@ export function withVariables(context: Context, directory: string, files: readon
     readDotenv(readText(host, file, startOf(file)), file, variables, lookup, findings);
     context.environmentFiles.add(file);
   }
-  return { ...context, lookup: (name) => lookup(name) ?? (variables.has(name) ? textOf(variables.get(name)) : undefined) };
+  return {
+    ...context,
+    lookup: (name) => lookup(name) ?? (variables.has(name) ? textOf(variables.get(name)) : undefined),
+  };
 }
 
 export function parseFile(host: Host, file: string, at = startOf(file)): Field {
@@ -53,11 +68,18 @@ export function parseFile(host: Host, file: string, at = startOf(file)): Field {
 }
 
 /** `chain` holds the files that include these. */
-export function loadFiles(context: Context, files: readonly Field[], directory: string, chain: readonly string[] = []): Field {
+export function loadFiles(
+  context: Context,
+  files: readonly Field[],
+  directory: string,
+  chain: readonly string[] = [],
+): Field {
   const trees = files.map((file) => {
     const root = decode(context, file, directory);
     const services = child(root, 'services');
-    const extended = services && mapEntries(services, (service, name) => extend(context, root, service, [`${root.at.file ?? ''} ${name}`]));
+    const extended =
+      services &&
+      mapEntries(services, (service, name) => extend(context, root, service, [`${root.at.file ?? ''} ${name}`]));
     return include(context, withEntries(root, [['services', extended]]), chain);
   });
   return settle(trees.reduce((base, override) => merge(base, override, '')));
@@ -83,9 +105,15 @@ function extend(context: Context, root: Field, service: Field, chain: readonly s
   const [name, file] = [textOf(child(reference, 'service')), textOf(child(reference, 'file'))];
   const source = file === '' ? root : decode(context, parseFile(context.host, file, reference.at), dirname(file));
   const [base, id] = [child(source, 'services', name), `${source.at.file ?? ''} ${name}`];
-  if (base === undefined) throw new FieldError(reference.at, `extends: there is no service '${name}' in ${file || 'this file'}`);
-  if (chain.includes(id)) throw new FieldError(reference.at, `extends: ${name} extends itself; remove one of the references`);
-  const merged = merge(extend(context, source, base, [...chain, id]), withEntries(service, [['extends', undefined]]), 'services/service');
+  if (base === undefined)
+    throw new FieldError(reference.at, `extends: there is no service '${name}' in ${file || 'this file'}`);
+  if (chain.includes(id))
+    throw new FieldError(reference.at, `extends: ${name} extends itself; remove one of the references`);
+  const merged = merge(
+    extend(context, source, base, [...chain, id]),
+    withEntries(service, [['extends', undefined]]),
+    'services/service',
+  );
   return { ...merged, at: service.at };
 }
 
@@ -95,12 +123,14 @@ function include(context: Context, root: Field, chain: readonly string[]): Field
     const paths = itemsOf(child(entry, 'path')).map(textOf);
     const visited = [...chain, root.at.file ?? ''];
     if (paths[0] === undefined) throw new FieldError(entry.at, 'include: expected the path of a Compose file');
-    if (paths.some((file) => visited.includes(file))) throw new FieldError(entry.at, 'include: the file includes itself; remove this line');
+    if (paths.some((file) => visited.includes(file)))
+      throw new FieldError(entry.at, 'include: the file includes itself; remove this line');
     const directory = textOf(child(entry, 'project_directory')) || dirname(paths[0]);
     const inner = withVariables(context, directory, itemsOf(child(entry, 'env_file')).map(textOf));
     const files = paths.map((file) => parseFile(context.host, file, entry.at));
     const imported = mapEntries(loadFiles(inner, files, directory, visited), (section, key) => {
-      if (key === 'x-robonet') context.findings.error(section.at, 'x-robonet applies to the whole app; move it to the including file');
+      if (key === 'x-robonet')
+        context.findings.error(section.at, 'x-robonet applies to the whole app; move it to the including file');
       if (key !== 'services' && !RESOURCES.some((kind) => kind === key)) return undefined;
       return mapEntries(section, (each, name) => {
         const other = child(included, key, name);

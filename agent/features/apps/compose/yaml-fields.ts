@@ -13,40 +13,59 @@ const TIMESTAMP = /^(\d{4})-(\d\d?)-(\d\d?)(?:([Tt ])(\d\d?):(\d\d?):(\d\d?)(\.\
 
 export function parseFields(text: string, file: string): Field {
   const { document, errors, positionOf } = parseLeniently(text);
-  if (errors[0] !== undefined) throw new FieldError({ line: errors[0].line, column: errors[0].column, file }, errors[0].text);
+  if (errors[0] !== undefined)
+    throw new FieldError({ line: errors[0].line, column: errors[0].column, file }, errors[0].text);
   const anchors = new Map<string, { readonly field: Field; readonly size: number }>();
   let count = 0;
 
   const convert = (node: unknown, at: Position): Field => {
     if (isAlias(node)) {
       const anchor = anchors.get(node.source);
-      if (anchor === undefined) throw new FieldError(at, `no anchor &${node.source} is complete above this line; define it first, or quote the value`);
+      if (anchor === undefined)
+        throw new FieldError(
+          at,
+          `no anchor &${node.source} is complete above this line; define it first, or quote the value`,
+        );
       count += anchor.size;
-      if (count > FIELDS_MAX) throw new FieldError(at, `the aliases expand to more than ${String(FIELDS_MAX)} values; use fewer`);
+      if (count > FIELDS_MAX)
+        throw new FieldError(at, `the aliases expand to more than ${String(FIELDS_MAX)} values; use fewer`);
       return { ...anchor.field, at };
     }
     if (!isScalar(node) && !isSeq(node) && !isMap(node)) return { value: null, at };
     const before = count++;
     const content = isScalar(node)
       ? scalar(node)
-      : { value: isSeq(node) ? node.items.map((item) => convert(item, { ...positionOf(item), file })) : mapping(node.items) };
-    const field: Field = { ...content, at, tag: node.tag === '!reset' ? 'reset' : node.tag === '!override' ? 'override' : undefined };
+      : {
+          value: isSeq(node)
+            ? node.items.map((item) => convert(item, { ...positionOf(item), file }))
+            : mapping(node.items),
+        };
+    const field: Field = {
+      ...content,
+      at,
+      tag: node.tag === '!reset' ? 'reset' : node.tag === '!override' ? 'override' : undefined,
+    };
     if (node.anchor !== undefined) anchors.set(node.anchor, { field, size: count - before });
     return field;
   };
 
-  const mapping = (pairs: readonly { readonly key: unknown; readonly value: unknown }[]): ReadonlyMap<string, Field> => {
+  const mapping = (
+    pairs: readonly { readonly key: unknown; readonly value: unknown }[],
+  ): ReadonlyMap<string, Field> => {
     const entries = new Map<string, Field>();
     for (const { key, value } of pairs) {
       const at = { ...positionOf(key), file };
       const name = isScalar(key) ? scalarText(key) : convert(key, at).value;
-      if (typeof name !== 'string') throw new FieldError(at, 'a key must be text; put a value that starts with { or [ in quotes');
+      if (typeof name !== 'string')
+        throw new FieldError(at, 'a key must be text; put a value that starts with { or [ in quotes');
       const field = convert(value, at);
       if (name !== '<<') entries.set(name, field);
       else
         for (const source of isList(field.value) ? field.value : [field]) {
-          if (!isMapping(source.value)) throw new FieldError(at, '<< needs a mapping or a list of mappings, such as *defaults');
-          for (const [inherited, entry] of entriesOf(source)) if (!entries.has(inherited)) entries.set(inherited, entry);
+          if (!isMapping(source.value))
+            throw new FieldError(at, '<< needs a mapping or a list of mappings, such as *defaults');
+          for (const [inherited, entry] of entriesOf(source))
+            if (!entries.has(inherited)) entries.set(inherited, entry);
         }
     }
     return entries;
@@ -63,7 +82,8 @@ function parseLeniently(typed: string): YamlSource {
     const { text, document } = source;
     const { message = '', pos: [start = 0] = [] } = document.errors[0] ?? {};
     const nextLine = start + text.slice(start).search(/\S/);
-    const isContinuation = /^Missing closing ["']quote|sufficiently indented/.test(message) && /\n *$/.test(text.slice(0, nextLine));
+    const isContinuation =
+      /^Missing closing ["']quote|sufficiently indented/.test(message) && /\n *$/.test(text.slice(0, nextLine));
     const offset = message.startsWith('Comments must be separated') ? start : isContinuation ? nextLine : -1;
     if (offset < start || repairs === REPAIRS_MAX) return original;
     source = parseYaml(text.slice(0, offset) + ' '.repeat(32) + text.slice(offset));
@@ -80,9 +100,11 @@ function scalar(node: YamlScalar): Pick<Field, 'value' | 'spelling'> {
   const [, sign, magnitude] = INTEGER.exec(digits) ?? [];
   if (magnitude !== undefined) {
     const whole = BigInt(magnitude.replace(/^0(?=\d)/, '0o')) * (sign === '-' ? -1n : 1n);
-    if (whole < 2n ** 64n && whole >= -(2n ** 63n)) return { value: Number(whole), spelling: { typed, text: String(whole) } };
+    if (whole < 2n ** 64n && whole >= -(2n ** 63n))
+      return { value: Number(whole), spelling: { typed, text: String(whole) } };
   }
-  if (FLOAT.test(digits) && Number.isFinite(Number(digits))) return { value: Number(digits), spelling: { typed, text: floatText(Number(digits)) } };
+  if (FLOAT.test(digits) && Number.isFinite(Number(digits)))
+    return { value: Number(digits), spelling: { typed, text: floatText(Number(digits)) } };
   return timestamp(typed) ?? { value: typed };
 }
 
@@ -90,15 +112,24 @@ function scalar(node: YamlScalar): Pick<Field, 'value' | 'spelling'> {
 function floatText(value: number): string {
   const [mantissa = '', exponent = ''] = value.toExponential().split('e');
   if (Object.is(value, -0)) return '-0';
-  return Number(exponent) < -4 || Number(exponent) >= 6 ? `${mantissa}e${exponent.slice(0, 1)}${exponent.slice(1).padStart(2, '0')}` : String(value);
+  return Number(exponent) < -4 || Number(exponent) >= 6
+    ? `${mantissa}e${exponent.slice(0, 1)}${exponent.slice(1).padStart(2, '0')}`
+    : String(value);
 }
 
 function timestamp(typed: string): Pick<Field, 'value' | 'spelling'> | undefined {
-  const [, year, month = '', day = '', separator = ' ', hour = '', minute = '', second = '', fraction = '', zone] = TIMESTAMP.exec(typed) ?? [];
+  const [, year, month = '', day = '', separator = ' ', hour = '', minute = '', second = '', fraction = '', zone] =
+    TIMESTAMP.exec(typed) ?? [];
   if (year === undefined || (separator === ' ') !== (zone === undefined)) return undefined;
   const pad = (parts: readonly string[]): string[] => parts.map((part) => part.padStart(2, '0'));
-  const [date, time] = [pad([year, month, day]).join('-'), pad([hour, minute, second]).join(':') + fraction.replace(/\.?0*$/, '')];
+  const [date, time] = [
+    pad([year, month, day]).join('-'),
+    pad([hour, minute, second]).join(':') + fraction.replace(/\.?0*$/, ''),
+  ];
   if (new Date(`${date}T${time}Z`).getUTCDate() !== Number(day)) return undefined;
   const offset = zone === undefined || zone === 'Z' ? undefined : zone.replace(':', '');
-  return { value: `${date}T${time}${zone ?? 'Z'}`, spelling: { typed, text: `${date} ${time} ${offset ?? '+0000'} ${offset ?? 'UTC'}` } };
+  return {
+    value: `${date}T${time}${zone ?? 'Z'}`,
+    spelling: { typed, text: `${date} ${time} ${offset ?? '+0000'} ${offset ?? 'UTC'}` },
+  };
 }

@@ -31,13 +31,18 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
   const mounts = new Mounts(draft, settings);
   const services = entriesOf(child(model, 'services')).filter(([, service]) => runs(draft, service));
   const running = new Set(services.map(([name]) => name));
-  const containers = Object.fromEntries(services.map(([name, service]) => [name, containerOf(draft, mounts, name, service, running)]));
+  const containers = Object.fromEntries(
+    services.map(([name, service]) => [name, containerOf(draft, mounts, name, service, running)]),
+  );
   const pulls = (service: Field, policies: RegExp): boolean =>
     policies.test(textOf(child(service, 'pull_policy'))) && draft.take(service, 'pull_policy') !== undefined;
-  const alwaysPulled = services.filter(([, service]) => !pulls(service, /^missing$/) && pulls(service, /^always$/)).map(([name]) => name);
+  const alwaysPulled = services
+    .filter(([, service]) => !pulls(service, /^missing$/) && pulls(service, /^always$/))
+    .map(([name]) => name);
   checkNetworks(draft);
   for (const [name, service] of services) {
-    if (!containerName.safeParse(name).success) findings.error(service.at, 'expected a name of at most 63 letters, digits, dots, dashes and underscores');
+    if (!containerName.safeParse(name).success)
+      findings.error(service.at, 'expected a name of at most 63 letters, digits, dots, dashes and underscores');
     reportUnused(draft, service);
   }
   for (const [, resource] of RESOURCES.flatMap((kind) => entriesOf(child(model, kind)))) {
@@ -46,15 +51,22 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
     reportUnused(draft, resource);
   }
   const models = child(model, 'models');
-  if (models !== undefined) findings.warn(models.at, 'models is not applied: it needs Docker; run the model as a service with an image');
+  if (models !== undefined)
+    findings.warn(models.at, 'models is not applied: it needs Docker; run the model as a service with an image');
   for (const [volume, { field }] of settings.volumes)
-    if (!mounts.volumes.has(volume)) findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
-  if (services.length === 0) findings.error(model.at, 'no service is enabled; add one under `services:`, or choose a profile with --profile');
-  if (settings.replicas > 1 && mounts.volumes.size > 0) findings.error(settings.field.at, 'an app with volumes has one replica; remove `replicas`');
+    if (!mounts.volumes.has(volume))
+      findings.error(field.at, `the app has no volume ${volume}; choose from: ${[...mounts.volumes].join(', ')}`);
+  if (services.length === 0)
+    findings.error(model.at, 'no service is enabled; add one under `services:`, or choose a profile with --profile');
+  if (settings.replicas > 1 && mounts.volumes.size > 0)
+    findings.error(settings.field.at, 'an app with volumes has one replica; remove `replicas`');
 
   const name = appName(textOf(child(model, 'name')));
-  if (!serviceName.safeParse(name).success) findings.error(model.at, `the name ${name} is longer than 40 characters; choose another with --name`);
-  const volumes = [...mounts.volumes].map((volume) => [volume, { copies: settings.volumes.get(volume)?.copies ?? settings.copies }] as const);
+  if (!serviceName.safeParse(name).success)
+    findings.error(model.at, `the name ${name} is longer than 40 characters; choose another with --name`);
+  const volumes = [...mounts.volumes].map(
+    (volume) => [volume, { copies: settings.volumes.get(volume)?.copies ?? settings.copies }] as const,
+  );
   const { on, needs, replicas, startPeriodMs } = settings;
   const given = {
     containers,
@@ -68,8 +80,18 @@ export function appOf(project: Project, host: Host, findings: Findings): App | u
   };
   if (findings.errors.length > 0) return undefined;
   const { data, error } = serviceSpec.safeParse(given);
-  for (const { path, message } of error?.issues ?? []) findings.error(settings.field.at, `${path.join('.')}: ${message}`);
-  return data && { name, spec: { ...data, containers }, uploads: mounts.uploads, seeds: mounts.seeds, privateValues: draft.privateValues, alwaysPulled };
+  for (const { path, message } of error?.issues ?? [])
+    findings.error(settings.field.at, `${path.join('.')}: ${message}`);
+  return (
+    data && {
+      name,
+      spec: { ...data, containers },
+      uploads: mounts.uploads,
+      seeds: mounts.seeds,
+      privateValues: draft.privateValues,
+      alwaysPulled,
+    }
+  );
 }
 
 /** A project's name may have underscores, and a host name may not. */
@@ -84,9 +106,14 @@ function publishOf(given: Field | undefined, containers: Containers): unknown {
 }
 
 function runs(draft: Draft, service: Field): boolean {
-  const [count] = [draft.take(service, 'scale'), draft.take(service, 'deploy', 'replicas')].filter((field) => field !== undefined);
+  const [count] = [draft.take(service, 'scale'), draft.take(service, 'deploy', 'replicas')].filter(
+    (field) => field !== undefined,
+  );
   if (child(service, 'deploy', 'mode')?.value === 'replicated') draft.take(service, 'deploy', 'mode');
   if (count !== undefined && Number(count.value) > 1)
-    draft.findings.warn(count.at, 'one container of this service runs; to run the whole app on several nodes, set `replicas` under x-robonet');
+    draft.findings.warn(
+      count.at,
+      'one container of this service runs; to run the whole app on several nodes, set `replicas` under x-robonet',
+    );
   return numberOf(count) !== 0;
 }

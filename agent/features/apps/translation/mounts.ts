@@ -32,16 +32,22 @@ export class Mounts {
   constructor(draft: Draft, settings: Settings) {
     this.#draft = draft;
     this.#settings = settings;
-    for (const mount of entriesOf(child(draft.project.model, 'services')).flatMap(([, service]) => itemsOf(child(service, 'volumes')))) {
+    for (const mount of entriesOf(child(draft.project.model, 'services')).flatMap(([, service]) =>
+      itemsOf(child(service, 'volumes')),
+    )) {
       const source = child(mount, 'source');
-      if (source?.isRelative === true && child(mount, 'read_only')?.value !== true) this.#written.add(cleanPath(textOf(source)));
+      if (source?.isRelative === true && child(mount, 'read_only')?.value !== true)
+        this.#written.add(cleanPath(textOf(source)));
     }
   }
 
   /** Each mount with the item that it comes from. */
   of(name: string, service: Field): (readonly [Field, ContainerMount])[] {
     const draft = this.#draft;
-    const each = (items: readonly Field[], convert: (item: Field) => ContainerMount): (readonly [Field, ContainerMount])[] =>
+    const each = (
+      items: readonly Field[],
+      convert: (item: Field) => ContainerMount,
+    ): (readonly [Field, ContainerMount])[] =>
       items.flatMap((item) => draft.findings.attempt(() => [[item, convert(item)] as const]) ?? []);
     const mounts = [
       ...this.#volumesOf(name, service),
@@ -56,44 +62,76 @@ export class Mounts {
     const draft = this.#draft;
     const inherited = itemsOf(draft.take(service, 'volumes_from')).flatMap((item) => {
       const [other, mode] = splitOnce(textOf(item));
-      if (other === 'container') draft.findings.error(item.at, 'volumes_from can name only a service of this app; mount a named volume in both');
+      if (other === 'container')
+        draft.findings.error(item.at, 'volumes_from can name only a service of this app; mount a named volume in both');
       return this.#volumesOf(other, child(draft.project.model, 'services', other)).map(
-        ([, mount]) => [item, mode === 'ro' && mount.type !== 'tmpfs' && mount.type !== 'text' ? { ...mount, readOnly: true } : mount] as const,
+        ([, mount]) =>
+          [
+            item,
+            mode === 'ro' && mount.type !== 'tmpfs' && mount.type !== 'text' ? { ...mount, readOnly: true } : mount,
+          ] as const,
       );
     });
     return [
       ...inherited,
-      ...itemsOf(child(service, 'volumes')).flatMap((item) => draft.findings.attempt(() => [[item, this.#mount(name, item)] as const]) ?? []),
+      ...itemsOf(child(service, 'volumes')).flatMap(
+        (item) => draft.findings.attempt(() => [[item, this.#mount(name, item)] as const]) ?? [],
+      ),
     ];
   }
 
   #mount(service: string, item: Field): ContainerMount {
     const draft = this.#draft;
-    const [type, source, target] = [textOf(draft.take(item, 'type')), draft.take(item, 'source'), textOf(draft.take(item, 'target'))];
+    const [type, source, target] = [
+      textOf(draft.take(item, 'type')),
+      draft.take(item, 'source'),
+      textOf(draft.take(item, 'target')),
+    ];
     const access = { target, readOnly: draft.take(item, 'read_only') && true };
     // Neither has an effect on Debian, with Docker or without.
     for (const keys of [['consistency'], ['bind', 'selinux']]) draft.take(item, ...keys);
-    if (type === 'tmpfs') return { type, target, sizeBytes: numberOf(draft.take(item, 'tmpfs', 'size')), mode: numberOf(draft.take(item, 'tmpfs', 'mode')) };
+    if (type === 'tmpfs')
+      return {
+        type,
+        target,
+        sizeBytes: numberOf(draft.take(item, 'tmpfs', 'size')),
+        mode: numberOf(draft.take(item, 'tmpfs', 'mode')),
+      };
     if (type === 'bind' && source !== undefined) return this.#bind(item, source, access);
-    if (type !== 'volume') throw new FieldError(item.at, `a mount of type ${type} is not supported; use volume, bind or tmpfs`);
+    if (type !== 'volume')
+      throw new FieldError(item.at, `a mount of type ${type} is not supported; use volume, bind or tmpfs`);
     const noCopy = draft.take(item, 'volume', 'nocopy') && true;
     if (source === undefined) return { type, source: this.#volumeName(service + target, 'anon.'), ...access, noCopy };
 
     const key = textOf(source);
     const volume = child(draft.project.model, 'volumes', key);
     const [driver, options, external] = ['driver', 'driver_opts', 'external'].map((each) => draft.take(volume, each));
-    const [kind, flags, device] = [textOf(child(options, 'type')), textOf(child(options, 'o')), child(options, 'device')];
+    const [kind, flags, device] = [
+      textOf(child(options, 'type')),
+      textOf(child(options, 'o')),
+      child(options, 'device'),
+    ];
     if (device !== undefined && /\br?bind\b/.test(flags)) return this.#bind(item, device, access);
     if (kind === 'tmpfs') return this.#tmpfs(options ?? item, target, flags);
     const foreign = options ?? (driver?.value === 'local' ? undefined : driver);
     if (foreign !== undefined)
-      throw new FieldError(foreign.at, 'volume drivers and network shares are not supported; mount the share on a node, and use its path');
+      throw new FieldError(
+        foreign.at,
+        'volume drivers and network shares are not supported; mount the share on a node, and use its path',
+      );
     if (external !== undefined)
-      draft.findings.warn(external.at, `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`robonet volume import\``);
+      draft.findings.warn(
+        external.at,
+        `Docker's volume is not used, and the app's own ${key} starts empty; bring the data with \`robonet volume import\``,
+      );
     return { type, source: this.#volumeName(key), ...access, noCopy };
   }
 
-  #bind(item: Field, source: Field, access: { readonly target: string; readonly readOnly: boolean | undefined }): ContainerMount {
+  #bind(
+    item: Field,
+    source: Field,
+    access: { readonly target: string; readonly readOnly: boolean | undefined },
+  ): ContainerMount {
     const draft = this.#draft;
     const { host, findings, project } = draft;
     const path = cleanPath(textOf(source));
@@ -107,10 +145,14 @@ export class Mounts {
       return { type: 'host', source: path, ...access, propagation };
     }
     const [kind, shown] = [host.kindOf(path), relative(project.directory, path) || '.'];
-    if (draft.take(item, 'bind', 'create_host_path') !== undefined && kind === 'missing') throw new FieldError(item.at, `${shown} does not exist; create it`);
+    if (draft.take(item, 'bind', 'create_host_path') !== undefined && kind === 'missing')
+      throw new FieldError(item.at, `${shown} does not exist; create it`);
     if (kind === 'file') {
       if (access.readOnly !== true)
-        findings.warn(item.at, `${shown} is copied, and changes by the container are not kept; add :ro, or mount its folder to keep them`);
+        findings.warn(
+          item.at,
+          `${shown} is copied, and changes by the container are not kept; add :ro, or mount its folder to keep them`,
+        );
       const isPrivate = project.environmentFiles.has(path);
       return isPrivate
         ? { type: 'text', target: access.target, content: draft.conceal(readText(host, path, item.at), shown) }
@@ -122,11 +164,19 @@ export class Mounts {
         item.at,
         `${shown} is stored apart from ${relative(project.directory, enclosing) || '.'}, so that mount does not show its changes; mount only one of them if it must`,
       );
-    if (kind === 'folder' && !this.#written.has(path)) return { type: 'files', source: this.#upload(path, item), ...access };
+    if (kind === 'folder' && !this.#written.has(path))
+      return { type: 'files', source: this.#upload(path, item), ...access };
     const volume = this.#volumeName(shown, 'dir.');
-    if (kind === 'missing' && (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path)))
-      findings.warn(item.at, `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`);
-    if (kind === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true) this.seeds.set(volume, this.#local(path, item));
+    if (
+      kind === 'missing' &&
+      (!this.#written.has(path) || /[^/.]\.(?:conf|cfg|ini|json|toml|xml|ya?ml|sh|sql)$/.test(path))
+    )
+      findings.warn(
+        item.at,
+        `${shown} does not exist, so the container gets an empty folder, as in Docker; create it first`,
+      );
+    if (kind === 'folder' && this.#settings.volumes.get(volume)?.isEmpty !== true)
+      this.seeds.set(volume, this.#local(path, item));
     // An empty one gets the image's files and their owner, so that the image's user can write to it.
     return { type: 'volume', source: volume, ...access };
   }
@@ -134,8 +184,14 @@ export class Mounts {
   #tmpfs(item: Field, target: string, flags: string): ContainerMount {
     const options = new Map(flags.split(',').map((option) => splitOnce(option, '=')));
     const [sizeBytes, mode] = [bytesOf(options.get('size') ?? ''), options.get('mode')];
-    const others = [...options.keys()].filter((key) => !['', 'rw', 'mode', 'nosuid', 'nodev'].includes(key) && (key !== 'size' || sizeBytes === undefined));
-    if (others.length > 0) this.#draft.findings.warn(item.at, `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes and mode`);
+    const others = [...options.keys()].filter(
+      (key) => !['', 'rw', 'mode', 'nosuid', 'nodev'].includes(key) && (key !== 'size' || sizeBytes === undefined),
+    );
+    if (others.length > 0)
+      this.#draft.findings.warn(
+        item.at,
+        `the tmpfs options ${others.join(', ')} are not applied; use only size in bytes and mode`,
+      );
     return { type: 'tmpfs', target, sizeBytes, mode: mode === undefined ? undefined : Number.parseInt(mode, 8) };
   }
 
@@ -147,7 +203,8 @@ export class Mounts {
     const target = given.startsWith('/') ? given : `${kind === 'secrets' ? '/run/secrets' : ''}/${given}`;
     const [file, variable, content] = ['file', 'environment', 'content'].map((key) => draft.take(declared, key));
     if (file !== undefined && kind === 'configs') {
-      if (draft.host.kindOf(textOf(file)) === 'missing') throw new FieldError(file.at, `${textOf(file)} does not exist; create it`);
+      if (draft.host.kindOf(textOf(file)) === 'missing')
+        throw new FieldError(file.at, `${textOf(file)} does not exist; create it`);
       return { type: 'files', source: this.#upload(textOf(file), file), target, readOnly: true };
     }
     const contentOf = (): ContainerValue => {
@@ -157,8 +214,13 @@ export class Mounts {
         return { secret };
       }
       if (content !== undefined) return draft.valueOf(content, name);
-      const value = file === undefined ? draft.project.lookup(textOf(variable)) : readText(draft.host, textOf(file), file.at);
-      if (value === undefined) throw new FieldError((variable ?? item).at, `${name} has no value; give it a file, or set its variable in .env`);
+      const value =
+        file === undefined ? draft.project.lookup(textOf(variable)) : readText(draft.host, textOf(file), file.at);
+      if (value === undefined)
+        throw new FieldError(
+          (variable ?? item).at,
+          `${name} has no value; give it a file, or set its variable in .env`,
+        );
       return draft.conceal(value, name);
     };
     const mode = draft.take(item, 'mode');
@@ -173,14 +235,18 @@ export class Mounts {
   #local(path: string, { at }: Field): LocalPath {
     const exposed = [...this.#draft.project.environmentFiles].find((file) => file.startsWith(`${path}/`));
     if (exposed !== undefined)
-      this.#draft.findings.warn(at, `this folder contains ${basename(exposed)}, whose copy other members can read; mount only what the app needs`);
+      this.#draft.findings.warn(
+        at,
+        `this folder contains ${basename(exposed)}, whose copy other members can read; mount only what the app needs`,
+      );
     return { path, at };
   }
 
   /** Depends on nothing but `origin`, so that no edit of another mount hands a container different data. */
   #volumeName(origin: string, prefix = ''): string {
     const plain = prefix + origin.replaceAll('/', '.');
-    const isFaithful = /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));
+    const isFaithful =
+      /^[a-z\d][\w.-]{0,62}$/i.test(plain) && (prefix === '' ? !/^(?:dir|anon)\./.test(plain) : !origin.includes('.'));
     const digest = createHash('sha256')
       .update(prefix + origin)
       .digest('hex')

@@ -14,8 +14,14 @@ export function networkOf(draft: Draft, mode: Field): ContainerSpec['network'] {
   const [, kind, other] = /^(service|container):(.*)$/.exec(text) ?? [];
   // `bridge`, `default` or the name of a network.
   if (other === undefined) return undefined;
-  const container = servicesOf(draft).find(([name, service]) => (kind === 'service' ? name : textOf(child(service, 'container_name'))) === other)?.[0];
-  if (container === undefined) throw new FieldError(mode.at, `${other} is not part of this app; add it to this file, and write network_mode: service:NAME`);
+  const container = servicesOf(draft).find(
+    ([name, service]) => (kind === 'service' ? name : textOf(child(service, 'container_name'))) === other,
+  )?.[0];
+  if (container === undefined)
+    throw new FieldError(
+      mode.at,
+      `${other} is not part of this app; add it to this file, and write network_mode: service:NAME`,
+    );
   return { container };
 }
 
@@ -41,8 +47,10 @@ export function portsOf(draft: Draft, items: readonly Field[]): readonly Port[] 
     for (const key of ['mode', 'name', 'app_protocol']) draft.take(item, key);
     const range = portRange(published || '0');
     if (range === undefined) throw new FieldError(item.at, 'published: expected a port from 1 to 65535');
-    if (protocol !== 'tcp' && protocol !== 'udp') throw new FieldError(item.at, `${protocol} ports cannot be published; use network_mode: host`);
-    if (range.count > 1) draft.findings.warn(item.at, `only port ${String(range.first)} of the range is used; name one port`);
+    if (protocol !== 'tcp' && protocol !== 'udp')
+      throw new FieldError(item.at, `${protocol} ports cannot be published; use network_mode: host`);
+    if (range.count > 1)
+      draft.findings.warn(item.at, `only port ${String(range.first)} of the range is used; name one port`);
     const container = Number(draft.take(item, 'target')?.value);
     return {
       host: range.first || undefined,
@@ -52,17 +60,22 @@ export function portsOf(draft: Draft, items: readonly Field[]): readonly Port[] 
     };
   });
   const ranges: Port[] = [];
-  for (const group of Map.groupBy(ports, (port) => [port.protocol, port.address, port.host && port.host - port.container].join()).values()) {
+  for (const group of Map.groupBy(ports, (port) =>
+    [port.protocol, port.address, port.host && port.host - port.container].join(),
+  ).values()) {
     const start = ranges.length;
     for (const port of group.sort((a, b) => a.container - b.container)) {
       const last = ranges.length > start && port.host !== undefined ? ranges.at(-1) : undefined;
-      if (last !== undefined && last.container + (last.count ?? 1) === port.container) last.count = (last.count ?? 1) + 1;
+      if (last !== undefined && last.container + (last.count ?? 1) === port.container)
+        last.count = (last.count ?? 1) + 1;
       else ranges.push(port);
     }
   }
   // The first port stays first, because the app's link leads to it.
   const rank = ({ container, count = 1, protocol }: Port): number =>
-    ports.findIndex((port) => port.protocol === protocol && port.container >= container && port.container < container + count);
+    ports.findIndex(
+      (port) => port.protocol === protocol && port.container >= container && port.container < container + count,
+    );
   return ranges.sort((a, b) => rank(a) - rank(b));
 }
 
@@ -71,15 +84,23 @@ export function checkNetworks(draft: Draft): void {
   for (const [name, network] of networks) {
     const [driver, external] = ['driver', 'external', 'attachable'].map((key) => draft.take(network, key));
     if (driver !== undefined && !['bridge', 'overlay'].includes(textOf(driver)))
-      draft.findings.error(driver.at, `the network driver ${textOf(driver)} is not supported; publish the ports, or use network_mode: host`);
+      draft.findings.error(
+        driver.at,
+        `the network driver ${textOf(driver)} is not supported; publish the ports, or use network_mode: host`,
+      );
     if (external !== undefined)
-      draft.findings.warn(external.at, `the network ${name} is not shared with other apps; reach them at NAME.local and their published ports`);
+      draft.findings.warn(
+        external.at,
+        `the network ${name} is not shared with other apps; reach them at NAME.local and their published ports`,
+      );
   }
   const joined = servicesOf(draft)
     .map(([name, service]) => ({ name, field: child(service, 'networks') }))
     .filter(({ field }) => entriesOf(field).length > 0);
   for (const [index, { name, field }] of joined.entries()) {
-    const apart = joined.slice(0, index).find((other) => !entriesOf(field).some(([network]) => child(other.field, network) !== undefined));
+    const apart = joined
+      .slice(0, index)
+      .find((other) => !entriesOf(field).some(([network]) => child(other.field, network) !== undefined));
     if (field !== undefined && apart !== undefined)
       return draft.findings.warn(
         field.at,

@@ -30,13 +30,22 @@ export interface Settings {
   readonly volumes: ReadonlyMap<string, VolumeSettings>;
 }
 
-export const numberOf = (field: Field | undefined): number | undefined => (field === undefined ? undefined : Number(textOf(field)));
-export const millisecondsOf = (field: Field | undefined): number | undefined => field && Math.round((nanosecondsOf(textOf(field)) ?? 0) / 1e6);
+export const numberOf = (field: Field | undefined): number | undefined =>
+  field === undefined ? undefined : Number(textOf(field));
+export const millisecondsOf = (field: Field | undefined): number | undefined =>
+  field && Math.round((nanosecondsOf(textOf(field)) ?? 0) / 1e6);
 
 export function readSettings(model: Field, findings: Findings): Settings {
   const empty = { at: model.at, value: null };
-  const field = findings.attempt(() => form(child(model, 'x-robonet') ?? empty, { directory: '/', home: '/', findings }, 'x-robonet')) ?? empty;
-  const volume = (entry: Field): VolumeSettings => ({ field: entry, copies: numberOf(child(entry, 'copies')), isEmpty: child(entry, 'empty')?.value === true });
+  const field =
+    findings.attempt(() =>
+      form(child(model, 'x-robonet') ?? empty, { directory: '/', home: '/', findings }, 'x-robonet'),
+    ) ?? empty;
+  const volume = (entry: Field): VolumeSettings => ({
+    field: entry,
+    copies: numberOf(child(entry, 'copies')),
+    isEmpty: child(entry, 'empty')?.value === true,
+  });
   return {
     field,
     on: itemsOf(child(field, 'on')).map(textOf),

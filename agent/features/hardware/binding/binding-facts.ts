@@ -14,7 +14,9 @@ import type { HardwareRecord } from '#agent/features/hardware/facts/facts.ts';
 /** Name and value of the anchor; empty where the machine has none. */
 export function bindingFacts(record: HardwareRecord): ReadonlyMap<string, string> {
   const anchor =
-    record.virtualisation === 'container' ? lanAnchor(record) : (boardAnchor(record) ?? networkAnchor(record) ?? diskAnchor(record) ?? lanAnchor(record));
+    record.virtualisation === 'container'
+      ? lanAnchor(record)
+      : (boardAnchor(record) ?? networkAnchor(record) ?? diskAnchor(record) ?? lanAnchor(record));
   return new Map(anchor === undefined ? [] : [anchor]);
 }
 
@@ -23,8 +25,10 @@ type Anchor = readonly [name: string, value: string];
 function boardAnchor(record: HardwareRecord): Anchor | undefined {
   if (record.serial !== null) return ['board serial', record.serial];
   if (record.dmi.productUuid !== null) return ['product UUID', record.dmi.productUuid];
-  if (record.dmi.boardSerial !== null) return ['board serial', `${record.dmi.vendor ?? ''} ${record.dmi.boardSerial}`.trim()];
-  if (record.dmi.productSerial !== null) return ['product serial', `${record.dmi.vendor ?? ''} ${record.dmi.productSerial}`.trim()];
+  if (record.dmi.boardSerial !== null)
+    return ['board serial', `${record.dmi.vendor ?? ''} ${record.dmi.boardSerial}`.trim()];
+  if (record.dmi.productSerial !== null)
+    return ['product serial', `${record.dmi.vendor ?? ''} ${record.dmi.productSerial}`.trim()];
   return undefined;
 }
 

@@ -48,21 +48,35 @@ test('another board serial is another binding, in digest and in secret', async (
   expect(before.kind).toBe('soft');
   expect(crypto.equal(before.digest, after.digest)).toBe(false);
   expect(crypto.equal(before.secret, after.secret)).toBe(false);
-  expect([before.facts.get('board serial'), after.facts.get('board serial')]).toEqual(['100000003d1e6c5f', '10000000c0ffee42']);
+  expect([before.facts.get('board serial'), after.facts.get('board serial')]).toEqual([
+    '100000003d1e6c5f',
+    '10000000c0ffee42',
+  ]);
 });
 
 test('each kind of machine has its anchor: board serial, product UUID, nothing for a container', async () => {
   expect(await anchorOf('raspberry-pi-3b')).toEqual(['soft', [['board serial', '00000000a1f3b21c']]]);
-  expect(await anchorOf('generic-x86-64-mini-pc')).toEqual(['soft', [['product UUID', '4c3f9d02-51ae-11ee-9d41-78af081f2c00']]]);
-  expect(await anchorOf('virtual-machine')).toEqual(['soft', [['product UUID', '9b1f6a52-7c0e-4e38-8b3d-5a2c91d40e77']]]);
+  expect(await anchorOf('generic-x86-64-mini-pc')).toEqual([
+    'soft',
+    [['product UUID', '4c3f9d02-51ae-11ee-9d41-78af081f2c00']],
+  ]);
+  expect(await anchorOf('virtual-machine')).toEqual([
+    'soft',
+    [['product UUID', '9b1f6a52-7c0e-4e38-8b3d-5a2c91d40e77']],
+  ]);
   expect(await anchorOf('container')).toEqual(['none', []]);
 });
 
 test('without a serial the built-in network card is the anchor, without that the card, without that nothing', async () => {
-  expect([...(await bound('auto', { '/proc/device-tree/serial-number': null })).facts]).toEqual([['built-in MAC address', 'dc:a6:32:1e:6c:50']]);
+  expect([...(await bound('auto', { '/proc/device-tree/serial-number': null })).facts]).toEqual([
+    ['built-in MAC address', 'dc:a6:32:1e:6c:50'],
+  ]);
   stageFacts(directory, { '/sys/class/net/eth0': null, '/sys/class/net/wlan0/addr_assign_type': '1\n' });
   expect([...(await bound('auto')).facts.keys()]).toEqual(['identifier of the card']);
-  expect(await bound('auto', { '/sys/block': null, '/sys/class/net': null })).toMatchObject({ kind: 'none', digest: new Uint8Array(32) });
+  expect(await bound('auto', { '/sys/block': null, '/sys/class/net': null })).toMatchObject({
+    kind: 'none',
+    digest: new Uint8Array(32),
+  });
 });
 
 test('factory defaults are not identities', async () => {
@@ -70,7 +84,10 @@ test('factory defaults are not identities', async () => {
     '/proc/device-tree/serial-number': '0000000000000000\0',
     '/sys/class/dmi/id/product_uuid': '03000200-0400-0500-0006-000700080009\n',
   });
-  stageFacts(directory, { '/sys/class/dmi/id/board_serial': 'Default string\n', '/sys/class/dmi/id/product_serial': 'To be filled by O.E.M.\n' });
+  stageFacts(directory, {
+    '/sys/class/dmi/id/board_serial': 'Default string\n',
+    '/sys/class/dmi/id/product_serial': 'To be filled by O.E.M.\n',
+  });
   expect([...(await bound('soft')).facts.keys()]).toEqual(['built-in MAC address']);
 });
 
@@ -99,11 +116,17 @@ test('an OTP device key binds where it is written, and auto prefers it to the se
 test('an OTP memory of zeros is no key, and asking for it names the cause', async () => {
   stageFacts(directory, { '/sys/bus/nvmem/devices/rpi-otp-private0/nvmem': '\0'.repeat(32) });
   expect((await bound('auto')).kind).toBe('soft');
-  await expect(bound('otp')).rejects.toMatchObject({ name: 'Fault', code: 'RN-AGENT-060', message: expect.stringContaining('no device key has been written') });
+  await expect(bound('otp')).rejects.toMatchObject({
+    name: 'Fault',
+    code: 'RN-AGENT-060',
+    message: expect.stringContaining('no device key has been written'),
+  });
 });
 
 test('what vcmailbox prints is the same key as in nvmem; anything else is none', () => {
-  const words = [0x40, 0x80000000, 0x30081, 0x28, 0x80000028, 0, 8, ...ROWS, 0].map((word) => `0x${word.toString(16).padStart(8, '0')}`);
+  const words = [0x40, 0x80000000, 0x30081, 0x28, 0x80000028, 0, 8, ...ROWS, 0].map(
+    (word) => `0x${word.toString(16).padStart(8, '0')}`,
+  );
   expect(Buffer.from(parseMailbox(words.join(' ')) ?? []).toString('hex')).toBe(KEY);
   expect(parseMailbox(words.with(1, '0x80000001').join(' '))).toBeNull();
   expect(parseMailbox('')).toBeNull();
@@ -111,5 +134,8 @@ test('what vcmailbox prints is the same key as in nvmem; anything else is none',
 });
 
 test('staged facts never reach for the TPM of the machine that runs the test', async () => {
-  await expect(bound('tpm')).rejects.toMatchObject({ code: 'RN-AGENT-060', message: expect.stringContaining('there is no TPM 2.0') });
+  await expect(bound('tpm')).rejects.toMatchObject({
+    code: 'RN-AGENT-060',
+    message: expect.stringContaining('there is no TPM 2.0'),
+  });
 });

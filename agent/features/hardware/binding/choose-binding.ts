@@ -39,11 +39,17 @@ export async function chooseBinding(policy: BindingPolicy, sources: BindingSourc
   for (const kind of ['tpm', 'otp'] as const) {
     const answer = await compute(kind, sources);
     if (!('unavailable' in answer))
-      return { binding: answer, reason: `bound to the ${kind === 'tpm' ? 'TPM' : 'OTP device key'}, the strongest binding available` };
+      return {
+        binding: answer,
+        reason: `bound to the ${kind === 'tpm' ? 'TPM' : 'OTP device key'}, the strongest binding available`,
+      };
     tried.push(answer.unavailable);
   }
   if (record.virtualisation === 'container')
-    return { binding: noBinding, reason: 'not bound: a container has no hardware of its own, and its address changes when it is recreated' };
+    return {
+      binding: noBinding,
+      reason: 'not bound: a container has no hardware of its own, and its address changes when it is recreated',
+    };
   const soft = softBinding(sources.crypto, record);
   if ('unavailable' in soft) return { binding: noBinding, reason: `not bound: ${soft.unavailable}` };
   return { binding: soft, reason: `bound to the ${[...soft.facts.keys()].join(', ')} (${tried.join('; ')})` };
@@ -51,11 +57,18 @@ export async function chooseBinding(policy: BindingPolicy, sources: BindingSourc
 
 async function named(kind: BindingKind, sources: BindingSources): Promise<BindingChoice> {
   const answer = await compute(kind, sources);
-  if ('unavailable' in answer) throw new Fault('RN-AGENT-060', `hardware binding "${kind}" is not possible: ${answer.unavailable}`);
-  return { binding: answer, reason: kind === 'none' ? 'not bound, as configured' : `bound by "${kind}", as configured` };
+  if ('unavailable' in answer)
+    throw new Fault('RN-AGENT-060', `hardware binding "${kind}" is not possible: ${answer.unavailable}`);
+  return {
+    binding: answer,
+    reason: kind === 'none' ? 'not bound, as configured' : `bound by "${kind}", as configured`,
+  };
 }
 
-async function compute(kind: BindingKind, { root, crypto, tpmPath }: BindingSources): Promise<HardwareBinding | Unavailable> {
+async function compute(
+  kind: BindingKind,
+  { root, crypto, tpmPath }: BindingSources,
+): Promise<HardwareBinding | Unavailable> {
   switch (kind) {
     case 'none':
       return noBinding;

@@ -22,10 +22,20 @@ const MAILBOX_ARGUMENTS = ['0x00030081', '40', '40', '0', '8', '0', '0', '0', '0
 /** The binding to this board's OTP key, or why there is none. */
 export async function otpBinding(crypto: CryptoPort, root: FactsRoot): Promise<HardwareBinding | Unavailable> {
   const key = nvmemKey(root) ?? (root.staged ? null : await mailboxKey());
-  if (key === null) return { unavailable: 'the board has no readable OTP device key (Raspberry Pi 4 and later, with the kernel of Raspberry Pi OS, as root)' };
-  if (key.every((byte) => byte === 0)) return { unavailable: 'no device key has been written to OTP memory; rpi-otp-private-key writes one, permanently' };
+  if (key === null)
+    return {
+      unavailable:
+        'the board has no readable OTP device key (Raspberry Pi 4 and later, with the kernel of Raspberry Pi OS, as root)',
+    };
+  if (key.every((byte) => byte === 0))
+    return { unavailable: 'no device key has been written to OTP memory; rpi-otp-private-key writes one, permanently' };
   const digest = crypto.sha256(utf8('robonet:hw:otp\0'), crypto.hmac(key, utf8('public')));
-  return { kind: 'otp', digest, secret: crypto.hmac(key, utf8('robonet:hw:otp secret')), facts: new Map([['OTP device key', hex(digest.subarray(0, 8))]]) };
+  return {
+    kind: 'otp',
+    digest,
+    secret: crypto.hmac(key, utf8('robonet:hw:otp secret')),
+    facts: new Map([['OTP device key', hex(digest.subarray(0, 8))]]),
+  };
 }
 
 /** Words as the firmware counts them, most significant byte first, so that both routes give the same key. */
@@ -42,7 +52,9 @@ async function mailboxKey(): Promise<Uint8Array | null> {
   const program = existsSync('/dev/vcio') ? MAILBOX_PATHS.find((path) => existsSync(path)) : undefined;
   if (program === undefined) return null;
   const output = await new Promise<string>((resolve) => {
-    execFile(program, MAILBOX_ARGUMENTS, { timeout: limits.reportTimeoutMs, maxBuffer: 4_096 }, (error, stdout) => resolve(error === null ? stdout : ''));
+    execFile(program, MAILBOX_ARGUMENTS, { timeout: limits.reportTimeoutMs, maxBuffer: 4_096 }, (error, stdout) =>
+      resolve(error === null ? stdout : ''),
+    );
   });
   return parseMailbox(output);
 }

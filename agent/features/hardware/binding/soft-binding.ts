@@ -10,12 +10,18 @@ import { bindingFacts } from './binding-facts.ts';
 import type { Unavailable } from './unavailable.ts';
 
 /** HB0: bound to nothing. */
-export const noBinding: HardwareBinding = { kind: 'none', digest: new Uint8Array(32), secret: new Uint8Array(32), facts: new Map() };
+export const noBinding: HardwareBinding = {
+  kind: 'none',
+  digest: new Uint8Array(32),
+  secret: new Uint8Array(32),
+  facts: new Map(),
+};
 
 /** HB1: bound to the machine's anchor, or why there is none. */
 export function softBinding(crypto: CryptoPort, record: HardwareRecord): HardwareBinding | Unavailable {
   const facts = bindingFacts(record);
-  if (facts.size === 0) return { unavailable: 'the machine has no serial number, no permanent network address and no disk identifier' };
+  if (facts.size === 0)
+    return { unavailable: 'the machine has no serial number, no permanent network address and no disk identifier' };
   const text = [...facts].map(([name, value]) => `${name}\0${value}\n`).join('');
   return {
     kind: 'soft',

@@ -36,7 +36,16 @@ async function softwareTpm(name: string): Promise<{ path: string; process: Child
   spawnSync('mkdir', ['-p', state]);
   const child = spawn(
     'swtpm',
-    ['socket', '--tpm2', '--tpmstate', `dir=${state}`, '--server', `type=unixio,path=${path}`, '--flags', 'not-need-init,startup-clear'],
+    [
+      'socket',
+      '--tpm2',
+      '--tpmstate',
+      `dir=${state}`,
+      '--server',
+      `type=unixio,path=${path}`,
+      '--flags',
+      'not-need-init,startup-clear',
+    ],
     {
       stdio: 'ignore',
     },
@@ -88,12 +97,18 @@ describe.skipIf(!hasSwtpm)('with a software TPM (skipped where the package swtpm
   test('auto prefers the TPM, and the loaded key is flushed each time (a TPM has room for three)', async () => {
     const { path } = await softwareTpm('a');
     for (let round = 0; round < 3; round += 1) {
-      const child = await chooseBinding('auto', { root: openFacts(`${fixturesDirectory}generic-x86-64-mini-pc`), crypto, tpmPath: path });
+      const child = await chooseBinding('auto', {
+        root: openFacts(`${fixturesDirectory}generic-x86-64-mini-pc`),
+        crypto,
+        tpmPath: path,
+      });
       expect(child.binding.kind).toBe('tpm');
       expect(child.reason).toContain('TPM');
       const { openTpm } = await import('./tpm-device.ts');
       const device = await openTpm(path);
-      const loaded = parsePrimary(parseResponse(await device.exchange(createHmacPrimary(new Uint8Array(32))))?.body ?? new Uint8Array(0));
+      const loaded = parsePrimary(
+        parseResponse(await device.exchange(createHmacPrimary(new Uint8Array(32))))?.body ?? new Uint8Array(0),
+      );
       await device.close();
       expect(loaded?.handle).toBe(0x8000_0000 + round); // only this test's own keys stay loaded
     }
@@ -101,11 +116,19 @@ describe.skipIf(!hasSwtpm)('with a software TPM (skipped where the package swtpm
 });
 
 test('a TPM that is not there, hangs up, or answers garbage is unavailable with its reason', async () => {
-  expect(await tpmBinding(crypto, join(directory, 'absent'))).toMatchObject({ unavailable: expect.stringContaining('cannot be opened') });
-  const answers: (Buffer | null)[] = [Buffer.from('80010000000a00000101', 'hex'), Buffer.from('80010000000a00000000', 'hex'), null];
+  expect(await tpmBinding(crypto, join(directory, 'absent'))).toMatchObject({
+    unavailable: expect.stringContaining('cannot be opened'),
+  });
+  const answers: (Buffer | null)[] = [
+    Buffer.from('80010000000a00000101', 'hex'),
+    Buffer.from('80010000000a00000000', 'hex'),
+    null,
+  ];
   for (const [index, answer] of answers.entries()) {
     const path = join(directory, `fake-${index}.sock`);
-    const server = createServer((socket) => socket.once('data', () => (answer === null ? socket.destroy() : socket.write(answer))));
+    const server = createServer((socket) =>
+      socket.once('data', () => (answer === null ? socket.destroy() : socket.write(answer))),
+    );
     servers.push(server);
     await new Promise<void>((resolve) => server.listen(path, resolve));
     const expected = ['refused with code 0x101', 'malformed key', 'connection closed'][index];

@@ -63,10 +63,14 @@ export function parseResponse(bytes: Uint8Array): TpmResponse | undefined {
 }
 
 /** Handle and public area of a created key. */
-export function parsePrimary(body: Uint8Array): { readonly handle: number; readonly publicArea: Uint8Array } | undefined {
+export function parsePrimary(
+  body: Uint8Array,
+): { readonly handle: number; readonly publicArea: Uint8Array } | undefined {
   if (body.length < 8) return undefined;
   const publicArea = sizedAt(body, 8);
-  return publicArea === undefined ? undefined : { handle: new DataView(body.buffer, body.byteOffset).getUint32(0), publicArea };
+  return publicArea === undefined
+    ? undefined
+    : { handle: new DataView(body.buffer, body.byteOffset).getUint32(0), publicArea };
 }
 
 /** The digest of an HMAC answer. */

@@ -42,11 +42,16 @@ async function openSocket(path: string): Promise<TpmDevice> {
           socket.removeAllListeners('data').removeAllListeners('error').removeAllListeners('close');
           finish();
         };
-        const timer = setTimeout(() => end(() => reject(new Error(`no answer within ${limits.tpmCommandMs / 1_000} s`))), limits.tpmCommandMs);
+        const timer = setTimeout(
+          () => end(() => reject(new Error(`no answer within ${limits.tpmCommandMs / 1_000} s`))),
+          limits.tpmCommandMs,
+        );
         socket.on('data', (part: Buffer) => {
           answer = Buffer.concat([answer, part]);
-          if (answer.length > limits.tpmResponseBytesMax) end(() => reject(new Error(`answer exceeds ${limits.tpmResponseBytesMax} bytes`)));
-          else if (answer.length >= 10 && answer.length >= answer.readUInt32BE(2)) end(() => resolve(new Uint8Array(answer)));
+          if (answer.length > limits.tpmResponseBytesMax)
+            end(() => reject(new Error(`answer exceeds ${limits.tpmResponseBytesMax} bytes`)));
+          else if (answer.length >= 10 && answer.length >= answer.readUInt32BE(2))
+            end(() => resolve(new Uint8Array(answer)));
         });
         socket.once('error', (error) => end(() => reject(error)));
         socket.once('close', () => end(() => reject(new Error('connection closed'))));

@@ -103,9 +103,13 @@ test('the clock is right when any time service says so, and a container says not
   expect(new Sensors(staged({ '/robonet-facts/clock': 'yes\n' })).read().clockSynchronised).toBe(true);
   expect(new Sensors(staged({ '/robonet-facts/clock': 'no\n' })).read().clockSynchronised).toBe(false);
   // chrony has set it, while timesyncd lies there unused.
-  expect(new Sensors(staged({ '/robonet-facts/clock': 'yes\n', '/run/systemd/timesync/x': '' })).read().clockSynchronised).toBe(true);
   expect(
-    new Sensors(staged({ '/robonet-facts/clock': 'no\n', '/run/systemd/container': 'lxc\n', '/run/systemd/timesync': null })).read().clockSynchronised,
+    new Sensors(staged({ '/robonet-facts/clock': 'yes\n', '/run/systemd/timesync/x': '' })).read().clockSynchronised,
+  ).toBe(true);
+  expect(
+    new Sensors(
+      staged({ '/robonet-facts/clock': 'no\n', '/run/systemd/container': 'lxc\n', '/run/systemd/timesync': null }),
+    ).read().clockSynchronised,
   ).toBe(null);
 });
 
@@ -117,7 +121,8 @@ test('a report is fetched in the background, once per interval, and a program th
     const subject = new BackgroundReport(argv, 60_000);
     expect(subject.current()).toBe(null);
     await new Promise((resolve) => setTimeout(resolve, 50));
-    for (let turn = 0; turn < 100 && subject.current() === null; turn += 1) await new Promise((resolve) => setTimeout(resolve, 20));
+    for (let turn = 0; turn < 100 && subject.current() === null; turn += 1)
+      await new Promise((resolve) => setTimeout(resolve, 20));
     return subject.current();
   };
   expect(await report(['/bin/echo', 'yes'])).toBe('yes');

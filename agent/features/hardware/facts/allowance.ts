@@ -24,7 +24,9 @@ export function readAllowance(root: FactsRoot): Allowance {
   }
   for (const at of groupsOf(root, 'memory')) memory.push(...bytes(root.text(`${at}/memory.limit_in_bytes`)));
   for (const at of groupsOf(root, 'cpu'))
-    processors.push(...share(root.text(`${at}/cpu.cfs_quota_us`) ?? undefined, root.text(`${at}/cpu.cfs_period_us`) ?? undefined));
+    processors.push(
+      ...share(root.text(`${at}/cpu.cfs_quota_us`) ?? undefined, root.text(`${at}/cpu.cfs_period_us`) ?? undefined),
+    );
   for (const at of groupsOf(root, 'cpuset')) processors.push(...listed(root.text(`${at}/cpuset.effective_cpus`)));
   return {
     memoryBytes: memory.length === 0 ? null : Math.min(...memory),
@@ -41,7 +43,9 @@ export function allowedMemoryLeft(root: FactsRoot, limitBytes: number): number |
   ] as const)
     for (const at of groupsOf(root, controller)) {
       const [used] = bytes(root.text(`${at}/${current}`));
-      const [droppable] = bytes(new RegExp(`^${file} (\\d+)$`, 'm').exec(root.text(`${at}/memory.stat`) ?? '')?.[1] ?? null);
+      const [droppable] = bytes(
+        new RegExp(`^${file} (\\d+)$`, 'm').exec(root.text(`${at}/memory.stat`) ?? '')?.[1] ?? null,
+      );
       const [own] = bytes(root.text(`${at}/${controller === '' ? 'memory.max' : 'memory.limit_in_bytes'}`));
       if (used !== undefined && own === limitBytes) left.push(Math.max(0, limitBytes - used + (droppable ?? 0)));
     }

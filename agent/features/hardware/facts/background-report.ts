@@ -20,7 +20,8 @@ export class BackgroundReport {
 
   /** Null until a first report has come, and after one that failed. */
   current(): string | null {
-    if (this.#argv !== null && !this.#running && performance.now() - this.#askedAt >= this.#intervalMs) this.#ask(this.#argv);
+    if (this.#argv !== null && !this.#running && performance.now() - this.#askedAt >= this.#intervalMs)
+      this.#ask(this.#argv);
     return this.#report;
   }
 
@@ -51,5 +52,10 @@ export function runProbe(
   timeoutMs: number,
   done: (error: { readonly killed?: boolean | undefined } | null, stdout: string, stderr: string) => void,
 ): void {
-  execFile(program, words, { timeout: timeoutMs, killSignal: 'SIGKILL', env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } }, done).unref();
+  execFile(
+    program,
+    words,
+    { timeout: timeoutMs, killSignal: 'SIGKILL', env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } },
+    done,
+  ).unref();
 }

@@ -118,7 +118,8 @@ function stagedFacts(directory: string, statePath: string): FactsRoot {
   const files = filesUnder(directory);
   const space = (): Space | null => {
     const [bytes, freeBytes] = (files.text('/robonet-facts/space') ?? '').split(/\s+/).map(Number);
-    if (bytes === undefined || freeBytes === undefined || !Number.isFinite(bytes) || !Number.isFinite(freeBytes)) return null;
+    if (bytes === undefined || freeBytes === undefined || !Number.isFinite(bytes) || !Number.isFinite(freeBytes))
+      return null;
     return { bytes, freeBytes };
   };
   const measure: Measure = () => {
@@ -146,7 +147,10 @@ const VCGENCMD_PATHS = ['/usr/bin/vcgencmd', '/opt/vc/bin/vcgencmd'];
 function machineFacts(statePath: string): FactsRoot {
   const files = filesUnder('');
   const vcgencmd = existsSync('/dev/vcio') ? VCGENCMD_PATHS.find((path) => existsSync(path)) : undefined;
-  const firmware = new BackgroundReport(vcgencmd === undefined ? null : [vcgencmd, 'get_throttled'], limits.firmwareReportMs);
+  const firmware = new BackgroundReport(
+    vcgencmd === undefined ? null : [vcgencmd, 'get_throttled'],
+    limits.firmwareReportMs,
+  );
   const clock = new BackgroundReport(clockQuestion(), limits.clockReportMs);
   const filesystems = new Filesystems({ ...files, statePath }, measureMachine());
   return {
@@ -177,7 +181,9 @@ function machineFacts(statePath: string): FactsRoot {
  * `adjtimex` but in no file.
  */
 function clockQuestion(): readonly string[] | null {
-  if (existsSync('/run/systemd/system') && existsSync('/usr/bin/timedatectl')) return ['/usr/bin/timedatectl', 'show', '--property=NTPSynchronized', '--value'];
-  if (existsSync('/usr/bin/chronyc')) return ['/bin/sh', '-c', 'if /usr/bin/chronyc -n waitsync 1 >/dev/null; then echo yes; else echo no; fi'];
+  if (existsSync('/run/systemd/system') && existsSync('/usr/bin/timedatectl'))
+    return ['/usr/bin/timedatectl', 'show', '--property=NTPSynchronized', '--value'];
+  if (existsSync('/usr/bin/chronyc'))
+    return ['/bin/sh', '-c', 'if /usr/bin/chronyc -n waitsync 1 >/dev/null; then echo yes; else echo no; fi'];
   return null;
 }

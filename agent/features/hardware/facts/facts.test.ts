@@ -36,14 +36,28 @@ function card(name: string, mac: string, more: FactChanges = {}): FactChanges {
 test('an empty folder is a machine without facts: nothing is guessed and nothing fails', async () => {
   const root = openFacts(directory);
   const record = readHardware(root);
-  expect(record).toMatchObject({ model: null, serial: null, memoryBytes: 0, disks: [], interfaces: [], gpu: null, devices: [] });
-  expect(await readCapabilities(root, '1.2.3')).toMatchObject({ agentVersion: '1.2.3', storage: { kind: 'unknown', bytes: 0 }, skills: ['code-execution'] });
+  expect(record).toMatchObject({
+    model: null,
+    serial: null,
+    memoryBytes: 0,
+    disks: [],
+    interfaces: [],
+    gpu: null,
+    devices: [],
+  });
+  expect(await readCapabilities(root, '1.2.3')).toMatchObject({
+    agentVersion: '1.2.3',
+    storage: { kind: 'unknown', bytes: 0 },
+    skills: ['code-execution'],
+  });
   expect(readConditions(root, identifyProfile(record).profile, [], 0)).toEqual([]);
 });
 
 test('bridges, container pairs, tunnels and the loopback are no cards of the machine', () => {
   const root = openFacts(`${fixturesDirectory}generic-x86-64-mini-pc`);
-  expect(readHardware(root).interfaces).toEqual([{ name: 'enp1s0', mac: '78:af:08:1f:2c:11', bus: 'built-in', permanent: true }]);
+  expect(readHardware(root).interfaces).toEqual([
+    { name: 'enp1s0', mac: '78:af:08:1f:2c:11', bus: 'built-in', permanent: true },
+  ]);
 });
 
 test('in a namespace the pair that leads to the LAN is the card, and stacked interfaces are not', () => {
@@ -54,7 +68,9 @@ test('in a namespace the pair that leads to the LAN is the card, and stacked int
     ...card('veth12ab', '02:00:00:00:00:08'),
     ...card('docker0', '02:00:00:00:00:09', { 'bridge/forward_delay': '0\n' }),
   });
-  expect(readHardware(root).interfaces).toEqual([{ name: 'eth0', mac: '02:00:00:00:00:05', bus: 'virtual', permanent: false }]);
+  expect(readHardware(root).interfaces).toEqual([
+    { name: 'eth0', mac: '02:00:00:00:00:05', bus: 'virtual', permanent: false },
+  ]);
 });
 
 test('disks are told apart by what they are made of, and the root disk by its mount', () => {
@@ -104,7 +120,10 @@ test("a file that a container has from its host is not one of the node's disks",
 });
 
 test('the innermost, latest mount holds a path', () => {
-  const root = staged({ '/proc/mounts': 'rootfs / rootfs rw 0 0\n/dev/a / ext4 ro 0 0\n/dev/b /var ext4 rw 0 0\n/dev/c /var/lib/robonet2 ext4 ro 0 0\n' });
+  const root = staged({
+    '/proc/mounts':
+      'rootfs / rootfs rw 0 0\n/dev/a / ext4 ro 0 0\n/dev/b /var ext4 rw 0 0\n/dev/c /var/lib/robonet2 ext4 ro 0 0\n',
+  });
   expect(mountOf(readMounts(root), '/var/lib/robonet')).toMatchObject({ source: '/dev/b', readOnly: false });
   expect(mountOf(readMounts(root), '/etc')).toMatchObject({ source: '/dev/a', readOnly: true });
 });
@@ -121,7 +140,10 @@ test.each([
 });
 
 test('skills follow devices: an accelerator means inference, a codec is no camera', () => {
-  const none = staged({ '/sys/class/video4linux/video10/name': 'bcm2835-codec-decode\n', '/sys/class/drm/card0/device/vendor': '0x8086\n' });
+  const none = staged({
+    '/sys/class/video4linux/video10/name': 'bcm2835-codec-decode\n',
+    '/sys/class/drm/card0/device/vendor': '0x8086\n',
+  });
   const agent = { profile: 'x', agentVersion: '1', space: null, allowance: { memoryBytes: null, cores: null } };
   expect(judgeCapabilities(readHardware(none), agent).skills).toEqual(['code-execution']);
   const some = staged({
@@ -174,7 +196,9 @@ test('this machine can be read, whatever it is', async () => {
 test('names that firmware gives are made fit to print, and their number and length are bounded', () => {
   const many = Object.assign(
     {},
-    ...Array.from({ length: 40 }, (_, index) => card(`eth${index}`, `02:00:00:00:01:${(index + 16).toString(16)}`, { 'device/uevent': '' })),
+    ...Array.from({ length: 40 }, (_, index) =>
+      card(`eth${index}`, `02:00:00:00:01:${(index + 16).toString(16)}`, { 'device/uevent': '' }),
+    ),
   );
   const root = staged({ ...many, '/proc/device-tree/model': `Evil\u001b[2J Board\n${'x'.repeat(500)}\0` });
   const record = readHardware(root);

@@ -17,7 +17,13 @@ const MOUNTS = `1 0 179:2 / / ro - ext4 /dev/mmcblk0p2 rw
 const usage = (rest = {}) => ({ bytes: 100, usedBytes: 10, freeBytes: 90, inodes: 100, freeInodes: 90, ...rest });
 
 function machine(measure) {
-  const root = { mounts: MOUNTS, touched: [], statePath: '/var/lib/robonet', text: () => root.mounts, exists: (path) => root.touched.push(path) > 0 };
+  const root = {
+    mounts: MOUNTS,
+    touched: [],
+    statePath: '/var/lib/robonet',
+    text: () => root.mounts,
+    exists: (path) => root.touched.push(path) > 0,
+  };
   const filesystems = new Filesystems(root, measure, 0);
   return {
     root,
@@ -34,12 +40,23 @@ test('each file system with data is measured once, and nothing touches a path on
   const measured = [];
   const { root, filesystems } = machine((path, isRemote) => (measured.push([path, isRemote]), usage()));
   filesystems.read();
-  expect(Object.fromEntries(measured)).toEqual({ '/': false, '/home/pi/My Disk': false, '/tank': false, '/mnt/nas': true, '/mnt/nas/usb': true });
+  expect(Object.fromEntries(measured)).toEqual({
+    '/': false,
+    '/home/pi/My Disk': false,
+    '/tank': false,
+    '/mnt/nas': true,
+    '/mnt/nas/usb': true,
+  });
   expect(root.touched.filter((path) => path.startsWith('/mnt'))).toEqual([]);
 });
 
 test('a disk that is full, out of inodes, closed, hung or newly read-only is named', () => {
-  const found = { '/': usage({ freeInodes: 0 }), '/home/pi/My Disk': 'denied', '/tank': usage({ freeBytes: 0 }), '/mnt/nas': 'hung' };
+  const found = {
+    '/': usage({ freeInodes: 0 }),
+    '/home/pi/My Disk': 'denied',
+    '/tank': usage({ freeBytes: 0 }),
+    '/mnt/nas': 'hung',
+  };
   const { root, problems } = machine((path) => found[path] ?? usage());
   expect(problems()).toEqual([
     'critical DISK_FULL /',
@@ -54,5 +71,7 @@ test('a disk that is full, out of inodes, closed, hung or newly read-only is nam
 test('a remote measurement returns at once, and later agrees with a local one', async () => {
   const measure = measureMachine();
   expect(measure(tmpdir(), true)).toBe('pending');
-  await vi.waitFor(() => expect(measure(tmpdir(), true)).toMatchObject({ bytes: measure(tmpdir(), false).bytes }), { timeout: 20_000 });
+  await vi.waitFor(() => expect(measure(tmpdir(), true)).toMatchObject({ bytes: measure(tmpdir(), false).bytes }), {
+    timeout: 20_000,
+  });
 });

@@ -15,7 +15,8 @@ const FILESYSTEMS_MAX = 64;
 const KERNEL_TYPES =
   /^(autofs|binfmt_misc|bpf|cgroup2?|configfs|debugfs|devpts|devtmpfs|efivarfs|fusectl|hugetlbfs|mqueue|nfsd|nsfs|proc|pstore|ramfs|rootfs|rpc_pipefs|securityfs|selinuxfs|sysfs|tracefs|overlay|fuse\.(lxcfs|portal|gvfsd-fuse|fuse-overlayfs))$/;
 /** The kernel answers for these from memory. Any other type may wait for a server or a program. */
-const LOCAL_TYPES = /^(ext[234]|xfs|btrfs|f2fs|zfs|bcachefs|vfat|exfat|ntfs3|hfsplus|jfs|ubifs|tmpfs|overlay|rootfs|squashfs|erofs|iso9660|autofs)$/;
+const LOCAL_TYPES =
+  /^(ext[234]|xfs|btrfs|f2fs|zfs|bcachefs|vfat|exfat|ntfs3|hfsplus|jfs|ubifs|tmpfs|overlay|rootfs|squashfs|erofs|iso9660|autofs)$/;
 const SYSTEM_PLACES = /^\/(dev|proc|sys|run(?!\/media\/))(\/|$)/;
 const CONTAINER_PLACES = /\/(docker|containers|kubelet)\//;
 /** The agent's unit has no capabilities. This one may pass through any folder, and write nothing. */
@@ -76,17 +77,23 @@ export class Filesystems {
     const state = mountOf(mounts, this.#root.statePath);
     const remote = mounts.filter(({ type }) => !LOCAL_TYPES.test(type) && !KERNEL_TYPES.test(type));
     // Reaching a mount point walks through the mounts above it.
-    const isRemote = ({ at }: Mount): boolean => at !== '/' && remote.some((other) => other.at !== '/' && (at === other.at || at.startsWith(`${other.at}/`)));
+    const isRemote = ({ at }: Mount): boolean =>
+      at !== '/' && remote.some((other) => other.at !== '/' && (at === other.at || at.startsWith(`${other.at}/`)));
     // A hardened unit sees one file system at many places; its real mount point shows the whole of it.
     const distinct = [...Map.groupBy(mounts, ({ device }) => device).values()].flatMap((places) => {
       const mount = places.find(({ at }) => at === '/') ?? places.find(({ isWhole }) => isWhole) ?? places[0];
       const holdsState = state !== undefined && places.includes(state);
       return mount !== undefined && (holdsState || holdsData(mount)) ? [{ mount, holdsState }] : [];
     });
-    const watched = distinct.filter(({ mount, holdsState }) => holdsState || !mount.readOnly || this.#wereWritable.has(mount.device));
+    const watched = distinct.filter(
+      ({ mount, holdsState }) => holdsState || !mount.readOnly || this.#wereWritable.has(mount.device),
+    );
     const before = this.#wereWritable;
-    this.#wereWritable = new Set(watched.flatMap(({ mount: { device, readOnly } }) => (!readOnly || before.has(device) ? [device] : [])));
-    if (mounts.length === 0) return [{ mount: '/', holdsState: true, turnedReadOnly: false, usage: this.#measure('/', false) }];
+    this.#wereWritable = new Set(
+      watched.flatMap(({ mount: { device, readOnly } }) => (!readOnly || before.has(device) ? [device] : [])),
+    );
+    if (mounts.length === 0)
+      return [{ mount: '/', holdsState: true, turnedReadOnly: false, usage: this.#measure('/', false) }];
     return watched
       .filter(({ mount }) => isRemote(mount) || !isFileMount(this.#root, mount))
       .slice(0, FILESYSTEMS_MAX)
@@ -124,11 +131,15 @@ export function measureMachine(): Measure {
 }
 
 /** Returns the last result at once, and runs `stat` again if that is too old. */
-function inBackground(everyMs: number, wrap: (command: readonly string[]) => readonly string[]): (path: string) => Measurement {
+function inBackground(
+  everyMs: number,
+  wrap: (command: readonly string[]) => readonly string[],
+): (path: string) => Measurement {
   const entries = new Map<string, { last: Measurement; askedAt: number; isRunning: boolean }>();
   return (path) => {
     const now = performance.now();
-    for (const [other, { askedAt, isRunning }] of entries) if (!isRunning && now - askedAt > 5 * everyMs) entries.delete(other);
+    for (const [other, { askedAt, isRunning }] of entries)
+      if (!isRunning && now - askedAt > 5 * everyMs) entries.delete(other);
     const entry = entries.get(path) ?? { last: 'pending', askedAt: -Infinity, isRunning: false };
     entries.set(path, entry);
     if (entry.isRunning) return now - entry.askedAt > PROBE_TIMEOUT_MS ? 'hung' : entry.last;
@@ -138,7 +149,10 @@ function inBackground(everyMs: number, wrap: (command: readonly string[]) => rea
     runProbe(program, words, PROBE_TIMEOUT_MS, (error, stdout, stderr) => {
       const [bsize = 0, blocks = 0, bfree = 0, bavail = 0, files = 0, ffree = 0] = stdout.split(' ').map(Number);
       const failure = error?.killed === true ? 'hung' : stderr.includes('Permission denied') ? 'denied' : 'failed';
-      Object.assign(entry, { isRunning: false, last: error === null ? usageOf({ bsize, blocks, bfree, bavail, files, ffree }) : failure });
+      Object.assign(entry, {
+        isRunning: false,
+        last: error === null ? usageOf({ bsize, blocks, bfree, bavail, files, ffree }) : failure,
+      });
     });
     return entry.last;
   };
@@ -155,11 +169,30 @@ function measureLocal(path: string): Measurement {
   }
 }
 
-function usageOf({ bsize, blocks, bfree, bavail, files, ffree }: Record<'bsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree', number>): Usage {
-  return { bytes: blocks * bsize, usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize, inodes: files, freeInodes: Math.min(files, ffree) };
+function usageOf({
+  bsize,
+  blocks,
+  bfree,
+  bavail,
+  files,
+  ffree,
+}: Record<'bsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree', number>): Usage {
+  return {
+    bytes: blocks * bsize,
+    usedBytes: (blocks - bfree) * bsize,
+    freeBytes: bavail * bsize,
+    inodes: files,
+    freeInodes: Math.min(files, ffree),
+  };
 }
 
 /** As `df` and `df -i` count. */
-export function percentUsed({ usedBytes, freeBytes, inodes, freeInodes }: Usage): { readonly space: number; readonly inodes: number } {
-  return { space: (100 * usedBytes) / (usedBytes + freeBytes || 1), inodes: inodes === 0 ? 0 : (100 * (inodes - freeInodes)) / inodes };
+export function percentUsed({ usedBytes, freeBytes, inodes, freeInodes }: Usage): {
+  readonly space: number;
+  readonly inodes: number;
+} {
+  return {
+    space: (100 * usedBytes) / (usedBytes + freeBytes || 1),
+    inodes: inodes === 0 ? 0 : (100 * (inodes - freeInodes)) / inodes,
+  };
 }

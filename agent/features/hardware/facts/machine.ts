@@ -24,7 +24,8 @@ export function readRecord(root: FactsRoot): HardwareRecord {
       .split('\0')
       .filter((entry) => entry !== '')
       .slice(0, limits.compatibleMax),
-    serial: usableSerial(deviceTree(root, 'serial-number')) ?? usableSerial(root.text('/sys/devices/soc0/serial_number')),
+    serial:
+      usableSerial(deviceTree(root, 'serial-number')) ?? usableSerial(root.text('/sys/devices/soc0/serial_number')),
     dmi: {
       vendor: dmi(root, 'sys_vendor'),
       product: dmi(root, 'product_name'),
@@ -72,7 +73,11 @@ function usableSerial(text: string | null): string | null {
 }
 
 /** UUIDs that whole product lines share. */
-const SHARED_UUIDS = new Set(['03000200-0400-0500-0006-000700080009', '12345678-1234-5678-90ab-cddeefaabbcc', 'fefefefe-fefe-fefe-fefe-fefefefefefe']);
+const SHARED_UUIDS = new Set([
+  '03000200-0400-0500-0006-000700080009',
+  '12345678-1234-5678-90ab-cddeefaabbcc',
+  'fefefefe-fefe-fefe-fefe-fefefefefefe',
+]);
 
 function usableUuid(text: string | null): string | null {
   const uuid = text?.toLowerCase() ?? '';
@@ -114,7 +119,9 @@ const ARM_PARTS = new Map([
 function cpuModel(cpuinfo: string): string | null {
   const named = cleanName(/^model name\s*:\s*(.+)$/m.exec(cpuinfo)?.[1] ?? null);
   if (named !== null) return named;
-  const parts = new Set([...cpuinfo.matchAll(/^CPU part\s*:\s*(0x[0-9a-f]+)$/gm)].map((match) => ARM_PARTS.get(match[1] ?? '') ?? ''));
+  const parts = new Set(
+    [...cpuinfo.matchAll(/^CPU part\s*:\s*(0x[0-9a-f]+)$/gm)].map((match) => ARM_PARTS.get(match[1] ?? '') ?? ''),
+  );
   parts.delete('');
   return parts.size === 0 ? null : [...parts].sort().join(' + ');
 }
@@ -127,7 +134,10 @@ function coreCount(cpuinfo: string): number {
 function maxMhz(root: FactsRoot): number | null {
   let fastest = 0;
   for (const policy of root.list('/sys/devices/system/cpu/cpufreq')) {
-    fastest = Math.max(fastest, Number(root.text(`/sys/devices/system/cpu/cpufreq/${policy}/cpuinfo_max_freq`) ?? 0) || 0);
+    fastest = Math.max(
+      fastest,
+      Number(root.text(`/sys/devices/system/cpu/cpufreq/${policy}/cpuinfo_max_freq`) ?? 0) || 0,
+    );
   }
   return fastest === 0 ? null : Math.round(fastest / 1_000);
 }
@@ -144,7 +154,10 @@ function pageBytes(root: FactsRoot): number | null {
 }
 
 /** Machine, virtual machine or container. */
-export function readVirtualisation(root: FactsRoot, cpuinfo: string): { virtualisation: Virtualisation; virtualiser: string | null } {
+export function readVirtualisation(
+  root: FactsRoot,
+  cpuinfo: string,
+): { virtualisation: Virtualisation; virtualiser: string | null } {
   const environment = root.text('/proc/1/environ') ?? '';
   const manager =
     root.text('/run/systemd/container') ??
@@ -155,17 +168,24 @@ export function readVirtualisation(root: FactsRoot, cpuinfo: string): { virtuali
   if (manager !== undefined && manager !== '') return { virtualisation: 'container', virtualiser: manager };
   if (root.exists('/.dockerenv')) return { virtualisation: 'container', virtualiser: 'docker' };
   if (root.exists('/run/.containerenv')) return { virtualisation: 'container', virtualiser: 'podman' };
-  const vendor = [dmi(root, 'sys_vendor'), dmi(root, 'product_name'), dmi(root, 'bios_vendor'), dmi(root, 'board_vendor')].join(' ');
+  const vendor = [
+    dmi(root, 'sys_vendor'),
+    dmi(root, 'product_name'),
+    dmi(root, 'bios_vendor'),
+    dmi(root, 'board_vendor'),
+  ].join(' ');
   const named =
     /QEMU|KVM|VMware|VirtualBox|innotek|Xen|Parallels|bhyve|Google Compute|Amazon EC2|OpenStack|Bochs|DigitalOcean|Hetzner|Apple Virtualization/i.exec(
       vendor,
     )?.[0];
   if (named !== undefined) return { virtualisation: 'vm', virtualiser: named };
-  if (/Microsoft Corporation/.test(vendor) && /Virtual Machine/.test(vendor)) return { virtualisation: 'vm', virtualiser: 'Hyper-V' };
+  if (/Microsoft Corporation/.test(vendor) && /Virtual Machine/.test(vendor))
+    return { virtualisation: 'vm', virtualiser: 'Hyper-V' };
   const hypervisor = root.text('/sys/hypervisor/type');
   if (hypervisor !== null) return { virtualisation: 'vm', virtualiser: hypervisor };
   const model = deviceTree(root, 'model') ?? '';
-  if (/^linux,dummy-virt|QEMU|crosvm/i.test(`${deviceTree(root, 'compatible') ?? ''} ${model}`)) return { virtualisation: 'vm', virtualiser: 'QEMU' };
+  if (/^linux,dummy-virt|QEMU|crosvm/i.test(`${deviceTree(root, 'compatible') ?? ''} ${model}`))
+    return { virtualisation: 'vm', virtualiser: 'QEMU' };
   if (/^flags\s*:.*\bhypervisor\b/m.test(cpuinfo)) return { virtualisation: 'vm', virtualiser: null };
   return { virtualisation: 'none', virtualiser: null };
 }

@@ -30,7 +30,14 @@ export function readMounts(root: MountSource): readonly Mount[] {
       const [, , device = '', top, at] = left?.split(' ') ?? [];
       const [type = '', source, options] = right?.split(' ') ?? [];
       if (at !== undefined && source !== undefined && options !== undefined)
-        mounts.push({ at: unescaped(at), source, type, device, isWhole: top === '/', readOnly: options.split(',').includes('ro') });
+        mounts.push({
+          at: unescaped(at),
+          source,
+          type,
+          device,
+          isWhole: top === '/',
+          readOnly: options.split(',').includes('ro'),
+        });
     }
     return mounts;
   }

@@ -20,7 +20,9 @@ export class Sensors {
     this.#contained = readVirtualisation(root, '').virtualisation === 'container';
     this.#temperatures = temperaturePlaces(root);
     this.#alarms = named(root, '/sys/class/hwmon', 'name', /^rpi_volt$/).map((at) => `${at}/in0_lcrit_alarm`);
-    this.#coolers = named(root, '/sys/class/thermal', 'type', /^(thermal-)?cpufreq|^Processor$/i).map((at) => `${at}/cur_state`);
+    this.#coolers = named(root, '/sys/class/thermal', 'type', /^(thermal-)?cpufreq|^Processor$/i).map(
+      (at) => `${at}/cur_state`,
+    );
     this.#flashes = root
       .list('/sys/block')
       .filter((name) => /^mmcblk\d+$/.test(name))
@@ -44,8 +46,12 @@ export class Sensors {
     const mount = mountOf(readMounts(root), root.statePath);
     return {
       temperatureCelsius: this.#temperature(),
-      underVoltage: alarms.length > 0 ? alarms.some((alarm) => alarm > 0) || flags?.underVoltage === true : (flags?.underVoltage ?? null),
-      throttled: coolers.length > 0 || flags !== null ? coolers.some((state) => state > 0) || flags?.throttled === true : null,
+      underVoltage:
+        alarms.length > 0
+          ? alarms.some((alarm) => alarm > 0) || flags?.underVoltage === true
+          : (flags?.underVoltage ?? null),
+      throttled:
+        coolers.length > 0 || flags !== null ? coolers.some((state) => state > 0) || flags?.throttled === true : null,
       underVoltageSinceBoot: flags?.underVoltageSinceBoot ?? null,
       throttledSinceBoot: flags?.throttledSinceBoot ?? null,
       storageReadOnly: mount?.readOnly ?? null,
@@ -53,7 +59,10 @@ export class Sensors {
       wornPercent: this.#worn(),
       reserveState: greatest(this.#flashes.map((at) => reserve(root.text(`${at}/pre_eol_info`)))),
       fileSystemErrors: greatest(this.#numbers(this.#errorCounts)),
-      memory: memoryBytes === null || availableBytes === null ? null : withinAllowance(root, allowedBytes, { bytes: memoryBytes, availableBytes }),
+      memory:
+        memoryBytes === null || availableBytes === null
+          ? null
+          : withinAllowance(root, allowedBytes, { bytes: memoryBytes, availableBytes }),
       memoryStallPercent: stall(root.text('/proc/pressure/memory')),
       clockSynchronised: clockSynchronised(root, this.#contained),
       uptimeSeconds: firstNumber(root.text('/proc/uptime')),
@@ -72,26 +81,39 @@ export class Sensors {
   }
 
   #worn(): number | null {
-    const steps = this.#flashes.flatMap((at) => (this.#root.text(`${at}/life_time`) ?? '').split(/\s+/)).map((text) => Number.parseInt(text, 16));
+    const steps = this.#flashes
+      .flatMap((at) => (this.#root.text(`${at}/life_time`) ?? '').split(/\s+/))
+      .map((text) => Number.parseInt(text, 16));
     const worst = greatest(steps.filter((step) => step >= 1 && step <= 11));
     return worst === null ? null : worst * 10;
   }
 }
 
 /** The bits of `vcgencmd get_throttled`: 0–3 now, 16–19 since boot. */
-export function throttledFlags(report: string | null): Record<'underVoltage' | 'throttled' | 'underVoltageSinceBoot' | 'throttledSinceBoot', boolean> | null {
+export function throttledFlags(
+  report: string | null,
+): Record<'underVoltage' | 'throttled' | 'underVoltageSinceBoot' | 'throttledSinceBoot', boolean> | null {
   const bits = Number.parseInt(/^(?:throttled=)?(?:0x)?([0-9a-f]+)$/i.exec(report?.trim() ?? '')?.[1] ?? '', 16);
   if (!Number.isSafeInteger(bits)) return null;
   const has = (mask: number): boolean => (bits & mask) !== 0;
   // 1: under-voltage · 2: frequency capped · 4: throttled · 8: soft temperature limit.
-  return { underVoltage: has(0x1), throttled: has(0xe), underVoltageSinceBoot: has(0x10000), throttledSinceBoot: has(0xe0000) };
+  return {
+    underVoltage: has(0x1),
+    throttled: has(0xe),
+    underVoltageSinceBoot: has(0x10000),
+    throttledSinceBoot: has(0xe0000),
+  };
 }
 
 /** Processor sensors where there are any; else every thermal zone. */
 function temperaturePlaces(root: FactsRoot): readonly string[] {
-  const zones = named(root, '/sys/class/thermal', 'type', /cpu|soc|pkg_temp|package|bigcore|littlecore|center/i).filter((at) => at.includes('/thermal_zone'));
+  const zones = named(root, '/sys/class/thermal', 'type', /cpu|soc|pkg_temp|package|bigcore|littlecore|center/i).filter(
+    (at) => at.includes('/thermal_zone'),
+  );
   if (zones.length > 0) return zones.map((at) => `${at}/temp`);
-  const monitors = named(root, '/sys/class/hwmon', 'name', /^(coretemp|k10temp|zenpower|cpu_thermal)$/).map((at) => `${at}/temp1_input`);
+  const monitors = named(root, '/sys/class/hwmon', 'name', /^(coretemp|k10temp|zenpower|cpu_thermal)$/).map(
+    (at) => `${at}/temp1_input`,
+  );
   if (monitors.length > 0) return monitors;
   return named(root, '/sys/class/thermal', 'type', /./)
     .filter((at) => at.includes('/thermal_zone'))
@@ -131,7 +153,11 @@ type Memory = NonNullable<LiveFacts['memory']>;
 function withinAllowance(root: FactsRoot, allowedBytes: number | null, machine: Memory): Memory {
   if (allowedBytes === null || allowedBytes >= machine.bytes) return machine;
   const left = allowedMemoryLeft(root, allowedBytes);
-  return { bytes: allowedBytes, availableBytes: left === null ? Math.min(machine.availableBytes, allowedBytes) : Math.min(machine.availableBytes, left) };
+  return {
+    bytes: allowedBytes,
+    availableBytes:
+      left === null ? Math.min(machine.availableBytes, allowedBytes) : Math.min(machine.availableBytes, left),
+  };
 }
 
 /** systemd-timesyncd creates a file once it has set the clock; for other time services the kernel is asked. A container's clock belongs to its host. */

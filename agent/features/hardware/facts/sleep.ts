@@ -6,7 +6,10 @@ const SUPPLIES = '/sys/class/power_supply';
 export function sleeps(root: FactsRoot): boolean {
   const hasBattery = root
     .list(SUPPLIES)
-    .some((name) => root.text(`${SUPPLIES}/${name}/type`) === 'Battery' && root.text(`${SUPPLIES}/${name}/scope`) !== 'Device');
+    .some(
+      (name) =>
+        root.text(`${SUPPLIES}/${name}/type`) === 'Battery' && root.text(`${SUPPLIES}/${name}/scope`) !== 'Device',
+    );
   return hasBattery || hasSlept(root);
 }
 

@@ -16,7 +16,14 @@ export function readDisks(root: FactsRoot): readonly Disk[] {
     const bytes = Number(root.text(`/sys/block/${name}/size`) ?? 0) * SECTOR_BYTES;
     if (!(bytes > 0)) continue;
     if (disks.length >= limits.disksMax) break;
-    disks.push({ name, kind: storageKind(root, name), bytes, model: diskModel(root, name), id: diskId(root, name), root: isRoot(mounted, name) });
+    disks.push({
+      name,
+      kind: storageKind(root, name),
+      bytes,
+      model: diskModel(root, name),
+      id: diskId(root, name),
+      root: isRoot(mounted, name),
+    });
   }
   const only = disks.length === 1 ? disks[0] : undefined;
   // A container or an overlay hides the device; with a single disk there is nothing to mix up.
@@ -34,7 +41,9 @@ function storageKind(root: FactsRoot, name: string): StorageKind {
 }
 
 function diskModel(root: FactsRoot, name: string): string | null {
-  return cleanName(root.text(`/sys/block/${name}/device/model`)) ?? cleanName(root.text(`/sys/block/${name}/device/name`));
+  return (
+    cleanName(root.text(`/sys/block/${name}/device/model`)) ?? cleanName(root.text(`/sys/block/${name}/device/name`))
+  );
 }
 
 function diskId(root: FactsRoot, name: string): string | null {

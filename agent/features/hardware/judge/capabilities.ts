@@ -33,7 +33,11 @@ export function judgeCapabilities(machine: HardwareRecord, facts: CapabilityInpu
     cpu: record.cpu,
     memoryBytes: record.memoryBytes,
     gpu: record.npu ?? record.gpu,
-    storage: { kind: disk?.kind ?? 'unknown', bytes: facts.space?.bytes ?? disk?.bytes ?? 0, freeBytes: facts.space?.freeBytes ?? 0 },
+    storage: {
+      kind: disk?.kind ?? 'unknown',
+      bytes: facts.space?.bytes ?? disk?.bytes ?? 0,
+      freeBytes: facts.space?.freeBytes ?? 0,
+    },
     skills: judgeSkills(record),
     macs: record.interfaces.map((networkInterface) => networkInterface.mac).sort(),
   };
@@ -51,7 +55,8 @@ function within(record: HardwareRecord, { memoryBytes, cores }: Allowance): Hard
 /** Named skills, sorted (docs/reference/hardware.md lists each with its condition). */
 export function judgeSkills(record: HardwareRecord): readonly string[] {
   const skills = new Set<string>(['code-execution']);
-  if (record.cpu.cores >= DATA_PROCESSING.cores && record.memoryBytes >= DATA_PROCESSING.memoryBytes) skills.add('data-processing');
+  if (record.cpu.cores >= DATA_PROCESSING.cores && record.memoryBytes >= DATA_PROCESSING.memoryBytes)
+    skills.add('data-processing');
   if (record.interfaces.length > 0) skills.add('network-io');
   if (record.npu !== null || (record.gpu !== null && COMPUTE_GPUS.has(record.gpu))) skills.add('ai-inference');
   for (const device of record.devices) skills.add(device);

@@ -31,8 +31,15 @@ test('the same machine differs in nothing', () => {
 test('less memory is a change of what the node can do, not of who it is', () => {
   const difference = after(stagings['less-memory']);
   expect(difference.identityChanged).toBe(false);
-  expect(difference.text).toBe('memory: 3.7 GiB → 1.8 GiB (tasks that need more are no longer placed here; a module may be loose or broken)');
-  expect(hardwareChangedCondition(difference, 7)).toMatchObject({ kind: 'hardware-changed', severity: 'warning', since: 7, value: 1 });
+  expect(difference.text).toBe(
+    'memory: 3.7 GiB → 1.8 GiB (tasks that need more are no longer placed here; a module may be loose or broken)',
+  );
+  expect(hardwareChangedCondition(difference, 7)).toMatchObject({
+    kind: 'hardware-changed',
+    severity: 'warning',
+    since: 7,
+    value: 1,
+  });
 });
 
 test('a kernel that reserves a little more memory is no change', () => {

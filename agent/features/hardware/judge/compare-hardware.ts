@@ -41,7 +41,8 @@ export function compareHardware(before: HardwareRecord, after: HardwareRecord): 
       anchorAfter,
       'the identity is bound to the old hardware: this looks like another machine with a copied disk, and needs approval',
     );
-  if (before.serial !== after.serial && !anchorAfter?.includes(after.serial ?? '\0')) note('serial number', before.serial, after.serial, 'another board');
+  if (before.serial !== after.serial && !anchorAfter?.includes(after.serial ?? '\0'))
+    note('serial number', before.serial, after.serial, 'another board');
   note('model', before.model, after.model, 'another kind of machine');
   note('architecture', before.arch, after.arch, 'programs for the old architecture do not run');
   if (Math.abs(before.memoryBytes - after.memoryBytes) > before.memoryBytes * MEMORY_TOLERANCE) {
@@ -50,7 +51,9 @@ export function compareHardware(before: HardwareRecord, after: HardwareRecord): 
       'memory',
       gibibytes(before.memoryBytes),
       gibibytes(after.memoryBytes),
-      less ? 'tasks that need more are no longer placed here; a module may be loose or broken' : 'larger tasks can run here',
+      less
+        ? 'tasks that need more are no longer placed here; a module may be loose or broken'
+        : 'larger tasks can run here',
     );
   }
   note(
@@ -60,23 +63,37 @@ export function compareHardware(before: HardwareRecord, after: HardwareRecord): 
     after.cpu.cores < before.cpu.cores ? 'fewer tasks can run here' : 'more tasks can run here',
   );
   note('processor', before.cpu.model, after.cpu.model, 'another processor');
-  note('graphics processor', before.gpu, after.gpu, after.gpu === null ? 'tasks that need it are no longer placed here' : 'tasks that need it can run here');
-  note('accelerator', before.npu, after.npu, after.npu === null ? 'AI inference is no longer placed here' : 'AI inference can run here');
+  note(
+    'graphics processor',
+    before.gpu,
+    after.gpu,
+    after.gpu === null ? 'tasks that need it are no longer placed here' : 'tasks that need it can run here',
+  );
+  note(
+    'accelerator',
+    before.npu,
+    after.npu,
+    after.npu === null ? 'AI inference is no longer placed here' : 'AI inference can run here',
+  );
   compareDisks(before.disks, after.disks, note);
   for (const card of before.interfaces)
     if (!after.interfaces.some(({ mac }) => mac === card.mac))
       note(`network card ${card.name}`, card.mac, null, 'the node must be reached through another interface');
   for (const card of after.interfaces)
-    if (!before.interfaces.some(({ mac }) => mac === card.mac)) note(`network card ${card.name}`, null, card.mac, 'the node has an additional interface');
-  for (const device of before.devices) if (!after.devices.includes(device)) note(device, 'present', null, `the skill "${device}" is withdrawn`);
-  for (const device of after.devices) if (!before.devices.includes(device)) note(device, null, 'present', `the skill "${device}" is offered`);
+    if (!before.interfaces.some(({ mac }) => mac === card.mac))
+      note(`network card ${card.name}`, null, card.mac, 'the node has an additional interface');
+  for (const device of before.devices)
+    if (!after.devices.includes(device)) note(device, 'present', null, `the skill "${device}" is withdrawn`);
+  for (const device of after.devices)
+    if (!before.devices.includes(device)) note(device, null, 'present', `the skill "${device}" is offered`);
   return { changes, identityChanged, text: changes.map(line).join('\n') };
 }
 
 type Note = (what: string, was: string | null, is: string | null, meaning: string) => void;
 
 function compareDisks(before: readonly Disk[], after: readonly Disk[], note: Note): void {
-  const same = (a: Disk, b: Disk): boolean => (a.id !== null && b.id !== null ? a.id === b.id : a.name === b.name && a.bytes === b.bytes);
+  const same = (a: Disk, b: Disk): boolean =>
+    a.id !== null && b.id !== null ? a.id === b.id : a.name === b.name && a.bytes === b.bytes;
   const gone = before.filter((disk) => !after.some((other) => same(disk, other)));
   const come = after.filter((disk) => !before.some((other) => same(disk, other)));
   for (const disk of gone) {
@@ -86,7 +103,9 @@ function compareDisks(before: readonly Disk[], after: readonly Disk[], note: Not
       `disk ${disk.name}`,
       disc(disk),
       successor === undefined ? null : disc(successor),
-      disk.root ? 'the system runs from a different disk; free space is recalculated' : 'data stored on it is no longer available',
+      disk.root
+        ? 'the system runs from a different disk; free space is recalculated'
+        : 'data stored on it is no longer available',
     );
   }
   for (const disk of come) note(`disk ${disk.name}`, null, disc(disk), 'more storage');

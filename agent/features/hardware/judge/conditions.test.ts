@@ -75,7 +75,9 @@ test('a condition that returns within a minute continues its episode; later it i
   expect(kind('hot')).toMatchObject({ since: started, until: null });
   poll(stagings['heat-over']);
   poll(stagings.heat, limits.sameEpisodeMs + 1);
-  expect(conditions.filter((condition) => condition.kind === 'hot').map((condition) => condition.until === null)).toEqual([true, false]);
+  expect(
+    conditions.filter((condition) => condition.kind === 'hot').map((condition) => condition.until === null),
+  ).toEqual([true, false]);
 });
 
 test('a read-only root is critical; a read-only view of a writable file system is none', () => {
@@ -109,7 +111,9 @@ test('storage that fills keeps the lowest value', () => {
 test('low memory and stalls for memory are told', () => {
   poll({ '/proc/meminfo': 'MemTotal: 1000000 kB\nMemAvailable: 60000 kB\n' });
   expect(kind('memory-low')).toMatchObject({ severity: 'warning', value: 6 });
-  poll({ '/proc/pressure/memory': 'some avg10=80.00 avg60=0 avg300=0 total=0\nfull avg10=35.00 avg60=0 avg300=0 total=0\n' });
+  poll({
+    '/proc/pressure/memory': 'some avg10=80.00 avg60=0 avg300=0 total=0\nfull avg10=35.00 avg60=0 avg300=0 total=0\n',
+  });
   expect(kind('memory-low')).toMatchObject({ severity: 'critical' });
 });
 
@@ -167,7 +171,15 @@ test('what began, worsened and ended between two polls is told apart', () => {
   const hotter = poll({ '/sys/class/thermal/thermal_zone0/temp': '90000\n' });
   const over = poll(stagings['heat-over']);
   expect(conditionChanges(before, hot).started.map((condition) => condition.kind)).toEqual(['hot']);
-  expect(conditionChanges(hot, hotter)).toMatchObject({ started: [], ended: [], worsened: [{ kind: 'hot', severity: 'critical' }] });
-  expect(conditionChanges(hotter, over)).toMatchObject({ started: [], worsened: [], ended: [{ kind: 'hot', worst: 90 }] });
+  expect(conditionChanges(hot, hotter)).toMatchObject({
+    started: [],
+    ended: [],
+    worsened: [{ kind: 'hot', severity: 'critical' }],
+  });
+  expect(conditionChanges(hotter, over)).toMatchObject({
+    started: [],
+    worsened: [],
+    ended: [{ kind: 'hot', worst: 90 }],
+  });
   expect(conditionChanges(over, poll())).toEqual({ started: [], ended: [], worsened: [] });
 });

@@ -25,7 +25,8 @@ export function judgeConditions(input: ConditionInput): readonly Condition[] {
   for (const { kind, judge, worse } of judges) {
     const known = previous.filter((condition) => condition.kind === kind);
     const last = known.find((condition) => condition.until === null);
-    const episode = last ?? known.find((condition) => condition.until !== null && now - condition.until < limits.sameEpisodeMs);
+    const episode =
+      last ?? known.find((condition) => condition.until !== null && now - condition.until < limits.sameEpisodeMs);
     const signal = judge(facts, profile, last !== undefined);
     const goes = signal !== null && !signal.past;
     if (goes) open.push(going(kind, signal, episode, worse, now));
@@ -40,25 +41,57 @@ export function judgeConditions(input: ConditionInput): readonly Condition[] {
   return [...open, ...foreign, ...kept.slice(0, limits.clearedConditionsMax)];
 }
 
-function going(kind: ConditionKind, signal: Signal, before: Condition | undefined, worse: (a: number, b: number) => number, now: Millis): Condition {
+function going(
+  kind: ConditionKind,
+  signal: Signal,
+  before: Condition | undefined,
+  worse: (a: number, b: number) => number,
+  now: Millis,
+): Condition {
   const values = [signal.value, before?.worst ?? null].filter((value) => value !== null);
   const worst = values.length === 0 ? null : values.reduce(worse);
-  return { kind, severity: signal.severity, text: signal.text, value: signal.value, worst, unit: signal.unit, since: before?.since ?? now, until: null };
+  return {
+    kind,
+    severity: signal.severity,
+    text: signal.text,
+    value: signal.value,
+    worst,
+    unit: signal.unit,
+    since: before?.since ?? now,
+    until: null,
+  };
 }
 
 /** A cleared condition from the board's since-boot flag. */
 function past(kind: ConditionKind, signal: Signal, facts: LiveFacts, now: Millis): Condition {
   const since = now - (facts.uptimeSeconds ?? 0) * 1_000;
-  return { kind, severity: signal.severity, text: signal.text, value: null, worst: null, unit: signal.unit, since, until: now };
+  return {
+    kind,
+    severity: signal.severity,
+    text: signal.text,
+    value: null,
+    worst: null,
+    unit: signal.unit,
+    since,
+    until: now,
+  };
 }
 
 /** The conditions that started, ended or worsened between two results. Each becomes an event. */
 export function conditionChanges(
   before: readonly Condition[],
   after: readonly Condition[],
-): { readonly started: readonly Condition[]; readonly ended: readonly Condition[]; readonly worsened: readonly Condition[] } {
-  const openBefore = new Map(before.filter((condition) => condition.until === null).map((condition) => [condition.kind, condition]));
-  const openAfter = new Map(after.filter((condition) => condition.until === null).map((condition) => [condition.kind, condition]));
+): {
+  readonly started: readonly Condition[];
+  readonly ended: readonly Condition[];
+  readonly worsened: readonly Condition[];
+} {
+  const openBefore = new Map(
+    before.filter((condition) => condition.until === null).map((condition) => [condition.kind, condition]),
+  );
+  const openAfter = new Map(
+    after.filter((condition) => condition.until === null).map((condition) => [condition.kind, condition]),
+  );
   const rank = { notice: 0, warning: 1, critical: 2 } as const;
   return {
     started: [...openAfter.values()].filter((condition) => !openBefore.has(condition.kind)),

@@ -32,18 +32,44 @@ function now(severity: Condition['severity'], text: string, value: number | null
 
 const underVoltage: Judge = (facts, profile) => {
   const below = profile.limits.underVoltageVolts === null ? '' : ` below ${profile.limits.underVoltageVolts} V`;
-  if (facts.underVoltage === true) return now('warning', `under-voltage${below}: the board may corrupt its card or restart. ${profile.power}`, null, 'V');
+  if (facts.underVoltage === true)
+    return now(
+      'warning',
+      `under-voltage${below}: the board may corrupt its card or restart. ${profile.power}`,
+      null,
+      'V',
+    );
   if (facts.underVoltageSinceBoot !== true) return null;
-  return { severity: 'notice', text: `under-voltage${below} occurred since boot. ${profile.power}`, value: null, unit: 'V', past: true };
+  return {
+    severity: 'notice',
+    text: `under-voltage${below} occurred since boot. ${profile.power}`,
+    value: null,
+    unit: 'V',
+    past: true,
+  };
 };
 
 const throttled: Judge = (facts, profile) => {
   const at = facts.temperatureCelsius === null ? '' : ` at ${Math.round(facts.temperatureCelsius)} °C`;
-  const cause = facts.underVoltage === true ? `because of under-voltage. ${profile.power}` : `to stay within its limits${at}. ${profile.cooling}`;
+  const cause =
+    facts.underVoltage === true
+      ? `because of under-voltage. ${profile.power}`
+      : `to stay within its limits${at}. ${profile.cooling}`;
   if (facts.throttled === true)
-    return now('warning', `the CPU is throttled ${cause}`, facts.temperatureCelsius, facts.temperatureCelsius === null ? null : '°C');
+    return now(
+      'warning',
+      `the CPU is throttled ${cause}`,
+      facts.temperatureCelsius,
+      facts.temperatureCelsius === null ? null : '°C',
+    );
   if (facts.throttledSinceBoot !== true) return null;
-  return { severity: 'notice', text: `the CPU was throttled at some point since boot. ${profile.cooling}`, value: null, unit: null, past: true };
+  return {
+    severity: 'notice',
+    text: `the CPU was throttled at some point since boot. ${profile.cooling}`,
+    value: null,
+    unit: null,
+    past: true,
+  };
 };
 
 const hot: Judge = (facts, profile, open) => {
@@ -117,7 +143,9 @@ const memoryLow: Judge = (facts, profile, open) => {
   const stalled = (facts.memoryStallPercent ?? 0) >= MEMORY_STALL_PERCENT;
   if (!stalled && percent >= threshold + (open ? CLEARING_PERCENT : 0)) return null;
   const severity = percent < threshold * CRITICAL_SHARE || stalled ? 'critical' : 'warning';
-  const wait = stalled ? `, and processes stall on memory ${Math.round(facts.memoryStallPercent ?? 0)} % of the time` : '';
+  const wait = stalled
+    ? `, and processes stall on memory ${Math.round(facts.memoryStallPercent ?? 0)} % of the time`
+    : '';
   return now(
     severity,
     `${mebibytes(facts.memory.availableBytes)} of ${mebibytes(facts.memory.bytes)} memory are available${wait}. Stop a large program or move its work to another node`,
@@ -137,7 +165,11 @@ const clockUnsynchronised: Judge = (facts) =>
     : null;
 
 /** All judgements in the order they are shown; `worse` picks the worse of two values. */
-export const judges: readonly { readonly kind: ConditionKind; readonly judge: Judge; readonly worse: (a: number, b: number) => number }[] = [
+export const judges: readonly {
+  readonly kind: ConditionKind;
+  readonly judge: Judge;
+  readonly worse: (a: number, b: number) => number;
+}[] = [
   { kind: 'storage-read-only', judge: storageReadOnly, worse: (a, b) => Math.max(a, b) },
   { kind: 'under-voltage', judge: underVoltage, worse: (a, b) => Math.min(a, b) },
   { kind: 'hot', judge: hot, worse: (a, b) => Math.max(a, b) },

@@ -5,10 +5,13 @@
 
 /** The module that embeds these profiles; `names` are file names without `.json`, sorted. */
 export function embeddedModule(names: readonly string[]): string {
-  const variable = (name: string): string => name.replaceAll(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
+  const variable = (name: string): string =>
+    name.replaceAll(/-([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
   return [
     '/** Every file of hw-profiles/, embedded. Generated (docs/reference/hardware.md, "Adding a board"): do not edit. */',
-    ...names.map((name) => `import ${variable(name)} from '../../../../hw-profiles/${name}.json' with { type: 'json' };`),
+    ...names.map(
+      (name) => `import ${variable(name)} from '../../../../hw-profiles/${name}.json' with { type: 'json' };`,
+    ),
     "import type { HardwareProfile } from './profile.ts';",
     '',
     '// JSON imports widen literals to string. The profile test validates every file against the schema.',

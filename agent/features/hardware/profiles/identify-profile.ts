@@ -13,18 +13,28 @@ export interface IdentifiedProfile {
 }
 
 /** All profiles that match, best first. */
-export function matchingProfiles(record: HardwareRecord, among: readonly HardwareProfile[] = profiles): readonly HardwareProfile[] {
-  return among.filter((profile) => profile.match.some((rule) => holds(rule, record))).sort((a, b) => b.rank - a.rank || (a.id < b.id ? -1 : 1));
+export function matchingProfiles(
+  record: HardwareRecord,
+  among: readonly HardwareProfile[] = profiles,
+): readonly HardwareProfile[] {
+  return among
+    .filter((profile) => profile.match.some((rule) => holds(rule, record)))
+    .sort((a, b) => b.rank - a.rank || (a.id < b.id ? -1 : 1));
 }
 
 /** The best profile. Unknown hardware gets the generic profile of its architecture. */
 export function identifyProfile(record: HardwareRecord): IdentifiedProfile {
   const best = matchingProfiles(record)[0];
-  if (best !== undefined && !best.generic) return { profile: best, known: true, reason: `recognised as ${best.name}${because(record)}` };
+  if (best !== undefined && !best.generic)
+    return { profile: best, known: true, reason: `recognised as ${best.name}${because(record)}` };
   const profile = best ?? profiles.find((candidate) => candidate.id === 'generic-x86-64-mini-pc');
   assert(profile !== undefined, 'the generic profiles are embedded');
   const what = record.model === null ? `hardware with no model name (${record.arch})` : `"${record.model}"`;
-  return { profile, known: false, reason: `no profile matches ${what}; using the generic profile ${profile.id} with conservative limits` };
+  return {
+    profile,
+    known: false,
+    reason: `no profile matches ${what}; using the generic profile ${profile.id} with conservative limits`,
+  };
 }
 
 function because(record: HardwareRecord): string {

@@ -31,7 +31,11 @@ export const profileSchema: z.ZodType<HardwareProfile> = z.strictObject({
   name: sentence,
   family: z.enum(['raspberry-pi', 'arm64-sbc', 'pc', 'virtual-machine', 'container']),
   generic: z.boolean().describe('stands in for unknown hardware'),
-  rank: z.int().min(1).max(999).describe('the highest matching rank wins: container 300, board 200, virtual machine 100, generic 10'),
+  rank: z
+    .int()
+    .min(1)
+    .max(999)
+    .describe('the highest matching rank wins: container 300, board 200, virtual machine 100, generic 10'),
   match: z.array(rule).min(1).max(16).describe('any one rule must hold; in a rule, every clause'),
   arch: z.array(arch).min(1),
   memoryMebibytes: z.array(z.int().min(128)).describe('sizes sold; empty for any'),

@@ -22,8 +22,11 @@ const names = readdirSync(folder)
   .sort();
 
 test('the folder holds the twelve profiles the product promises, or more', () => {
-  const promised = ['3b', '3b-plus', '4b', '400', 'cm4', '5', 'cm5', 'zero-2-w'].map((board) => `raspberry-pi-${board}`);
-  for (const id of [...promised, 'generic-arm64-sbc', 'generic-x86-64-mini-pc', 'virtual-machine', 'container']) expect(names).toContain(id);
+  const promised = ['3b', '3b-plus', '4b', '400', 'cm4', '5', 'cm5', 'zero-2-w'].map(
+    (board) => `raspberry-pi-${board}`,
+  );
+  for (const id of [...promised, 'generic-arm64-sbc', 'generic-x86-64-mini-pc', 'virtual-machine', 'container'])
+    expect(names).toContain(id);
 });
 
 test.each(names)('hw-profiles/%s.json follows the schema and is named after its id', (name) => {
@@ -64,7 +67,8 @@ test.each(names)('the facts of %s choose exactly that profile', (name) => {
   expect(next === undefined || (best !== undefined && next.rank < best.rank)).toBe(true);
   expect(profile.arch).toContain(record.arch);
   const mebibytes = record.memoryBytes / 1024 ** 2;
-  if (profile.memoryMebibytes.length > 0) expect(profile.memoryMebibytes.some((size) => mebibytes <= size && mebibytes > size * 0.8)).toBe(true);
+  if (profile.memoryMebibytes.length > 0)
+    expect(profile.memoryMebibytes.some((size) => mebibytes <= size && mebibytes > size * 0.8)).toBe(true);
 });
 
 test('unknown hardware gets the generic profile and says so', () => {
@@ -78,7 +82,9 @@ test('unknown hardware gets the generic profile and says so', () => {
 
 test('a container on a known board is a container', () => {
   const board = readHardware(openFacts(`${fixturesDirectory}raspberry-pi-4b`));
-  expect(identifyProfile({ ...board, virtualisation: 'container', virtualiser: 'docker' }).profile.id).toBe('container');
+  expect(identifyProfile({ ...board, virtualisation: 'container', virtualiser: 'docker' }).profile.id).toBe(
+    'container',
+  );
 });
 
 test('a machine without a single fact still gets a profile', () => {

@@ -1,6 +1,14 @@
 /** The index of names and versions, on nodes that have the key. A version is retired once it is replaced, or if it is a deletion. */
 import type { Database } from './database.ts';
-import { AFTER_ALL as HIGHEST, isLater, type Summary, supersedes, SYSTEM_PREFIX, UPLOADS_PREFIX, type Version } from './version.ts';
+import {
+  AFTER_ALL as HIGHEST,
+  isLater,
+  type Summary,
+  supersedes,
+  SYSTEM_PREFIX,
+  UPLOADS_PREFIX,
+  type Version,
+} from './version.ts';
 
 /** What this node observed when a version arrived. */
 export interface Receipt {
@@ -101,7 +109,10 @@ export class Catalog {
     database.run(`${insert} name >= ? AND name < ?`, elapsed, UPLOADS_PREFIX, UPLOADS_PREFIX + HIGHEST);
     // The count restarts if its file is lost.
     database.run('UPDATE retirements SET since = ?1 WHERE since > ?1', elapsed);
-    database.run('UPDATE trash SET since = min(since, ?1), retired_since = min(retired_since, ?1) WHERE since > ?1 OR retired_since > ?1', elapsed);
+    database.run(
+      'UPDATE trash SET since = min(since, ?1), retired_since = min(retired_since, ?1) WHERE since > ?1 OR retired_since > ?1',
+      elapsed,
+    );
   }
 
   retiredSince(seq: number): number | undefined {
@@ -109,16 +120,27 @@ export class Catalog {
   }
 
   /** Versions whose retention started by `before`, in the order of the log. */
-  retiredBy(before: number, after: number, limit: number): { readonly seq: number; readonly id: string; readonly name: string; readonly since: number }[] {
-    const sql = 'SELECT seq, id, name, since FROM retirements JOIN versions USING (seq) WHERE seq > ? AND since <= ? ORDER BY seq LIMIT ?';
+  retiredBy(
+    before: number,
+    after: number,
+    limit: number,
+  ): { readonly seq: number; readonly id: string; readonly name: string; readonly since: number }[] {
+    const sql =
+      'SELECT seq, id, name, since FROM retirements JOIN versions USING (seq) WHERE seq > ? AND since <= ? ORDER BY seq LIMIT ?';
     return this.#database.all(sql, after, before, limit);
   }
 
   /** A deletion expires last, or the version before it would reappear. */
   mayExpire(seq: number): boolean {
-    const isLatest = 'NOT EXISTS (SELECT 1 FROM versions v WHERE v.name = versions.name AND (v.time, v.id) > (versions.time, versions.id))';
+    const isLatest =
+      'NOT EXISTS (SELECT 1 FROM versions v WHERE v.name = versions.name AND (v.time, v.id) > (versions.time, versions.id))';
     const hasOthers = 'EXISTS (SELECT 1 FROM versions v WHERE v.name = versions.name AND v.seq <> versions.seq)';
-    return this.#select(`WHERE seq = ? AND retired IS NOT NULL AND seq NOT IN contested AND NOT (${isLatest} AND ${hasOthers})`, seq).length > 0;
+    return (
+      this.#select(
+        `WHERE seq = ? AND retired IS NOT NULL AND seq NOT IN contested AND NOT (${isLatest} AND ${hasOthers})`,
+        seq,
+      ).length > 0
+    );
   }
 
   totals(): { readonly objects: number; readonly bytes: number } {
@@ -131,9 +153,15 @@ export class Catalog {
     const sum = (where: string, ...values: string[]): Usage => ({
       versions: 0,
       bytes: 0,
-      ...this.#database.get<object>(`SELECT count(*) AS versions, total(size) AS bytes FROM versions WHERE ${where}`, ...values),
+      ...this.#database.get<object>(
+        `SELECT count(*) AS versions, total(size) AS bytes FROM versions WHERE ${where}`,
+        ...values,
+      ),
     });
-    return { old: sum('retired IS NOT NULL AND name >= ?', FIRST_USER_NAME), uploads: sum('name >= ? AND name < ?', UPLOADS_PREFIX, UPLOADS_PREFIX + HIGHEST) };
+    return {
+      old: sum('retired IS NOT NULL AND name >= ?', FIRST_USER_NAME),
+      uploads: sum('name >= ? AND name < ?', UPLOADS_PREFIX, UPLOADS_PREFIX + HIGHEST),
+    };
   }
 
   /** Replaced and deleted versions, oldest first for each name. It leaves out names with an unresolved conflict. */
@@ -149,7 +177,13 @@ export class Catalog {
   /** Current objects in the byte order of their names. */
   list(request: PageRequest): Page {
     return this.#page(request, [], (from, after, to, limit) =>
-      this.#select('INDEXED BY current_versions WHERE retired IS NULL AND name >= ? AND name <> ? AND name < ? ORDER BY name LIMIT ?', from, after, to, limit),
+      this.#select(
+        'INDEXED BY current_versions WHERE retired IS NULL AND name >= ? AND name <> ? AND name < ? ORDER BY name LIMIT ?',
+        from,
+        after,
+        to,
+        limit,
+      ),
     );
   }
 
@@ -166,7 +200,11 @@ export class Catalog {
   confirmOperator(seq: number, origin: string, operator: string): void {
     const entry = this.bySeq(seq);
     if (entry?.origin === origin && entry.statedOperator === operator && entry.operator === undefined)
-      this.#database.run("UPDATE versions SET summary = json_set(summary, '$.operator', ?) WHERE seq = ?", operator, seq);
+      this.#database.run(
+        "UPDATE versions SET summary = json_set(summary, '$.operator', ?) WHERE seq = ?",
+        operator,
+        seq,
+      );
   }
 
   /** Returns the version that it replaces as the latest, as that was before. */
@@ -176,10 +214,24 @@ export class Catalog {
     // Only earlier releases expire by this time, after a rollback.
     const retired = Math.max(now, version.time);
     const { name, time, id, size, isInline, conflictOf, deleted } = version;
-    const columns = [seq, name, time, id, size, Number(isInline), Number(conflictOf !== null), wins && !deleted ? null : retired];
-    this.#database.run('INSERT INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)', ...columns, JSON.stringify({ ...version, ...receipt }));
+    const columns = [
+      seq,
+      name,
+      time,
+      id,
+      size,
+      Number(isInline),
+      Number(conflictOf !== null),
+      wins && !deleted ? null : retired,
+    ];
+    this.#database.run(
+      'INSERT INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',
+      ...columns,
+      JSON.stringify({ ...version, ...receipt }),
+    );
     if (latest === undefined) return undefined;
-    if (wins) this.#database.run('UPDATE versions SET retired = ? WHERE seq = ? AND retired IS NULL', retired, latest.seq);
+    if (wins)
+      this.#database.run('UPDATE versions SET retired = ? WHERE seq = ? AND retired IS NULL', retired, latest.seq);
     const [winner, loser] = wins ? [version, latest] : [latest, version];
     if (!supersedes(winner, loser) && !loser.deleted && !name.startsWith(SYSTEM_PREFIX))
       this.#database.run('INSERT OR IGNORE INTO contested VALUES (?)', wins ? latest.seq : seq);
@@ -213,7 +265,12 @@ export class Catalog {
     let last = folderOf(after)?.concat(HIGHEST) ?? after;
     let step = delimiter === '' ? limit + 1 : 4;
     while (items.length <= limit) {
-      const rows = read(Buffer.compare(Buffer.from(last), Buffer.from(start)) > 0 ? last : start, last, prefix + HIGHEST, step);
+      const rows = read(
+        Buffer.compare(Buffer.from(last), Buffer.from(start)) > 0 ? last : start,
+        last,
+        prefix + HIGHEST,
+        step,
+      );
       const inFolder = rows.findIndex(({ name }) => folderOf(name) !== undefined);
       const folder = folderOf(rows[inFolder]?.name ?? '');
       if (folder !== undefined) {
@@ -229,13 +286,20 @@ export class Catalog {
     return {
       entries: shown.filter((item) => typeof item !== 'string'),
       folders: shown.filter((item) => typeof item === 'string'),
-      next: end === undefined ? null : typeof end === 'string' ? { after: end, afterVersion: undefined } : { after: end.name, afterVersion: end.id },
+      next:
+        end === undefined
+          ? null
+          : typeof end === 'string'
+            ? { after: end, afterVersion: undefined }
+            : { after: end.name, afterVersion: end.id },
     };
   }
 
   #select(clauses: string, ...values: (string | number)[]): Entry[] {
     return this.#database
       .all<Row>(`${SELECT} ${clauses}`, ...values)
-      .map(({ seq, retired, summary }) => Object.assign(JSON.parse(summary) as Summary, { seq, isCurrent: retired === null }));
+      .map(({ seq, retired, summary }) =>
+        Object.assign(JSON.parse(summary) as Summary, { seq, isCurrent: retired === null }),
+      );
   }
 }

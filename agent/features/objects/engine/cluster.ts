@@ -9,7 +9,12 @@ import type { Input, Message, Method, Output, Pieces, Report } from './protocol.
 /** A write is refused unless this many nodes can take it, or all that are wanted. */
 const COPIES_MIN = 2;
 
-const OBSTACLES = { full: 'is full', overfull: 'is full', budget: 'has used its daily write budget', 'read-only': 'has a read-only disk' } as const;
+const OBSTACLES = {
+  full: 'is full',
+  overfull: 'is full',
+  budget: 'has used its daily write budget',
+  'read-only': 'has a read-only disk',
+} as const;
 
 export interface ReachableNode extends Member, Candidate {
   readonly report: Report;
@@ -44,7 +49,11 @@ export class Cluster {
 
   peer(id: string): Peer {
     let peer = this.#peers.get(id);
-    if (peer === undefined) this.#peers.set(id, (peer = { report: undefined, absentSince: this.#env.elapsed(), isSlow: false, copiedSeq: 0, openWrites: [] }));
+    if (peer === undefined)
+      this.#peers.set(
+        id,
+        (peer = { report: undefined, absentSince: this.#env.elapsed(), isSlow: false, copiedSeq: 0, openWrites: [] }),
+      );
     return peer;
   }
 
@@ -53,7 +62,8 @@ export class Cluster {
     for (const member of this.#env.members()) {
       const peer = this.peer(member.id);
       if (!member.isUp) peer.absentSince ??= this.#env.elapsed();
-      if (peer.absentSince === null && peer.report !== undefined) nodes.push({ ...member, report: peer.report, weight: peer.report.capacityBytes });
+      if (peer.absentSince === null && peer.report !== undefined)
+        nodes.push({ ...member, report: peer.report, weight: peer.report.capacityBytes });
     }
     return nodes;
   }
@@ -77,7 +87,11 @@ export class Cluster {
   inGrace(): Member[] {
     return this.#env.members().filter(({ id }) => {
       const { absentSince, report } = this.peer(id);
-      return absentSince !== null && report?.usedBytes !== 0 && this.#env.elapsed() - absentSince < this.#env.policy().graceMs;
+      return (
+        absentSince !== null &&
+        report?.usedBytes !== 0 &&
+        this.#env.elapsed() - absentSince < this.#env.policy().graceMs
+      );
     });
   }
 
@@ -86,7 +100,10 @@ export class Cluster {
   }
 
   copiesWanted(): number {
-    return Math.max(1, Math.min(this.#env.policy().copies, this.#env.members().filter(({ isDraining }) => !isDraining).length));
+    return Math.max(
+      1,
+      Math.min(this.#env.policy().copies, this.#env.members().filter(({ isDraining }) => !isDraining).length),
+    );
   }
 
   copiesNeeded(acceptRisk: boolean): number {
@@ -105,15 +122,26 @@ export class Cluster {
     });
     const message = `the write needs ${needed} ${needed === 1 ? 'node' : 'nodes'}, and ${able.length} can take it: ${reasons.join(', ')}`;
     // Not even a single copy can be stored, so --accept-risk would not help.
-    const next = 'Check the nodes with `robonet store status`. If they are full, it lists what `robonet store prune` can free; or add a node or a disk.';
-    return new Fault(errors['RN-OBJECT-002'], message, { ...(effect !== undefined && { effect }), ...(able.length === 0 && { next }) });
+    const next =
+      'Check the nodes with `robonet store status`. If they are full, it lists what `robonet store prune` can free; or add a node or a disk.';
+    return new Fault(errors['RN-OBJECT-002'], message, {
+      ...(effect !== undefined && { effect }),
+      ...(able.length === 0 && { next }),
+    });
   }
 
   /** Undefined if the call fails. The node then counts as unreachable until its next report. */
-  async call<Name extends Method>(node: string, method: Name, value: Input<Name>, data?: Pieces): Promise<Message<Output<Name>> | undefined> {
+  async call<Name extends Method>(
+    node: string,
+    method: Name,
+    value: Input<Name>,
+    data?: Pieces,
+  ): Promise<Message<Output<Name>> | undefined> {
     const isSelf = node === this.#env.self;
     try {
-      const response = await (isSelf ? this.#serve(node, method, { value, data }) : this.#env.call(node, method, { value, data }));
+      const response = await (isSelf
+        ? this.#serve(node, method, { value, data })
+        : this.#env.call(node, method, { value, data }));
       this.peer(node).denial = undefined;
       return response;
     } catch (error) {

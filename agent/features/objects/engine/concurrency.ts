@@ -36,11 +36,16 @@ export class KeyedLock {
 }
 
 /** Starts no further item after a failure, and throws it once the running ones have ended. */
-export async function forEachLimited<Item>(items: readonly Item[], width: number, work: (item: Item) => Promise<void>): Promise<void> {
+export async function forEachLimited<Item>(
+  items: readonly Item[],
+  width: number,
+  work: (item: Item) => Promise<void>,
+): Promise<void> {
   const queue = items.values();
   const failures: unknown[] = [];
   const worker = async (): Promise<void> => {
-    for (const item of queue) if (failures.length === 0) await work(item).catch((error: unknown) => failures.push(error));
+    for (const item of queue)
+      if (failures.length === 0) await work(item).catch((error: unknown) => failures.push(error));
   };
   await Promise.all(Array.from({ length: Math.min(width, items.length) }, worker));
   if (failures.length > 0) throw failures[0];

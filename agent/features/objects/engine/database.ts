@@ -103,9 +103,13 @@ export class Database {
       for (const [index, { resolve }] of batch.entries()) resolve(results[index] as never);
     } catch (error) {
       this.failedAt = this.#env.elapsed();
-      const fault = new Fault(errors['RN-OBJECT-007'], `the store's index on ${this.#env.disk.description} cannot be written: ${messageOf(error)}`, {
-        cause: error,
-      });
+      const fault = new Fault(
+        errors['RN-OBJECT-007'],
+        `the store's index on ${this.#env.disk.description} cannot be written: ${messageOf(error)}`,
+        {
+          cause: error,
+        },
+      );
       for (const { reject } of batch) reject(fault);
     }
     if (this.#queue.length > 0) this.#env.after(0, () => void this.#drain());

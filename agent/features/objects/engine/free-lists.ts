@@ -42,7 +42,9 @@ export class FreeLists {
 
   /** In the order in which they must be freed. Empty if the list is unknown here. */
   read(digest: string): string[] {
-    return this.#database.all<{ id: string }>('SELECT id FROM free_lists WHERE digest = ? ORDER BY position', digest).map(({ id }) => id);
+    return this.#database
+      .all<{ id: string }>('SELECT id FROM free_lists WHERE digest = ? ORDER BY position', digest)
+      .map(({ id }) => id);
   }
 
   async carryOut(): Promise<void> {
@@ -50,21 +52,31 @@ export class FreeLists {
     for (const digest of this.#env.approvedLists()) {
       const status = database.get<Status>('SELECT done FROM free_list_status WHERE digest = ?', digest);
       if (status?.done === 1 || (status === undefined && !(await this.#fetch(digest)))) continue;
-      for (const ids of batchesOf(this.read(digest), IDS_PER_COMMIT)) await database.commit(() => ids.forEach((id) => this.#log.free(id)));
+      for (const ids of batchesOf(this.read(digest), IDS_PER_COMMIT))
+        await database.commit(() => ids.forEach((id) => this.#log.free(id)));
       await database.commit(() => database.run('UPDATE free_list_status SET done = 1 WHERE digest = ?', digest));
     }
   }
 
   async forgetUnapproved(): Promise<void> {
     const database = this.#database;
-    const old = database.all<Status>('SELECT digest FROM free_list_status WHERE since < ?', this.#env.elapsed() - UNAPPROVED_MS);
+    const old = database.all<Status>(
+      'SELECT digest FROM free_list_status WHERE since < ?',
+      this.#env.elapsed() - UNAPPROVED_MS,
+    );
     for (const { digest } of old.filter((status) => !this.#env.approvedLists().includes(status.digest)))
-      await database.commit(() => ['free_lists', 'free_list_status'].forEach((table) => database.run(`DELETE FROM ${table} WHERE digest = ?`, digest)));
+      await database.commit(() =>
+        ['free_lists', 'free_list_status'].forEach((table) =>
+          database.run(`DELETE FROM ${table} WHERE digest = ?`, digest),
+        ),
+      );
   }
 
   async #fetch(digest: string): Promise<boolean> {
     // Nodes of earlier releases report no index, and do not know the request.
-    for (const { id } of this.#cluster.reachable().filter(({ id, report }) => id !== this.#env.self && report.index !== undefined)) {
+    for (const { id } of this.#cluster
+      .reachable()
+      .filter(({ id, report }) => id !== this.#env.self && report.index !== undefined)) {
       const ids = (await this.#cluster.call(id, 'list', { digest }))?.value;
       if (ids !== undefined && digestOf(ids) === digest) return (await this.#store(ids)) === digest;
     }
@@ -74,7 +86,8 @@ export class FreeLists {
   async #store(ids: readonly string[]): Promise<string> {
     const [database, digest] = [this.#database, digestOf(ids)];
     await database.commit(() => {
-      for (const [position, id] of ids.entries()) database.run('INSERT OR IGNORE INTO free_lists VALUES (?, ?, ?)', digest, position, id);
+      for (const [position, id] of ids.entries())
+        database.run('INSERT OR IGNORE INTO free_lists VALUES (?, ?, ?)', digest, position, id);
       database.run('INSERT OR REPLACE INTO free_list_status VALUES (?, ?, 0)', digest, this.#env.elapsed());
     });
     return digest;

@@ -41,8 +41,12 @@ export class Holder {
     this.#env = env;
     this.#database = database;
     this.#log = log;
-    this.#usedBytes = database.get<{ bytes: number }>('SELECT total(size) AS bytes FROM (SELECT size FROM claims GROUP BY chunk)')?.bytes ?? 0;
-    this.#unreferencedBytes = database.get<{ bytes: number }>('SELECT total(size) AS bytes FROM claims WHERE record = ?', NO_RECORD)?.bytes ?? 0;
+    this.#usedBytes =
+      database.get<{ bytes: number }>('SELECT total(size) AS bytes FROM (SELECT size FROM claims GROUP BY chunk)')
+        ?.bytes ?? 0;
+    this.#unreferencedBytes =
+      database.get<{ bytes: number }>('SELECT total(size) AS bytes FROM claims WHERE record = ?', NO_RECORD)?.bytes ??
+      0;
     this.#written = database.readState('written') ?? { day: 0, bytes: 0 };
     this.#damage = database.readState('damage') ?? { count: 0, at: null };
     log.onFree.add((record) => this.#dropRecord(record));
@@ -135,7 +139,8 @@ export class Holder {
 
   async claim(claims: readonly Claim[]): Promise<boolean[]> {
     // A power cut may have left such a file half written.
-    for (const [, chunk] of this.#unreferencedBytes > 0 ? claims : []) if (this.has([NO_RECORD, chunk])) await this.verify(chunk);
+    for (const [, chunk] of this.#unreferencedBytes > 0 ? claims : [])
+      if (this.has([NO_RECORD, chunk])) await this.verify(chunk);
     return this.#database.commit(() =>
       claims.map((claim) => {
         const size = this.#sizeOf(claim[1]);
@@ -146,12 +151,16 @@ export class Holder {
 
   /** Adds the claims whose files have the expected size. The next scrub verifies them. */
   reclaim(uses: readonly { readonly record: string; readonly chunk: string; readonly size: number }[]): Promise<void> {
-    return this.#database.commit(() => uses.forEach(({ record, chunk, size }) => this.#sizeOf(chunk) === size && this.#addClaim([record, chunk], size)));
+    return this.#database.commit(() =>
+      uses.forEach(({ record, chunk, size }) => this.#sizeOf(chunk) === size && this.#addClaim([record, chunk], size)),
+    );
   }
 
   async confirm(claims: readonly Claim[]): Promise<boolean[]> {
     for (const claim of claims) if (this.has(claim)) await this.verify(claim[1]);
-    return this.#database.commit(() => claims.map((claim) => this.satisfies(claim) && !this.#leaving.has(claim.join())));
+    return this.#database.commit(() =>
+      claims.map((claim) => this.satisfies(claim) && !this.#leaving.has(claim.join())),
+    );
   }
 
   /** A claim is marked before the keepers are asked, so two holders can never each release it in reliance on the other. */
@@ -159,7 +168,9 @@ export class Holder {
     const marked = claims.map((claim) => !this.#leaving.has(claim.join()) && this.#leaving.add(claim.join()).size > 0);
     try {
       const released = (await confirmed()).map((isConfirmed, index) => isConfirmed && marked[index] === true);
-      await this.#database.commit(() => claims.forEach((claim, index) => released[index] === true && this.#dropClaim(claim)));
+      await this.#database.commit(() =>
+        claims.forEach((claim, index) => released[index] === true && this.#dropClaim(claim)),
+      );
       return released;
     } finally {
       for (const [index, claim] of claims.entries()) if (marked[index] === true) this.#leaving.delete(claim.join());
@@ -171,10 +182,14 @@ export class Holder {
     return this.#files.run(chunk, async () => {
       if (!this.holds(chunk)) return false;
       const data = await this.#env.disk.read(chunk);
-      if (data !== undefined && this.#isIntact(chunk, data) && !(isRejected && this.#log.keys === undefined)) return true;
+      if (data !== undefined && this.#isIntact(chunk, data) && !(isRejected && this.#log.keys === undefined))
+        return true;
       const isCopy = !this.has([NO_RECORD, chunk]);
       await this.#database.commit(() => {
-        for (const { record } of this.#database.all<{ record: string }>('SELECT record FROM claims WHERE chunk = ?', chunk))
+        for (const { record } of this.#database.all<{ record: string }>(
+          'SELECT record FROM claims WHERE chunk = ?',
+          chunk,
+        ))
           this.#dropClaim([record, chunk], data === undefined ? 'unreadable' : 'damaged');
         if (isCopy) this.countDamage();
       });
@@ -186,7 +201,11 @@ export class Holder {
   countDamage(): void {
     const now = this.#env.now();
     const isNews = now - (this.#damage.at ?? Number.NEGATIVE_INFINITY) > DAY_MS;
-    if (isNews) this.#env.notify('OBJECT_DAMAGED', `stored data on ${this.#env.disk.description} was damaged; it is restored from other nodes`);
+    if (isNews)
+      this.#env.notify(
+        'OBJECT_DAMAGED',
+        `stored data on ${this.#env.disk.description} was damaged; it is restored from other nodes`,
+      );
     this.#damage = { count: this.#damage.count + 1, at: now };
     this.#database.writeState('damage', this.#damage);
   }
@@ -209,22 +228,29 @@ export class Holder {
     const open = await openWrites();
     if (open === undefined) return;
     await this.#database.commit(() => {
-      for (const record of suspects) if (!open.includes(record) && this.#log.stateOf(record) === 'unknown') this.#dropRecord(record);
+      for (const record of suspects)
+        if (!open.includes(record) && this.#log.stateOf(record) === 'unknown') this.#dropRecord(record);
     });
   }
 
   /** Finishes interrupted removals, and keeps every other file that the index does not know. Returns whether there was such a file. */
   async adoptStrayFiles(): Promise<boolean> {
     const [database, { disk }] = [this.#database, this.#env];
-    for (const { chunk } of database.all<{ chunk: string }>('SELECT chunk FROM removals')) this.#removeIfUnclaimed(chunk);
-    const isStray = (chunk: string): boolean => !this.holds(chunk) && database.get('SELECT 1 FROM removals WHERE chunk = ?', chunk) === undefined;
+    for (const { chunk } of database.all<{ chunk: string }>('SELECT chunk FROM removals'))
+      this.#removeIfUnclaimed(chunk);
+    const isStray = (chunk: string): boolean =>
+      !this.holds(chunk) && database.get('SELECT 1 FROM removals WHERE chunk = ?', chunk) === undefined;
     const strays: string[] = [];
     for await (const chunk of disk.list()) if (/^[0-9a-f]{32}$/.test(chunk) && isStray(chunk)) strays.push(chunk);
     let hasAdopted = false;
     await forEachLimited(strays, FILES_AT_ONCE, (chunk) =>
       this.#files.run(chunk, async () => {
         const size = await disk.sizeOf(chunk);
-        if (size !== undefined && (await database.commit(() => isStray(chunk) && this.#addClaim([NO_RECORD, chunk], size)))) hasAdopted = true;
+        if (
+          size !== undefined &&
+          (await database.commit(() => isStray(chunk) && this.#addClaim([NO_RECORD, chunk], size)))
+        )
+          hasAdopted = true;
       }),
     );
     return hasAdopted;
@@ -246,7 +272,10 @@ export class Holder {
     const { totalBytes, freeBytes } = this.#env.disk.space();
     const reserve = reserveOf(totalBytes);
     const room = (this.#env.policy().capacityBytes ?? Number.POSITIVE_INFINITY) - this.#usedBytes;
-    return this.report().state !== 'read-only' && Math.min(freeBytes - reserve * LAST_RESERVE, room + reserve) >= this.#reservedBytes + bytes;
+    return (
+      this.report().state !== 'read-only' &&
+      Math.min(freeBytes - reserve * LAST_RESERVE, room + reserve) >= this.#reservedBytes + bytes
+    );
   }
 
   #addClaim([record, chunk]: Claim, size: number): boolean {
@@ -260,14 +289,19 @@ export class Holder {
     if (isAdopted) {
       this.#database.run('DELETE FROM claims WHERE chunk = ? AND record = ?', chunk, NO_RECORD);
       this.#database.whenDurable(
-        () => ([this.#unreferencedBytes, this.#usedBytes] = [this.#unreferencedBytes - adoptedSize, this.#usedBytes + size - adoptedSize]),
+        () =>
+          ([this.#unreferencedBytes, this.#usedBytes] = [
+            this.#unreferencedBytes - adoptedSize,
+            this.#usedBytes + size - adoptedSize,
+          ]),
       );
     }
     return true;
   }
 
   #dropRecord(record: string): void {
-    for (const { chunk } of this.#database.all<{ chunk: string }>('SELECT chunk FROM claims WHERE record = ?', record)) this.#dropClaim([record, chunk]);
+    for (const { chunk } of this.#database.all<{ chunk: string }>('SELECT chunk FROM claims WHERE record = ?', record))
+      this.#dropClaim([record, chunk]);
   }
 
   #dropClaim([record, chunk]: Claim, fault?: 'damaged' | 'unreadable'): void {

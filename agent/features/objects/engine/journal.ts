@@ -42,7 +42,8 @@ export function* readFrames(file: Pick<JournalFile, 'size' | 'read'>, offset: nu
   };
   for (let at = offset; at < size;) {
     const header = bytesAt(at, HEADER_BYTES);
-    const length = header.length === HEADER_BYTES && header.subarray(0, MARKER.length).equals(MARKER) ? header.readUInt32BE(4) : 0;
+    const length =
+      header.length === HEADER_BYTES && header.subarray(0, MARKER.length).equals(MARKER) ? header.readUInt32BE(4) : 0;
     const body = length > 0 && length <= BODY_BYTES_MAX ? bytesAt(at + HEADER_BYTES, length) : undefined;
     if (body?.length === length && crc32(body) === header.readUInt32BE(8)) {
       at += HEADER_BYTES + length;
@@ -91,7 +92,10 @@ export class Journal {
     const apply = async (): Promise<void> => {
       const records = batch.splice(0);
       await this.#database.commit(() => {
-        if (!records.map((record) => this.#log.apply(record, { kind: 'journal', from: this.#env.self })).includes('added')) return;
+        if (
+          !records.map((record) => this.#log.apply(record, { kind: 'journal', from: this.#env.self })).includes('added')
+        )
+          return;
         hasAdded = true;
         onAdded();
       });
@@ -106,7 +110,10 @@ export class Journal {
     }
     if (batch.length > 0) await apply();
     // Without a checkpoint, the positions in the file may be those of another index.
-    this.#state = isDamaged || hasAdded || this.#seq > this.#log.durableSeq || (checkpoint === START && this.#file.size() > 0) ? 'stale' : 'open';
+    this.#state =
+      isDamaged || hasAdded || this.#seq > this.#log.durableSeq || (checkpoint === START && this.#file.size() > 0)
+        ? 'stale'
+        : 'open';
     return this.#isComplete && !isDamaged;
   }
 
@@ -140,7 +147,8 @@ export class Journal {
   /** Shortens the next start's replay. */
   async checkpoint(): Promise<void> {
     const checkpoint: Checkpoint = { seq: this.#seq, bytes: this.#file.size(), isComplete: this.#isComplete };
-    if (this.#state !== 'open' || JSON.stringify(checkpoint) === JSON.stringify(this.#database.readState('journal'))) return;
+    if (this.#state !== 'open' || JSON.stringify(checkpoint) === JSON.stringify(this.#database.readState('journal')))
+      return;
     await this.#file.sync();
     await this.#database.commit(() => this.#state === 'open' && this.#database.writeState('journal', checkpoint));
   }

@@ -29,8 +29,12 @@ export class MeshClock {
   now(members: readonly { readonly id: string }[]): number {
     const now = this.#env.now();
     const base = now - this.#env.elapsed();
-    const readings = members.flatMap(({ id }) => this.#readings.get(id) ?? []).filter((reading) => Math.abs(reading.base - base) < TOLERANCE_MS);
-    const offsets = [0, ...readings.map(({ offset }) => offset)].filter((offset) => now + offset >= EARLIEST_WALL).sort((a, b) => a - b);
+    const readings = members
+      .flatMap(({ id }) => this.#readings.get(id) ?? [])
+      .filter((reading) => Math.abs(reading.base - base) < TOLERANCE_MS);
+    const offsets = [0, ...readings.map(({ offset }) => offset)]
+      .filter((offset) => now + offset >= EARLIEST_WALL)
+      .sort((a, b) => a - b);
     const median = offsets[(offsets.length - 1) >> 1] ?? 0;
     return Math.floor(Math.abs(median) > TOLERANCE_MS ? now + median : now);
   }

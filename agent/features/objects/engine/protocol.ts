@@ -72,7 +72,11 @@ export const REQUESTS = {
     output: z.object({ report, changes: z.array(z.tuple([id, z.boolean()])), last: count, open: z.array(id) }),
   },
   /** Returns the records of the first `count` ids. */
-  fetch: { access: 'read', input: z.object({ ids: z.array(id) }), output: z.object({ records: z.array(record), count: z.int().min(1) }) },
+  fetch: {
+    access: 'read',
+    input: z.object({ ids: z.array(id) }),
+    output: z.object({ records: z.array(record), count: z.int().min(1) }),
+  },
   /** `key` is the one that sealed the records, and `proof` an operator's signature for them. */
   push: {
     access: 'work',
@@ -91,7 +95,11 @@ export const REQUESTS = {
   /** Like `probe`, but only for copies that are intact, durable and not being released. */
   confirm: { access: 'read', input: z.object({ claims: z.array(claim) }), output: flags },
   /** Drops each claim that all of the keepers confirm. */
-  release: { access: 'work', input: z.object({ claims: z.array(claim), keepers: z.array(z.string()).min(1) }), output: flags },
+  release: {
+    access: 'work',
+    input: z.object({ claims: z.array(claim), keepers: z.array(z.string()).min(1) }),
+    output: flags,
+  },
   reject: { access: 'work', input: z.object({ chunk: id }), output: z.null() },
 } as const;
 

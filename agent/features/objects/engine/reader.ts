@@ -22,7 +22,8 @@ export class Reader {
   /** Replaces a damaged local record with another node's. */
   async load({ id, name }: Summary): Promise<Version> {
     const { log, keys, cluster, database, holder } = this.#context;
-    const bodyOf = (record: SealedRecord | undefined): Uint8Array | undefined => (record?.purged === false ? record.body : record?.hidden);
+    const bodyOf = (record: SealedRecord | undefined): Uint8Array | undefined =>
+      record?.purged === false ? record.body : record?.hidden;
     const own = bodyOf(log.read(id));
     if (own === undefined) throw new Fault(errors['RN-OBJECT-001'], `this version of "${name}" has been purged`);
     const local = keys.openRecord({ id, purged: false, body: own });
@@ -99,7 +100,8 @@ export class Reader {
   /** Asks the likely holders in turn, without waiting long for one that is silent. */
   #race(id: string): Promise<Chunk | undefined> {
     const { env, cluster, holder } = this.#context;
-    const priority = (node: string): number => (node === env.self ? (holder.holds(id) ? 0 : 3) : cluster.peer(node).isSlow ? 2 : 1);
+    const priority = (node: string): number =>
+      node === env.self ? (holder.holds(id) ? 0 : 3) : cluster.peer(node).isSlow ? 2 : 1;
     const nodes = rank(id, cluster.reachable())
       .map((node) => node.id)
       .sort((a, b) => priority(a) - priority(b));

@@ -14,16 +14,34 @@ const CHUNKS_PER_COMMIT = 1_000;
  */
 export function isRebuilt(own: IndexState, peers: readonly (Pick<Report, 'index'> | undefined)[]): boolean {
   const states = peers.map((report) => report && (report.index ?? 'complete'));
-  return states.includes('complete') || (!states.includes(undefined) && [own, ...states].some((state) => state !== 'partial'));
+  return (
+    states.includes('complete') ||
+    (!states.includes(undefined) && [own, ...states].some((state) => state !== 'partial'))
+  );
 }
 
 /** Claims this node's chunk files for the records that use them. */
-export async function reclaimChunks({ env, log, keys, holder }: Pick<Context, 'env' | 'log' | 'keys' | 'holder'>): Promise<void> {
-  for (let rows = log.since(0, RECORDS_PER_STEP); rows.length > 0; rows = log.since(rows.at(-1)?.seq ?? 0, RECORDS_PER_STEP)) {
+export async function reclaimChunks({
+  env,
+  log,
+  keys,
+  holder,
+}: Pick<Context, 'env' | 'log' | 'keys' | 'holder'>): Promise<void> {
+  for (
+    let rows = log.since(0, RECORDS_PER_STEP);
+    rows.length > 0;
+    rows = log.since(rows.at(-1)?.seq ?? 0, RECORDS_PER_STEP)
+  ) {
     const uses = rows.flatMap(({ record: { id, purged, body, hidden } }) => {
       const sealed = purged ? hidden : body;
       const version = sealed === undefined ? undefined : keys.openRecord({ id, purged: false, body: sealed });
-      return version === undefined ? [] : Array.from(chunksOf(version), (chunk) => ({ record: id, chunk: chunk.id, size: chunk.size + SEALED_OVERHEAD_BYTES }));
+      return version === undefined
+        ? []
+        : Array.from(chunksOf(version), (chunk) => ({
+            record: id,
+            chunk: chunk.id,
+            size: chunk.size + SEALED_OVERHEAD_BYTES,
+          }));
     });
     for (const batch of batchesOf(uses, CHUNKS_PER_COMMIT)) await holder.reclaim(batch);
     await new Promise<void>((resolve) => env.after(0, resolve));

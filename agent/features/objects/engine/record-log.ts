@@ -65,7 +65,8 @@ export class RecordLog {
     this.#database = database;
     this.#catalog = catalog;
     this.#trash = trash;
-    this.#lastSeq = this.durableSeq = database.get<{ seq: number | null }>('SELECT max(seq) AS seq FROM records')?.seq ?? 0;
+    this.#lastSeq = this.durableSeq =
+      database.get<{ seq: number | null }>('SELECT max(seq) AS seq FROM records')?.seq ?? 0;
   }
 
   /** Indexes the records that arrived while this node lacked one of the keys. */
@@ -77,7 +78,11 @@ export class RecordLog {
     for (let after = 0; !isDone;)
       await database
         .commit(() => {
-          const rows = database.all<Row>('SELECT * FROM records WHERE seq > ? ORDER BY seq LIMIT ?', after, INDEX_BATCH);
+          const rows = database.all<Row>(
+            'SELECT * FROM records WHERE seq > ? ORDER BY seq LIMIT ?',
+            after,
+            INDEX_BATCH,
+          );
           for (const row of rows) this.#index(row, keys);
           if (rows.length < INDEX_BATCH) {
             database.writeState('indexed', ids);
@@ -106,12 +111,22 @@ export class RecordLog {
 
   /** The durable records after a position. */
   since(after: number, limit: number): { readonly seq: number; readonly record: SealedRecord }[] {
-    const rows = this.#database.all<Row>('SELECT * FROM records WHERE seq > ? AND seq <= ? ORDER BY seq LIMIT ?', after, this.durableSeq, limit);
+    const rows = this.#database.all<Row>(
+      'SELECT * FROM records WHERE seq > ? AND seq <= ? ORDER BY seq LIMIT ?',
+      after,
+      this.durableSeq,
+      limit,
+    );
     return rows.map((row) => ({ seq: row.seq, record: this.#recordOf(row) }));
   }
 
   changes(after: number, limit: number): { changes: [string, boolean][]; last: number } {
-    const rows = this.#database.all<Row>('SELECT seq, id, purged FROM records WHERE seq > ? AND seq <= ? ORDER BY seq LIMIT ?', after, this.durableSeq, limit);
+    const rows = this.#database.all<Row>(
+      'SELECT seq, id, purged FROM records WHERE seq > ? AND seq <= ? ORDER BY seq LIMIT ?',
+      after,
+      this.durableSeq,
+      limit,
+    );
     return { changes: rows.map(({ id, purged }) => [id, purged === 1]), last: rows.at(-1)?.seq ?? after };
   }
 
@@ -121,7 +136,8 @@ export class RecordLog {
     if (record.purged) return this.#applyTombstone(record, source, known);
     if (known !== undefined) {
       // A pull, which carries no signature, can overtake the push.
-      if (source.operator !== undefined) this.#catalog.confirmOperator(known.seq, writerOf(source.from), source.operator);
+      if (source.operator !== undefined)
+        this.#catalog.confirmOperator(known.seq, writerOf(source.from), source.operator);
       return 'known';
     }
     const version = opened ?? this.keys?.openRecord(record);
@@ -132,7 +148,14 @@ export class RecordLog {
     const replaced = this.#catalog.add(seq, version, receipt, this.#env.now());
     this.#database.whenDurable(() => this.onVersion.forEach((listener) => listener(version)));
     if (replaced?.isCurrent === true && (version.deleted || version.etag !== replaced.etag))
-      this.#announce({ kind: version.deleted ? 'deleted' : 'overwritten', target: replaced, source, ...receipt, author: version.author, via: version.via });
+      this.#announce({
+        kind: version.deleted ? 'deleted' : 'overwritten',
+        target: replaced,
+        source,
+        ...receipt,
+        author: version.author,
+        via: version.via,
+      });
     return 'added';
   }
 
@@ -164,7 +187,8 @@ export class RecordLog {
     if (this.keys?.root.isPurge(record) === false) return 'unreadable';
     const body = known?.body ?? record.hidden;
     const entry = known === undefined ? undefined : this.#catalog.bySeq(known.seq);
-    const version = entry ?? (body === undefined ? undefined : this.#describe({ id, purged: false, body }, source, this.keys));
+    const version =
+      entry ?? (body === undefined ? undefined : this.#describe({ id, purged: false, body }, source, this.keys));
     const retiredSince = known === undefined ? undefined : this.#catalog.retiredSince(known.seq);
     const seq = this.#replace(known, record);
     const isUpload = isUploadId(id) || version?.name.startsWith(UPLOADS_PREFIX) === true;
@@ -175,11 +199,23 @@ export class RecordLog {
     // Expiry is anonymous and never concerns a current version. A sender cannot pass a purge off as either.
     const isPurge = by !== undefined || entry?.isCurrent === true;
     const origin = source.kind === 'push' || by === undefined ? writerOf(source.from) : by.node;
-    const at = source.kind === 'own' || source.kind === 'push' ? this.#env.now() : this.#plausible(by?.at ?? this.#env.now(), source);
-    const purge = isPurge ? { node: origin, author: by?.author, statedOperator: by?.statedOperator, via: by?.via, at } : undefined;
+    const at =
+      source.kind === 'own' || source.kind === 'push'
+        ? this.#env.now()
+        : this.#plausible(by?.at ?? this.#env.now(), source);
+    const purge = isPurge
+      ? { node: origin, author: by?.author, statedOperator: by?.statedOperator, via: by?.via, at }
+      : undefined;
     this.#trash.add({ seq, id, body, version, purge, operator: source.operator, retiredSince });
     if (isPurge && version !== undefined)
-      this.#announce({ kind: 'purged', target: { ...version, isCurrent: entry?.isCurrent === true }, source, origin, author: by?.author, via: by?.via });
+      this.#announce({
+        kind: 'purged',
+        target: { ...version, isCurrent: entry?.isCurrent === true },
+        source,
+        origin,
+        author: by?.author,
+        via: by?.via,
+      });
     if (this.#trash.isApproved(id)) this.free(id);
     return 'added';
   }
@@ -188,7 +224,8 @@ export class RecordLog {
     const source: Source = { kind: 'journal', from: this.#env.self };
     if (purged === 1) {
       const hidden = this.#trash.undescribed(id);
-      const version = hidden === undefined ? undefined : this.#describe({ id, purged: false, body: hidden }, source, keys);
+      const version =
+        hidden === undefined ? undefined : this.#describe({ id, purged: false, body: hidden }, source, keys);
       if (version !== undefined) this.#trash.describe(version);
     } else if (this.#catalog.bySeq(seq) === undefined) {
       const version = keys.openRecord({ id, purged: false, body });
@@ -214,7 +251,8 @@ export class RecordLog {
   }
 
   #announce(change: Change): void {
-    if (!change.target.name.startsWith(SYSTEM_PREFIX)) this.#database.whenDurable(() => this.onChange.forEach((listener) => listener(change)));
+    if (!change.target.name.startsWith(SYSTEM_PREFIX))
+      this.#database.whenDurable(() => this.onChange.forEach((listener) => listener(change)));
   }
 
   #append({ id, purged, body }: SealedRecord): number {

@@ -67,7 +67,11 @@ export class Repair {
     const withRecord = nodes.filter(({ id }) => id === env.self || cluster.peer(id).copiedSeq >= seq).length;
     const records = Math.max(withRecord, Math.min(copies, nodes.length));
     const health = (this.#health[seq] ?? 0) & ~UNSETTLED;
-    return Math.min(cluster.copiesWanted(), records, isInline ? records : (chunkCopies ?? (health === 0 ? copies : health - 1)));
+    return Math.min(
+      cluster.copiesWanted(),
+      records,
+      isInline ? records : (chunkCopies ?? (health === 0 ? copies : health - 1)),
+    );
   }
 
   /** Audited versions with fewer copies than wanted, and those of them with none. */
@@ -93,7 +97,8 @@ export class Repair {
     if (!isFull && !isRetry && known === until) return;
     const isChosen = ({ seq }: Entry): boolean => isFull || seq > known || (this.#health[seq] ?? 0) >= UNSETTLED;
     const after = isFull || isRetry ? 0 : known;
-    if (isFull) [this.#topology, this.#auditedAt, this.#retry] = [topology, env.elapsed(), { at: env.elapsed(), delay: 0 }];
+    if (isFull)
+      [this.#topology, this.#auditedAt, this.#retry] = [topology, env.elapsed(), { at: env.elapsed(), delay: 0 }];
     // Counting comes first, so that listings and progress are right while a long repair runs.
     const pendingBytes = await this.#audit(after, isChosen, async () => undefined);
     this.pendingBytes = (after === 0 ? 0 : this.pendingBytes) + pendingBytes;
@@ -120,22 +125,35 @@ export class Repair {
       await forEachLimited(placements, 2, async (placement) => {
         const { claim, size, holders } = placement;
         // Holders change during a scrub, so they must not decide who verifies.
-        const keyless = this.#isCoordinator({ ...placement, holders: new Set() }, nodes) ? nodes.filter(({ report }) => !report.hasKey) : [];
+        const keyless = this.#isCoordinator({ ...placement, holders: new Set() }, nodes)
+          ? nodes.filter(({ report }) => !report.hasKey)
+          : [];
         for (const id of [env.self, ...keyless.map((node) => node.id)].filter((each) => holders.has(each))) {
-          const isIntact = id === env.self ? await holder.verify(claim[1]) : (await this.#reader.fetchFrom(id, claim[1])) !== undefined;
+          const isIntact =
+            id === env.self
+              ? await holder.verify(claim[1])
+              : (await this.#reader.fetchFrom(id, claim[1])) !== undefined;
           if (!isIntact) holders.delete(id);
           progress.checkedBytes += size;
         }
       });
     };
-    for (const { name } of await this.findUnreadable(verify, (bytes) => (progress.checkedBytes += bytes))) progress.unavailable.push(name);
+    for (const { name } of await this.findUnreadable(verify, (bytes) => (progress.checkedBytes += bytes)))
+      progress.unavailable.push(name);
   }
 
   /** Asks the nodes now for the versions whose record, or one of whose chunks, has no copy. `verify` may drop holders first. */
-  async findUnreadable(verify?: (placements: readonly Placement[]) => Promise<void>, onInlineChecked?: (bytes: number) => void): Promise<Entry[]> {
+  async findUnreadable(
+    verify?: (placements: readonly Placement[]) => Promise<void>,
+    onInlineChecked?: (bytes: number) => void,
+  ): Promise<Entry[]> {
     const { env, catalog, cluster } = this.#context;
     const unreadable = new Set<string>();
-    for (let entries = catalog.since(0, VERSIONS_PER_STEP); entries.length > 0; entries = catalog.since(entries.at(-1)?.seq ?? 0, VERSIONS_PER_STEP)) {
+    for (
+      let entries = catalog.since(0, VERSIONS_PER_STEP);
+      entries.length > 0;
+      entries = catalog.since(entries.at(-1)?.seq ?? 0, VERSIONS_PER_STEP)
+    ) {
       for (const entry of entries) {
         if (entry.isInline) onInlineChecked?.(entry.size);
         if ((await this.#placementsOf(entry)) === undefined) unreadable.add(entry.id);
@@ -169,7 +187,11 @@ export class Repair {
   }
 
   /** Probes the chosen versions, lets `act` change their holders, and records their health. Returns the bytes left to copy. */
-  async #audit(after: number, isChosen: (entry: Entry) => boolean, act: (placements: readonly Placement[]) => Promise<void>): Promise<number> {
+  async #audit(
+    after: number,
+    isChosen: (entry: Entry) => boolean,
+    act: (placements: readonly Placement[]) => Promise<void>,
+  ): Promise<number> {
     const { catalog, trash, cluster, env } = this.#context;
     let pendingBytes = 0;
     let group: { readonly seq: number; readonly id: string; readonly placements: readonly Placement[] }[] = [];
@@ -195,7 +217,8 @@ export class Repair {
         if (unsettled !== 0 && this.#retry.at === Number.POSITIVE_INFINITY) this.#retry.at = env.elapsed();
         if (catalog.bySeq(seq) !== undefined) this.#setHealth(seq, (copies + 1) | unsettled);
         // Retrying is pointless for a version that nobody may ever ask for and that has lost a part.
-        else if (trash.byId(id)?.seq === seq) this.#setHealth(seq, (copies + 1) | TRASHED | (copies > 0 ? unsettled : 0));
+        else if (trash.byId(id)?.seq === seq)
+          this.#setHealth(seq, (copies + 1) | TRASHED | (copies > 0 ? unsettled : 0));
       }
       [group, claims] = [[], 0];
     };
@@ -232,7 +255,9 @@ export class Repair {
     await Promise.all(cluster.reachable().map(({ id }) => this.#ask(id, 'probe', placements)));
     // A node without the key cannot tell by itself which records use the files that it found after losing its index.
     const short = placements.filter(({ holders }) => holders.size < cluster.copiesWanted());
-    const finders = cluster.reachable().filter(({ report }) => (report.unreferencedBytes ?? 0) > 0 && report.state !== 'read-only');
+    const finders = cluster
+      .reachable()
+      .filter(({ report }) => (report.unreferencedBytes ?? 0) > 0 && report.state !== 'read-only');
     await Promise.all(finders.map(({ id }) => this.#ask(id, 'claim', short)));
   }
 
@@ -242,14 +267,18 @@ export class Repair {
     for (const [index, { holders }] of placements.entries()) if (response?.value[index] === true) holders.add(node);
   }
 
-  #plan({ claim, holders }: Placement, nodes: readonly ReachableNode[]): { targets: string[]; missing: string[]; surplus: string[] } {
+  #plan(
+    { claim, holders }: Placement,
+    nodes: readonly ReachableNode[],
+  ): { targets: string[]; missing: string[]; surplus: string[] } {
     const wanted = this.#context.cluster.copiesWanted();
     const suits = ({ id, isDraining, report: { state } }: ReachableNode): boolean =>
       !isDraining && (state === 'ok' || (holders.has(id) && (state === 'full' || state === 'budget')));
     const targets = rank(claim[1], nodes.filter(suits))
       .slice(0, wanted)
       .map(({ id }) => id);
-    const canRelease = ({ id, report }: ReachableNode): boolean => holders.has(id) && !targets.includes(id) && report.state !== 'read-only';
+    const canRelease = ({ id, report }: ReachableNode): boolean =>
+      holders.has(id) && !targets.includes(id) && report.state !== 'read-only';
     return {
       targets,
       missing: targets.filter((id) => !holders.has(id)),
@@ -260,7 +289,8 @@ export class Repair {
   /** A holder is preferred, because it can read the chunk from its own disk. */
   #isCoordinator({ claim, holders }: Placement, nodes: readonly ReachableNode[]): boolean {
     const able = rank(claim[1], nodes).filter(
-      ({ report, isTrusted }) => isTrusted && report.hasKey && report.state !== 'read-only' && (report.index ?? 'complete') === 'complete',
+      ({ report, isTrusted }) =>
+        isTrusted && report.hasKey && report.state !== 'read-only' && (report.index ?? 'complete') === 'complete',
     );
     return (able.find(({ id }) => holders.has(id)) ?? able[0])?.id === this.#context.env.self;
   }
@@ -291,14 +321,20 @@ export class Repair {
       const plan = this.#plan(placement, nodes);
       // A coordinator that counted before another node made a copy does not know of the surplus.
       const surplus = coordinated.has(placement) || this.#retry.delay >= 2 * LIMITS.syncMs ? plan.surplus : [];
-      return plan.missing.length > 0 ? [] : surplus.map((node) => ({ node, keepers: plan.targets.toSorted(), placement }));
+      return plan.missing.length > 0
+        ? []
+        : surplus.map((node) => ({ node, keepers: plan.targets.toSorted(), placement }));
     });
     for (const group of Map.groupBy(releases, ({ node, keepers }) => [node, ...keepers].join()).values())
       for (const batch of batchesOf(group, CLAIMS_PER_RELEASE)) {
         const [{ node, keepers }] = batch as [(typeof batch)[number]];
-        const response = await cluster.call(node, 'release', { claims: batch.map(({ placement }) => placement.claim), keepers });
+        const response = await cluster.call(node, 'release', {
+          claims: batch.map(({ placement }) => placement.claim),
+          keepers,
+        });
         if (response === undefined) break;
-        for (const [index, { placement }] of batch.entries()) if (response.value[index] === true) placement.holders.delete(node);
+        for (const [index, { placement }] of batch.entries())
+          if (response.value[index] === true) placement.holders.delete(node);
       }
   }
 

@@ -38,7 +38,10 @@ export class Replicator {
   /** After a start, a sleep or another node's return, waits until this node has caught up. Throws if it cannot. */
   async catchUp(): Promise<void> {
     const now = this.#env.now();
-    const behind = this.#others().filter(({ id, isUp }) => isUp && Math.abs(now - (this.#pulledAt.get(id) ?? Number.NEGATIVE_INFINITY)) > LIMITS.responseMsMax);
+    const behind = this.#others().filter(
+      ({ id, isUp }) =>
+        isUp && Math.abs(now - (this.#pulledAt.get(id) ?? Number.NEGATIVE_INFINITY)) > LIMITS.responseMsMax,
+    );
     if (behind.length > 0) await Promise.all(behind.map((member) => this.#pull(member)));
     for (const failure of this.#failures.values()) throw failure;
   }
@@ -51,7 +54,11 @@ export class Replicator {
   /** For each other member, its report once this node has every record that it had at the call; undefined if this node has not. */
   async copyAll(): Promise<(Report | undefined)[]> {
     await Promise.all(this.#pulling.values());
-    return Promise.all(this.#others().map(async (member) => ((await this.#pull(member)) ? this.#cluster.peer(member.id).report : undefined)));
+    return Promise.all(
+      this.#others().map(async (member) =>
+        (await this.#pull(member)) ? this.#cluster.peer(member.id).report : undefined,
+      ),
+    );
   }
 
   /** Copies the log of a node whose records are otherwise refused, so that a revert covers them too. */
@@ -62,13 +69,17 @@ export class Replicator {
   /** The writes under way on all other nodes, once this node has every record that they had at the call. Undefined if one does not respond or is rebuilding. */
   async openWrites(): Promise<readonly string[] | undefined> {
     const others = this.#others();
-    const isKnown = (await this.copyAll()).every((report) => report !== undefined && (report.index ?? 'complete') === 'complete');
+    const isKnown = (await this.copyAll()).every(
+      (report) => report !== undefined && (report.index ?? 'complete') === 'complete',
+    );
     return isKnown ? others.flatMap(({ id }) => this.#cluster.peer(id).openWrites) : undefined;
   }
 
   /** Resolves to the other nodes, draining ones aside, that have made the records durable. It waits only briefly for more than `enough`. */
   push(records: readonly SealedRecord[], enough: number, proof?: string): Promise<string[]> {
-    const targets = this.#cluster.reachable().filter(({ id, report }) => id !== this.#env.self && report.state !== 'read-only');
+    const targets = this.#cluster
+      .reachable()
+      .filter(({ id, report }) => id !== this.#env.self && report.state !== 'read-only');
     if (targets.length === 0) return Promise.resolve([]);
     return new Promise((resolve) => {
       const stored: string[] = [];
@@ -84,7 +95,8 @@ export class Replicator {
             if (waiting === 0) {
               cancel?.();
               resolve(stored);
-            } else if (stored.length >= enough) cancel ??= this.#env.after(LIMITS.stragglerMs, () => resolve([...stored]));
+            } else if (stored.length >= enough)
+              cancel ??= this.#env.after(LIMITS.stragglerMs, () => resolve([...stored]));
           },
         });
     });
@@ -102,7 +114,9 @@ export class Replicator {
   async #send(node: string, outbox: Outgoing[]): Promise<void> {
     while (outbox.length > 0) {
       let bytes = 0;
-      const last = outbox.findIndex(({ records }) => (bytes += records.reduce((sum, { body }) => sum + body.length, 0)) >= BATCH_BYTES);
+      const last = outbox.findIndex(
+        ({ records }) => (bytes += records.reduce((sum, { body }) => sum + body.length, 0)) >= BATCH_BYTES,
+      );
       const proof = outbox[0]?.proof;
       const other = outbox.findIndex((outgoing) => outgoing.proof !== proof);
       const batch = outbox.splice(0, Math.min(last < 0 ? outbox.length : last + 1, other < 0 ? outbox.length : other));
@@ -142,7 +156,10 @@ export class Replicator {
     const startedAt = this.#env.now();
     const source = { kind: 'pull', from: node, notBefore: this.#syncedAt.get(node) ?? 0 } as const;
     const peer = this.#cluster.peer(node);
-    let cursor = this.#database.readState<{ epoch: string; after: number }>(`cursor ${node}`) ?? { epoch: '', after: 0 };
+    let cursor = this.#database.readState<{ epoch: string; after: number }>(`cursor ${node}`) ?? {
+      epoch: '',
+      after: 0,
+    };
     for (;;) {
       const response = (await this.#cluster.call(node, 'changes', cursor))?.value;
       if (response === undefined) return false;
@@ -152,14 +169,21 @@ export class Replicator {
       if (changes.length === 0) break;
       const { keys } = this.#log;
       // An untrusted node may relay records, but only while it cannot make any, and only to a node that can tell.
-      const isRefused = !isTrusted && (keys === undefined || report.hasKey || this.#database.readState(`had key ${node}`) !== undefined);
-      let ids = changes.filter(([id, purged]) => (purged ? this.#log.stateOf(id) !== 'purged' : this.#log.stateOf(id) === 'unknown')).map(([id]) => id);
+      const isRefused =
+        !isTrusted &&
+        (keys === undefined || report.hasKey || this.#database.readState(`had key ${node}`) !== undefined);
+      let ids = changes
+        .filter(([id, purged]) => (purged ? this.#log.stateOf(id) !== 'purged' : this.#log.stateOf(id) === 'unknown'))
+        .map(([id]) => id);
       if (isRefused && ids.length > 0) return false;
       while (ids.length > 0) {
         const fetched = (await this.#cluster.call(node, 'fetch', { ids }))?.value;
         if (fetched === undefined) return false;
-        const results = await this.#database.commit(() => fetched.records.map((record) => this.#log.apply(record, source)));
-        const mayNeedKey = keys !== undefined && (keys.lacksKeys || report.keys?.some((id) => keys.get(id) === undefined) === true);
+        const results = await this.#database.commit(() =>
+          fetched.records.map((record) => this.#log.apply(record, source)),
+        );
+        const mayNeedKey =
+          keys !== undefined && (keys.lacksKeys || report.keys?.some((id) => keys.get(id) === undefined) === true);
         if (mayNeedKey && results.includes('unreadable')) return false;
         ids = ids.slice(fetched.count);
       }

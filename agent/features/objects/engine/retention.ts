@@ -14,10 +14,16 @@ export async function resolveConflicts({ catalog, database, log, env }: Context,
     const versions = catalog.versions(loser.name);
     const { id, name } = conflictCopyOf(loser);
     const [winner] = versions;
-    const isLost = winner !== undefined && winner.etag !== loser.etag && !versions.some((other) => supersedes(other, loser));
+    const isLost =
+      winner !== undefined && winner.etag !== loser.etag && !versions.some((other) => supersedes(other, loser));
     try {
       if (isLost && log.stateOf(id) === 'unknown')
-        await writer.copy(name, [loser], { etag: loser.etag, metadata: loser.metadata, acceptRisk: true, conflict: { id, loser } });
+        await writer.copy(name, [loser], {
+          etag: loser.etag,
+          metadata: loser.metadata,
+          acceptRisk: true,
+          conflict: { id, loser },
+        });
       await database.commit(() => catalog.settle(loser.seq));
     } catch (error) {
       // While the loser's holders are unreachable it stays contested, and does not expire.
@@ -37,7 +43,12 @@ export async function freeExpired({ env, database, catalog, trash, log }: Parts)
     [after, isDone] = await database.commit((): [number, boolean] => {
       const rows = catalog.retiredBy(now - shortest, after, PURGES_PER_COMMIT);
       for (const { seq, id, name, since } of rows)
-        if (name.startsWith(UPLOADS_PREFIX) ? now - since >= LIMITS.uploadMsMax : now - since >= keepMsOf(policy, name) && catalog.mayExpire(seq)) log.free(id);
+        if (
+          name.startsWith(UPLOADS_PREFIX)
+            ? now - since >= LIMITS.uploadMsMax
+            : now - since >= keepMsOf(policy, name) && catalog.mayExpire(seq)
+        )
+          log.free(id);
       return [rows.at(-1)?.seq ?? after, rows.length < PURGES_PER_COMMIT];
     });
   for (let [after, isDone] = [0, false]; !isDone;)

@@ -22,17 +22,31 @@ export interface RevertPlan {
 }
 
 /** An operator's signature comes only with a push, so a version that names an operator without one stays unless `includeUnverified` is set. */
-export async function planRevert({ env, catalog, trash }: Context, node: string, since: number, includeUnverified = false): Promise<RevertPlan> {
+export async function planRevert(
+  { env, catalog, trash }: Context,
+  node: string,
+  since: number,
+  includeUnverified = false,
+): Promise<RevertPlan> {
   const suspect = writerOf(node);
   const isOwnRevert = ({ via, origin }: Entry): boolean => via === 'undo' && origin === writerOf(env.self);
   const isUnsigned = (entry: Entry): boolean =>
-    (entry.origin ?? entry.writer) === suspect && (entry.receivedAt ?? entry.time) >= since && entry.operator === undefined && !isOwnRevert(entry);
-  const isWritten = (entry: Entry): boolean => isUnsigned(entry) && (includeUnverified || entry.statedOperator === undefined);
+    (entry.origin ?? entry.writer) === suspect &&
+    (entry.receivedAt ?? entry.time) >= since &&
+    entry.operator === undefined &&
+    !isOwnRevert(entry);
+  const isWritten = (entry: Entry): boolean =>
+    isUnsigned(entry) && (includeUnverified || entry.statedOperator === undefined);
   // A tombstone without a purge may be a forged expiry, so those versions can be restored too.
-  const isUnsignedPurge = ({ purge, purgeOperator }: TrashEntry): boolean => purge?.node === suspect && purge.at >= since && purgeOperator === undefined;
-  const isPurged = (entry: TrashEntry): boolean => isUnsignedPurge(entry) && (includeUnverified || entry.purge?.statedOperator === undefined);
+  const isUnsignedPurge = ({ purge, purgeOperator }: TrashEntry): boolean =>
+    purge?.node === suspect && purge.at >= since && purgeOperator === undefined;
+  const isPurged = (entry: TrashEntry): boolean =>
+    isUnsignedPurge(entry) && (includeUnverified || entry.purge?.statedOperator === undefined);
   const names = new Set<string>();
-  const scan = async <Item extends Entry>(read: (seq: number) => Item[], isChanged: (item: Item) => boolean): Promise<void> => {
+  const scan = async <Item extends Entry>(
+    read: (seq: number) => Item[],
+    isChanged: (item: Item) => boolean,
+  ): Promise<void> => {
     for (let items = read(0); items.length > 0; items = read(items.at(-1)?.seq ?? 0)) {
       for (const item of items) if (isChanged(item) && !item.name.startsWith(SYSTEM_PREFIX)) names.add(item.name);
       await new Promise<void>((resolve) => env.after(0, resolve));
@@ -45,7 +59,11 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
     const live = catalog.versions(name);
     const trashed = trash.versions(name);
     const stated = trashed.find((entry) => isUnsignedPurge(entry) && !isPurged(entry))?.purge?.statedOperator;
-    if (stated !== undefined) plan.skips.push({ name, reason: `the node states that ${stated} asked for its purge; if that is false, add --unverified` });
+    if (stated !== undefined)
+      plan.skips.push({
+        name,
+        reason: `the node states that ${stated} asked for its purge; if that is false, add --unverified`,
+      });
     const hidden = trashed.filter((entry) => isPurged(entry) || entry.purge === undefined);
     const all = [...live, ...hidden].sort((a, b) => (isLater(a, b) ? -1 : 1));
     const [current, before] = [live[0], all.find((entry) => !isWritten(entry))];
@@ -53,9 +71,11 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
       if (isUnsigned(current)) {
         const reason = `${current.writerName} states that ${current.statedOperator ?? ''} asked for it; if that is false, add --unverified`;
         plan.skips.push({ name, reason });
-      } else if (current.via !== 'undo' && live.some(isWritten)) plan.skips.push({ name, reason: `${current.writerName} changed it afterwards` });
+      } else if (current.via !== 'undo' && live.some(isWritten))
+        plan.skips.push({ name, reason: `${current.writerName} changed it afterwards` });
     } else if (before?.deleted === false) plan.reversals.push({ name, restore: before });
-    else if (before === undefined && Object.keys(all.at(-1)?.replaces ?? {}).length > 0) plan.skips.push({ name, reason: 'the earlier version has expired' });
+    else if (before === undefined && Object.keys(all.at(-1)?.replaces ?? {}).length > 0)
+      plan.skips.push({ name, reason: 'the earlier version has expired' });
     else if (current?.deleted === false) plan.reversals.push({ name, restore: undefined });
   }
   return plan;
@@ -64,7 +84,9 @@ export async function planRevert({ env, catalog, trash }: Context, node: string,
 /** For a caller who may not restore purged versions. */
 export function withoutPurged({ reversals, skips }: RevertPlan): RevertPlan {
   const isPurged = ({ restore }: Reversal): boolean => restore !== undefined && 'purge' in restore;
-  const refused = reversals.filter(isPurged).map(({ name }) => ({ name, reason: 'it was purged, so only an admin can restore it' }));
+  const refused = reversals
+    .filter(isPurged)
+    .map(({ name }) => ({ name, reason: 'it was purged, so only an admin can restore it' }));
   return { reversals: reversals.filter((reversal) => !isPurged(reversal)), skips: [...skips, ...refused] };
 }
 

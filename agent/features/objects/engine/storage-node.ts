@@ -25,7 +25,13 @@ const CHANGES_PER_RESPONSE = 500;
 /** Larger meshes poll less often, so that each node sends about three requests a second at most. */
 const SYNC_MS_PER_NODE = 300;
 
-type Handlers = { readonly [Name in Method]: (input: Input<Name>, from: string, data: Pieces) => Promise<Message<Output<Name>>> | Message<Output<Name>> };
+type Handlers = {
+  readonly [Name in Method]: (
+    input: Input<Name>,
+    from: string,
+    data: Pieces,
+  ) => Promise<Message<Output<Name>>> | Message<Output<Name>>;
+};
 
 /** What a node can do once it has the key. */
 export interface Unlocked extends Context {
@@ -110,13 +116,31 @@ export class StorageNode {
     await this.#log.unlock(keys);
     if (this.unlocked !== undefined) return this.unlocked;
     const { holder, cluster, replicator } = this;
-    const context = { env: this.#env, keys, database: this.#database, catalog: this.#catalog, trash: this.#trash, log: this.#log, holder, cluster, replicator };
+    const context = {
+      env: this.#env,
+      keys,
+      database: this.#database,
+      catalog: this.#catalog,
+      trash: this.#trash,
+      log: this.#log,
+      holder,
+      cluster,
+      replicator,
+    };
     const reader = new Reader(context);
     this.#log.onVersion.add(({ name, conflictOf }) => {
       if (conflictOf !== null && this.isComplete)
-        this.#env.notify('OBJECT_CONFLICT', `"${conflictOf}" was changed on two nodes at once; the earlier change is kept as "${name}"`);
+        this.#env.notify(
+          'OBJECT_CONFLICT',
+          `"${conflictOf}" was changed on two nodes at once; the earlier change is kept as "${name}"`,
+        );
     });
-    this.unlocked = { ...context, reader, writer: new Writer(context, reader, this.#openWrites), repair: new Repair(context, reader) };
+    this.unlocked = {
+      ...context,
+      reader,
+      writer: new Writer(context, reader, this.#openWrites),
+      repair: new Repair(context, reader),
+    };
     this.report();
     return this.unlocked;
   }
@@ -126,7 +150,14 @@ export class StorageNode {
     if (!this.#wasDraining || !this.cluster.isDraining()) this.#inServiceSeq = this.#log.durableSeq;
     this.#wasDraining = this.cluster.isDraining();
     const keys = this.unlocked?.keys.ids ?? [];
-    const report = { ...this.holder.report(), epoch: this.#epoch, hasKey: keys.length > 0, keys, index: this.#index, now: this.#env.now() };
+    const report = {
+      ...this.holder.report(),
+      epoch: this.#epoch,
+      hasKey: keys.length > 0,
+      keys,
+      index: this.#index,
+      now: this.#env.now(),
+    };
     Object.assign(this.cluster.peer(this.#env.self), { report, absentSince: null, isSlow: false });
     return report;
   }
@@ -146,7 +177,13 @@ export class StorageNode {
   async collect(): Promise<void> {
     if (!this.isComplete) return;
     await this.replicator.catchUp();
-    await freeExpired({ env: this.#env, database: this.#database, catalog: this.#catalog, trash: this.#trash, log: this.#log });
+    await freeExpired({
+      env: this.#env,
+      database: this.#database,
+      catalog: this.#catalog,
+      trash: this.#trash,
+      log: this.#log,
+    });
     await this.freeLists.forgetUnapproved();
     await this.holder.dropAbandoned(async () => {
       const own = [...this.#openWrites];
@@ -186,7 +223,8 @@ export class StorageNode {
     if (this.unlocked === undefined || before === 0) return;
     await reclaimChunks(this.unlocked);
     // Nothing has verified those files yet.
-    if (this.report().unreferencedBytes !== before) await this.#database.commit(() => this.#database.writeState('scrubbed', 0));
+    if (this.report().unreferencedBytes !== before)
+      await this.#database.commit(() => this.#database.writeState('scrubbed', 0));
   }
 
   async #setIndex(state: IndexState): Promise<void> {
@@ -207,11 +245,14 @@ export class StorageNode {
       void this.replicator.pullAll();
       for (const { id, report } of this.cluster.reachable()) {
         const [key, value] = [`had key ${id}`, report.keys ?? []];
-        if (report.hasKey && JSON.stringify(database.readState(key)) !== JSON.stringify(value)) await database.commit(() => database.writeState(key, value));
+        if (report.hasKey && JSON.stringify(database.readState(key)) !== JSON.stringify(value))
+          await database.commit(() => database.writeState(key, value));
       }
     });
     this.#repeat("writing the store's journal", stepMs, () => this.#journal.catchUp(() => this.isComplete));
-    this.#repeat('freeing purged objects', stepMs, async () => (this.isComplete ? this.freeLists.carryOut() : undefined));
+    this.#repeat('freeing purged objects', stepMs, async () =>
+      this.isComplete ? this.freeLists.carryOut() : undefined,
+    );
     this.#repeat('repairing stored objects', stepMs, async () => {
       await this.rebuild();
       if (this.unlocked === undefined || !this.isComplete) return;
@@ -229,13 +270,16 @@ export class StorageNode {
       await this.#journal.inspect();
       const scrubbedAt = database.readState<number>('scrubbed');
       if (scrubbedAt === undefined) await database.commit(() => database.writeState('scrubbed', env.now()));
-      else if (Math.abs(env.now() - scrubbedAt) > LIMITS.scrubMs) await this.scrub({ checkedBytes: 0, unavailable: [] });
+      else if (Math.abs(env.now() - scrubbedAt) > LIMITS.scrubMs)
+        await this.scrub({ checkedBytes: 0, unavailable: [] });
     });
   }
 
   /** The nodes that this one has seen with the key, and the ids of the keys that each had. */
   keyHolders(): Map<string, readonly string[]> {
-    const rows = this.#database.all<{ key: string; value: string }>("SELECT key, value FROM state WHERE key GLOB 'had key *'");
+    const rows = this.#database.all<{ key: string; value: string }>(
+      "SELECT key, value FROM state WHERE key GLOB 'had key *'",
+    );
     return new Map(rows.map(({ key, value }) => [key.slice('had key '.length), JSON.parse(value) as string[]]));
   }
 
@@ -246,14 +290,21 @@ export class StorageNode {
     const upToDate = others.filter(({ id }) => this.cluster.peer(id).copiedSeq >= this.#inServiceSeq);
     const isEmpty = this.#log.durableSeq === 0;
     return {
-      bytes: this.holder.neededBytes([...this.#openWrites, ...others.flatMap(({ id }) => this.cluster.peer(id).openWrites)]),
+      bytes: this.holder.neededBytes([
+        ...this.#openWrites,
+        ...others.flatMap(({ id }) => this.cluster.peer(id).openWrites),
+      ]),
       hasRecords: !isEmpty && upToDate.length < this.cluster.copiesNeeded(false),
       hasKey: !isEmpty && this.unlocked !== undefined && !others.some(({ report }) => report.hasKey),
     };
   }
 
   /** The transport has checked the caller's access. */
-  async serve<Name extends Method>(from: string, method: Name, { value, data = [] }: Message<Input<Name>>): Promise<Message<Output<Name>>> {
+  async serve<Name extends Method>(
+    from: string,
+    method: Name,
+    { value, data = [] }: Message<Input<Name>>,
+  ): Promise<Message<Output<Name>>> {
     return this.#handlers[method](value, from, data);
   }
 
@@ -261,7 +312,13 @@ export class StorageNode {
     changes: ({ epoch, after }, from) => {
       const copiedSeq = epoch === this.#epoch ? after : 0;
       this.cluster.peer(from).copiedSeq = copiedSeq;
-      return { value: { ...this.#log.changes(copiedSeq, CHANGES_PER_RESPONSE), report: this.report(), open: [...this.#openWrites] } };
+      return {
+        value: {
+          ...this.#log.changes(copiedSeq, CHANGES_PER_RESPONSE),
+          report: this.report(),
+          open: [...this.#openWrites],
+        },
+      };
     },
     fetch: ({ ids }) => {
       const records: SealedRecord[] = [];
@@ -277,12 +334,17 @@ export class StorageNode {
     push: async ({ records, key, proof }, from) => {
       if (key !== undefined && this.#log.keys !== undefined && this.#log.keys.get(key) === undefined)
         throw new Fault(errors['RN-OBJECT-004'], 'this node does not have the newest key yet');
-      const operator = proof === undefined ? undefined : this.#env.operatorOf(from, proof, this.cluster.clock.now(this.#env.members()));
+      const operator =
+        proof === undefined
+          ? undefined
+          : this.#env.operatorOf(from, proof, this.cluster.clock.now(this.#env.members()));
       const source = { kind: 'push', from, operator } as const;
       await this.#database.commit(() => records.forEach((record) => this.#log.apply(record, source)));
       return { value: null };
     },
-    put: async ({ claim, useReserve }, _, data) => ({ value: !this.cluster.isDraining() && (await this.holder.put(claim, data, useReserve)) }),
+    put: async ({ claim, useReserve }, _, data) => ({
+      value: !this.cluster.isDraining() && (await this.holder.put(claim, data, useReserve)),
+    }),
     get: async ({ chunk }) => {
       const data = await this.holder.get(chunk);
       return data === undefined ? { value: false } : { value: true, data: [data] };
@@ -292,8 +354,14 @@ export class StorageNode {
     confirm: async ({ claims }) => ({ value: await this.holder.confirm(claims) }),
     release: async ({ claims, keepers }) => ({
       value: await this.holder.release(claims, async () => {
-        const responses = await Promise.all([...new Set(keepers)].map((node) => this.cluster.call(node, 'confirm', { claims })));
-        return claims.map((_, index) => responses.length >= this.cluster.copiesWanted() && responses.every((response) => response?.value[index] === true));
+        const responses = await Promise.all(
+          [...new Set(keepers)].map((node) => this.cluster.call(node, 'confirm', { claims })),
+        );
+        return claims.map(
+          (_, index) =>
+            responses.length >= this.cluster.copiesWanted() &&
+            responses.every((response) => response?.value[index] === true),
+        );
       }),
     }),
     reject: async ({ chunk }) => {

@@ -1,5 +1,12 @@
 /** Encryption of chunks and records with ChaCha20-Poly1305, which is fast on boards without AES instructions. */
-import { createCipheriv, createDecipheriv, createHmac, createSecretKey, type KeyObject, timingSafeEqual } from 'node:crypto';
+import {
+  createCipheriv,
+  createDecipheriv,
+  createHmac,
+  createSecretKey,
+  type KeyObject,
+  timingSafeEqual,
+} from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { pack, unpack } from '#agent/platform/payload.ts';
 import { update } from '#core/node/cipher-update.ts';
@@ -52,7 +59,9 @@ export class StoreKey {
   /** Undefined if the data was altered or belongs to another chunk. */
   openChunk(id: string, data: Pieces): Pieces | undefined {
     const header = Buffer.concat(data, HEADER_BYTES);
-    const decipher = createDecipheriv(CIPHER, this.#chunk, Buffer.from(id, 'hex').subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
+    const decipher = createDecipheriv(CIPHER, this.#chunk, Buffer.from(id, 'hex').subarray(0, NONCE_BYTES), {
+      authTagLength: TAG_BYTES,
+    });
     let checksum = crc32(header.subarray(CHECKSUM_BYTES));
     let skip = HEADER_BYTES;
     const plain: Uint8Array[] = [];
@@ -63,7 +72,9 @@ export class StoreKey {
       }
       skip = Math.max(0, skip - piece.length);
     }
-    return checksum === header.readUInt32BE() && isAuthentic(decipher, header.subarray(CHECKSUM_BYTES)) ? plain : undefined;
+    return checksum === header.readUInt32BE() && isAuthentic(decipher, header.subarray(CHECKSUM_BYTES))
+      ? plain
+      : undefined;
   }
 
   /** `nonce` is 12 random bytes. */
@@ -76,7 +87,9 @@ export class StoreKey {
   open(label: string, sealed: Uint8Array): Uint8Array | undefined {
     if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined;
     const ciphertext = sealed.subarray(NONCE_BYTES, -TAG_BYTES);
-    const decipher = createDecipheriv(CIPHER, this.#record, sealed.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
+    const decipher = createDecipheriv(CIPHER, this.#record, sealed.subarray(0, NONCE_BYTES), {
+      authTagLength: TAG_BYTES,
+    });
     decipher.setAAD(Buffer.from(label), { plaintextLength: ciphertext.length });
     const plain = decipher.update(ciphertext);
     return isAuthentic(decipher, sealed.subarray(-TAG_BYTES)) ? plain : undefined;
@@ -103,7 +116,10 @@ export class StoreKey {
 
 /** What a holder without the key can check. */
 export function hasValidChecksum(sealed: Uint8Array): boolean {
-  return sealed.length >= HEADER_BYTES && crc32(sealed.subarray(CHECKSUM_BYTES)) === new DataView(sealed.buffer, sealed.byteOffset).getUint32(0);
+  return (
+    sealed.length >= HEADER_BYTES &&
+    crc32(sealed.subarray(CHECKSUM_BYTES)) === new DataView(sealed.buffer, sealed.byteOffset).getUint32(0)
+  );
 }
 
 function isAuthentic(decipher: { setAuthTag(tag: Uint8Array): unknown; final(): unknown }, tag: Uint8Array): boolean {

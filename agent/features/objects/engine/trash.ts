@@ -85,7 +85,9 @@ export class Trash {
 
   attachmentOf(id: string): Pick<SealedRecord, 'hidden' | 'by'> {
     const row = this.#database.get<Row>('SELECT body, purge FROM trash WHERE id = ?', id);
-    return row === undefined ? {} : { hidden: row.body, ...(row.purge !== null && { by: JSON.parse(row.purge) as Purge }) };
+    return row === undefined
+      ? {}
+      : { hidden: row.body, ...(row.purge !== null && { by: JSON.parse(row.purge) as Purge }) };
   }
 
   /** The sealed record, if it arrived while this node lacked its key. */
@@ -94,20 +96,38 @@ export class Trash {
   }
 
   add({ seq, id, body, version, purge, operator, retiredSince }: Addition): void {
-    const sql = 'INSERT OR REPLACE INTO trash (seq, id, body, since, retired_since, purge, operator) VALUES (?, ?, ?, ?, ?, ?, ?)';
-    this.#database.run(sql, seq, id, body, this.#env.elapsed(), retiredSince ?? null, purge === undefined ? null : JSON.stringify(purge), operator ?? null);
+    const sql =
+      'INSERT OR REPLACE INTO trash (seq, id, body, since, retired_since, purge, operator) VALUES (?, ?, ?, ?, ?, ?, ?)';
+    this.#database.run(
+      sql,
+      seq,
+      id,
+      body,
+      this.#env.elapsed(),
+      retiredSince ?? null,
+      purge === undefined ? null : JSON.stringify(purge),
+      operator ?? null,
+    );
     if (version !== undefined) this.describe(version);
   }
 
   describe(version: Summary & Partial<Receipt>): void {
     const { name, time, size, id } = version;
-    this.#database.run('UPDATE trash SET name = ?, time = ?, size = ?, summary = ? WHERE id = ?', name, time, size, JSON.stringify(version), id);
+    this.#database.run(
+      'UPDATE trash SET name = ?, time = ?, size = ?, summary = ? WHERE id = ?',
+      name,
+      time,
+      size,
+      JSON.stringify(version),
+      id,
+    );
   }
 
   /** Notes a signature that arrived after its purge. */
   confirmOperator(id: string, origin: string, operator: string): void {
     const purge = this.byId(id)?.purge;
-    if (purge?.node === origin && purge.statedOperator === operator) this.#database.run('UPDATE trash SET operator = ? WHERE id = ?', operator, id);
+    if (purge?.node === origin && purge.statedOperator === operator)
+      this.#database.run('UPDATE trash SET operator = ? WHERE id = ?', operator, id);
   }
 
   remove(id: string): void {
@@ -120,12 +140,14 @@ export class Trash {
   }
 
   #select(clauses: string, ...values: (string | number)[]): TrashEntry[] {
-    return this.#database.all<Row>(`SELECT seq, purge, operator, summary FROM trash WHERE name IS NOT NULL AND ${clauses}`, ...values).map((row) => ({
-      ...(JSON.parse(row.summary) as Summary & Receipt),
-      seq: row.seq,
-      isCurrent: false,
-      purge: row.purge === null ? undefined : (JSON.parse(row.purge) as Purge),
-      purgeOperator: row.operator ?? undefined,
-    }));
+    return this.#database
+      .all<Row>(`SELECT seq, purge, operator, summary FROM trash WHERE name IS NOT NULL AND ${clauses}`, ...values)
+      .map((row) => ({
+        ...(JSON.parse(row.summary) as Summary & Receipt),
+        seq: row.seq,
+        isCurrent: false,
+        purge: row.purge === null ? undefined : (JSON.parse(row.purge) as Purge),
+        purgeOperator: row.operator ?? undefined,
+      }));
   }
 }

@@ -99,7 +99,9 @@ export function isLater(version: Summary, other: Summary): boolean {
 
 /** False if the two were written without knowledge of each other. */
 export function supersedes(version: Summary, other: Summary): boolean {
-  return isLater(version, other) && (version.writer === other.writer || (version.replaces[other.writer] ?? -1) >= other.time);
+  return (
+    isLater(version, other) && (version.writer === other.writer || (version.replaces[other.writer] ?? -1) >= other.time)
+  );
 }
 
 /** The same on every node, so that all of them create the same copy. */

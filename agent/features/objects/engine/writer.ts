@@ -10,7 +10,17 @@ import { rank } from './placement.ts';
 import type { Claim, Pieces, SealedRecord } from './protocol.ts';
 import type { Reader } from './reader.ts';
 import type { StoreKey } from './store-key.ts';
-import { type ChunkReference, chunksOf, encodeChunks, recordId, type Summary, UPLOAD_ID_SUFFIX, UPLOADS_PREFIX, type Version, writerOf } from './version.ts';
+import {
+  type ChunkReference,
+  chunksOf,
+  encodeChunks,
+  recordId,
+  type Summary,
+  UPLOAD_ID_SUFFIX,
+  UPLOADS_PREFIX,
+  type Version,
+  writerOf,
+} from './version.ts';
 
 export const CLAIMS_PER_REQUEST = 1_000;
 const NOTHING = new Uint8Array(0);
@@ -65,7 +75,11 @@ export class Writer {
   }
 
   /** The body's buffers must not be reused. */
-  put(name: string, body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options: PutOptions = {}): Promise<Summary> {
+  put(
+    name: string,
+    body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+    options: PutOptions = {},
+  ): Promise<Summary> {
     const { useReserve = false, acceptRisk = false } = options;
     return this.#write(name, options, useReserve ? 'writable' : 'acceptingSmall', async (id, needed) => {
       const { chunkBytes, inlineBytesMax } = this.#context.env.policy();
@@ -81,7 +95,9 @@ export class Writer {
         const chunk = this.#seal(pending, pendingBytes);
         chunks.push({ id: chunk.id, size: pendingBytes });
         [pending, pendingBytes] = [[], 0];
-        const placing = this.#place([id, chunk.id], chunk.data, needed, [], useReserve).finally(() => this.#slots.release());
+        const placing = this.#place([id, chunk.id], chunk.data, needed, [], useReserve).finally(() =>
+          this.#slots.release(),
+        );
         placing.catch(() => undefined); // awaited through `inFlight`
         inFlight.push(placing);
       };
@@ -99,9 +115,16 @@ export class Writer {
       }
       const etag = md5.digest('hex');
       options.verify?.(etag);
-      if (size <= inlineBytesMax && options.isPart !== true) return { content: Buffer.concat(pending), isInline: true, size, etag, copies };
+      if (size <= inlineBytesMax && options.isPart !== true)
+        return { content: Buffer.concat(pending), isInline: true, size, etag, copies };
       if (pendingBytes > 0) await flush();
-      return { content: encodeChunks(chunks), isInline: false, size, etag, copies: Math.min(copies, ...(await Promise.all(inFlight))) };
+      return {
+        content: encodeChunks(chunks),
+        isInline: false,
+        size,
+        etag,
+        copies: Math.min(copies, ...(await Promise.all(inFlight))),
+      };
     });
   }
 
@@ -109,31 +132,60 @@ export class Writer {
   copy(name: string, sources: readonly Summary[], options: CopyOptions): Promise<Summary> {
     const { etag, conflict } = options;
     const loser = conflict?.loser;
-    const origin = loser && { time: loser.time, writer: loser.writer, writerName: loser.writerName, replaces: {}, conflictOf: loser.name };
+    const origin = loser && {
+      time: loser.time,
+      writer: loser.writer,
+      writerName: loser.writerName,
+      replaces: {},
+      conflictOf: loser.name,
+    };
     const fill = async (id: string, needed: number): Promise<Content> => {
       const chunks: ChunkReference[] = [];
       const size = sources.reduce((sum, source) => sum + source.size, 0);
       for (const source of sources) {
         const version = await this.#reader.load(source);
-        if (version.isInline) return { ...origin, content: version.content, isInline: true, size, etag, copies: this.#context.cluster.copiesWanted() };
+        if (version.isInline)
+          return {
+            ...origin,
+            content: version.content,
+            isInline: true,
+            size,
+            etag,
+            copies: this.#context.cluster.copiesWanted(),
+          };
         for (const chunk of chunksOf(version)) chunks.push(chunk);
         checkSize(size, chunks.length);
       }
-      return { ...origin, content: encodeChunks(chunks), isInline: false, size, etag, copies: await this.#claim(id, chunks, needed, name) };
+      return {
+        ...origin,
+        content: encodeChunks(chunks),
+        isInline: false,
+        size,
+        etag,
+        copies: await this.#claim(id, chunks, needed, name),
+      };
     };
     return this.#write(name, options, 'writable', fill, conflict?.id);
   }
 
   remove(name: string, options: WriteOptions = {}): Promise<Summary> {
     const copies = this.#context.cluster.copiesWanted();
-    return this.#write(name, options, 'writable', () => Promise.resolve({ content: NOTHING, isInline: true, size: 0, etag: '', copies, deleted: true }));
+    return this.#write(name, options, 'writable', () =>
+      Promise.resolve({ content: NOTHING, isInline: true, size: 0, etag: '', copies, deleted: true }),
+    );
   }
 
   /** Hides versions, in the given order. Each holder decides when it frees them. */
   async purge(ids: readonly string[], { acceptRisk = false, author }: WriteOptions = {}): Promise<void> {
     const { env, keys } = this.#context;
     const needed = await this.#admit('writable', acceptRisk);
-    const by = { node: writerOf(env.self), author: author?.name, statedOperator: author?.operator, via: author?.via, at: env.now() };
+    const by = {
+      node: writerOf(env.self),
+      author: author?.name,
+      statedOperator: author?.operator,
+      via: author?.via,
+      at: env.now(),
+    };
     for (const batch of batchesOf(ids, CLAIMS_PER_REQUEST)) {
       const records = batch.map((id) => ({ ...keys.root.purgeRecord(id), by }));
       await this.#publish(records, needed, author);
@@ -149,9 +201,14 @@ export class Writer {
   ): Promise<Summary> {
     const { env, keys, catalog, cluster, database, log } = this.#context;
     if (Buffer.byteLength(Object.entries(metadata).flat().join('')) > LIMITS.metadataBytesMax)
-      throw new Fault(errors['RN-OBJECT-005'], `the metadata of "${name}" has more than ${LIMITS.metadataBytesMax} bytes`);
+      throw new Fault(
+        errors['RN-OBJECT-005'],
+        `the metadata of "${name}" has more than ${LIMITS.metadataBytesMax} bytes`,
+      );
     const needed = await this.#admit(kind, acceptRisk);
-    const id = sharedId ?? recordId(env.now(), name.startsWith(UPLOADS_PREFIX) ? env.randomHex(5) + UPLOAD_ID_SUFFIX : env.randomHex(10));
+    const id =
+      sharedId ??
+      recordId(env.now(), name.startsWith(UPLOADS_PREFIX) ? env.randomHex(5) + UPLOAD_ID_SUFFIX : env.randomHex(10));
     this.#open.add(id);
     try {
       const content = await fill(id, needed).catch(async (error: unknown) => {
@@ -188,7 +245,8 @@ export class Writer {
   async #admit(kind: Takers, acceptRisk: boolean): Promise<number> {
     const { env, cluster, replicator } = this.#context;
     const needed = cluster.copiesNeeded(acceptRisk);
-    if (cluster.peer(env.self).report?.state === 'read-only') throw new Fault(errors['RN-OBJECT-007'], `${env.disk.description} is read-only`);
+    if (cluster.peer(env.self).report?.state === 'read-only')
+      throw new Fault(errors['RN-OBJECT-007'], `${env.disk.description} is read-only`);
     if (cluster[kind]().length >= needed) return needed;
     await replicator.pullAll();
     const able = cluster[kind]().map(({ id }) => id);
@@ -197,16 +255,25 @@ export class Writer {
   }
 
   /** Returns the number of nodes on which the records are durable. */
-  async #publish(records: readonly SealedRecord[], needed: number, author: Author | undefined, version?: Version): Promise<number> {
+  async #publish(
+    records: readonly SealedRecord[],
+    needed: number,
+    author: Author | undefined,
+    version?: Version,
+  ): Promise<number> {
     const { env, database, log, cluster, replicator } = this.#context;
     const source = { kind: 'own', from: env.self, operator: author?.operator } as const;
     const local = database.commit(() => records.forEach((record) => log.apply(record, source, version)));
     // Holders keep claims only while the writer has the write open or has its record.
     if (version?.isInline === false) await local;
     const own = cluster.isDraining() ? [] : [env.self];
-    const [others] = await Promise.all([replicator.push(records, cluster.copiesWanted() - own.length, author?.proof), local]);
+    const [others] = await Promise.all([
+      replicator.push(records, cluster.copiesWanted() - own.length, author?.proof),
+      local,
+    ]);
     const stored = [...own, ...others];
-    if (stored.length < needed) throw cluster.tooFew(stored, needed, 'The change is on too few nodes. It takes effect unless they are lost.');
+    if (stored.length < needed)
+      throw cluster.tooFew(stored, needed, 'The change is on too few nodes. It takes effect unless they are lost.');
     return stored.length;
   }
 
@@ -224,10 +291,13 @@ export class Writer {
   async #place(claim: Claim, data: Pieces, needed: number, holders: string[], useReserve = false): Promise<number> {
     const { cluster } = this.#context;
     const full = useReserve ? cluster.writable().filter(({ report }) => report.state !== 'ok') : [];
-    const candidates = [...rank(claim[1], cluster.accepting()), ...rank(claim[1], full)].filter(({ id }) => !holders.includes(id));
+    const candidates = [...rank(claim[1], cluster.accepting()), ...rank(claim[1], full)].filter(
+      ({ id }) => !holders.includes(id),
+    );
     const placeOne = async (): Promise<void> => {
       for (let node = candidates.shift(); node !== undefined; node = candidates.shift())
-        if ((await cluster.call(node.id, 'put', { claim, useReserve }, data))?.value === true) return void holders.push(node.id);
+        if ((await cluster.call(node.id, 'put', { claim, useReserve }, data))?.value === true)
+          return void holders.push(node.id);
     };
     await Promise.all(Array.from({ length: cluster.copiesWanted() - holders.length }, placeOne));
     if (holders.length >= needed) return holders.length;
@@ -259,5 +329,7 @@ export class Writer {
 
 function checkSize(bytes: number, chunks: number): void {
   if (bytes > LIMITS.objectBytesMax || chunks > LIMITS.chunksMax)
-    throw new Fault(errors['RN-OBJECT-005'], `an object can have at most ${formatBytes(LIMITS.objectBytesMax)}`, { next: 'Split the file.' });
+    throw new Fault(errors['RN-OBJECT-005'], `an object can have at most ${formatBytes(LIMITS.objectBytesMax)}`, {
+      next: 'Split the file.',
+    });
 }

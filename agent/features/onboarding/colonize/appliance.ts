@@ -20,8 +20,16 @@ const failureSchema = z.object({ error: z.object({ message: z.string(), next: z.
 export function applianceFacts(): ApplianceFacts {
   const [ownUnit, isPackaged] = [textAt(OWN_UNIT_PATH), existsSync(PACKAGED_APPLIANCE.unit)];
   const holds = (question: string): boolean =>
-    (isPackaged || ownUnit !== null) && hasSystemd() && spawnSync('systemctl', [question, APPLIANCE_UNIT_NAME], { timeout: ANSWER_MS }).status === 0;
-  return { ownUnit, options: textAt(APPLIANCE_OPTIONS_PATH), isPackaged, isEnabled: holds('is-enabled'), isActive: holds('is-active') };
+    (isPackaged || ownUnit !== null) &&
+    hasSystemd() &&
+    spawnSync('systemctl', [question, APPLIANCE_UNIT_NAME], { timeout: ANSWER_MS }).status === 0;
+  return {
+    ownUnit,
+    options: textAt(APPLIANCE_OPTIONS_PATH),
+    isPackaged,
+    isEnabled: holds('is-enabled'),
+    isActive: holds('is-active'),
+  };
 }
 
 /** Finds a `provision` executable for the service. Throws if there is none or the role would not survive a reboot. */
@@ -62,7 +70,13 @@ export async function tryOptions(executable: string, words: readonly string[], s
 
 /** The last lines of its journal. */
 export function lastReports(): readonly string[] {
-  const words = ['--quiet', '--no-hostname', '--output=short-iso', `--lines=${String(REPORTS_SHOWN)}`, `--unit=${APPLIANCE_UNIT_NAME}`];
+  const words = [
+    '--quiet',
+    '--no-hostname',
+    '--output=short-iso',
+    `--lines=${String(REPORTS_SHOWN)}`,
+    `--unit=${APPLIANCE_UNIT_NAME}`,
+  ];
   const { status, stdout } = spawnSync('journalctl', words, { encoding: 'utf8', timeout: ANSWER_MS });
   return status === 0 ? stdout.split('\n').filter((line) => line !== '') : [];
 }

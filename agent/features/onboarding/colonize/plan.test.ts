@@ -9,9 +9,14 @@ const on: ApplianceFacts = { ...off, options: `OPTIONS="--maker 'Raspberry Pi'"\
 const words = ['--maker', 'Raspberry Pi'];
 
 test('the unit of the package is used as it is, and takes over from one of ours', () => {
-  expect(planOn(off, PROVISION, words).filter(({ kind }) => kind !== 'systemctl')).toMatchObject([{ text: on.options }]);
+  expect(planOn(off, PROVISION, words).filter(({ kind }) => kind !== 'systemctl')).toMatchObject([
+    { text: on.options },
+  ]);
   expect(planOn({ ...on, ownUnit: 'ours' }, PROVISION, words)[0]).toEqual({ kind: 'remove-file', path: OWN_UNIT_PATH });
-  expect(planOff(on).map(describeStep)).toEqual(['run systemctl disable --now robonet-colonize.service', 'remove /etc/default/robonet-colonize']);
+  expect(planOff(on).map(describeStep)).toEqual([
+    'run systemctl disable --now robonet-colonize.service',
+    'remove /etc/default/robonet-colonize',
+  ]);
 });
 
 test('nothing is done twice; other options, or a service that has ended, start it anew', () => {

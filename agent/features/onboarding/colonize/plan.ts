@@ -1,7 +1,12 @@
 /** Plans the steps that switch the role on or off. The list is empty if nothing needs to change. Pure. */
 import { type ServiceStep, systemctl } from '#agent/service/plan.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { APPLIANCE_OPTIONS_PATH, APPLIANCE_UNIT_NAME, applianceUnit, PACKAGED_APPLIANCE } from '#provisioner/watch/unit.ts';
+import {
+  APPLIANCE_OPTIONS_PATH,
+  APPLIANCE_UNIT_NAME,
+  applianceUnit,
+  PACKAGED_APPLIANCE,
+} from '#provisioner/watch/unit.ts';
 
 /** Where the unit is written for a `provision` that came without one. */
 export const OWN_UNIT_PATH = `/etc/systemd/system/${APPLIANCE_UNIT_NAME}`;
@@ -20,7 +25,12 @@ export interface ApplianceFacts {
 /** The steps that run the appliance with these options, now and at every boot. */
 export function planOn(facts: ApplianceFacts, executable: string, words: readonly string[]): readonly ServiceStep[] {
   const text = `OPTIONS="${words.map(quoted).join(' ')}"\n`;
-  const steps = [...unitSteps(facts, facts.isPackaged && executable === PACKAGED_APPLIANCE.executable ? null : applianceUnit(executable))];
+  const steps = [
+    ...unitSteps(
+      facts,
+      facts.isPackaged && executable === PACKAGED_APPLIANCE.executable ? null : applianceUnit(executable),
+    ),
+  ];
   if (facts.options !== text) steps.push({ kind: 'write-unit', path: APPLIANCE_OPTIONS_PATH, text });
   if (steps.length === 0 && facts.isEnabled && facts.isActive) return [];
   return [...steps, systemctl('reenable', APPLIANCE_UNIT_NAME), systemctl('restart', APPLIANCE_UNIT_NAME)];
@@ -37,12 +47,18 @@ export function planOff(facts: ApplianceFacts): readonly ServiceStep[] {
 
 function unitSteps({ ownUnit }: ApplianceFacts, text: string | null): readonly ServiceStep[] {
   if (ownUnit === text) return [];
-  return [text === null ? { kind: 'remove-file', path: OWN_UNIT_PATH } : { kind: 'write-unit', path: OWN_UNIT_PATH, text }, systemctl('daemon-reload')];
+  return [
+    text === null ? { kind: 'remove-file', path: OWN_UNIT_PATH } : { kind: 'write-unit', path: OWN_UNIT_PATH, text },
+    systemctl('daemon-reload'),
+  ];
 }
 
 /** systemd parses the file and then splits the value. Characters that either step would alter are refused. */
 function quoted(word: string): string {
   if (word === '' || /["'`$\\\p{Cc}]/u.test(word))
-    throw new Fault('RN-AGENT-042', `${JSON.stringify(word)} cannot be passed to a service: it is empty, or contains a quote, $, \\ or a control character`);
+    throw new Fault(
+      'RN-AGENT-042',
+      `${JSON.stringify(word)} cannot be passed to a service: it is empty, or contains a quote, $, \\ or a control character`,
+    );
   return word.includes(' ') ? `'${word}'` : word;
 }

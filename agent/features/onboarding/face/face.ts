@@ -59,7 +59,10 @@ export class StatusDisplay {
     this.refresh();
     const { isAppliance, light } = this.#options;
     const canFlash = light?.show('here') === true;
-    const signs = [...(canFlash ? [`its LED ${light.name} is blinking`] : []), ...(isAppliance ? ['its screen shows a message'] : [])];
+    const signs = [
+      ...(canFlash ? [`its LED ${light.name} is blinking`] : []),
+      ...(isAppliance ? ['its screen shows a message'] : []),
+    ];
     return signs.length === 0 ? 'it has no controllable LED and no roboNet screen' : signs.join(', and ');
   }
 

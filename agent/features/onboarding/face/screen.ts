@@ -17,7 +17,8 @@ export interface ScreenFacts {
 }
 
 export function screenText({ name, fingerprint, mesh, reason, addresses, conditions, isSought }: ScreenFacts): string {
-  const where = addresses.length === 0 ? 'no network address: check the cable or the Wi-Fi settings' : addresses.join(', ');
+  const where =
+    addresses.length === 0 ? 'no network address: check the cable or the Wi-Fi settings' : addresses.join(', ');
   const lines = [
     ...(isSought ? ['*** HERE I AM ***', ''] : []),
     `roboNet  ${name}  ${fingerprint}`.trimEnd(),

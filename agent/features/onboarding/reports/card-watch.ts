@@ -71,7 +71,8 @@ export class CardWatch {
     const told = new Set(this.#overdue.map(({ tokenId }) => tokenId));
     this.#overdue = silent.filter(({ tokenId }) => (this.#silences.get(tokenId) ?? 0) * LOOK_MS >= CARD_SILENT_MS_MAX);
     for (const card of this.#overdue)
-      if (!told.has(card.tokenId)) node.record({ code: 'CARD_SILENT', severity: 'notice', text: wordsFor(card), data: { tokenId: card.tokenId } });
+      if (!told.has(card.tokenId))
+        node.record({ code: 'CARD_SILENT', severity: 'notice', text: wordsFor(card), data: { tokenId: card.tokenId } });
     if (silentCards(invitations, []).length > 0) this.#checkSoon();
   }
 }

@@ -20,7 +20,11 @@ interface Reports {
 
 export function shareReports(node: MeshNode): Reports {
   const record = (by: string, { about, text }: Report): void => {
-    node.record({ code: CODES[about], severity: 'warning', text: printable(`${by} reports: ${text.slice(0, REPORT_CHARACTERS_MAX)}`) });
+    node.record({
+      code: CODES[about],
+      severity: 'warning',
+      text: printable(`${by} reports: ${text.slice(0, REPORT_CHARACTERS_MAX)}`),
+    });
   };
   let recent: readonly { readonly from: string; readonly at: number }[] = [];
   const receive: Reports['receive'] = (about) => (body, from) => {
@@ -36,7 +40,9 @@ export function shareReports(node: MeshNode): Reports {
     record(self.name, report);
     const others = nodes.filter((each) => !each.self && each.liveness === 'up');
     const answers = await Promise.allSettled(
-      others.map(async ({ aid }) => (await node.request(aid, `report.${report.about}`, utf8(report.text), 5 * SECOND))[0] === 1),
+      others.map(
+        async ({ aid }) => (await node.request(aid, `report.${report.about}`, utf8(report.text), 5 * SECOND))[0] === 1,
+      ),
     );
     return { heard: 1 + answers.filter((answer) => answer.status === 'fulfilled' && answer.value).length };
   };

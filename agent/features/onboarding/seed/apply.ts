@@ -4,7 +4,17 @@
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hasSystemd } from '#agent/service/service.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -41,18 +51,29 @@ export interface SeedOrder {
 export function seedOrder({ seed, stateDirectory, onlyMesh = false }: SeedPlaces): SeedOrder {
   const file = readTextFile(seed, SEED_BYTES_MAX);
   if (file.kind === 'problem') {
-    const reason = file.missing ? 'no seed: there is no robonet.yaml on its card' : `the seed cannot be read: ${file.why}`;
+    const reason = file.missing
+      ? 'no seed: there is no robonet.yaml on its card'
+      : `the seed cannot be read: ${file.why}`;
     return { report: { state: file.missing ? 'missing' : 'bad', reason }, steps: [] };
   }
   const marker = followedPath(stateDirectory);
-  if (seed !== '-' && existsSync(marker) && readFileSync(marker, 'utf8') === digestOf(seed)) return { report: followed(), steps: [] };
+  if (seed !== '-' && existsSync(marker) && readFileSync(marker, 'utf8') === digestOf(seed))
+    return { report: followed(), steps: [] };
   const reading = readSeed(file.text);
-  if (reading.kind === 'bad') return { report: { state: 'bad', reason: seedComplaint(reading) }, steps: onlyMesh ? [] : planReachability(reading.reachable) };
+  if (reading.kind === 'bad')
+    return {
+      report: { state: 'bad', reason: seedComplaint(reading) },
+      steps: onlyMesh ? [] : planReachability(reading.reachable),
+    };
   return { report: followed(reading.warnings), steps: planSeed(reading.seed, onlyMesh) };
 }
 
 /** Runs the steps. A failed step is retried now and at the next boot; it is only a warning unless joining needs it. */
-export function followSeed(places: SeedPlaces, { report, steps }: SeedOrder, onStep: (text: string) => void): SeedReport {
+export function followSeed(
+  places: SeedPlaces,
+  { report, steps }: SeedOrder,
+  onStep: (text: string) => void,
+): SeedReport {
   const failures: string[] = [];
   const warnings: string[] = [];
   const attempt = (what: string, isNeeded: boolean, action: (timeoutMs: number) => void): boolean => {
@@ -112,13 +133,23 @@ function perform(step: SeedStep, { seed, stateDirectory }: SeedPlaces, timeoutMs
     case 'run': {
       const [program, ...words] = step.words;
       if (program === 'systemctl' && !hasSystemd()) return;
-      const { status, signal, stderr, error } = spawnSync(program, words, { encoding: 'utf8', timeout: timeoutMs, killSignal: 'SIGKILL' });
+      const { status, signal, stderr, error } = spawnSync(program, words, {
+        encoding: 'utf8',
+        timeout: timeoutMs,
+        killSignal: 'SIGKILL',
+      });
       if (error !== undefined)
         throw new Fault(
           'RN-AGENT-011',
-          'code' in error && error.code === 'ETIMEDOUT' ? `it did not finish within ${timeoutMs / 1_000} s` : `it could not be run: ${error.message}`,
+          'code' in error && error.code === 'ETIMEDOUT'
+            ? `it did not finish within ${timeoutMs / 1_000} s`
+            : `it could not be run: ${error.message}`,
         );
-      if (status !== 0) throw new Fault('RN-AGENT-011', `it exited with ${String(status ?? signal)}: ${stderr.trim().split('\n')[0] ?? ''}`);
+      if (status !== 0)
+        throw new Fault(
+          'RN-AGENT-011',
+          `it exited with ${String(status ?? signal)}: ${stderr.trim().split('\n')[0] ?? ''}`,
+        );
       return;
     }
     case 'remember-wish':

@@ -28,7 +28,8 @@ const WPA_UNIT = `wpa_supplicant@${WIRELESS}.service`;
 export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
   const { name, labels, peers, time_zone: timeZone } = seed;
   const steps: SeedStep[] = onlyMesh ? [] : [...planReachability(seed)];
-  if (timeZone !== undefined && !onlyMesh) steps.push({ kind: 'link', path: '/etc/localtime', target: `/usr/share/zoneinfo/${timeZone}` });
+  if (timeZone !== undefined && !onlyMesh)
+    steps.push({ kind: 'link', path: '/etc/localtime', target: `/usr/share/zoneinfo/${timeZone}` });
   const settings = { name, labels, peers };
   if (Object.values(settings).some((value) => value !== undefined))
     steps.push({
@@ -46,10 +47,22 @@ export function planSeed(seed: Seed, onlyMesh = false): readonly SeedStep[] {
 /** The steps that apply even if the rest of the seed is invalid, so that the board can be reached and report the problem. */
 export function planReachability({ name, wifi, ssh_key: keys }: Reachability): readonly SeedStep[] {
   const steps: SeedStep[] = [];
-  if (name !== undefined) steps.push({ kind: 'write', path: '/etc/hostname', text: `${name}\n`, mode: 0o644 }, { kind: 'run', words: ['hostname', name] });
-  if (wifi !== undefined) steps.push({ kind: 'write', path: WPA_PATH, text: wpaSupplicantConfig(wifi), mode: 0o600 }, service('enable', WPA_UNIT));
+  if (name !== undefined)
+    steps.push(
+      { kind: 'write', path: '/etc/hostname', text: `${name}\n`, mode: 0o644 },
+      { kind: 'run', words: ['hostname', name] },
+    );
+  if (wifi !== undefined)
+    steps.push(
+      { kind: 'write', path: WPA_PATH, text: wpaSupplicantConfig(wifi), mode: 0o600 },
+      service('enable', WPA_UNIT),
+    );
   if (keys === undefined) steps.push({ kind: 'remove', path: AUTHORIZED_KEYS }, service('disable', 'ssh.service'));
-  else steps.push({ kind: 'write', path: AUTHORIZED_KEYS, text: `${keys.join('\n')}\n`, mode: 0o600 }, service('enable', 'ssh.service'));
+  else
+    steps.push(
+      { kind: 'write', path: AUTHORIZED_KEYS, text: `${keys.join('\n')}\n`, mode: 0o600 },
+      service('enable', 'ssh.service'),
+    );
   return steps;
 }
 
@@ -70,7 +83,9 @@ export function describeSeedStep(step: SeedStep): string {
     case 'run':
       return `run ${step.words.join(' ')}`;
     case 'remember-wish':
-      return step.wish.mode === 'token' ? 'join the mesh of the invitation' : `ask the mesh ${step.wish.mesh ?? 'on this LAN'} for admission`;
+      return step.wish.mode === 'token'
+        ? 'join the mesh of the invitation'
+        : `ask the mesh ${step.wish.mesh ?? 'on this LAN'} for admission`;
     case 'clear-invitation':
       return 'erase the invitation from the card';
   }

@@ -45,20 +45,34 @@ describe('the plan of a seed', () => {
   };
 
   it('leaves SSH off without a key, and switches it on with one', () => {
-    expect(plan('')).toEqual(['remove /root/.ssh/authorized_keys', 'run systemctl disable --now --no-block ssh.service']);
-    expect(plan(`ssh_key: ssh-ed25519 ${'A'.repeat(68)}`)).toEqual(['write /root/.ssh/authorized_keys', 'run systemctl enable --now --no-block ssh.service']);
+    expect(plan('')).toEqual([
+      'remove /root/.ssh/authorized_keys',
+      'run systemctl disable --now --no-block ssh.service',
+    ]);
+    expect(plan(`ssh_key: ssh-ed25519 ${'A'.repeat(68)}`)).toEqual([
+      'write /root/.ssh/authorized_keys',
+      'run systemctl enable --now --no-block ssh.service',
+    ]);
   });
 
   it('remembers the way in before it takes the invitation off the card, and says no secret', () => {
-    const words = plan(`invitation: ${token}\nname: attic\ntime_zone: Europe/Berlin\nwifi: {country: DE, network: x, password: 12345678}\n`);
-    expect(words.indexOf('join the mesh of the invitation')).toBe(words.indexOf('erase the invitation from the card') - 1);
+    const words = plan(
+      `invitation: ${token}\nname: attic\ntime_zone: Europe/Berlin\nwifi: {country: DE, network: x, password: 12345678}\n`,
+    );
+    expect(words.indexOf('join the mesh of the invitation')).toBe(
+      words.indexOf('erase the invitation from the card') - 1,
+    );
     expect(words.join()).not.toMatch(/rnj1|12345678/);
   });
 
   it('gives Wi-Fi names and passwords no way out of their line', () => {
     const reading = readSeed(`wifi: {country: DE, network: 'a"}', password: 'x"#}{ \\ yz'}`);
     const [step] = reading.kind === 'seed' ? planSeed(reading.seed) : [];
-    expect(step).toMatchObject({ kind: 'write', mode: 0o600, text: expect.stringContaining(`  ssid=61227d\n  scan_ssid=1\n  psk=`) });
+    expect(step).toMatchObject({
+      kind: 'write',
+      mode: 0o600,
+      text: expect.stringContaining(`  ssid=61227d\n  scan_ssid=1\n  psk=`),
+    });
   });
 });
 
@@ -89,19 +103,31 @@ describe('the invitation on the card', () => {
 });
 
 describe('a seed on a board', () => {
-  const places = () => ({ seed: join(folder, 'robonet.yaml'), stateDirectory: join(folder, 'state'), runDirectory: join(folder, 'run') });
+  const places = () => ({
+    seed: join(folder, 'robonet.yaml'),
+    stateDirectory: join(folder, 'state'),
+    runDirectory: join(folder, 'run'),
+  });
 
   it('that is missing or wrong leaves word for the agent, and the card as it is', () => {
     expect(followSeed(places(), seedOrder(places()), () => undefined)).toMatchObject({ state: 'missing' });
-    expect(seedReport(places().runDirectory)).toMatchObject({ state: 'missing', reason: 'no seed: there is no robonet.yaml on its card' });
+    expect(seedReport(places().runDirectory)).toMatchObject({
+      state: 'missing',
+      reason: 'no seed: there is no robonet.yaml on its card',
+    });
     // On a fresh card there is no folder of the agent's yet, and an empty seed is a sound one.
     writeFileSync(places().seed, '');
     rmSync(places().stateDirectory, { recursive: true });
-    expect(followSeed(places(), { report: { state: 'followed' }, steps: [{ kind: 'clear-invitation' }] }, () => undefined)).toEqual({ state: 'followed' });
+    expect(
+      followSeed(places(), { report: { state: 'followed' }, steps: [{ kind: 'clear-invitation' }] }, () => undefined),
+    ).toEqual({ state: 'followed' });
     const text = `invitation: ${token}\nnmae: attic\n`;
     writeFileSync(places().seed, text);
     const order = seedOrder(places());
-    expect(order.report).toEqual({ state: 'bad', reason: "seed error, line 2: unknown setting 'nmae'; did you mean name?" });
+    expect(order.report).toEqual({
+      state: 'bad',
+      reason: "seed error, line 2: unknown setting 'nmae'; did you mean name?",
+    });
     expect(order.steps.map(({ kind }) => kind)).not.toContain('remember-wish');
     expect(readFileSync(places().seed, 'utf8')).toBe(text);
   });
@@ -113,14 +139,18 @@ describe('a seed on a board', () => {
     const order = seedOrder({ ...places(), stateDirectory: join(folder, 'none') });
     const steps = order.steps.filter(({ kind }) => kind === 'remember-wish' || kind === 'clear-invitation');
     expect(followSeed(places(), { ...order, steps }, () => undefined).state).toBe('bad');
-    expect(seedReport(places().runDirectory)).toMatchObject({ reason: expect.stringContaining('the seed could not be applied: ') as string });
+    expect(seedReport(places().runDirectory)).toMatchObject({
+      reason: expect.stringContaining('the seed could not be applied: ') as string,
+    });
     expect(readFileSync(places().seed, 'utf8')).toContain(token);
   });
 
   it('retries a step that fails once', () => {
     writeFileSync(places().seed, '');
     const words = ['sh', '-c', 'test -e "$0" || { touch "$0"; exit 1; }', join(folder, 'tried')] as const;
-    expect(followSeed(places(), { report: { state: 'followed' }, steps: [{ kind: 'run', words }] }, () => undefined)).toEqual({ state: 'followed' });
+    expect(
+      followSeed(places(), { report: { state: 'followed' }, steps: [{ kind: 'run', words }] }, () => undefined),
+    ).toEqual({ state: 'followed' });
   });
 
   it('warns of a step that joining does not need, and keeps the invitation through the next boot', () => {
@@ -128,8 +158,15 @@ describe('a seed on a board', () => {
     for (const boot of ['first', 'second']) {
       const { report, steps } = seedOrder({ ...places(), onlyMesh: true });
       expect(steps, boot).not.toEqual([]);
-      followSeed(places(), { report, steps: [{ kind: 'run', words: ['sh', '-c', 'kill $$'] }, ...steps] }, () => undefined);
-      expect(seedReport(places().runDirectory)).toEqual({ state: 'followed', warnings: [expect.stringContaining('SIGTERM')] });
+      followSeed(
+        places(),
+        { report, steps: [{ kind: 'run', words: ['sh', '-c', 'kill $$'] }, ...steps] },
+        () => undefined,
+      );
+      expect(seedReport(places().runDirectory)).toEqual({
+        state: 'followed',
+        warnings: [expect.stringContaining('SIGTERM')],
+      });
       expect(openWish(places().stateDirectory)).toMatchObject({ mode: 'token', token });
     }
   });
@@ -145,7 +182,10 @@ describe('a seed on a board', () => {
     expect(readFileSync(places().seed, 'utf8')).not.toContain('rnj1');
     expect(seedOrder(places())).toEqual({ report: { state: 'followed' }, steps: [] });
     destroyWish(places().stateDirectory);
-    expect([openWish(places().stateDirectory), readdirSync(places().stateDirectory)]).toEqual([null, ['seed-followed']]);
+    expect([openWish(places().stateDirectory), readdirSync(places().stateDirectory)]).toEqual([
+      null,
+      ['seed-followed'],
+    ]);
   });
 });
 
@@ -155,7 +195,11 @@ describe('a newcomer', () => {
     const wishes: JoinOptions[] = [];
     let state: NodeState = 'unjoined';
     const status = () =>
-      ({ state, stateReason: state === 'member' ? null : `is ${state}`, mesh: state === 'member' ? { name: 'home' } : null }) as unknown as StatusView;
+      ({
+        state,
+        stateReason: state === 'member' ? null : `is ${state}`,
+        mesh: state === 'member' ? { name: 'home' } : null,
+      }) as unknown as StatusView;
     const join = (wish: JoinOptions): Promise<StatusView> => {
       const answer = answers[wishes.length] ?? 'member';
       wishes.push(wish);
@@ -182,7 +226,11 @@ describe('a newcomer', () => {
     const { node, wishes } = nodeThat('member');
     const machine = newcomer(node, invited);
     await machine.settle();
-    expect([wishes, machine.reason(), openWish(folder)]).toEqual([[{ ...invited, peers: ['10.0.0.1:7411'] }], null, null]);
+    expect([wishes, machine.reason(), openWish(folder)]).toEqual([
+      [{ ...invited, peers: ['10.0.0.1:7411'] }],
+      null,
+      null,
+    ]);
   });
 
   it('whose invitation came too late asks the very same mesh, by its id, and says so', async () => {

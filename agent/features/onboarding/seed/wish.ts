@@ -26,7 +26,10 @@ export function isInvitedAlready(stateDirectory: string, wish: JoinOptions): boo
   if (wish.mode !== 'request' || wish.mesh === null) return false;
   const stored = openWish(stateDirectory);
   const parsed = stored?.mode === 'token' ? parseToken(stored.token) : undefined;
-  return parsed?.kind === 'token' && [parsed.token.meshName, hex(parsed.token.meshId), hex(parsed.token.meshId).slice(0, 16)].includes(wish.mesh);
+  return (
+    parsed?.kind === 'token' &&
+    [parsed.token.meshName, hex(parsed.token.meshId), hex(parsed.token.meshId).slice(0, 16)].includes(wish.mesh)
+  );
 }
 
 /** Overwrites the file before removing it, because removal alone leaves its bytes on the card. */

@@ -19,7 +19,9 @@ export function newPlugin(invocation: Invocation, context: VerbContext): undefin
   const [name, folder] = [basename(typed), isAbsolute(typed) || typed.startsWith('.') ? typed : `./${typed}`];
   const problem = pluginName.safeParse(name).error?.issues[0]?.message;
   if (problem !== undefined)
-    throw new Fault(errors['RN-PLUGIN-002'], printable(`'${name}' cannot be a plugin's name: ${problem}`), { next: 'Choose another name.' });
+    throw new Fault(errors['RN-PLUGIN-002'], printable(`'${name}' cannot be a plugin's name: ${problem}`), {
+      next: 'Choose another name.',
+    });
   if (existsSync(folder))
     throw new Fault(errors['RN-PLUGIN-002'], `${folder} exists already`, {
       effect: 'Nothing was written.',
@@ -31,11 +33,15 @@ export function newPlugin(invocation: Invocation, context: VerbContext): undefin
   if (invocation.flag('dryRun')) return sayWould(context, `create ${folder} with ${names.join(', ')}`);
   writing(folder, () => {
     mkdirSync(folder, { recursive: true });
-    for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text, { mode: file.endsWith('.sh') ? 0o755 : 0o644 });
+    for (const [file, text] of Object.entries(files))
+      writeFileSync(join(folder, file), text, { mode: file.endsWith('.sh') ? 0o755 : 0o644 });
   });
   const { tier, skills } = packageOf(readFiles(folder)).manifest;
   context.output.document('plugin-new', { folder, files: names });
-  context.output.line(`Created ${folder} with ${names.join(', ')}. Next:`, `  robonet plugin install ${folder} --on NODE${tier < 3 ? ' --sign' : ''}`);
+  context.output.line(
+    `Created ${folder} with ${names.join(', ')}. Next:`,
+    `  robonet plugin install ${folder} --on NODE${tier < 3 ? ' --sign' : ''}`,
+  );
   context.output.line(Object.hasOwn(skills, name) ? `  robonet run --skill ${name}` : `  robonet ask ${name}`);
   return undefined;
 }
@@ -60,13 +66,18 @@ export async function signPlugin(invocation: Invocation, context: VerbContext): 
 /** Signs in memory, and leaves the folder as it is. */
 export async function withSignature({ files }: Package, { env }: VerbContext): Promise<Package> {
   const publisher = ensureOperatorKey(env).name;
-  return packageOf(new Map([...files, [SIGNATURE_FILE, await signFiles(files, await operatorSigner(env), publisher, null)]]));
+  return packageOf(
+    new Map([...files, [SIGNATURE_FILE, await signFiles(files, await operatorSigner(env), publisher, null)]]),
+  );
 }
 
 function writing(folder: string, write: () => void): void {
   try {
     write();
   } catch (error) {
-    throw new Fault(errors['RN-PLUGIN-002'], `cannot write to ${folder}: ${fileTrouble(error)}`, { next: 'Use a folder that you can write to.', cause: error });
+    throw new Fault(errors['RN-PLUGIN-002'], `cannot write to ${folder}: ${fileTrouble(error)}`, {
+      next: 'Use a folder that you can write to.',
+      cause: error,
+    });
   }
 }

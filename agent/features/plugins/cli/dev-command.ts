@@ -19,7 +19,8 @@ export async function develop(invocation: Invocation, context: VerbContext): Pro
   const [client, folder] = [clientFor(invocation), invocation.argument(0) ?? ''];
   const { name } = packageOf(readFiles(folder)).manifest;
   const { self } = await client.call('status', {}, { signal });
-  const isInstalled = async (): Promise<boolean> => (await client.call('plugins.manifests', {})).some((manifest) => manifest.name === name);
+  const isInstalled = async (): Promise<boolean> =>
+    (await client.call('plugins.manifests', {})).some((manifest) => manifest.name === name);
   const wasInstalled = await isInstalled();
   const on = invocation.texts('on').length > 0 || wasInstalled ? invocation.texts('on') : [self.aid];
   let [lastDigest, lastProblem] = ['', ''];
@@ -30,15 +31,26 @@ export async function develop(invocation: Invocation, context: VerbContext): Pro
     if (error.message !== lastProblem) output.complain(printable(error.message));
     lastProblem = error.message;
   };
-  output.note(printable(`Watching ${folder}. Ctrl-C ${wasInstalled ? 'leaves the last version installed' : 'removes the plugin'}.`));
+  output.note(
+    printable(
+      `Watching ${folder}. Ctrl-C ${wasInstalled ? 'leaves the last version installed' : 'removes the plugin'}.`,
+    ),
+  );
   for (; !signal.aborted; await sleep(POLL_MS, undefined, { signal }).catch(() => undefined)) {
     try {
       const files = readFiles(folder);
       if (digestOf(files) === lastDigest) continue;
       [lastDigest, lastProblem] = [digestOf(files), ''];
       const edited = packageOf([...files].filter(([file]) => file !== SIGNATURE_FILE));
-      if (edited.manifest.name !== name) output.complain(`The plugin's name changed from ${name}. Start this command again.`);
-      else await install(edited.manifest.tier < 3 ? await withSignature(edited, context) : edited, on, invocation, context);
+      if (edited.manifest.name !== name)
+        output.complain(`The plugin's name changed from ${name}. Start this command again.`);
+      else
+        await install(
+          edited.manifest.tier < 3 ? await withSignature(edited, context) : edited,
+          on,
+          invocation,
+          context,
+        );
       logs ??= printLogs(client, { name, on, lines: 10, follow: true }, context).catch((error: unknown) => {
         logs = undefined;
         report(error);

@@ -26,34 +26,66 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
   const nodes = targetsOf(await client.call('status', {}, { signal }), invocation);
   const text = await readScript(invocation.argument(0) ?? '-');
   const [names, ids] = [nodes.map(({ name }) => name).join(', '), nodes.map(({ aid }) => aid)];
-  const script = { digest: sha256(text), nodes: names.slice(0, 2 * EXCERPT_CHARACTERS), start: text.slice(0, EXCERPT_CHARACTERS) };
+  const script = {
+    digest: sha256(text),
+    nodes: names.slice(0, 2 * EXCERPT_CHARACTERS),
+    start: text.slice(0, EXCERPT_CHARACTERS),
+  };
   const what = `run script ${script.digest.slice(0, 12)} on ${names}`;
   if (nodes.length > 1) {
-    if ((await runOperation(invocation, context, { name: 'plugins.run-script', input: script, nodes: ids, what })) === null) return undefined;
+    if (
+      (await runOperation(invocation, context, { name: 'plugins.run-script', input: script, nodes: ids, what })) ===
+      null
+    )
+      return undefined;
   } else if (invocation.flag('dryRun')) return sayWould(context, printable(what));
   else await client.call('plugins.allow-script', { node: ids[0] ?? '', script }, { signal });
-  const order = { command: [SCRIPT_SKILL, text], isSkill: true, environment: {}, timeoutMs: 2 * LIMITS.scriptMsMax, memoryBytes: null, input: false };
-  return runEverywhere(client, { ...order, needs: '', on: ids, among: null }, context, { care: careOf(invocation), files: [], dryRun: false, live: false });
+  const order = {
+    command: [SCRIPT_SKILL, text],
+    isSkill: true,
+    environment: {},
+    timeoutMs: 2 * LIMITS.scriptMsMax,
+    memoryBytes: null,
+    input: false,
+  };
+  return runEverywhere(client, { ...order, needs: '', on: ids, among: null }, context, {
+    care: careOf(invocation),
+    files: [],
+    dryRun: false,
+    live: false,
+  });
 }
 
 function targetsOf(status: StatusView, invocation: Invocation): readonly NodeView[] {
   const [members, on] = [membersOf(status), invocation.texts('on')];
-  if (on.length === 0 && !invocation.flag('all')) throw new Fault('RN-CLI-001', 'say where to run it', { next: 'Add --on NODE or --all.' });
+  if (on.length === 0 && !invocation.flag('all'))
+    throw new Fault('RN-CLI-001', 'say where to run it', { next: 'Add --on NODE or --all.' });
   const isReady = ({ self, liveness, capabilities }: NodeView): boolean =>
     (self || liveness === 'up') && capabilities?.skills.includes(`skill=${SCRIPT_SKILL}`) === true;
   const nodes = on.length === 0 ? members.filter(isReady) : [...new Set(on.map((name) => findMember(members, name)))];
   const offline = nodes.find(({ self, liveness }) => !self && liveness !== 'up')?.name;
-  if (offline !== undefined) throw new Fault(errors['RN-PLUGIN-004'], `${offline} is offline`, { next: 'Bring it online, or name another node with --on.' });
+  if (offline !== undefined)
+    throw new Fault(errors['RN-PLUGIN-004'], `${offline} is offline`, {
+      next: 'Bring it online, or name another node with --on.',
+    });
   const closed = nodes.find((node) => !isReady(node))?.name;
   if (nodes.length > 0 && closed === undefined) return nodes;
-  throw new Fault(errors['RN-PLUGIN-004'], closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} has not opted in to raw scripts`, {
-    next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
-  });
+  throw new Fault(
+    errors['RN-PLUGIN-004'],
+    closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} has not opted in to raw scripts`,
+    {
+      next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
+    },
+  );
 }
 
 async function readScript(path: string): Promise<string> {
   const invalid = (text: string): Fault =>
-    new Fault(errors['RN-PLUGIN-002'], text, { effect: 'Nothing has run.', changedNothing: true, next: 'Give a text file, or pipe the script in.' });
+    new Fault(errors['RN-PLUGIN-002'], text, {
+      effect: 'Nothing has run.',
+      changedNothing: true,
+      next: 'Give a text file, or pipe the script in.',
+    });
   let bytes = Buffer.alloc(0);
   try {
     for await (const chunk of (path === '-' ? process.stdin : createReadStream(path)) as AsyncIterable<Buffer>)

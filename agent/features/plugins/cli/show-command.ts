@@ -18,7 +18,11 @@ export async function viewOf(client: AgentClient, name: string, signal: AbortSig
   return view;
 }
 
-export async function listPlugins(features: readonly Feature[], invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+export async function listPlugins(
+  features: readonly Feature[],
+  invocation: Invocation,
+  { output, signal }: VerbContext,
+): Promise<undefined> {
   const plugins = await clientFor(invocation).call('plugins.list', {}, { signal });
   const builtIn = features.map(({ name }) => name);
   output.document('plugin-list', { plugins, builtIn });
@@ -47,16 +51,26 @@ export async function showPlugin(invocation: Invocation, { output, signal }: Ver
 }
 
 function resumeHint({ manifest: { name }, nodes }: PluginView): readonly string[] {
-  return nodes.some(({ state }) => state === 'disabled') ? [`${name} is disabled. Start it again with \`robonet plugin resume ${name}\`.`] : [];
+  return nodes.some(({ state }) => state === 'disabled')
+    ? [`${name} is disabled. Start it again with \`robonet plugin resume ${name}\`.`]
+    : [];
 }
 
 export async function showLogs(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const lines = Math.min(invocation.number('lines') ?? 0, LIMITS.logLinesMax);
-  await printLogs(clientFor(invocation), { name: invocation.argument(0) ?? '', on: invocation.texts('on'), lines, follow: invocation.flag('follow') }, context);
+  await printLogs(
+    clientFor(invocation),
+    { name: invocation.argument(0) ?? '', on: invocation.texts('on'), lines, follow: invocation.flag('follow') },
+    context,
+  );
   return undefined;
 }
 
-export async function printLogs(client: AgentClient, query: InputOf<Api['plugins.logs']>, { output, signal }: VerbContext): Promise<void> {
+export async function printLogs(
+  client: AgentClient,
+  query: InputOf<Api['plugins.logs']>,
+  { output, signal }: VerbContext,
+): Promise<void> {
   for await (const line of client.stream('plugins.logs', query, { signal })) {
     output.document('plugin-log', line);
     output.line(printable(`${formatTimestamp(line.at)} ${line.node} | ${line.text}`));

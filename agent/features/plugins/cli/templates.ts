@@ -199,9 +199,17 @@ export default {
 `,
 };
 
-const TEMPLATES: Readonly<Record<string, Readonly<Record<string, string>>>> = { hello, shell, ds18b20, 'http-check': httpCheck, 'log-summary': logSummary };
+const TEMPLATES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  hello,
+  shell,
+  ds18b20,
+  'http-check': httpCheck,
+  'log-summary': logSummary,
+};
 
 export function templateFiles(template: string, name: string): Readonly<Record<string, string>> {
-  const files = Object.fromEntries(Object.entries(TEMPLATES[template] ?? hello).map(([file, text]) => [file, text.replaceAll('NAME', name)]));
+  const files = Object.fromEntries(
+    Object.entries(TEMPLATES[template] ?? hello).map(([file, text]) => [file, text.replaceAll('NAME', name)]),
+  );
   return 'main.ts' in files ? { ...files, 'robonet.d.ts': API_TYPES } : files;
 }

@@ -11,9 +11,15 @@ import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 
 export async function listAuthors(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const authors = await clientFor(invocation).call('plugins.authors', {}, { signal });
-  const rows = authors.map(({ name, status, key }) => [printable(name), status === 'pinned' ? 'trusted' : status, printable(key)]);
+  const rows = authors.map(({ name, status, key }) => [
+    printable(name),
+    status === 'pinned' ? 'trusted' : status,
+    printable(key),
+  ]);
   output.document('plugin-authors', { authors });
-  output.line(...renderTable([{ heading: 'AUTHOR' }, { heading: 'STATUS' }, { heading: 'KEY' }], rows, output.palette.dim));
+  output.line(
+    ...renderTable([{ heading: 'AUTHOR' }, { heading: 'STATUS' }, { heading: 'KEY' }], rows, output.palette.dim),
+  );
   return undefined;
 }
 
@@ -27,10 +33,18 @@ export async function revokeAuthor(invocation: Invocation, context: VerbContext)
   const authors = await clientFor(invocation).call('plugins.authors', {}, { signal: context.signal });
   const [found, another] = authors.filter(({ name, key }) => name === typed || key === typed);
   if (another !== undefined || (found === undefined && !typed.startsWith('rnop1.')))
-    throw new Fault('RN-CLI-001', printable(`${found === undefined ? 'no' : 'more than one'} author is named '${typed}'`), {
-      next: 'Give a key from `robonet plugin authors`.',
-    });
-  return setAuthor({ name: found?.name ?? 'unnamed', key: found?.key ?? formatPublicKey(parsePublicKey(typed)), status: 'revoked' }, invocation, context);
+    throw new Fault(
+      'RN-CLI-001',
+      printable(`${found === undefined ? 'no' : 'more than one'} author is named '${typed}'`),
+      {
+        next: 'Give a key from `robonet plugin authors`.',
+      },
+    );
+  return setAuthor(
+    { name: found?.name ?? 'unnamed', key: found?.key ?? formatPublicKey(parsePublicKey(typed)), status: 'revoked' },
+    invocation,
+    context,
+  );
 }
 
 async function setAuthor(
@@ -39,11 +53,17 @@ async function setAuthor(
   context: VerbContext,
 ): Promise<undefined> {
   const client = clientFor(invocation);
-  const what = printable(`${author.status === 'pinned' ? 'accept' : 'refuse and stop'} the plugins signed by ${author.name} (${author.key})`);
+  const what = printable(
+    `${author.status === 'pinned' ? 'accept' : 'refuse and stop'} the plugins signed by ${author.name} (${author.key})`,
+  );
   if (invocation.flag('dryRun')) return sayWould(context, `${what}, after approval`);
   context.output.note(`About to ${what}.`);
   if (!invocation.flag('yes')) await confirm(context.signal);
-  const { request } = await client.call('plugins.set-author', { ...author, reason: invocation.text('reason') }, { signal: context.signal });
+  const { request } = await client.call(
+    'plugins.set-author',
+    { ...author, reason: invocation.text('reason') },
+    { signal: context.signal },
+  );
   await approved(client, { request, value: null }, context);
   return listAuthors(invocation, context);
 }

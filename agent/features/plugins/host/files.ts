@@ -11,7 +11,10 @@ const DEVICE_BYTES = 4_096;
 /** Returns the path of a module in the plugin's folder, or `node:NAME`. */
 export function resolveModule(specifier: string): string {
   if (isBuiltin(specifier)) return specifier.startsWith('node:') ? specifier : `node:${specifier}`;
-  if (!/^\.\/[\w.-]+$/.test(specifier)) throw new Error(`cannot import ${specifier}: only files in the plugin's folder can be imported, so bundle libraries`);
+  if (!/^\.\/[\w.-]+$/.test(specifier))
+    throw new Error(
+      `cannot import ${specifier}: only files in the plugin's folder can be imported, so bundle libraries`,
+    );
   const path = resolve(FOLDER, specifier);
   const found = [path, `${path}.ts`, `${path}.js`, path.replace(/js$/, 'ts')].find((each) => existsSync(each));
   if (found === undefined) throw new Error(`cannot import ${specifier}: there is no such file`);
@@ -23,7 +26,11 @@ export function moduleSource(path: string): string {
   const text = readFileSync(path, 'utf8').replace(/^\uFEFF?(?:#!.*)?/, '');
   const code = path.endsWith('.json')
     ? `module.exports = ${JSON.stringify(JSON.parse(text))}`
-    : transform(text, { transforms: path.endsWith('ts') ? ['typescript', 'imports'] : ['imports'], filePath: path, disableESTransforms: true }).code;
+    : transform(text, {
+        transforms: path.endsWith('ts') ? ['typescript', 'imports'] : ['imports'],
+        filePath: path,
+        disableESTransforms: true,
+      }).code;
   return `(function (exports, require, module) {${code}\n})`;
 }
 
@@ -44,7 +51,13 @@ export function readText(path: string): string {
   try {
     const stats = fstatSync(descriptor);
     const buffer = Buffer.allocUnsafe(stats.isFile() ? LIMITS.payloadBytesMax : DEVICE_BYTES);
-    const length = readSync(descriptor, buffer, 0, buffer.length, stats.size > buffer.length ? stats.size - buffer.length : null);
+    const length = readSync(
+      descriptor,
+      buffer,
+      0,
+      buffer.length,
+      stats.size > buffer.length ? stats.size - buffer.length : null,
+    );
     return buffer.toString('utf8', 0, length);
   } finally {
     closeSync(descriptor);

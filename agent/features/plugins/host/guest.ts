@@ -37,7 +37,8 @@ export function guest(bridge: Bridge): (message: string) => void {
     if (error !== undefined) throw new Error(error);
     return value;
   };
-  const invoke = (operation: string, input: Fields): unknown => unwrap(parse(bridge.invoke(operation, stringify(input))) as Fields);
+  const invoke = (operation: string, input: Fields): unknown =>
+    unwrap(parse(bridge.invoke(operation, stringify(input))) as Fields);
   const request = (method: string, input: Fields = {}): Promise<unknown> =>
     new Promise<Fields>((resolve) => {
       pending.set((lastId += 1), resolve);
@@ -51,7 +52,11 @@ export function guest(bridge: Bridge): (message: string) => void {
 
   const fetch = async (url: unknown, options: Fields = {}): Promise<Fields> => {
     const { method, headers, body } = options;
-    const reply = (await request('fetch', { url: String(url), method, headers, body })) as { status: number; headers: Record<string, string>; body: string };
+    const reply = (await request('fetch', { url: String(url), method, headers, body })) as {
+      status: number;
+      headers: Record<string, string>;
+      body: string;
+    };
     return {
       status: reply.status,
       ok: reply.status >= 200 && reply.status < 300,
@@ -61,14 +66,21 @@ export function guest(bridge: Bridge): (message: string) => void {
     };
   };
   const log = (...values: unknown[]): void =>
-    send({ type: 'log', text: values.map((value) => (typeof value === 'object' && !(value instanceof Error) ? stringify(value) : describe(value))).join(' ') });
+    send({
+      type: 'log',
+      text: values
+        .map((value) => (typeof value === 'object' && !(value instanceof Error) ? stringify(value) : describe(value)))
+        .join(' '),
+    });
   Object.assign(globals, { fetch, console: { log, info: log, debug: log, warn: log, error: log } });
 
   /** Stands in for a module of Node.js, so that the owner learns what the plugin tried. */
   const forbidden = (name: string): unknown =>
     new Proxy(function () {}, {
       get: (_, member) =>
-        member === '__esModule' || member === 'then' ? member !== 'then' : forbidden(member === 'default' ? name : `${name}.${String(member)}`),
+        member === '__esModule' || member === 'then'
+          ? member !== 'then'
+          : forbidden(member === 'default' ? name : `${name}.${String(member)}`),
       apply: (_, __, [first]: unknown[]) => deny(`call ${name}(${stringify(first) ?? ''})`),
       construct: () => deny(`create a ${name}`),
     });
@@ -87,7 +99,12 @@ export function guest(bridge: Bridge): (message: string) => void {
   };
   if (bridge.builtIn === undefined)
     Object.assign(globals, {
-      process: { env: new Proxy({}, { get: (_, name) => send({ type: 'denied', attempt: `read the environment variable ${String(name)}` }) }) },
+      process: {
+        env: new Proxy(
+          {},
+          { get: (_, name) => send({ type: 'denied', attempt: `read the environment variable ${String(name)}` }) },
+        ),
+      },
       setTimeout: (callback: () => void, ms: unknown) => schedule(callback, ms, (lastId += 1), false),
       setInterval: (callback: () => void, ms: unknown) => schedule(callback, ms, (lastId += 1), true),
       clearTimeout: (id: number) => void timers.delete(id),
@@ -109,7 +126,9 @@ export function guest(bridge: Bridge): (message: string) => void {
     const exported = load(`./${main}`) as { default?: Plugin } & Plugin;
     plugin = exported.default ?? exported;
     for (const [kind, names] of [['skills', skills] as const, ['queries', queries] as const])
-      for (const name of names) if (typeof plugin[kind]?.[name] !== 'function') throw new Error(`${main} does not export the function ${kind}['${name}']`);
+      for (const name of names)
+        if (typeof plugin[kind]?.[name] !== 'function')
+          throw new Error(`${main} does not export the function ${kind}['${name}']`);
     api = {
       node,
       permissions,
@@ -118,7 +137,10 @@ export function guest(bridge: Bridge): (message: string) => void {
       listFiles: (path: string) => invoke('list', { path }),
       nodes: () => request('nodes'),
       run: (skill: string, args: string[] = []) => request('run', { skill, args }),
-      state: { get: () => request('state.get'), set: (value: unknown) => request('state.set', { json: stringify(value ?? null) }) },
+      state: {
+        get: () => request('state.get'),
+        set: (value: unknown) => request('state.set', { json: stringify(value ?? null) }),
+      },
       kv: {
         get: (key: string) => request('kv.get', { key }),
         set: (key: string, value: unknown) => request('kv.set', { key, json: stringify(value ?? null) }),

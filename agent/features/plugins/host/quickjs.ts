@@ -13,7 +13,9 @@ const STACK_BYTES = 256 * 1024;
 /** The code of a process that the kernel killed for lack of memory. */
 const OUT_OF_MEMORY = 137;
 
-declare const WebAssembly: { Memory: new (pages: { initial: number; maximum: number }) => { grow(pages: number): number } };
+declare const WebAssembly: {
+  Memory: new (pages: { initial: number; maximum: number }) => { grow(pages: number): number };
+};
 
 export async function startQuickJs(bridge: Pick<Bridge, 'invoke' | 'send'>): Promise<(message: string) => void> {
   // The package is CommonJS. With its `default` left in place, the options below would be ignored.
@@ -25,12 +27,18 @@ export async function startQuickJs(bridge: Pick<Bridge, 'invoke' | 'send'>): Pro
   vm.runtime.setMaxStackSize(STACK_BYTES);
   const functions = {
     send: vm.newFunction('send', (message) => bridge.send(vm.getString(message))),
-    invoke: vm.newFunction('invoke', (operation, input) => vm.newString(bridge.invoke(vm.getString(operation), vm.getString(input)))),
-    compile: vm.newFunction('compile', (file) => vm.evalCode(moduleSource(vm.getString(file)), vm.getString(file), { type: 'global' })),
+    invoke: vm.newFunction('invoke', (operation, input) =>
+      vm.newString(bridge.invoke(vm.getString(operation), vm.getString(input))),
+    ),
+    compile: vm.newFunction('compile', (file) =>
+      vm.evalCode(moduleSource(vm.getString(file)), vm.getString(file), { type: 'global' }),
+    ),
   };
   const handle = vm.newObject();
   for (const [name, value] of Object.entries(functions)) vm.setProp(handle, name, value);
-  const receive = vm.unwrapResult(vm.callFunction(vm.unwrapResult(vm.evalCode(`(${guest.toString()})`, 'robonet')), vm.undefined, handle));
+  const receive = vm.unwrapResult(
+    vm.callFunction(vm.unwrapResult(vm.evalCode(`(${guest.toString()})`, 'robonet')), vm.undefined, handle),
+  );
   return (message) => {
     vm.newString(message).consume((text) => vm.unwrapResult(vm.callFunction(receive, vm.undefined, text)).dispose());
     vm.unwrapResult(vm.runtime.executePendingJobs());

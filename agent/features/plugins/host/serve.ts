@@ -30,7 +30,8 @@ export async function serve([engine, dataBytes, ...readable]: readonly string[])
       return JSON.stringify({ error: error instanceof Error ? error.message : String(error) });
     }
   };
-  const compile = (file: string): ReturnType<Bridge['compile']> => runInThisContext(moduleSource(file), { filename: file }) as ReturnType<Bridge['compile']>;
+  const compile = (file: string): ReturnType<Bridge['compile']> =>
+    runInThisContext(moduleSource(file), { filename: file }) as ReturnType<Bridge['compile']>;
   // Optimising QuickJS's interpreter loop takes more memory than the tier allows.
   if (engine === 'quickjs') setFlagsFromString('--liftoff-only');
   const receive: (message: string) => void =
@@ -47,5 +48,8 @@ export async function serve([engine, dataBytes, ...readable]: readonly string[])
 function limitData(bytes: number): void {
   const status = readFileSync('/proc/self/status', 'utf8');
   const field = (name: string): number => Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)?.[1]) * 1_024;
-  execFileSync('prlimit', [`--pid=${String(process.pid)}`, `--data=${String(field('VmData') - field('RssAnon') + bytes)}`]);
+  execFileSync('prlimit', [
+    `--pid=${String(process.pid)}`,
+    `--data=${String(field('VmData') - field('RssAnon') + bytes)}`,
+  ]);
 }

@@ -12,9 +12,11 @@ export function describeSigner({ signer }: Release): string {
 export function describePlugin(view: PluginView): readonly (readonly [label: string, text: string])[] {
   const { manifest, nodes, rating } = view;
   const observed = nodes.map(({ behaviour }) => behaviour);
-  const total = (field: 'calls' | 'crashes' | 'failures'): string => `${field} ${String(observed.reduce((sum, each) => sum + each[field], 0))}`;
+  const total = (field: 'calls' | 'crashes' | 'failures'): string =>
+    `${field} ${String(observed.reduce((sum, each) => sum + each[field], 0))}`;
   const union = (field: 'denied' | 'used'): string[] => [...new Set(observed.flatMap((each) => each[field]))];
-  const summaries = (entries: readonly (readonly [string, string])[]): string[] => entries.map(([name, text]) => (text === '' ? name : `${name}: ${text}`));
+  const summaries = (entries: readonly (readonly [string, string])[]): string[] =>
+    entries.map(([name, text]) => (text === '' ? name : `${name}: ${text}`));
   const permissions = listPermissions(manifest);
   const sections: Readonly<Record<string, readonly string[]>> = {
     Plugin: [`${manifest.name} ${manifest.version}`, manifest.description],
@@ -24,9 +26,13 @@ export function describePlugin(view: PluginView): readonly (readonly [label: str
     Skills: summaries(Object.entries(manifest.skills)),
     Queries: summaries(Object.entries(manifest.queries).map(([name, { summary }]) => [name, summary])),
     Nodes: nodes.map(({ node, state, version, detail }) =>
-      [`${node}: ${state}`, detail, version === null ? null : `serving ${version}`].filter((part) => part !== null).join('; '),
+      [`${node}: ${state}`, detail, version === null ? null : `serving ${version}`]
+        .filter((part) => part !== null)
+        .join('; '),
     ),
-    Observed: [`${total('calls')}, ${total('failures')}, ${total('crashes')}; permissions used: ${union('used').join(', ') || 'none'}`],
+    Observed: [
+      `${total('calls')}, ${total('failures')}, ${total('crashes')}; permissions used: ${union('used').join(', ') || 'none'}`,
+    ],
     Denied: union('denied'),
     Rating: [`${String(rating.score)} of 6, ${rating.text}`, ...rating.reasons],
     Previous: [view.previous.join(', ')],

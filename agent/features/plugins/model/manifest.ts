@@ -5,7 +5,11 @@ import { PLUGIN_LIMITS as LIMITS } from './limits.ts';
 export const MANIFEST_FILE = 'plugin.yaml';
 export const FILE_NAME = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$/;
 
-export const pluginName = z.string().regex(/^[a-z][a-z0-9-]{0,31}$/, { error: 'expected up to 32 lower-case letters, digits and -, starting with a letter' });
+export const pluginName = z
+  .string()
+  .regex(/^[a-z][a-z0-9-]{0,31}$/, {
+    error: 'expected up to 32 lower-case letters, digits and -, starting with a letter',
+  });
 const columnName = z.string().regex(/^(?!(?:node|plugin|constructor)$)[a-z][a-z0-9_]{0,31}$/, {
   error: 'expected up to 32 lower-case letters, digits and _, other than node and plugin',
 });
@@ -19,7 +23,9 @@ const path = z
   .string()
   .max(200)
   .overwrite((text) => text.replace(/\/+/g, '/').replace(/(?<=.)\/$/, ''))
-  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u, { error: 'expected an absolute path such as /var/log, without "..", quotes, \\, : or %' });
+  .regex(/^(?:\/(?!\.{1,2}(?:\/|$))[^/\\:"'%\p{Cc}]+)+$/u, {
+    error: 'expected an absolute path such as /var/log, without "..", quotes, \\, : or %',
+  });
 const readablePath = path.regex(
   /^(?!\/(?:proc|run|dev|tmp|plugin|state|scratch|robonet|var\/(?:run|tmp)|(?:etc|var\/lib)\/robonet)(?:\/|$))(?!\/(?:sys|var)$)/,
   {
@@ -29,13 +35,21 @@ const readablePath = path.regex(
 const host = z
   .string()
   .toLowerCase()
-  .regex(/^(?:\*\.)?[a-z0-9][a-z0-9.-]{0,99}(?::(?:\d{1,5}|\*))?$/, { error: 'expected HOST, HOST:PORT or *.DOMAIN, without http:// or a path' });
+  .regex(/^(?:\*\.)?[a-z0-9][a-z0-9.-]{0,99}(?::(?:\d{1,5}|\*))?$/, {
+    error: 'expected HOST, HOST:PORT or *.DOMAIN, without http:// or a path',
+  });
 
-const listOf = <Item extends z.ZodType>(item: Item): z.ZodDefault<z.ZodArray<Item>> => z.array(item).max(LIMITS.entriesMax).default([]);
+const listOf = <Item extends z.ZodType>(item: Item): z.ZodDefault<z.ZodArray<Item>> =>
+  z.array(item).max(LIMITS.entriesMax).default([]);
 const mapOf = <Value extends z.ZodType>(key: z.ZodString, value: Value): z.ZodRecord<z.ZodString, Value> =>
   z
-    .record(key, value, { error: (issue) => (issue.code === 'invalid_key' ? issue.issues[0]?.message : 'expected lines of the form NAME: VALUE') })
-    .refine((map) => Object.keys(map).length <= LIMITS.entriesMax, { error: `expected at most ${String(LIMITS.entriesMax)} entries` });
+    .record(key, value, {
+      error: (issue) =>
+        issue.code === 'invalid_key' ? issue.issues[0]?.message : 'expected lines of the form NAME: VALUE',
+    })
+    .refine((map) => Object.keys(map).length <= LIMITS.entriesMax, {
+      error: `expected at most ${String(LIMITS.entriesMax)} entries`,
+    });
 
 const permissionsSchema = z.strictObject({
   read: listOf(readablePath),

@@ -13,6 +13,8 @@ export function prohibitionOf(node: NodeView): string | undefined {
 /** Why this node must stop its plugins. No scheduler does that for it, and it may no longer receive the store. */
 export function ownProhibition(platform: Pick<Platform, 'members' | 'node' | 'problems'>): string | undefined {
   if (platform.node.ownStatus().state === 'refused') return 'the mesh refuses this node';
-  const isRestricted = platform.problems('sentinel').some(({ code, subject }) => code === 'SENTINEL_RESTRICTED' && subject === RESTRICTED_BY_MAJORITY);
+  const isRestricted = platform
+    .problems('sentinel')
+    .some(({ code, subject }) => code === 'SENTINEL_RESTRICTED' && subject === RESTRICTED_BY_MAJORITY);
   return isRestricted || isSuspended(platform.members.self()) ? 'this node is quarantined or suspended' : undefined;
 }

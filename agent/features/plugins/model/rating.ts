@@ -3,7 +3,10 @@ import type { Behaviour, PluginView, Release } from './schemas.ts';
 
 const WORDS = ['high risk', 'risky', 'use with care', 'limited access', 'low risk', 'fully confined'];
 
-export function ratingOf({ manifest: { tier, permissions }, signer }: Release, observed: readonly Behaviour[]): PluginView['rating'] {
+export function ratingOf(
+  { manifest: { tier, permissions }, signer }: Release,
+  observed: readonly Behaviour[],
+): PluginView['rating'] {
   const denied = new Set(observed.flatMap((each) => each.denied));
   const readsData = permissions.read.length + permissions.devices.length + permissions.mesh.length > 0;
   const deductions = [
@@ -17,5 +20,9 @@ export function ratingOf({ manifest: { tier, permissions }, signer }: Release, o
   ] as const;
   const applied = deductions.filter(([applies]) => applies);
   const score = Math.max(1, WORDS.length - applied.reduce((sum, [, points]) => sum + points, 0));
-  return { score, text: WORDS[score - 1] ?? '', reasons: applied.map(([, points, why]) => `-${String(points)}: ${why}`) };
+  return {
+    score,
+    text: WORDS[score - 1] ?? '',
+    reasons: applied.map(([, points, why]) => `-${String(points)}: ${why}`),
+  };
 }

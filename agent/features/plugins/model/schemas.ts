@@ -5,18 +5,30 @@ import { manifestSchema } from './manifest.ts';
 export const digest = z.string().regex(/^[0-9a-f]{64}$/);
 const texts = z.array(z.string());
 
-export const release = z.object({ digest, manifest: manifestSchema, signer: z.object({ name: z.string(), key: z.string() }).nullable() });
+export const release = z.object({
+  digest,
+  manifest: manifestSchema,
+  signer: z.object({ name: z.string(), key: z.string() }).nullable(),
+});
 export type Release = z.infer<typeof release>;
 
 export const author = z.object({
   name: z.string(),
   key: z.string(),
-  status: z.enum(['pinned', 'known', 'revoked']).describe('admins and trusted authors are pinned; other operators that may run work are known'),
+  status: z
+    .enum(['pinned', 'known', 'revoked'])
+    .describe('admins and trusted authors are pinned; other operators that may run work are known'),
 });
 export type Author = z.infer<typeof author>;
 
 /** What an approval allowed. */
-export const grant = z.object({ key: z.string(), version: z.string(), tier: z.int(), permissions: texts, nodes: texts });
+export const grant = z.object({
+  key: z.string(),
+  version: z.string(),
+  tier: z.int(),
+  permissions: texts,
+  nodes: texts,
+});
 export type Grant = z.infer<typeof grant>;
 
 export const behaviour = z.object({
@@ -45,7 +57,14 @@ export const pluginView = z.object({
 });
 export type PluginView = z.infer<typeof pluginView>;
 
-export const plan = z.object({ release, installed: release.nullable(), nodes: texts, offline: texts, needsApproval: z.boolean(), revision: z.int() });
+export const plan = z.object({
+  release,
+  installed: release.nullable(),
+  nodes: texts,
+  offline: texts,
+  needsApproval: z.boolean(),
+  revision: z.int(),
+});
 export type Plan = z.infer<typeof plan>;
 
 export const logLine = z.object({ at: z.number(), sequence: z.int(), text: z.string() });
@@ -58,5 +77,8 @@ export type ScriptApproval = z.infer<typeof script>;
 
 export const settings = z.object({
   scripts: z.boolean().default(false).describe('true: this node runs raw scripts from `robonet plugin script`'),
-  on_violation: z.enum(['warn', 'stop']).default('warn').describe('when a plugin tries something without permission: warn, or stop it on all nodes'),
+  on_violation: z
+    .enum(['warn', 'stop'])
+    .default('warn')
+    .describe('when a plugin tries something without permission: warn, or stop it on all nodes'),
 });

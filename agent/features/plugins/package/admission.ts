@@ -16,8 +16,18 @@ function refusal(check: string, text: string, next: string): Fault {
 export function admit({ files, digest, manifest }: Package, authors: readonly Author[], now: number | null): Release {
   const { name, version, tier } = manifest;
   const subject = `${name} ${version}`;
-  if (tier === 0) throw refusal('tier', `${subject} claims tier 0, but is not among the built-in features of this release`, 'Use tier 1, 2 or 3.');
-  if (tier === 4) throw refusal('tier', `${subject} claims tier 4, which is for single scripts`, 'Use tier 3, or `robonet plugin script`.');
+  if (tier === 0)
+    throw refusal(
+      'tier',
+      `${subject} claims tier 0, but is not among the built-in features of this release`,
+      'Use tier 1, 2 or 3.',
+    );
+  if (tier === 4)
+    throw refusal(
+      'tier',
+      `${subject} claims tier 4, which is for single scripts`,
+      'Use tier 3, or `robonet plugin script`.',
+    );
   const bytes = files.get(SIGNATURE_FILE);
   if (bytes === undefined) {
     if (tier === 3) return { digest, manifest, signer: null };
@@ -28,9 +38,11 @@ export function admit({ files, digest, manifest }: Package, authors: readonly Au
   const { key, publisher, expires } = signature;
   const signer = { key, name: authors.find((author) => author.key === key)?.name ?? `unknown author "${publisher}"` };
   const by = `${signer.name} (${key})`;
-  if (!isAuthentic(signature)) throw refusal('signature', `the signature of ${subject} was not made by ${by}`, SIGN_AGAIN);
+  if (!isAuthentic(signature))
+    throw refusal('signature', `the signature of ${subject} was not made by ${by}`, SIGN_AGAIN);
   const altered = alteredFiles(signature, files);
-  if (altered.length > 0) throw refusal('integrity', `${altered.join(', ')} of ${subject} changed after ${by} signed it`, SIGN_AGAIN);
+  if (altered.length > 0)
+    throw refusal('integrity', `${altered.join(', ')} of ${subject} changed after ${by} signed it`, SIGN_AGAIN);
   if (now !== null && expires !== null && Date.parse(expires) < now)
     throw refusal('expiry', `the signature of ${subject} by ${by} expired at ${expires}`, SIGN_AGAIN);
   const release = { digest, manifest, signer };
@@ -42,7 +54,8 @@ export function checkAuthor({ manifest: { name, version, tier }, signer }: Relea
   if (signer === null) return;
   const status = authors.find(({ key }) => key === signer.key)?.status;
   const signed = `${name} ${version} is signed by ${signer.name} (${signer.key})`;
-  if (status === 'revoked') throw refusal('revocation', `${signed}, whose key is revoked`, 'Get a copy that is signed with another key.');
+  if (status === 'revoked')
+    throw refusal('revocation', `${signed}, whose key is revoked`, 'Get a copy that is signed with another key.');
   if (tier === 3 || status === 'pinned' || (status === 'known' && tier === 2)) return;
   const next = `If you trust this author, run \`robonet plugin trust NAME ${signer.key}\`.`;
   throw refusal('author', `${signed}, who is not a ${tier === 1 ? 'trusted' : 'known'} author in this mesh`, next);
@@ -68,5 +81,9 @@ export function isGranted({ manifest, signer }: Release, grants: readonly Grant[
 export function checkGrant(release: Release, grants: readonly Grant[], node: string): void {
   if (!needsGrant(release) || isGranted(release, grants, node)) return;
   const { name, version } = release.manifest;
-  throw refusal('grant', `the tier and permissions of ${name} ${version} are not approved for this node`, 'Install it again to request approval.');
+  throw refusal(
+    'grant',
+    `the tier and permissions of ${name} ${version} are not approved for this node`,
+    'Install it again to request approval.',
+  );
 }

@@ -30,7 +30,8 @@ const [ada, eve] = [signerOf(1), signerOf(2)];
 const key = formatPublicKey(ada.publicKey);
 const signed = async (files, expires: Date | null = null, signer = ada) =>
   new Map([...files, ['plugin.sig', await signFiles(files, signer, 'ada', expires)]]) as Map<string, Uint8Array>;
-const admitted = (files, status = 'pinned', now: number | null = 1_000) => admit(packageOf(files), status === null ? [] : [{ name: 'Ada', key, status }], now);
+const admitted = (files, status = 'pinned', now: number | null = 1_000) =>
+  admit(packageOf(files), status === null ? [] : [{ name: 'Ada', key, status }], now);
 const root = mkdtempSync(join(tmpdir(), 'plugin-package-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
@@ -62,13 +63,17 @@ describe('the manifest', () => {
 
   test('is parsed or refused, whatever is inserted', () => {
     fc.assert(
-      fc.property(fc.nat(YAML.length), fc.string({ unit: fc.constantFrom(...'{}[]:&*!|>#"\n \t-?a0'.split('')) }), (at, text) => {
-        try {
-          return parse(YAML.slice(0, at) + text + YAML.slice(at)).main !== '';
-        } catch (error) {
-          return isFault(error, 'RN-PLUGIN-002');
-        }
-      }),
+      fc.property(
+        fc.nat(YAML.length),
+        fc.string({ unit: fc.constantFrom(...'{}[]:&*!|>#"\n \t-?a0'.split('')) }),
+        (at, text) => {
+          try {
+            return parse(YAML.slice(0, at) + text + YAML.slice(at)).main !== '';
+          } catch (error) {
+            return isFault(error, 'RN-PLUGIN-002');
+          }
+        },
+      ),
       { seed: 1, numRuns: 300 },
     );
   });
@@ -80,9 +85,14 @@ describe('a package', () => {
     expect(digest).toBe(packageOf([...filesOf()].reverse()).digest);
   });
 
-  test.each(['a\0b', '..', '../x', '/etc/passwd', 'm\u0430in.js', 'MAIN.js', 'main.js', 'x'.repeat(65)])('cannot add a file named %j', async (name) => {
-    await expect(receivePackage(Readable.from([pack([...filesOf(), [name, utf8('')]])]))).rejects.toThrow('file check failed');
-  });
+  test.each(['a\0b', '..', '../x', '/etc/passwd', 'm\u0430in.js', 'MAIN.js', 'main.js', 'x'.repeat(65)])(
+    'cannot add a file named %j',
+    async (name) => {
+      await expect(receivePackage(Readable.from([pack([...filesOf(), [name, utf8('')]])]))).rejects.toThrow(
+        'file check failed',
+      );
+    },
+  );
 
   test('is limited in files and bytes', () => {
     const empty = utf8('');
@@ -91,7 +101,8 @@ describe('a package', () => {
   });
 
   test('is read from a folder without hidden files and backups, and never through a link', () => {
-    for (const [name, bytes] of [...filesOf(), ['main.js~', ''], ['.DS_Store', '']] as const) writeFileSync(join(root, name), bytes);
+    for (const [name, bytes] of [...filesOf(), ['main.js~', ''], ['.DS_Store', '']] as const)
+      writeFileSync(join(root, name), bytes);
     mkdirSync(join(root, 'node_modules'));
     expect([...readFiles(root).keys()]).toEqual(['main.js', 'plugin.yaml']);
     symlinkSync('main.js', join(root, 'link'));
@@ -117,7 +128,9 @@ describe('admission', () => {
 
   test('names the file that was changed or added', async () => {
     const files = await signed(filesOf('tier: 2'));
-    expect(() => admitted(new Map([...files, ...filesOf('tier: 1')]))).toThrow(/^integrity check failed: plugin.yaml .* Ada/);
+    expect(() => admitted(new Map([...files, ...filesOf('tier: 1')]))).toThrow(
+      /^integrity check failed: plugin.yaml .* Ada/,
+    );
     expect(() => admitted(new Map([...files, ['extra', utf8('')]]))).toThrow('extra of demo');
   });
 
@@ -141,7 +154,13 @@ describe('admission', () => {
     const release = admitted(await signed(filesOf('tier: 2\npermissions: { read: [/srv/] }')));
     const grant = { key, version: '1.0.0', tier: 2, permissions: ['read /srv', 'read /opt'], nodes: ['pi'] };
     expect(isGranted(release, [grant], 'pi')).toBe(true);
-    for (const change of [{ key: 'other' }, { nodes: ['nas'] }, { version: '1.0.10' }, { tier: 3 }, { permissions: ['read /opt'] }])
+    for (const change of [
+      { key: 'other' },
+      { nodes: ['nas'] },
+      { version: '1.0.10' },
+      { tier: 3 },
+      { permissions: ['read /opt'] },
+    ])
       expect(isGranted(release, [{ ...grant, ...change }], 'pi')).toBe(false);
   });
 });

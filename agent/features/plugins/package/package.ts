@@ -47,7 +47,8 @@ export function packageOf(entries: Iterable<readonly [string, Uint8Array]>): Pac
   const text = files.get(MANIFEST_FILE);
   if (text === undefined) throw invalid(`there is no ${MANIFEST_FILE}`);
   const manifest = parseManifest(text);
-  if (!files.has(manifest.main)) throw invalid(`${MANIFEST_FILE} names ${manifest.main} as \`main\`, and there is no such file`);
+  if (!files.has(manifest.main))
+    throw invalid(`${MANIFEST_FILE} names ${manifest.main} as \`main\`, and there is no such file`);
   return { files, digest: digestOf(files), manifest };
 }
 
@@ -60,7 +61,9 @@ export function readFiles(folder: string): Files {
     const sizes = names.map((name) => {
       const stats = lstatSync(join(folder, name));
       if (stats.isFile()) return stats.size;
-      throw invalid(`${name} is ${stats.isDirectory() ? 'a folder' : 'a link or special file'}; a plugin is one folder of plain files`);
+      throw invalid(
+        `${name} is ${stats.isDirectory() ? 'a folder' : 'a link or special file'}; a plugin is one folder of plain files`,
+      );
     });
     checkSize(sizes.reduce((sum, size) => sum + size, 0));
     return new Map(names.map((name) => [name, readFileSync(join(folder, name))]));
@@ -87,10 +90,14 @@ export async function receivePackage(chunks: AsyncIterable<Uint8Array>): Promise
 }
 
 function checkNames(names: readonly string[]): void {
-  if (names.length > LIMITS.filesMax) throw invalid(`it has ${String(names.length)} files; at most ${String(LIMITS.filesMax)} are allowed`);
+  if (names.length > LIMITS.filesMax)
+    throw invalid(`it has ${String(names.length)} files; at most ${String(LIMITS.filesMax)} are allowed`);
   const seen = new Set<string>();
   for (const name of names) {
-    if (!FILE_NAME.test(name)) throw invalid(`${JSON.stringify(name.slice(0, 80))} is not a valid name; use up to 64 ASCII letters, digits and . _ -`);
+    if (!FILE_NAME.test(name))
+      throw invalid(
+        `${JSON.stringify(name.slice(0, 80))} is not a valid name; use up to 64 ASCII letters, digits and . _ -`,
+      );
     if (seen.has(name.toLowerCase())) throw invalid(`two files are named ${name}, ignoring case`);
     seen.add(name.toLowerCase());
   }

@@ -27,8 +27,18 @@ function signedHashes(files: Files): Signature['files'] {
 }
 
 /** Returns the contents of plugin.sig. */
-export async function signFiles(files: Files, signer: Signer, publisher: string, expires: Date | null): Promise<Uint8Array> {
-  const claims = { publisher, key: formatPublicKey(signer.publicKey), expires: expires?.toISOString() ?? null, files: signedHashes(files) };
+export async function signFiles(
+  files: Files,
+  signer: Signer,
+  publisher: string,
+  expires: Date | null,
+): Promise<Uint8Array> {
+  const claims = {
+    publisher,
+    key: formatPublicKey(signer.publicKey),
+    expires: expires?.toISOString() ?? null,
+    files: signedHashes(files),
+  };
   const signature = Buffer.from(await signer.sign(messageOf(claims))).toString('base64url');
   return utf8(`${JSON.stringify({ ...claims, signature })}\n`);
 }
@@ -44,7 +54,10 @@ export function parseSignature(bytes: Uint8Array): Signature | undefined {
 }
 
 export function isAuthentic(signature: Signature): boolean {
-  const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x: signature.key.slice('rnop1.'.length) } });
+  const key = createPublicKey({
+    format: 'jwk',
+    key: { kty: 'OKP', crv: 'Ed25519', x: signature.key.slice('rnop1.'.length) },
+  });
   return verify(null, messageOf(signature), key, Buffer.from(signature.signature, 'base64url'));
 }
 

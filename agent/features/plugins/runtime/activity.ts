@@ -23,7 +23,8 @@ export class Activity {
     this.#path = path;
     this.#onDenial = onDenial;
     try {
-      if (existsSync(path)) ({ digest: this.#digest, behaviour: this.behaviour } = saved.parse(JSON.parse(readFileSync(path, 'utf8'))));
+      if (existsSync(path))
+        ({ digest: this.#digest, behaviour: this.behaviour } = saved.parse(JSON.parse(readFileSync(path, 'utf8'))));
     } catch {
       this.log('the record of earlier behaviour is damaged, and starts anew');
     }
@@ -36,7 +37,11 @@ export class Activity {
 
   log(text: string): void {
     for (const line of text.trimEnd().split(/\r?\n/, LIMITS.logLinesMax))
-      this.lines.push({ at: Date.now(), sequence: (this.#sequence += 1), text: printable(line.slice(0, LIMITS.logCharactersMax).replaceAll('\t', '  ')) });
+      this.lines.push({
+        at: Date.now(),
+        sequence: (this.#sequence += 1),
+        text: printable(line.slice(0, LIMITS.logCharactersMax).replaceAll('\t', '  ')),
+      });
     this.lines.splice(0, this.lines.length - LIMITS.logLinesMax);
   }
 

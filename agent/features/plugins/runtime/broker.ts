@@ -15,7 +15,11 @@ import { httpRequest, isAllowed, sendRequest } from './http.ts';
 
 const key = z.string().regex(/^[\w.-]{1,64}$/, { error: 'expected up to 64 letters, digits and . _ -' });
 const json = (bytesMax: number): z.ZodString =>
-  z.string().refine((text) => Buffer.byteLength(text) <= bytesMax, { error: `the value is larger than ${String(bytesMax)} bytes` });
+  z
+    .string()
+    .refine((text) => Buffer.byteLength(text) <= bytesMax, {
+      error: `the value is larger than ${String(bytesMax)} bytes`,
+    });
 const INPUTS = {
   key: z.object({ key }),
   entry: z.object({ key, json: json(LIMITS.valueBytesMax) }),
@@ -41,7 +45,12 @@ export function savedStateOf({ state }: Platform, folder: string): StateFile {
   return state.file({ name: `data/${basename(folder)}/state.json`, path: join(folder, 'state.json') });
 }
 
-export function createBroker(platform: Platform, { name, tier, permissions }: Manifest, folder: string, activity: Activity): Broker {
+export function createBroker(
+  platform: Platform,
+  { name, tier, permissions }: Manifest,
+  folder: string,
+  activity: Activity,
+): Broker {
   const keys = platform.store.at(`${KEYS.data}${name}/`, z.string());
   const state = savedStateOf(platform, folder);
   const takeRequest = tokenBucket(SECOND / LIMITS.requestsPerSecond, LIMITS.requestsPerSecond, 'requests');
@@ -62,7 +71,11 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
       permit(permissions.mesh.includes('nodes'), 'nodes', 'list the nodes');
       return platform.members
         .list()
-        .map(({ name: node, self, liveness, capabilities }) => ({ name: node, online: self || liveness === 'up', labels: capabilities?.labels ?? {} }));
+        .map(({ name: node, self, liveness, capabilities }) => ({
+          name: node,
+          online: self || liveness === 'up',
+          labels: capabilities?.labels ?? {},
+        }));
     },
     run: (input, signal) => {
       const { skill, args } = validate(INPUTS.run, input);
@@ -81,7 +94,8 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
       takeWrite();
       state.writeJson(JSON.parse(text));
     },
-    'kv.get': async (input) => JSON.parse((await keys.get(validate(INPUTS.key, input).key))?.value ?? 'null') as unknown,
+    'kv.get': async (input) =>
+      JSON.parse((await keys.get(validate(INPUTS.key, input).key))?.value ?? 'null') as unknown,
     'kv.set': async (input) => {
       const entry = validate(INPUTS.entry, input);
       if (keys.local.get(entry.key) === undefined && keys.local.list('').entries.length >= LIMITS.keysMax)
@@ -100,7 +114,8 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
     if (!Object.hasOwn(methods, method)) permit(false, '', `call the unknown method ${method}`);
     if (method.startsWith('kv.')) permit(permissions.mesh.includes('kv'), 'kv', 'store keys in the mesh');
     if (method.startsWith('state.')) permit(tier < 3, 'state', 'keep state');
-    if (open >= LIMITS.openRequestsMax) throw new Error(`more than ${String(LIMITS.openRequestsMax)} requests are open`);
+    if (open >= LIMITS.openRequestsMax)
+      throw new Error(`more than ${String(LIMITS.openRequestsMax)} requests are open`);
     open += 1;
     try {
       return await methods[method]?.(input, signal);
@@ -110,9 +125,22 @@ export function createBroker(platform: Platform, { name, tier, permissions }: Ma
   };
 }
 
-async function runSkill({ api }: Platform, owner: string, command: readonly string[], signal: AbortSignal): Promise<unknown> {
+async function runSkill(
+  { api }: Platform,
+  owner: string,
+  command: readonly string[],
+  signal: AbortSignal,
+): Promise<unknown> {
   const order = { command, isSkill: true, environment: {}, timeoutMs: MINUTE, memoryBytes: null, input: false };
-  const placement = { needs: `skill=${command[0] ?? ''}`, prefers: '', on: null, owner, priority: 'normal', repeatable: false, dryRun: false } as const;
+  const placement = {
+    needs: `skill=${command[0] ?? ''}`,
+    prefers: '',
+    on: null,
+    owner,
+    priority: 'normal',
+    repeatable: false,
+    dryRun: false,
+  } as const;
   const id = (await api.call('run', { ...order, ...placement }, { signal })).task?.id ?? '';
   const written = { 1: [] as Uint8Array[], 2: [] as Uint8Array[] };
   const reader = new TranscriptReader((stream, data) => written[stream].push(data));
@@ -125,7 +153,12 @@ async function runSkill({ api }: Platform, owner: string, command: readonly stri
     reader.push(bytes);
     offset += bytes.length;
     if (isOver(task) && offset >= task.outputBytes)
-      return { node: task.node.name, exitCode: task.exitCode, stdout: Buffer.concat(written[1]).toString(), stderr: Buffer.concat(written[2]).toString() };
+      return {
+        node: task.node.name,
+        exitCode: task.exitCode,
+        stdout: Buffer.concat(written[1]).toString(),
+        stderr: Buffer.concat(written[2]).toString(),
+      };
   }
   cancel();
   throw new Error('the skill took too long or wrote too much');

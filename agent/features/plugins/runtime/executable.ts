@@ -5,7 +5,12 @@ import type { Activity } from './activity.ts';
 import type { Prepared } from './launcher.ts';
 import { attach, describeExit, KILLED, outputLimit, type Runtime, type SkillCall } from './runtime.ts';
 
-export function executableRuntime(prepared: Prepared, main: string, activity: Activity, onCrash: (reason: string) => void): Runtime {
+export function executableRuntime(
+  prepared: Prepared,
+  main: string,
+  activity: Activity,
+  onCrash: (reason: string) => void,
+): Runtime {
   const stopping = new AbortController();
   const running = new Set<Promise<number>>();
   const run = async (words: readonly string[], call: Omit<SkillCall, 'args'>): Promise<number> => {
@@ -24,8 +29,16 @@ export function executableRuntime(prepared: Prepared, main: string, activity: Ac
       const chunks: Buffer[] = [];
       const tooLong = new AbortController();
       const limited = outputLimit(LIMITS.payloadBytesMax, () => tooLong.abort());
-      const [stdout, stderr] = [limited((chunk) => chunks.push(chunk)), limited((chunk) => activity.log(chunk.toString()))];
-      const code = await run(['query', name], { stdin: Readable.from([]), stdout, stderr, signal: AbortSignal.any([signal, tooLong.signal]) });
+      const [stdout, stderr] = [
+        limited((chunk) => chunks.push(chunk)),
+        limited((chunk) => activity.log(chunk.toString())),
+      ];
+      const code = await run(['query', name], {
+        stdin: Readable.from([]),
+        stdout,
+        stderr,
+        signal: AbortSignal.any([signal, tooLong.signal]),
+      });
       signal.throwIfAborted();
       if (tooLong.signal.aborted) throw new Error('its output is too long');
       if (code !== 0) throw new Error(describeExit(code, prepared.tier));

@@ -21,7 +21,12 @@ const LIFECYCLE = 0;
 const messageSchema = z.discriminatedUnion('type', [
   z.object({ type: z.enum(['booted', 'pong']) }),
   z.object({ type: z.literal('result'), id: z.int(), value: z.unknown().optional(), error: z.string().optional() }),
-  z.object({ type: z.literal('request'), id: z.int(), method: z.string().max(64), input: z.record(z.string(), z.unknown()) }),
+  z.object({
+    type: z.literal('request'),
+    id: z.int(),
+    method: z.string().max(64),
+    input: z.record(z.string(), z.unknown()),
+  }),
   z.object({ type: z.literal('log'), text: z.string() }),
   z.object({ type: z.literal('denied'), attempt: z.string() }),
   z.object({ type: z.literal('used'), permission: z.literal('read') }),
@@ -56,7 +61,9 @@ export class HostProcess implements Runtime {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#child = parts.prepared.startHost();
-    this.#readLines(this.#child.stdout, (line) => (line.startsWith('{"type"') ? this.#receive(line) : parts.activity.log(line)));
+    this.#readLines(this.#child.stdout, (line) =>
+      line.startsWith('{"type"') ? this.#receive(line) : parts.activity.log(line),
+    );
     this.#readLines(this.#child.stderr, (line) => parts.activity.log(line));
     const watchdog = setInterval(() => this.#ping(), LIMITS.watchdogMs / PINGS).unref();
     this.#exited = this.#child.exited
@@ -76,7 +83,11 @@ export class HostProcess implements Runtime {
     try {
       await this.#exchange(LIFECYCLE, null, signal);
       await this.#child.limitCpu();
-      await this.#exchange(LIFECYCLE, { type: 'load', main, node, permissions, skills: Object.keys(skills), queries: Object.keys(queries) }, signal);
+      await this.#exchange(
+        LIFECYCLE,
+        { type: 'load', main, node, permissions, skills: Object.keys(skills), queries: Object.keys(queries) },
+        signal,
+      );
       if (this.#ended.signal.aborted) throw new Error(this.#failure);
       this.#phase = 'running';
     } catch (error) {
@@ -88,9 +99,15 @@ export class HostProcess implements Runtime {
   async runSkill(name: string, { args, stdin, stdout, signal }: SkillCall): Promise<number> {
     let input: Promise<string> | undefined;
     const id = (this.#lastId += 1);
-    const value = await this.#exchange(id, { type: 'call', id, kind: 'skills', name, args }, signal, () => (input ??= readPayload(stdin, 'the input')));
+    const value = await this.#exchange(
+      id,
+      { type: 'call', id, kind: 'skills', name, args },
+      signal,
+      () => (input ??= readPayload(stdin, 'the input')),
+    );
     const text = typeof value === 'string' || value === undefined ? (value ?? '') : JSON.stringify(value);
-    if (text.length > LIMITS.payloadBytesMax) throw new Error(`the result is larger than ${formatBytes(LIMITS.payloadBytesMax)}`);
+    if (text.length > LIMITS.payloadBytesMax)
+      throw new Error(`the result is larger than ${formatBytes(LIMITS.payloadBytesMax)}`);
     if (text !== '') stdout.write(text.endsWith('\n') ? text : `${text}\n`);
     return 0;
   }
@@ -112,7 +129,12 @@ export class HostProcess implements Runtime {
     await this.#exited;
   }
 
-  #exchange(id: number, message: object | null, signal: AbortSignal, readInput?: () => Promise<string>): Promise<unknown> {
+  #exchange(
+    id: number,
+    message: object | null,
+    signal: AbortSignal,
+    readInput?: () => Promise<string>,
+  ): Promise<unknown> {
     if (this.#failure !== undefined) return Promise.reject(new Error(this.#failure));
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const abort = (): void => reject(new Error('it did not finish in time'));
@@ -129,7 +151,8 @@ export class HostProcess implements Runtime {
   #send(message: object): void {
     const { stdin } = this.#child;
     if (stdin?.writable !== true) return;
-    if (stdin.writableLength > LIMITS.openRequestsMax * LIMITS.payloadBytesMax) this.#kill('it does not read its messages');
+    if (stdin.writableLength > LIMITS.openRequestsMax * LIMITS.payloadBytesMax)
+      this.#kill('it does not read its messages');
     else stdin.write(`${JSON.stringify(message)}\n`);
   }
 
@@ -152,7 +175,8 @@ export class HostProcess implements Runtime {
       const lines = chunk.split('\n');
       lines[0] = partial + (lines[0] ?? '');
       partial = lines.pop() ?? '';
-      if (partial.length > LIMITS.messageBytesMax) this.#kill(`it sent a message of more than ${formatBytes(LIMITS.messageBytesMax)}`);
+      if (partial.length > LIMITS.messageBytesMax)
+        this.#kill(`it sent a message of more than ${formatBytes(LIMITS.messageBytesMax)}`);
       for (const line of lines) if (this.#admitMessage()) onLine(line);
     });
   }
@@ -161,7 +185,8 @@ export class HostProcess implements Runtime {
   #admitMessage(): boolean {
     const now = performance.now();
     if (now - this.#window.startedAt > SECOND) this.#window = { startedAt: now, messages: this.#lastId };
-    if ((this.#window.messages += 1) - this.#lastId > LIMITS.messagesPerSecondMax) this.#kill('it flooded the agent with messages');
+    if ((this.#window.messages += 1) - this.#lastId > LIMITS.messagesPerSecondMax)
+      this.#kill('it flooded the agent with messages');
     return this.#failure === undefined;
   }
 
@@ -191,7 +216,9 @@ export class HostProcess implements Runtime {
   async #serve({ id, method, input }: Extract<Message, { type: 'request' }>): Promise<void> {
     try {
       const readInput = this.#calls.get(Number(input['call']))?.readInput;
-      const value = await (method === 'input' ? (readInput?.() ?? '') : this.#parts.broker(method, input, this.#ended.signal));
+      const value = await (method === 'input'
+        ? (readInput?.() ?? '')
+        : this.#parts.broker(method, input, this.#ended.signal));
       this.#send({ type: 'reply', id, value });
     } catch (error) {
       this.#send({ type: 'reply', id, error: messageOf(error) });

@@ -13,7 +13,12 @@ export const httpRequest = z.object({
     .pipe(z.enum(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE']))
     .default('GET'),
   // These would address another site on the same server, or another protocol.
-  headers: z.record(z.string().regex(/^(?!(?:host|upgrade|content-length|transfer-encoding)$)[\w-]{1,64}$/i), z.string().max(4_096)).default({}),
+  headers: z
+    .record(
+      z.string().regex(/^(?!(?:host|upgrade|content-length|transfer-encoding)$)[\w-]{1,64}$/i),
+      z.string().max(4_096),
+    )
+    .default({}),
   body: z.string().max(LIMITS.payloadBytesMax).optional(),
 });
 
@@ -22,16 +27,33 @@ export function isAllowed({ hostname, port, protocol }: URL, allowed: readonly s
   return allowed.some((entry) => {
     const [host = '', allowedPort = ''] = entry.split(':');
     const isHost = host.startsWith('*.') ? hostname.endsWith(host.slice(1)) : hostname === host;
-    return isHost && (allowedPort === '*' || allowedPort === port || (port === '' && allowedPort === (protocol === 'https:' ? '443' : '80')));
+    return (
+      isHost &&
+      (allowedPort === '*' ||
+        allowedPort === port ||
+        (port === '' && allowedPort === (protocol === 'https:' ? '443' : '80')))
+    );
   });
 }
 
 /** Redirects are returned, not followed, so that each request is checked. */
-export async function sendRequest({ url, method, headers, body }: z.infer<typeof httpRequest>, stopping: AbortSignal): Promise<unknown> {
+export async function sendRequest(
+  { url, method, headers, body }: z.infer<typeof httpRequest>,
+  stopping: AbortSignal,
+): Promise<unknown> {
   const timeout = AbortSignal.timeout(LIMITS.httpMsMax);
   try {
-    const response = await sendOutgoing(new URL(url), { method, headers, body, signal: AbortSignal.any([stopping, timeout]) });
-    return { status: response.statusCode, headers: response.headers, body: await readPayload(response, 'the response') };
+    const response = await sendOutgoing(new URL(url), {
+      method,
+      headers,
+      body,
+      signal: AbortSignal.any([stopping, timeout]),
+    });
+    return {
+      status: response.statusCode,
+      headers: response.headers,
+      body: await readPayload(response, 'the response'),
+    };
   } catch (error) {
     if (timeout.aborted) throw new Error('the request timed out', { cause: error });
     throw error;
@@ -42,7 +64,8 @@ export async function readPayload(stream: Readable, what: string): Promise<strin
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of stream as AsyncIterable<Buffer>) {
-    if ((bytes += chunk.length) > LIMITS.payloadBytesMax) throw new Error(`${what} is larger than ${formatBytes(LIMITS.payloadBytesMax)}`);
+    if ((bytes += chunk.length) > LIMITS.payloadBytesMax)
+      throw new Error(`${what} is larger than ${formatBytes(LIMITS.payloadBytesMax)}`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();

@@ -50,7 +50,9 @@ export class Instance {
   query(name: string, query: Query): Promise<Row[]> {
     let rows = this.#queries.get(name);
     if (rows === undefined) {
-      const result = this.#runtime.query(name, AbortSignal.timeout(LIMITS.queryMsMax)).then((value) => rowsOf(query, value));
+      const result = this.#runtime
+        .query(name, AbortSignal.timeout(LIMITS.queryMsMax))
+        .then((value) => rowsOf(query, value));
       this.#queries.set(name, (rows = this.#track(name, result).finally(() => this.#queries.delete(name))));
     }
     return rows;
@@ -93,7 +95,9 @@ export class Instance {
     } catch (error) {
       behaviour.failures += 1;
       this.#activity.log(`${name} failed: ${messageOf(error)}`);
-      throw new Fault(errors['RN-PLUGIN-005'], `${name} failed: ${messageOf(error)}`, { next: `Run \`robonet plugin logs ${this.release.manifest.name}\`.` });
+      throw new Fault(errors['RN-PLUGIN-005'], `${name} failed: ${messageOf(error)}`, {
+        next: `Run \`robonet plugin logs ${this.release.manifest.name}\`.`,
+      });
     } finally {
       this.#calls.delete(call);
     }
@@ -108,7 +112,11 @@ export function isOverQuota(folder: string): boolean {
     refusalOf(() => {
       const directory = opendirSync(each);
       try {
-        for (let entry = directory.readSync(); entry !== null && (files += 1) <= LIMITS.stateFilesMax; entry = directory.readSync()) {
+        for (
+          let entry = directory.readSync();
+          entry !== null && (files += 1) <= LIMITS.stateFilesMax;
+          entry = directory.readSync()
+        ) {
           if (entry.isDirectory()) folders.push(join(each, entry.name));
           else bytes += lstatSync(join(each, entry.name)).size;
         }

@@ -52,7 +52,9 @@ export class Launcher {
   check(): Mechanism {
     const mechanism = strictMechanism();
     if (mechanism.kind === 'none')
-      throw new Fault(errors['RN-PLUGIN-004'], `sandbox check failed: ${mechanism.why}`, { next: `On that node: ${mechanism.next}` });
+      throw new Fault(errors['RN-PLUGIN-004'], `sandbox check failed: ${mechanism.why}`, {
+        next: `On that node: ${mechanism.next}`,
+      });
     return mechanism;
   }
 
@@ -65,7 +67,10 @@ export class Launcher {
     });
     const folder = this.#copy(workload);
     const limits = TIERS[tier];
-    const mounts: Mount[] = [{ from: folder, to: '/plugin' }, ...(stateFolder === undefined ? [] : [{ from: stateFolder, to: '/state', isWritable: true }])];
+    const mounts: Mount[] = [
+      { from: folder, to: '/plugin' },
+      ...(stateFolder === undefined ? [] : [{ from: stateFolder, to: '/state', isWritable: true }]),
+    ];
     const common = {
       ...limits,
       ...permissions,
@@ -78,11 +83,17 @@ export class Launcher {
     };
     return {
       tier,
-      execute: (file, args) => launch({ ...common, mounts, limitsOwnData: false, command: [...WITH_UMASK, `/plugin/${file}`, ...args] }),
+      execute: (file, args) =>
+        launch({ ...common, mounts, limitsOwnData: false, command: [...WITH_UMASK, `/plugin/${file}`, ...args] }),
       startHost: () => {
         const memoryBytes = limits.memoryBytes + (buildIdentity.packaged ? 0 : FROM_SOURCE.memoryBytes);
         const dataBytes = String(mechanism.hasMemoryController ? 0 : memoryBytes);
-        const host = hostProgram([tier === 1 ? 'node' : 'quickjs', dataBytes, ...permissions.read, ...permissions.devices]);
+        const host = hostProgram([
+          tier === 1 ? 'node' : 'quickjs',
+          dataBytes,
+          ...permissions.read,
+          ...permissions.devices,
+        ]);
         const started = launch({
           ...common,
           command: [...WITH_UMASK, ...host.command],
@@ -125,7 +136,13 @@ function hostProgram(words: readonly string[]): { command: readonly string[]; mo
   const executable = { from: realpathSync(process.execPath), to: '/robonet/robonet' };
   if (buildIdentity.packaged) return { command: [executable.to, 'plugin', 'host', ...words], mounts: [executable] };
   const root = resolve(import.meta.dirname, '../../../..');
-  const sources = ['agent', 'core', 'node_modules', 'package.json'].map((name) => ({ from: realpathSync(join(root, name)), to: `/robonet/${name}` }));
+  const sources = ['agent', 'core', 'node_modules', 'package.json'].map((name) => ({
+    from: realpathSync(join(root, name)),
+    to: `/robonet/${name}`,
+  }));
   const start = `import('/robonet/agent/features/plugins/host/serve.ts').then(({ serve }) => serve(process.argv.slice(1))).then(process.exit)`;
-  return { command: [executable.to, '--disable-sigusr1', '--no-warnings', '-e', start, ...words], mounts: [executable, ...sources] };
+  return {
+    command: [executable.to, '--disable-sigusr1', '--no-warnings', '-e', start, ...words],
+    mounts: [executable, ...sources],
+  };
 }

@@ -39,7 +39,13 @@ export class LocalPlugins {
 
   readonly sync = (): void => void this.#parts.platform.health.loop('updating the plugins').run(() => this.#sync());
 
-  startSkill({ command: [name = '', ...args], environment, files = [], outputs, input }: TaskOrder): Execution | undefined {
+  startSkill({
+    command: [name = '', ...args],
+    environment,
+    files = [],
+    outputs,
+    input,
+  }: TaskOrder): Execution | undefined {
     if (name === SCRIPT_SKILL) return this.scripts.start(args[0] ?? '');
     const supervisor = this.#provider('skills', name);
     if (supervisor === undefined) return undefined;
@@ -53,8 +59,12 @@ export class LocalPlugins {
 
   query(name: string): Promise<Row[]> {
     const supervisor = this.#provider('queries', name);
-    const query = supervisor === undefined ? undefined : (supervisor.active ?? unavailable(supervisor)).release.manifest.queries[name];
-    if (supervisor?.active === undefined || query === undefined) throw new Fault(errors['RN-PLUGIN-001'], `no plugin on this node has the query ${name}`);
+    const query =
+      supervisor === undefined
+        ? undefined
+        : (supervisor.active ?? unavailable(supervisor)).release.manifest.queries[name];
+    if (supervisor?.active === undefined || query === undefined)
+      throw new Fault(errors['RN-PLUGIN-001'], `no plugin on this node has the query ${name}`);
     return supervisor.active.query(name, query);
   }
 
@@ -65,7 +75,9 @@ export class LocalPlugins {
   }
 
   #provider(kind: 'queries' | 'skills', name: string): Supervisor | undefined {
-    return [...this.supervisors.values()].find(({ active, entry }) => Object.hasOwn((active?.release ?? entry.value.releases[0]).manifest[kind], name));
+    return [...this.supervisors.values()].find(({ active, entry }) =>
+      Object.hasOwn((active?.release ?? entry.value.releases[0]).manifest[kind], name),
+    );
   }
 
   async #sync(): Promise<void> {
@@ -74,10 +86,14 @@ export class LocalPlugins {
     if (platform.signal.aborted) return;
     const self = platform.members.self().aid;
     const wanted = records.all().filter(({ value }) => value.nodes.includes(self));
-    for (const [name, supervisor] of this.supervisors) if (!wanted.some(({ value }) => value.id === supervisor.entry.value.id)) this.#remove(name, supervisor);
+    for (const [name, supervisor] of this.supervisors)
+      if (!wanted.some(({ value }) => value.id === supervisor.entry.value.id)) this.#remove(name, supervisor);
     for (const entry of wanted) {
       if (!this.supervisors.has(entry.key))
-        this.supervisors.set(entry.key, new Supervisor(this.#parts, entry, join(this.#dataFolder, entry.value.id), this.sync));
+        this.supervisors.set(
+          entry.key,
+          new Supervisor(this.#parts, entry, join(this.#dataFolder, entry.value.id), this.sync),
+        );
       this.supervisors.get(entry.key)?.inspect(entry);
     }
     const suspension = this.suspension ?? (wanted.length === 0 ? undefined : ownProhibition(platform));
@@ -120,7 +136,12 @@ export class LocalPlugins {
       const ifRevision = records.disabled.local.get(entry.key)?.revision ?? 0;
       // Of several nodes that fail together, one reports it.
       if ((await records.disabled.put(entry.key, { revision: entry.revision, reason }, { ifRevision })).succeeded)
-        platform.node.record({ code: 'PLUGIN_DISABLED', severity: 'warning', text: `plugin ${entry.key} is disabled: ${reason}`, data: { plugin: entry.key } });
+        platform.node.record({
+          code: 'PLUGIN_DISABLED',
+          severity: 'warning',
+          text: `plugin ${entry.key} is disabled: ${reason}`,
+          data: { plugin: entry.key },
+        });
     }
   }
 
@@ -132,7 +153,10 @@ export class LocalPlugins {
     const installations = (await records.installations.list('')).entries.map(({ value }) => value);
     if (installations.length !== platform.store.local.list('trusted/').entries.length) return; // a newer agent wrote one
     cache.removeUnused(new Set(installations.flatMap(({ releases }) => releases.map(({ digest }) => digest))));
-    const kept = [...installations.filter(({ nodes }) => nodes.includes(self)), ...[...this.#leaving].map(({ entry }) => entry.value)];
+    const kept = [
+      ...installations.filter(({ nodes }) => nodes.includes(self)),
+      ...[...this.#leaving].map(({ entry }) => entry.value),
+    ];
     for (const id of existsSync(this.#dataFolder) ? readdirSync(this.#dataFolder) : [])
       if (!kept.some((each) => each.id === id))
         refusalOf(() => {
@@ -143,7 +167,11 @@ export class LocalPlugins {
 }
 
 function unavailable({ entry, state, detail }: Supervisor): never {
-  throw new Fault(errors['RN-PLUGIN-005'], `the plugin ${entry.key} is ${state}${detail === null ? '' : `: ${detail}`}`, {
-    next: `Run \`robonet plugin show ${entry.key}\`.`,
-  });
+  throw new Fault(
+    errors['RN-PLUGIN-005'],
+    `the plugin ${entry.key} is ${state}${detail === null ? '' : `: ${detail}`}`,
+    {
+      next: `Run \`robonet plugin show ${entry.key}\`.`,
+    },
+  );
 }

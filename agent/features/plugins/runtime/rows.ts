@@ -26,20 +26,31 @@ function metricName(query: string, column: string, unit: string): string {
 
 export function metricNamesOf({ queries }: Manifest): readonly string[] {
   return Object.entries(queries).flatMap(([name, { columns, metrics }]) =>
-    Object.entries(columns).flatMap(([column, unit]) => (metrics && unit !== 'text' ? metricName(name, column, unit) : [])),
+    Object.entries(columns).flatMap(([column, unit]) =>
+      metrics && unit !== 'text' ? metricName(name, column, unit) : [],
+    ),
   );
 }
 
 /** Names the first row that has no number at all, as from a sensor that gave no reading. */
 export function missingValue({ columns }: Query, rows: readonly Row[]): string | undefined {
   const names = Object.keys(columns);
-  const [subject, numeric] = [names.find((column) => columns[column] === 'text'), names.filter((column) => columns[column] !== 'text')];
-  const empty = numeric.length === 0 ? undefined : rows.find((row) => !numeric.some((column) => Number.isFinite(row[column])));
+  const [subject, numeric] = [
+    names.find((column) => columns[column] === 'text'),
+    names.filter((column) => columns[column] !== 'text'),
+  ];
+  const empty =
+    numeric.length === 0 ? undefined : rows.find((row) => !numeric.some((column) => Number.isFinite(row[column])));
   return empty && `${subject === undefined ? 'a row' : String(empty[subject])} has no value`;
 }
 
 /** One gauge for each numeric column, labelled with the first text column. Prometheus counts time in seconds. */
-export function samplesOf(plugin: string, name: string, { columns, summary }: Query, rows: readonly Row[]): readonly Sample[] {
+export function samplesOf(
+  plugin: string,
+  name: string,
+  { columns, summary }: Query,
+  rows: readonly Row[],
+): readonly Sample[] {
   const subject = Object.keys(columns).find((column) => columns[column] === 'text');
   const distinct = new Map(rows.map((row) => [subject === undefined ? '' : String(row[subject]), row]));
   return Object.entries(columns).flatMap(([column, unit]) => {
@@ -47,7 +58,15 @@ export function samplesOf(plugin: string, name: string, { columns, summary }: Qu
     return [...distinct].flatMap(([label, { [column]: value }]): Sample[] => {
       if (typeof value !== 'number') return [];
       const labels = { plugin, ...(subject === undefined ? {} : { [subject]: label }) };
-      return [{ name: metric, help: `${column} of the query ${name}. ${summary}`.trim(), type: 'gauge', value: unit === 'ms' ? value / 1_000 : value, labels }];
+      return [
+        {
+          name: metric,
+          help: `${column} of the query ${name}. ${summary}`.trim(),
+          type: 'gauge',
+          value: unit === 'ms' ? value / 1_000 : value,
+          labels,
+        },
+      ];
     });
   });
 }

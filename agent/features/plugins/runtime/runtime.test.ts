@@ -12,17 +12,25 @@ test.each([
   ['http://nas@other/', 'nas', false],
   ['http://a.home/', '*.home', true],
   ['http://ahome/', '*.home', false],
-])('%s with the permission %s is allowed: %s', (url, entry, expected) => expect(isAllowed(new URL(url), [entry])).toBe(expected));
+])('%s with the permission %s is allowed: %s', (url, entry, expected) =>
+  expect(isAllowed(new URL(url), [entry])).toBe(expected),
+);
 
 test('a request cannot change its protocol or its Host header', () => {
-  for (const request of [{ url: 'file:///x' }, { url: 'http://nas', headers: { Host: 'other' } }, { url: 'http://nas', method: 'connect' }])
+  for (const request of [
+    { url: 'file:///x' },
+    { url: 'http://nas', headers: { Host: 'other' } },
+    { url: 'http://nas', method: 'connect' },
+  ])
     expect(httpRequest.safeParse(request).success).toBe(false);
 });
 
 const query = { summary: '', nouns: [], metrics: true, columns: { url: 'text', latency: 'ms', up: 'count' } } as const;
 
 test('rows keep only declared columns, of the declared type', () => {
-  expect(rowsOf(query, JSON.parse('{"url": "a", "up": 1, "extra": 2, "__proto__": {"latency": 3}}'))).toEqual([{ url: 'a', latency: null, up: 1 }]);
+  expect(rowsOf(query, JSON.parse('{"url": "a", "up": 1, "extra": 2, "__proto__": {"latency": 3}}'))).toEqual([
+    { url: 'a', latency: null, up: 1 },
+  ]);
   expect(() => rowsOf(query, [{ up: '1' }])).toThrow('up must be a number');
   expect(() => rowsOf(query, undefined)).toThrow('must return an object');
 });
@@ -30,7 +38,12 @@ test('rows keep only declared columns, of the declared type', () => {
 test('a query that keeps failing, or has a row without a value, is reported until it recovers', async () => {
   let result;
   const release = { manifest: { name: 'web', queries: { check: { ...query, metrics: true } } } };
-  const instance = new Instance(release, new Uint8Array(0), { query: async () => result }, { behaviour: {}, log: () => undefined });
+  const instance = new Instance(
+    release,
+    new Uint8Array(0),
+    { query: async () => result },
+    { behaviour: {}, log: () => undefined },
+  );
   const reasons = [];
   for (result of ['broken', 'broken', [{ url: 'a', up: 1 }, { url: 'b' }], [{ url: 'a', up: 0 }], []]) {
     instance.collectMetrics();

@@ -28,7 +28,11 @@ export interface Runtime {
 }
 
 /** Runs a function as a task. An error becomes exit code 1 and a line on standard error. */
-export function asExecution(args: readonly string[], hasInput: boolean, run: (call: SkillCall) => Promise<number>): Execution {
+export function asExecution(
+  args: readonly string[],
+  hasInput: boolean,
+  run: (call: SkillCall) => Promise<number>,
+): Execution {
   const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
   const stopping = new AbortController();
   if (!hasInput) stdin.end();
@@ -42,11 +46,20 @@ export function asExecution(args: readonly string[], hasInput: boolean, run: (ca
       await Promise.all([finished(stdout.end()), finished(stderr.end())]);
       return code;
     });
-  return { stdin: hasInput ? stdin.on('error', () => undefined) : null, stdout, stderr, exited, stop: () => stopping.abort() };
+  return {
+    stdin: hasInput ? stdin.on('error', () => undefined) : null,
+    stdout,
+    stderr,
+    exited,
+    stop: () => stopping.abort(),
+  };
 }
 
 /** Connects a process to a call, and resolves with its exit code. */
-export async function attach(child: Execution, { stdin, stdout, stderr, signal }: Omit<SkillCall, 'args'>): Promise<number> {
+export async function attach(
+  child: Execution,
+  { stdin, stdout, stderr, signal }: Omit<SkillCall, 'args'>,
+): Promise<number> {
   const stop = (): void => child.stop();
   if (signal.aborted) stop();
   signal.addEventListener('abort', stop);
@@ -61,7 +74,8 @@ export async function attach(child: Execution, { stdin, stdout, stderr, signal }
 }
 
 export function describeExit(code: number | null, tier: Tier): string {
-  if (code === null || code === KILLED) return `it was killed at its memory limit of ${formatBytes(TIERS[tier].memoryBytes)}`;
+  if (code === null || code === KILLED)
+    return `it was killed at its memory limit of ${formatBytes(TIERS[tier].memoryBytes)}`;
   if (code === ABORTED) return 'it aborted, usually for lack of memory';
   return `it exited with code ${String(code)}`;
 }

@@ -30,11 +30,16 @@ export class Scripts {
 
   allow({ digest, nodes, start }: ScriptApproval, from: string): void {
     const { members, node } = this.#platform;
-    if (!this.isEnabled) throw new Fault(errors['RN-PLUGIN-003'], `${members.self().name} does not run raw scripts`, { next: 'Set `plugins.scripts` for it.' });
+    if (!this.isEnabled)
+      throw new Fault(errors['RN-PLUGIN-003'], `${members.self().name} does not run raw scripts`, {
+        next: 'Set `plugins.scripts` for it.',
+      });
     this.#launcher.check();
     for (const [each, deadline] of this.#allowed) if (deadline < performance.now()) this.#allowed.delete(each);
     this.#allowed.set(digest, performance.now() + LIMITS.scriptApprovalMs);
-    const text = printable(`${members.find(from).name} runs script ${digest.slice(0, 12)} on ${nodes}: ${JSON.stringify(start)}`);
+    const text = printable(
+      `${members.find(from).name} runs script ${digest.slice(0, 12)} on ${nodes}: ${JSON.stringify(start)}`,
+    );
     node.record({ code: 'PLUGIN_SCRIPT', severity: 'info', text, data: { digest, by: from } });
   }
 
@@ -43,19 +48,40 @@ export class Scripts {
     const deadline = this.#allowed.get(digest) ?? 0;
     this.#allowed.delete(digest);
     if (!this.isEnabled || deadline < performance.now())
-      throw new Fault(errors['RN-PLUGIN-003'], 'this script is not allowed to run here', { next: 'Use `robonet plugin script`.' });
+      throw new Fault(errors['RN-PLUGIN-003'], 'this script is not allowed to run here', {
+        next: 'Use `robonet plugin script`.',
+      });
     return asExecution([], false, (call) => this.#run(`script-${digest.slice(0, 12)}`, text, call));
   }
 
   async #run(name: string, text: string, call: SkillCall): Promise<number> {
-    const prepared = await this.#launcher.prepare({ name, tier: 4, files: new Map([['script', utf8(text)]]), permissions: { read: [], devices: [] } });
+    const prepared = await this.#launcher.prepare({
+      name,
+      tier: 4,
+      files: new Map([['script', utf8(text)]]),
+      permissions: { read: [], devices: [] },
+    });
     const limit = new AbortController();
-    const timer = setTimeout(() => limit.abort(`it ran for more than ${formatDuration(LIMITS.scriptMsMax)}`), LIMITS.scriptMsMax);
-    const limited = outputLimit(LIMITS.scriptOutputBytesMax, () => limit.abort(`it wrote more than ${formatBytes(LIMITS.scriptOutputBytesMax)}`));
+    const timer = setTimeout(
+      () => limit.abort(`it ran for more than ${formatDuration(LIMITS.scriptMsMax)}`),
+      LIMITS.scriptMsMax,
+    );
+    const limited = outputLimit(LIMITS.scriptOutputBytesMax, () =>
+      limit.abort(`it wrote more than ${formatBytes(LIMITS.scriptOutputBytesMax)}`),
+    );
     try {
-      const [stdout, stderr] = [limited((chunk) => call.stdout.write(chunk)), limited((chunk) => call.stderr.write(chunk))];
-      const code = await attach(prepared.execute('script', []), { ...call, stdout, stderr, signal: AbortSignal.any([call.signal, limit.signal]) });
-      if (limit.signal.aborted || code === KILLED) throw new Error(`the script was stopped: ${String(limit.signal.reason ?? describeExit(code, 4))}`);
+      const [stdout, stderr] = [
+        limited((chunk) => call.stdout.write(chunk)),
+        limited((chunk) => call.stderr.write(chunk)),
+      ];
+      const code = await attach(prepared.execute('script', []), {
+        ...call,
+        stdout,
+        stderr,
+        signal: AbortSignal.any([call.signal, limit.signal]),
+      });
+      if (limit.signal.aborted || code === KILLED)
+        throw new Error(`the script was stopped: ${String(limit.signal.reason ?? describeExit(code, 4))}`);
       return code;
     } finally {
       clearTimeout(timer);

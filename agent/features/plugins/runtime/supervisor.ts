@@ -73,7 +73,8 @@ export class Supervisor {
     }
     this.entry = entry;
     const { active } = this;
-    if (active !== undefined && !this.#parts.cache.hasManifest(active.release.digest, active.manifestBytes)) this.#onAltered(active.release, MANIFEST_FILE);
+    if (active !== undefined && !this.#parts.cache.hasManifest(active.release.digest, active.manifestBytes))
+      this.#onAltered(active.release, MANIFEST_FILE);
   }
 
   reconcile(authors: readonly Author[], suspension: string | undefined): void {
@@ -120,7 +121,11 @@ export class Supervisor {
       if (cache.load(wanted.digest) === 'altered') return this.#onAltered(wanted, 'a file');
       const loaded = await cache.obtain(wanted.digest, value.nodes);
       const release = admit(loaded, authors, null);
-      if (release.manifest.name !== name) throw new Fault(errors['RN-PLUGIN-003'], `name check failed: the package of ${name} is ${release.manifest.name}`);
+      if (release.manifest.name !== name)
+        throw new Fault(
+          errors['RN-PLUGIN-003'],
+          `name check failed: the package of ${name} is ${release.manifest.name}`,
+        );
       checkGrant(release, records.grantsOf(value), platform.members.self().aid);
       signal.throwIfAborted();
       this.activity.observe(release.digest);
@@ -131,7 +136,11 @@ export class Supervisor {
       this.#collectAt = 0;
       this.#set('running', null);
       const { version, tier } = release.manifest;
-      this.#record('PLUGIN_STARTED', 'info', `${name} ${version} started at ${describeTier(tier)} in ${(performance.now() - startedAt).toFixed(0)} ms`);
+      this.#record(
+        'PLUGIN_STARTED',
+        'info',
+        `${name} ${version} started at ${describeTier(tier)} in ${(performance.now() - startedAt).toFixed(0)} ms`,
+      );
     } catch (error) {
       if (signal.aborted) return;
       const refusal = diskRefusalOf(error);
@@ -154,7 +163,12 @@ export class Supervisor {
       this.#onCrash(reason);
     };
     const runtime: Runtime = isJavaScript(manifest)
-      ? new HostProcess({ prepared, activity, onCrash, broker: createBroker(platform, manifest, this.#folder, activity) })
+      ? new HostProcess({
+          prepared,
+          activity,
+          onCrash,
+          broker: createBroker(platform, manifest, this.#folder, activity),
+        })
       : executableRuntime(prepared, manifest.main, activity, onCrash);
     const instance = new Instance(release, files.get(MANIFEST_FILE) ?? new Uint8Array(0), runtime, activity);
     if (runtime instanceof HostProcess) await runtime.load(manifest, platform.members.self().name, signal);
@@ -199,7 +213,11 @@ export class Supervisor {
     if (count >= LIMITS.crashesMax) this.#disable(`it crashed ${String(count)} times`, reason);
     else {
       this.#set('restarting', reason);
-      this.#record('PLUGIN_CRASHED', 'info', `${this.entry.key} crashed: ${reason}; restarting in ${formatDuration(delayMs)}`);
+      this.#record(
+        'PLUGIN_CRASHED',
+        'info',
+        `${this.entry.key} crashed: ${reason}; restarting in ${formatDuration(delayMs)}`,
+      );
       setTimeout(this.#onChange, delayMs + 1).unref();
     }
     this.#onChange();
@@ -208,7 +226,13 @@ export class Supervisor {
   #onDenial(attempt: string, isNew: boolean): void {
     const { node, config } = this.#parts.platform;
     const plugin = this.entry.key;
-    if (isNew) node.record({ code: 'PLUGIN_DENIED', severity: 'warning', text: `plugin ${plugin} tried to ${attempt}, and was denied`, data: { plugin } });
+    if (isNew)
+      node.record({
+        code: 'PLUGIN_DENIED',
+        severity: 'warning',
+        text: `plugin ${plugin} tried to ${attempt}, and was denied`,
+        data: { plugin },
+      });
     if (config.read(settings).on_violation === 'warn' || this.disabledFor !== undefined) return;
     this.#disable('it broke its permissions', `it tried to ${attempt}`);
     this.#onChange();

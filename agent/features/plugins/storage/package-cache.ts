@@ -62,7 +62,9 @@ export class PackageCache {
     if (typeof own !== 'string') return own;
     const { members, streams } = this.#platform;
     const others = members.online().filter(({ self }) => !self);
-    for (const { aid } of others.toSorted((a, b) => Number(preferred.includes(b.aid)) - Number(preferred.includes(a.aid)))) {
+    for (const { aid } of others.toSorted(
+      (a, b) => Number(preferred.includes(b.aid)) - Number(preferred.includes(a.aid)),
+    )) {
       try {
         const signal = AbortSignal.any([this.#platform.signal, AbortSignal.timeout(LIMITS.fetchMsMax)]);
         const fetched = await receivePackage(streams.open(aid, 'plugins.package', { digest }, { signal }));
@@ -73,11 +75,14 @@ export class PackageCache {
         if (!isFault(error)) throw error;
       }
     }
-    throw new Fault(errors['RN-PLUGIN-004'], "no online node has the plugin's files", { next: 'Install the plugin again from its folder.' });
+    throw new Fault(errors['RN-PLUGIN-004'], "no online node has the plugin's files", {
+      next: 'Install the plugin again from its folder.',
+    });
   }
 
   removeUnused(used: ReadonlySet<string>): void {
     for (const name of existsSync(this.#folder) ? readdirSync(this.#folder) : [])
-      if (!used.has(name) && Date.now() - statSync(join(this.#folder, name)).mtimeMs > LIMITS.unusedPackageMs) this.discard(name);
+      if (!used.has(name) && Date.now() - statSync(join(this.#folder, name)).mtimeMs > LIMITS.unusedPackageMs)
+        this.discard(name);
   }
 }

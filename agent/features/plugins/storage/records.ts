@@ -9,7 +9,13 @@ import type { Entry } from '#mesh/store/types.ts';
 import { type Author, author, type Grant, grant, release } from '../model/schemas.ts';
 import { errors } from '../model/errors.ts';
 
-export const KEYS = { installations: 'trusted/', grants: 'approved/grants/', authors: 'approved/authors/', disabled: 'disabled/', data: 'data/' } as const;
+export const KEYS = {
+  installations: 'trusted/',
+  grants: 'approved/grants/',
+  authors: 'approved/authors/',
+  disabled: 'disabled/',
+  data: 'data/',
+} as const;
 
 const installation = z.object({
   /** Random. Grants of an earlier installation under the same name do not apply. */
@@ -53,7 +59,10 @@ export class Records {
       name,
       this.all().map(({ key }) => key),
     );
-    throw new Fault(errors['RN-PLUGIN-001'], `there is no plugin '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`);
+    throw new Fault(
+      errors['RN-PLUGIN-001'],
+      `there is no plugin '${name}'${near === undefined ? '' : ` (did you mean ${near}?)`}`,
+    );
   }
 
   grantsOf({ id }: Pick<Installation, 'id'>): readonly Grant[] {
@@ -73,7 +82,9 @@ export class Records {
   async authors(): Promise<Author[]> {
     const { api, store } = this.#platform;
     const listed = store.at(KEYS.authors, author).local.list('').entries;
-    const operators = (await api.call('approvals.operators', {})).filter(({ role, key }) => role !== 'viewer' && !listed.some((each) => each.key === key));
+    const operators = (await api.call('approvals.operators', {})).filter(
+      ({ role, key }) => role !== 'viewer' && !listed.some((each) => each.key === key),
+    );
     return [
       ...listed.map(({ value }) => value),
       ...operators.map(({ name, key, role }): Author => ({ name, key, status: role === 'admin' ? 'pinned' : 'known' })),

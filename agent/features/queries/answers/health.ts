@@ -8,10 +8,18 @@ import type { Answerer, HealthSource } from './answer.ts';
 export const health: Answerer = ({ mesh, health: source }) => healthOf(mesh.ownStatus().self, source.current());
 
 /** Notices count only if they are about the hardware. Throws for a node that seems healthy but did not report. */
-export function healthOf({ aid, name, conditions }: NodeView, { checks, problems }: ReturnType<HealthSource['current']>): readonly Row[] {
+export function healthOf(
+  { aid, name, conditions }: NodeView,
+  { checks, problems }: ReturnType<HealthSource['current']>,
+): readonly Row[] {
   const rows = problems.flatMap(({ node, problem: { code, severity, text } }) => {
     const condition = code.toLowerCase().replaceAll('_', '-');
-    if (node?.aid !== aid || code === 'HEALTH_UNKNOWN' || (severity === 'notice' && !conditions.some(({ kind }) => kind === condition))) return [];
+    if (
+      node?.aid !== aid ||
+      code === 'HEALTH_UNKNOWN' ||
+      (severity === 'notice' && !conditions.some(({ kind }) => kind === condition))
+    )
+      return [];
     return [{ condition, severity, cause: text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text }];
   });
   const check = checks.get(aid) ?? { failure: 'silent', detail: 'it was not asked' };

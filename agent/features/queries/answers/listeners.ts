@@ -22,7 +22,9 @@ export function listenersOf(facts: Pick<FactsRoot, 'text'>): readonly Listener[]
         const [hex = '', port = ''] = local.split(':');
         if (state !== LISTENS[kind]) return [];
         const address = addressOf(hex);
-        return address.startsWith('127.') || address === '::1' ? [] : [{ kind, port: Number.parseInt(port, 16), address }];
+        return address.startsWith('127.') || address === '::1'
+          ? []
+          : [{ kind, port: Number.parseInt(port, 16), address }];
       }),
   );
 }

@@ -12,7 +12,12 @@ export function journalMessage(line: string): LogMessage | undefined {
   const at = Number(entry['__REALTIME_TIMESTAMP']) / 1_000;
   const priority = Number(entry['PRIORITY'] ?? Number.NaN);
   const program = journalText(entry['SYSLOG_IDENTIFIER'] ?? entry['_COMM']) ?? '';
-  return { priority: Number.isNaN(priority) ? null : priority, at, program, text: wordsIn(journalText(entry['MESSAGE'])) };
+  return {
+    priority: Number.isNaN(priority) ? null : priority,
+    at,
+    program,
+    text: wordsIn(journalText(entry['MESSAGE'])),
+  };
 }
 
 /** Extracts the message field from programs that log JSON, such as this agent. */
@@ -44,17 +49,27 @@ function journalText(value: unknown): string | undefined {
 const FILE_LINE =
   /^([A-Z][a-z]{2} [ \d]\d [\d:]{8}|\d{4}-\d\d-\d\dT[\d:.,]+(?:Z|[+-]\d\d:?\d\d)?) \S{1,255} (?:[a-z\d]{2,12}\.([a-z]{3,7}) )?([^\s:[\]]{1,64})(?:\[\d+\])?: (.*)$/;
 const PRIORITIES = new Map(
-  [['emerg', 'panic'], ['alert'], ['crit'], ['err', 'error'], ['warn', 'warning'], ['notice'], ['info'], ['debug']].flatMap((names, priority) =>
-    names.map((name) => [name, priority]),
-  ),
+  [
+    ['emerg', 'panic'],
+    ['alert'],
+    ['crit'],
+    ['err', 'error'],
+    ['warn', 'warning'],
+    ['notice'],
+    ['info'],
+    ['debug'],
+  ].flatMap((names, priority) => names.map((name) => [name, priority])),
 );
 
 /** A line of `/var/log/syslog` and its like. */
 export function fileMessage(line: string, now: Millis): LogMessage | undefined {
-  const [whole, time = '', priority = '', program = '', text = ''] = FILE_LINE.exec(line.slice(0, LINE_CHARACTERS_MAX)) ?? [];
+  const [whole, time = '', priority = '', program = '', text = ''] =
+    FILE_LINE.exec(line.slice(0, LINE_CHARACTERS_MAX)) ?? [];
   if (whole === undefined) return undefined;
   const at = time.includes('T') ? Date.parse(time.replace(',', '.')) : timeWithoutYear(time, now);
-  return Number.isNaN(at) ? undefined : { priority: PRIORITIES.get(priority) ?? null, at, program, text: text.replace(/^\[ *\d+\.\d+\] /, '') };
+  return Number.isNaN(at)
+    ? undefined
+    : { priority: PRIORITIES.get(priority) ?? null, at, program, text: text.replace(/^\[ *\d+\.\d+\] /, '') };
 }
 
 function timeWithoutYear(time: string, now: Millis): Millis {
@@ -69,7 +84,10 @@ export function kernelMessage(record: string, bootedAt: Millis): LogMessage | un
   const [, prefix = '', since = '', escaped = ''] = /^(\d+),\d+,(\d+),[^;\n]*;([^\n]*)/.exec(record) ?? [];
   if (prefix === '') return undefined;
   // Bytes outside ASCII are escaped like `\x0a`.
-  const line = escaped.replace(/(?:\\x[\da-f]{2})+/g, (bytes) => Buffer.from(bytes.replaceAll('\\x', ''), 'hex').toString('utf8'));
-  const [, program = 'kernel', text = line] = Number(prefix) < 8 ? [] : (/^([^\s:[\]]{1,64})(?:\[\d+\])?: (.*)$/.exec(line) ?? []);
+  const line = escaped.replace(/(?:\\x[\da-f]{2})+/g, (bytes) =>
+    Buffer.from(bytes.replaceAll('\\x', ''), 'hex').toString('utf8'),
+  );
+  const [, program = 'kernel', text = line] =
+    Number(prefix) < 8 ? [] : (/^([^\s:[\]]{1,64})(?:\[\d+\])?: (.*)$/.exec(line) ?? []);
   return { priority: Number(prefix) % 8, at: bootedAt + (Number(since) / 1_000_000) * SECOND, program, text };
 }

@@ -36,12 +36,20 @@ interface MessageGroup {
 export function rowsOf(messages: Iterable<LogMessage>, now: Millis): readonly Row[] {
   const known = new Map<string, MessageGroup>();
   for (const { priority, at, program, text } of messages) {
-    if (at < now - LIMITS.logMsMax || (priority === null ? !TROUBLE.test(text.slice(0, LIMITS.valueCharactersMax)) : priority > WARNING)) continue;
+    if (
+      at < now - LIMITS.logMsMax ||
+      (priority === null ? !TROUBLE.test(text.slice(0, LIMITS.valueCharactersMax)) : priority > WARNING)
+    )
+      continue;
     const said = { rank: priority ?? NO_SEVERITY, count: 1, at, program: clean(program), text: clean(text) };
     const key = `${said.program}\n${wordingOf(said.text)}`;
     const former = known.get(key);
     const last = former === undefined || at > former.at ? said : former;
-    known.set(key, { ...last, count: (former?.count ?? 0) + 1, rank: Math.min(former?.rank ?? NO_SEVERITY, said.rank) });
+    known.set(key, {
+      ...last,
+      count: (former?.count ?? 0) + 1,
+      rank: Math.min(former?.rank ?? NO_SEVERITY, said.rank),
+    });
   }
   return [...known.values()]
     .sort((a, b) => a.rank - b.rank || b.count - a.count || b.at - a.at)

@@ -13,7 +13,13 @@ afterAll(() => {
 });
 
 const now = new Date(2026, 11, 24, 20, 0, 0).getTime();
-const said = (text: string, more: Partial<LogMessage> = {}): LogMessage => ({ priority: 4, at: now - 1_000, program: 'app', text, ...more });
+const said = (text: string, more: Partial<LogMessage> = {}): LogMessage => ({
+  priority: 4,
+  at: now - 1_000,
+  program: 'app',
+  text,
+  ...more,
+});
 
 describe('messages of the last hour (K-25)', () => {
   it('stand together where only numbers differ, with the last of them, and the worst first', () => {
@@ -31,7 +37,9 @@ describe('messages of the last hour (K-25)', () => {
   });
 
   it('are judged by their words where the log does not say how serious they are', () => {
-    const messages = ['I/O error', 'connection timed out', 'started well'].map((text) => said(text, { priority: null }));
+    const messages = ['I/O error', 'connection timed out', 'started well'].map((text) =>
+      said(text, { priority: null }),
+    );
     expect(rowsOf(messages, now).map(({ severity, message }) => [severity, message])).toEqual([
       [null, 'I/O error'],
       [null, 'connection timed out'],
@@ -56,7 +64,9 @@ describe('messages of the last hour (K-25)', () => {
       expect(String(program) + String(message)).not.toMatch(/[\p{Cc}\u202e]/u);
       expect(String(message).length).toBeLessThanOrEqual(LIMITS.valueCharactersMax);
     }
-    expect(rows.map(({ message }) => message)).toEqual(expect.arrayContaining(['line break and tab', 'Fehler: größer als 漢字 🤖']));
+    expect(rows.map(({ message }) => message)).toEqual(
+      expect.arrayContaining(['line break and tab', 'Fehler: größer als 漢字 🤖']),
+    );
   });
 
   it('are so many at most', () => {
@@ -101,7 +111,12 @@ describe('what a system writes down', () => {
       program: 'kernel',
       text: 'usb 1-1: slow',
     });
-    expect(kernelMessage('27,18,5000000,-;systemd[1]: no', 0)).toEqual({ priority: 3, at: 5_000, program: 'systemd', text: 'no' });
+    expect(kernelMessage('27,18,5000000,-;systemd[1]: no', 0)).toEqual({
+      priority: 3,
+      at: 5_000,
+      program: 'systemd',
+      text: 'no',
+    });
     expect(kernelMessage('4,19,5000000,-;gr\\xc3\\xb6\\xc3\\x9fer\\x0athan', 0)?.text).toBe('größer\nthan');
     expect(kernelMessage('nonsense', 0)).toBeUndefined();
   });
@@ -110,9 +125,14 @@ describe('what a system writes down', () => {
 describe('where a system writes it', () => {
   it('is the first file that can be read, and its newest part', async () => {
     const path = join(folder, 'messages');
-    writeFileSync(path, `Dec 24 19:50:00 pi app: old error\n${'x'.repeat(LIMITS.logBytesMax)}\nDec 24 19:59:00 pi app: new error\n`);
+    writeFileSync(
+      path,
+      `Dec 24 19:50:00 pi app: old error\n${'x'.repeat(LIMITS.logBytesMax)}\nDec 24 19:59:00 pi app: new error\n`,
+    );
     mkdirSync(join(folder, 'syslog'));
-    expect(fileMessages(now, [[join(folder, 'none'), join(folder, 'syslog'), path]])?.map(({ text }) => text)).toEqual(['new error']);
+    expect(fileMessages(now, [[join(folder, 'none'), join(folder, 'syslog'), path]])?.map(({ text }) => text)).toEqual([
+      'new error',
+    ]);
     expect(fileMessages(now, [[join(folder, 'none')]])).toBeNull();
     expect(await journalMessages([folder, join(folder, 'none')])).toBeNull();
   });

@@ -21,17 +21,31 @@ export const logs: Answerer = async () => {
   const now = Date.now();
   const found = (await journalMessages()) ?? fileMessages(now) ?? kernelMessages(now);
   if (found === null)
-    throw new Fault('RN-TASK-010', 'this machine has no log that the agent can read: no journal, no /var/log/syslog or messages, no /dev/kmsg');
+    throw new Fault(
+      'RN-TASK-010',
+      'this machine has no log that the agent can read: no journal, no /var/log/syslog or messages, no /dev/kmsg',
+    );
   return rowsOf(found, now);
 };
 
 /** Messages from journald; null if there is no journal. This and the other sources are exported for tests. */
 export async function journalMessages(folders: readonly string[] = JOURNALS): Promise<readonly LogMessage[] | null> {
-  const folder = folders.find((each) => namesIn(each).some((machine) => namesIn(join(each, machine)).some((name) => name.endsWith('.journal'))));
+  const folder = folders.find((each) =>
+    namesIn(each).some((machine) => namesIn(join(each, machine)).some((name) => name.endsWith('.journal'))),
+  );
   if (folder === undefined) return null;
   const span = `--since=-${String(LIMITS.logMsMax / SECOND)}s`;
   const fields = '--output-fields=MESSAGE,PRIORITY,SYSLOG_IDENTIFIER,_COMM';
-  const words = ['--quiet', '--no-pager', '--priority=warning', span, '--reverse', `--lines=${String(LIMITS.logMessagesMax)}`, '--output=json', fields];
+  const words = [
+    '--quiet',
+    '--no-pager',
+    '--priority=warning',
+    span,
+    '--reverse',
+    `--lines=${String(LIMITS.logMessagesMax)}`,
+    '--output=json',
+    fields,
+  ];
   const text = await outputOf('journalctl', words, LIMITS.logReadMsMax);
   return text === null ? null : text.split('\n').flatMap((line) => (line === '' ? [] : (journalMessage(line) ?? [])));
 }
@@ -59,7 +73,8 @@ export function kernelMessages(now: Millis, path = '/dev/kmsg'): readonly LogMes
       const length = nextRecord(descriptor, record);
       if (length === 0) break;
       read += Math.max(0, length);
-      const message = length < 0 ? undefined : kernelMessage(record.toString('utf8', 0, length), now - uptime() * SECOND);
+      const message =
+        length < 0 ? undefined : kernelMessage(record.toString('utf8', 0, length), now - uptime() * SECOND);
       if (message !== undefined) messages.push(message);
     }
     return messages;

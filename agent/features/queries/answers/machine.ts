@@ -51,7 +51,10 @@ export function cpuUseBetween(before: string, after: string): number | null {
 export const disk: Answerer = ({ facts }) =>
   facts
     .filesystems()
-    .map(({ mount, usage }) => ({ mount, ...(typeof usage === 'string' ? { size: null, free: null, used: null } : space(usage.bytes, usage.freeBytes)) }));
+    .map(({ mount, usage }) => ({
+      mount,
+      ...(typeof usage === 'string' ? { size: null, free: null, used: null } : space(usage.bytes, usage.freeBytes)),
+    }));
 
 function space(size: number, free: number): { readonly size: number; readonly free: number; readonly used: number } {
   return { size, free, used: Math.round((100 * (size - free)) / size) };

@@ -13,7 +13,10 @@ export const processes: Answerer = ({ facts }) => {
     const program = programOf(facts, pid);
     if (program === null || resident === 0) continue;
     const known = programs.get(program) ?? { count: 0, memory: 0 };
-    programs.set(program, { count: known.count + 1, memory: known.memory + Math.max(0, resident - shared) * pageBytes });
+    programs.set(program, {
+      count: known.count + 1,
+      memory: known.memory + Math.max(0, resident - shared) * pageBytes,
+    });
   }
   return [...programs]
     .map(([program, held]) => ({ program, ...held }))
@@ -24,7 +27,9 @@ export const processes: Answerer = ({ facts }) => {
 /** Node names the main thread of every program "MainThread", so the name comes from the command line. */
 function programOf(facts: FactsRoot, pid: string): string | null {
   const name = facts.text(`/proc/${pid}/comm`);
-  return name === 'MainThread' ? (/^[^\0]*?([^/\0]+)(?:\0|$)/.exec(facts.text(`/proc/${pid}/cmdline`) ?? '')?.[1] ?? name) : name;
+  return name === 'MainThread'
+    ? (/^[^\0]*?([^/\0]+)(?:\0|$)/.exec(facts.text(`/proc/${pid}/cmdline`) ?? '')?.[1] ?? name)
+    : name;
 }
 
 export const ping: Answerer = ({ mesh }) =>

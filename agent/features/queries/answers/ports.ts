@@ -10,7 +10,8 @@ export const LISTENS_ON = 'listens on ';
 export const ports: Answerer = () => {
   const addresses = new Map<number, Set<string>>();
   // Uses the real machine even with staged facts, because that is what peers probe.
-  for (const { kind, port, address } of listenersOf(openFacts(null))) if (kind === 'tcp') addresses.set(port, (addresses.get(port) ?? new Set()).add(address));
+  for (const { kind, port, address } of listenersOf(openFacts(null)))
+    if (kind === 'tcp') addresses.set(port, (addresses.get(port) ?? new Set()).add(address));
   return [...addresses]
     .sort(([a], [b]) => a - b)
     .map(([port, on]) => ({

@@ -6,7 +6,11 @@ import { QUESTION_LIMITS as LIMITS } from '#agent/features/queries/declarations/
 const ENVIRONMENT = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8' };
 
 /** A program's output, possibly partial. Null if the program is missing, or failed without output. */
-export function outputOf(program: string, words: readonly string[], timeoutMs: Millis = LIMITS.searchMsMax): Promise<string | null> {
+export function outputOf(
+  program: string,
+  words: readonly string[],
+  timeoutMs: Millis = LIMITS.searchMsMax,
+): Promise<string | null> {
   return new Promise((resolve) => {
     const options = { timeout: timeoutMs, maxBuffer: 4 * 1024 * 1024, cwd: '/', env: ENVIRONMENT };
     execFile('nice', ['-n', '19', program, ...words], options, (error, stdout) => {

@@ -17,19 +17,32 @@ const SEARCHED = ['/bin', '/sbin', '/usr', '/etc', '/opt', '/srv', '/var', '/hom
 const RANDOM_PORT_FIRST = 32_768;
 
 export const security: Answerer = async ({ facts, subject }) => {
-  if (subject === OUTDATED) return (await outdatedPackages()) ?? [{ finding: OUTDATED, what: 'unknown without apt', count: null }];
+  if (subject === OUTDATED)
+    return (await outdatedPackages()) ?? [{ finding: OUTDATED, what: 'unknown without apt', count: null }];
   const searches = await Promise.all([riskyFiles(), outdatedPackages()]);
-  return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(Date.now()), ...searches.flatMap((rows) => rows ?? [])];
+  return [
+    ...openPorts(facts),
+    ...sshSettings(facts),
+    ...failedLogins(Date.now()),
+    ...searches.flatMap((rows) => rows ?? []),
+  ];
 };
 
 /** Ports that may be reachable, named from `/etc/services`. This and the other checks are exported for tests. */
 export function openPorts(facts: FactsRoot): readonly Row[] {
   const names = new Map(
-    [...(facts.text('/etc/services') ?? '').matchAll(/^([\w-]+)\s+(\d+)\/(tcp|udp)/gm)].map(([, name, port, kind]) => [`${kind ?? ''} ${port ?? ''}`, name]),
+    [...(facts.text('/etc/services') ?? '').matchAll(/^([\w-]+)\s+(\d+)\/(tcp|udp)/gm)].map(([, name, port, kind]) => [
+      `${kind ?? ''} ${port ?? ''}`,
+      name,
+    ]),
   );
   const open = listenersOf(facts).filter(({ kind, port }) => kind === 'tcp' || port < RANDOM_PORT_FIRST);
   const ports = new Set(open.map(({ kind, port }) => `${kind} ${String(port)}`));
-  return [...ports].map((port) => ({ finding: 'open port', what: names.has(port) ? `${port} (${names.get(port) ?? ''})` : port, count: null }));
+  return [...ports].map((port) => ({
+    finding: 'open port',
+    what: names.has(port) ? `${port} (${names.get(port) ?? ''})` : port,
+    count: null,
+  }));
 }
 
 /** Risky `sshd` settings. The first occurrence of a setting counts, as it does for `sshd`. */
@@ -37,8 +50,11 @@ export function sshSettings(facts: FactsRoot): readonly Row[] {
   const main = facts.text('/etc/ssh/sshd_config');
   if (main === null) return [];
   const parts = facts.list('/etc/ssh/sshd_config.d').filter((name) => name.endsWith('.conf'));
-  const text = [...parts.map((name) => facts.text(`/etc/ssh/sshd_config.d/${name}`) ?? ''), main].map((part) => part.split(/^\s*Match\s/im)[0]).join('\n');
-  const valueOf = (name: string, otherwise: string): string => new RegExp(`^\\s*${name}[\\s=]+(\\S+)`, 'im').exec(text)?.[1]?.toLowerCase() ?? otherwise;
+  const text = [...parts.map((name) => facts.text(`/etc/ssh/sshd_config.d/${name}`) ?? ''), main]
+    .map((part) => part.split(/^\s*Match\s/im)[0])
+    .join('\n');
+  const valueOf = (name: string, otherwise: string): string =>
+    new RegExp(`^\\s*${name}[\\s=]+(\\S+)`, 'im').exec(text)?.[1]?.toLowerCase() ?? otherwise;
   const weak = [
     ['PermitRootLogin', valueOf('PermitRootLogin', 'prohibit-password')],
     ['PasswordAuthentication', valueOf('PasswordAuthentication', 'yes')],
@@ -67,7 +83,8 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
     const bytes = Buffer.alloc(Math.min(size - (size % recordBytes), RECORDS_MAX * recordBytes));
     readSync(file, bytes, 0, bytes.length, size - (size % recordBytes) - bytes.length);
     let count = 0;
-    for (let at = 0; at < bytes.length; at += recordBytes) if (bytes.readUInt32LE(at + timeAt) * SECOND > now - DAY) count += 1;
+    for (let at = 0; at < bytes.length; at += recordBytes)
+      if (bytes.readUInt32LE(at + timeAt) * SECOND > now - DAY) count += 1;
     return count === 0 ? [] : [{ finding: 'failed logins', what: 'last day', count }];
   } finally {
     closeSync(file);
@@ -76,7 +93,25 @@ export function failedLogins(now: number, path = '/var/log/btmp', arch = process
 
 /** Setuid, setgid and world-writable files. */
 export async function riskyFiles(folders: readonly string[] = SEARCHED): Promise<readonly Row[]> {
-  const which = ['(', '-type', 'f', '-perm', '/6000', '-printf', 's%p\\n', ')', '-o', '(', '-type', 'f', '-perm', '-0002', '-printf', 'w%p\\n', ')'];
+  const which = [
+    '(',
+    '-type',
+    'f',
+    '-perm',
+    '/6000',
+    '-printf',
+    's%p\\n',
+    ')',
+    '-o',
+    '(',
+    '-type',
+    'f',
+    '-perm',
+    '-0002',
+    '-printf',
+    'w%p\\n',
+    ')',
+  ];
   const lines = ((await outputOf('find', [...folders, '-xdev', ...which])) ?? '').split('\n').sort();
   const named = (mark: string, finding: string): readonly Row[] =>
     lines

@@ -17,8 +17,15 @@ test('failed services come first, and stopped ones have no row', () => {
 });
 
 test('a mesh service that is failing on this node counts as failed', () => {
-  const on = (aid, subject, text) => ({ node: { aid }, problem: { code: 'SERVICE_FAILING', subject, text: `service ${subject} ${text}` } });
-  const problems = [on('a', 'mqtt', 'is failing: exit 3'), on('b', 'web', 'is failing: exit 3'), on('a', 'cam', 'failed 3 times in 24 hours')];
+  const on = (aid, subject, text) => ({
+    node: { aid },
+    problem: { code: 'SERVICE_FAILING', subject, text: `service ${subject} ${text}` },
+  });
+  const problems = [
+    on('a', 'mqtt', 'is failing: exit 3'),
+    on('b', 'web', 'is failing: exit 3'),
+    on('a', 'cam', 'failed 3 times in 24 hours'),
+  ];
   const around = { mesh: { ownStatus: () => ({ self: { aid: 'a' } }) }, health: { current: () => ({ problems }) } };
   expect(failingReplicas(around)).toEqual([{ service: 'mqtt', state: 'failed' }]);
 });

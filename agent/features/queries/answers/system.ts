@@ -14,7 +14,11 @@ const STATES = new Map([
 ]);
 
 export const services: Answerer = async (around) => {
-  const listed = await outputOf('systemctl', ['list-units', '--type=service', '--plain', '--no-legend', '--no-pager', '--full'], 4 * SECOND);
+  const listed = await outputOf(
+    'systemctl',
+    ['list-units', '--type=service', '--plain', '--no-legend', '--no-pager', '--full'],
+    4 * SECOND,
+  );
   return [...failingReplicas(around), ...(listed === null ? [{ service: null, state: null }] : serviceRows(listed))];
 };
 
@@ -23,14 +27,19 @@ export function failingReplicas({ health, mesh }: QuerySources): readonly Row[] 
   const { aid } = mesh.ownStatus().self;
   return health
     .current()
-    .problems.filter(({ node, problem }) => node?.aid === aid && problem.code === 'SERVICE_FAILING' && problem.text.includes(' is failing'))
+    .problems.filter(
+      ({ node, problem }) =>
+        node?.aid === aid && problem.code === 'SERVICE_FAILING' && problem.text.includes(' is failing'),
+    )
     .map(({ problem }) => ({ service: problem.subject ?? null, state: 'failed' }));
 }
 
 /** Lines of `systemctl list-units`: unit, load state, active state, sub-state, description. */
 export function serviceRows(listed: string): readonly Row[] {
   const units = [...listed.matchAll(/^\s*(\S+)\.service\s+\S+\s+(\S+)/gm)];
-  return [...STATES].flatMap(([active, state]) => units.filter((unit) => unit[2] === active).map(([, service = '']) => ({ service, state })));
+  return [...STATES].flatMap(([active, state]) =>
+    units.filter((unit) => unit[2] === active).map(([, service = '']) => ({ service, state })),
+  );
 }
 
 export const addresses: Answerer = () =>

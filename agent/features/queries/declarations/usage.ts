@@ -16,10 +16,17 @@ export const USAGE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: phrases('disk, disc, storage, drive, hard drive, hard disk, hdd, ssd, sd card, sd, filesystem, file system, partition, volume, mount, df'),
+      nouns: phrases(
+        'disk, disc, storage, drive, hard drive, hard disk, hdd, ssd, sd card, sd, filesystem, file system, partition, volume, mount, df',
+      ),
       columns: { free: phrases('space, room') },
       adjectives: [
-        { says: phrases('full, nearly full, almost full, close to full, filling up, filled up, filled, packed'), column: 'used', is: '>=', value: 85 },
+        {
+          says: phrases('full, nearly full, almost full, close to full, filling up, filled up, filled, packed'),
+          column: 'used',
+          is: '>=',
+          value: 85,
+        },
       ],
       most: phrases('fullest, closest to full, closest to being full, closest to running out, closest to filling up'),
       least: ['emptiest'],
@@ -58,7 +65,9 @@ export const USAGE_QUESTIONS = [
     isPrivate: false,
     tookMsMax: 2 * SECOND,
     speech: {
-      nouns: phrases('load, load average, loadavg, load avg, how much work, doing anything, doing much, activity, workload, how hard, slow, sluggish, laggy'),
+      nouns: phrases(
+        'load, load average, loadavg, load avg, how much work, doing anything, doing much, activity, workload, how hard, slow, sluggish, laggy',
+      ),
       generic: phrases('cpu, processor'),
       columns: {
         uptime:
@@ -74,9 +83,16 @@ export const USAGE_QUESTIONS = [
           is: '>=',
           value: 75,
         },
-        { says: phrases('idle, idling, quiet, doing nothing, not doing anything, not doing much'), column: 'busy', is: '<=', value: 10 },
+        {
+          says: phrases('idle, idling, quiet, doing nothing, not doing anything, not doing much'),
+          column: 'busy',
+          is: '<=',
+          value: 10,
+        },
       ],
-      most: phrases('busiest, working hardest, working the hardest, hardest working, doing the most, doing the most work'),
+      most: phrases(
+        'busiest, working hardest, working the hardest, hardest working, doing the most, doing the most work',
+      ),
       least: phrases('idlest, quietest, doing the least, doing the least work'),
       above: ['busier'],
       measure: 'busy',
@@ -94,7 +110,9 @@ export const USAGE_QUESTIONS = [
     isPrivate: true,
     tookMsMax: 5 * SECOND,
     speech: {
-      nouns: phrases('process, processes, program, app, application, proc, ps, hog, consumer, memory hog, ram hog, memory consumer, memory user'),
+      nouns: phrases(
+        'process, processes, program, app, application, proc, ps, hog, consumer, memory hog, ram hog, memory consumer, memory user',
+      ),
       measure: 'memory',
     },
   },

@@ -96,7 +96,11 @@ export const WATCH_QUESTIONS = [
         text: '`critical`, `error`, `warning`; empty if the log has no level and the text suggests a problem',
         order: ['critical', 'error', 'warning'],
       },
-      { name: 'count', unit: 'count', text: 'occurrences; messages that differ only in numbers, times and addresses count as one' },
+      {
+        name: 'count',
+        unit: 'count',
+        text: 'occurrences; messages that differ only in numbers, times and addresses count as one',
+      },
       { name: 'ago', unit: 'seconds', text: 'time since the last occurrence' },
       { name: 'program', unit: 'text', text: 'the program that logged it', isSubject: true },
       { name: 'message', unit: 'text', text: 'the latest message', isSubject: true, isSentence: true },
@@ -109,7 +113,9 @@ export const WATCH_QUESTIONS = [
         dmesg, complaining about, complaint`),
       adjectives: [
         {
-          says: phrases('have error, has error, with error, have warning, has warning, with warning, logging error, logged error, throwing error'),
+          says: phrases(
+            'have error, has error, with error, have warning, has warning, with warning, logging error, logged error, throwing error',
+          ),
           column: 'message',
           is: 'exists',
           value: 0,

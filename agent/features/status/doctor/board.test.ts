@@ -16,7 +16,12 @@ it('reports sensors that the kernel lacks as unavailable', () => {
       .map(({ subject }) => subject);
   stageBoard(folder, 'raspberry-pi-4b');
   expect(unavailable()).toEqual([]);
-  stageFacts(folder, { 'sys/class/hwmon': null, 'sys/class/thermal': null, 'sys/devices/platform': null, 'robonet-facts': null });
+  stageFacts(folder, {
+    'sys/class/hwmon': null,
+    'sys/class/thermal': null,
+    'sys/devices/platform': null,
+    'robonet-facts': null,
+  });
   expect(unavailable()).toEqual(['temperature', 'under-voltage', 'throttling']);
 });
 
@@ -26,5 +31,7 @@ it('warns without the memory controller, and of a failed seed step', () => {
     level: 'warning',
     next: expect.stringContaining('cgroup_enable=memory'),
   });
-  expect(seedFindings({ state: 'followed', warnings: ['no SSH'] })).toMatchObject([{ level: 'warning', text: 'no SSH' }]);
+  expect(seedFindings({ state: 'followed', warnings: ['no SSH'] })).toMatchObject([
+    { level: 'warning', text: 'no SSH' },
+  ]);
 });

@@ -10,10 +10,19 @@ export function sensorFindings(facts: FactsRoot): readonly Finding[] {
   const next = isPi
     ? 'Use Raspberry Pi OS, whose kernel has the driver.'
     : 'No action is needed in a virtual machine. On a PC, load the coretemp or k10temp module.';
-  const readings = { temperature: temperatureCelsius, ...(isPi ? { 'under-voltage': underVoltage, throttling: throttled } : {}) };
+  const readings = {
+    temperature: temperatureCelsius,
+    ...(isPi ? { 'under-voltage': underVoltage, throttling: throttled } : {}),
+  };
   return Object.entries(readings).map(([subject, reading]) =>
     reading === null
-      ? { check: 'sensor', subject, level: 'notice', text: `the ${subject} sensor is unavailable, so it raises no alerts`, next }
+      ? {
+          check: 'sensor',
+          subject,
+          level: 'notice',
+          text: `the ${subject} sensor is unavailable, so it raises no alerts`,
+          next,
+        }
       : { check: 'sensor', subject, level: 'ok', text: `the ${subject} sensor is available`, next: null },
   );
 }

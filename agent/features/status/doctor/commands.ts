@@ -12,8 +12,15 @@ export function commandsFinding(here: Confinement): Finding {
     next,
   });
   if (here.kind === 'systemd' && !here.hasMemoryController) {
-    const next = 'Add cgroup_enable=memory to the kernel command line (on a Raspberry Pi: /boot/firmware/cmdline.txt) and reboot.';
-    return { ...finding('the memory controller is unavailable: memory limits apply to each process, not to a whole task', next), level: 'warning' };
+    const next =
+      'Add cgroup_enable=memory to the kernel command line (on a Raspberry Pi: /boot/firmware/cmdline.txt) and reboot.';
+    return {
+      ...finding(
+        'the memory controller is unavailable: memory limits apply to each process, not to a whole task',
+        next,
+      ),
+      level: 'warning',
+    };
   }
   if (here.kind === 'systemd' && here.version < PROTECT_PROC_VERSION)
     return finding(
@@ -33,7 +40,8 @@ export function commandsFinding(here: Confinement): Finding {
       'Mount /sys/fs/cgroup writable for root, and restart the agent.',
     );
   const controllers = here.places.flatMap((place) => place.controllers).sort();
-  if (controllers.includes('memory')) return finding(`each task runs as its own user in its own control group (${controllers.join(', ')})`);
+  if (controllers.includes('memory'))
+    return finding(`each task runs as its own user in its own control group (${controllers.join(', ')})`);
   return finding(
     `each task runs as its own user in its own control group, without the memory controller: ${consequence}`,
     'Boot with cgroup_enable=memory. In a container or a limited control group, move all processes into a child group. Then restart the agent.',

@@ -65,15 +65,22 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
     wall: Date.now(),
   });
   // Only the agent can test its own permissions.
-  const commands = inputs.status === null ? [] : [commandsFinding(confinementHere()), pluginsFinding(strictMechanism())];
-  const board = inputs.board === undefined ? [] : [...sensorFindings(inputs.board.facts), ...seedFindings(seedReport(inputs.board.runDirectory))];
+  const commands =
+    inputs.status === null ? [] : [commandsFinding(confinementHere()), pluginsFinding(strictMechanism())];
+  const board =
+    inputs.board === undefined
+      ? []
+      : [...sensorFindings(inputs.board.facts), ...seedFindings(seedReport(inputs.board.runDirectory))];
   return { findings: [...findings, ...commands, ...board], tookMs: Math.round(performance.now() - began) };
 }
 
 function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
   const members = (inputs.status?.().nodes ?? []).flatMap((node) => {
-    const place = node.self || isAsleep(node) || node.address === null ? undefined : placeOf(node.address, inputs.portDefault);
-    return place === undefined ? [] : [{ subject: node.name, fingerprint: node.fingerprint, aid: node.aid, up: node.liveness === 'up', ...place }];
+    const place =
+      node.self || isAsleep(node) || node.address === null ? undefined : placeOf(node.address, inputs.portDefault);
+    return place === undefined
+      ? []
+      : [{ subject: node.name, fingerprint: node.fingerprint, aid: node.aid, up: node.liveness === 'up', ...place }];
   });
   const known = new Set(members.map(({ host, port }) => `${host} ${String(port)}`));
   const typed = inputs.peers.flatMap((text) => {
@@ -84,7 +91,10 @@ function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
   });
   return Promise.all(
     [...members, ...typed].slice(0, ATTEMPTS_MAX).map(async ({ subject, fingerprint, aid, up, host, port }) => {
-      const [outcome, linkMs] = await Promise.all([reach(host, port, REACH_MS), aid !== null && up ? roundTrip(inputs, aid) : null]);
+      const [outcome, linkMs] = await Promise.all([
+        reach(host, port, REACH_MS),
+        aid !== null && up ? roundTrip(inputs, aid) : null,
+      ]);
       return { subject, fingerprint, host, port, reach: outcome, linkMs, isUp: up };
     }),
   );

@@ -72,7 +72,13 @@ export function examine(facts: Examination): readonly Finding[] {
   ];
 }
 
-function finding(check: string, subject: string, level: FindingLevel, text: string, next: string | null = null): Finding {
+function finding(
+  check: string,
+  subject: string,
+  level: FindingLevel,
+  text: string,
+  next: string | null = null,
+): Finding {
   return { check, subject, level, text, next };
 }
 
@@ -81,8 +87,13 @@ function timing({ status, disk, attempts }: Examination): readonly Finding[] {
   const voters = status?.nodes.filter(({ voter }) => voter) ?? [];
   if (status?.mesh == null || disk.fsyncMs === null || voters.length < 2 || !voters.some(({ self }) => self)) return [];
   const profile = status.mesh.timing;
-  const trips = attempts.filter(({ fingerprint }) => voters.some((voter) => voter.fingerprint === fingerprint)).map(({ linkMs }) => linkMs ?? 0);
-  const faults = timingFaults(TIMING_PROFILES[profile], { fsyncMs: Math.round(disk.fsyncMs), roundTripMs: Math.round(Math.max(0, ...trips)) });
+  const trips = attempts
+    .filter(({ fingerprint }) => voters.some((voter) => voter.fingerprint === fingerprint))
+    .map(({ linkMs }) => linkMs ?? 0);
+  const faults = timingFaults(TIMING_PROFILES[profile], {
+    fsyncMs: Math.round(disk.fsyncMs),
+    roundTripMs: Math.round(Math.max(0, ...trips)),
+  });
   if (faults.length === 0) return [finding('timing', profile, 'ok', "this voter's disk and network are fast enough")];
   const next =
     'If this persists it causes needless elections. Move the vote to a faster machine: `robonet voters add NODE`, then `robonet voters remove NODE`.';
@@ -101,7 +112,9 @@ function problems({ verdict, status }: Examination): readonly Finding[] {
     const isOwn = node === status?.self.name;
     const condition = isOwn ? conditions.find((kind) => kind === code.toLowerCase().replaceAll('_', '-')) : undefined;
     if (condition !== undefined) return [finding('condition', condition, severity, text, next)];
-    return EXAMINED.includes(code) && nodes.includes(status?.self.name ?? '') ? [] : [finding(CHECKS[code] ?? 'problem', code, severity, text, next)];
+    return EXAMINED.includes(code) && nodes.includes(status?.self.name ?? '')
+      ? []
+      : [finding(CHECKS[code] ?? 'problem', code, severity, text, next)];
   });
   const unknown = uncheckedText(verdict.unchecked);
   return unknown === null ? found : [...found, finding('problem', 'other nodes', 'notice', unknown)];
@@ -111,18 +124,35 @@ function interfaces({ verdicts, status }: Examination): readonly Finding[] {
   if (verdicts === null) return [];
   const rows = verdicts.map((verdict) => finding('interface', verdict.name, 'ok', verdict.text));
   // A node may reach the others only through a VPN.
-  if (verdicts.some((verdict) => verdict.used) || status?.nodes.some(({ self, link }) => !self && link === 'open') === true) return rows;
+  if (
+    verdicts.some((verdict) => verdict.used) ||
+    status?.nodes.some(({ self, link }) => !self && link === 'open') === true
+  )
+    return rows;
   const text = 'no usable interface is on a LAN, so no other node can be discovered or reached';
   return [
     ...rows,
-    finding('interface', 'all', 'critical', text, 'Plug in a cable, bring an interface up, or list one under `interfaces` in the configuration.'),
+    finding(
+      'interface',
+      'all',
+      'critical',
+      text,
+      'Plug in a cable, bring an interface up, or list one under `interfaces` in the configuration.',
+    ),
   ];
 }
 
 function multicast({ probe, verdicts }: Examination): readonly Finding[] {
   if (verdicts === null) return [];
   if (probe === null)
-    return [finding('multicast-out', 'all', 'notice', 'discovery is disabled in the configuration; nodes use only `peers` and known addresses')];
+    return [
+      finding(
+        'multicast-out',
+        'all',
+        'notice',
+        'discovery is disabled in the configuration; nodes use only `peers` and known addresses',
+      ),
+    ];
   return probe.interfaces.flatMap(({ name, looped, heard }) => [
     looped
       ? finding('multicast-out', name, 'ok', 'this machine received its own multicast query')
@@ -134,7 +164,12 @@ function multicast({ probe, verdicts }: Examination): readonly Finding[] {
           'Check the local firewall (`nft list ruleset`) and allow UDP 5353 to 224.0.0.251.',
         ),
     heard > 0
-      ? finding('multicast-in', name, 'ok', `received multicast DNS from ${String(heard)} other machine${heard === 1 ? '' : 's'}`)
+      ? finding(
+          'multicast-in',
+          name,
+          'ok',
+          `received multicast DNS from ${String(heard)} other machine${heard === 1 ? '' : 's'}`,
+        )
       : finding(
           'multicast-in',
           name,
@@ -146,11 +181,16 @@ function multicast({ probe, verdicts }: Examination): readonly Finding[] {
 }
 
 function peers(facts: Examination): readonly Finding[] {
-  const answered = new Set(facts.probe?.answered.flatMap((agent) => [agent.properties.fingerprint, agent.address]) ?? []);
+  const answered = new Set(
+    facts.probe?.answered.flatMap((agent) => [agent.properties.fingerprint, agent.address]) ?? [],
+  );
   return facts.attempts.flatMap((attempt) => {
     const place = formatHostPort(attempt.host, attempt.port);
     const unicast = unicastFinding(attempt, place);
-    const inSight = facts.probe === null || answered.has(attempt.host) || (attempt.fingerprint !== null && answered.has(attempt.fingerprint));
+    const inSight =
+      facts.probe === null ||
+      answered.has(attempt.host) ||
+      (attempt.fingerprint !== null && answered.has(attempt.fingerprint));
     if (inSight) return [unicast];
     const works = attempt.reach.kind === 'open' || attempt.linkMs !== null;
     return [
@@ -175,10 +215,16 @@ function peers(facts: Examination): readonly Finding[] {
 }
 
 function unicastFinding({ subject, reach, linkMs, port, isUp }: Attempt, place: string): Finding {
-  if (linkMs !== null) return finding('unicast', subject, 'ok', `connected to ${subject} at ${place}, round trip ${linkMs.toFixed(1)} ms`);
+  if (linkMs !== null)
+    return finding('unicast', subject, 'ok', `connected to ${subject} at ${place}, round trip ${linkMs.toFixed(1)} ms`);
   switch (reach.kind) {
     case 'open':
-      return finding('unicast', subject, 'ok', `TCP port ${String(port)} of ${subject} at ${place} is open (${String(reach.tookMs)} ms)`);
+      return finding(
+        'unicast',
+        subject,
+        'ok',
+        `TCP port ${String(port)} of ${subject} at ${place} is open (${String(reach.tookMs)} ms)`,
+      );
     case 'refused':
       return finding(
         'unicast',
@@ -198,14 +244,21 @@ function unicastFinding({ subject, reach, linkMs, port, isUp }: Attempt, place: 
         `Allow TCP port ${String(port)} in the firewalls on and between both machines.`,
       );
     case 'unreachable':
-      return finding('unicast', subject, 'critical', `${subject} at ${place} cannot be reached: ${reach.why}`, 'Check the address, the cable and the routes.');
+      return finding(
+        'unicast',
+        subject,
+        'critical',
+        `${subject} at ${place} cannot be reached: ${reach.why}`,
+        'Check the address, the cable and the routes.',
+      );
   }
 }
 
 function mesh({ status, ended }: Examination): readonly Finding[] {
   if (status === null) {
     const silent = 'the agent is not running, so this machine is offline in the mesh';
-    if (ended === null) return [finding('mesh', 'agent', 'critical', silent, 'Start it with `sudo robonet agent start`.')];
+    if (ended === null)
+      return [finding('mesh', 'agent', 'critical', silent, 'Start it with `sudo robonet agent start`.')];
     return [finding('mesh', 'agent', 'critical', `${silent}; ${endWords(ended)}`, ended.next)];
   }
   const rows: Finding[] = [];
@@ -225,10 +278,13 @@ function mesh({ status, ended }: Examination): readonly Finding[] {
         status.self.name,
         status.state === 'unjoined' ? 'notice' : 'warning',
         status.stateReason ?? `this node is ${status.state}`,
-        status.state === 'unjoined' ? 'Create a mesh with `robonet init NAME`, or join one with `robonet join`.' : 'Run `robonet status` for the next step.',
+        status.state === 'unjoined'
+          ? 'Create a mesh with `robonet init NAME`, or join one with `robonet join`.'
+          : 'Run `robonet status` for the next step.',
       ),
     );
-  for (const node of status.nodes) if (!node.self && node.liveness !== 'up' && node.address === null && !isAsleep(node)) rows.push(noAddress(node));
+  for (const node of status.nodes)
+    if (!node.self && node.liveness !== 'up' && node.address === null && !isAsleep(node)) rows.push(noAddress(node));
   return rows;
 }
 
@@ -244,7 +300,10 @@ function noAddress(node: NodeView): Finding {
 
 function versions({ status }: Examination): readonly Finding[] {
   const own = status?.self.capabilities?.agentVersion;
-  const others = status?.nodes.filter((node) => !node.self && node.capabilities !== null && node.capabilities.agentVersion !== own) ?? [];
+  const others =
+    status?.nodes.filter(
+      (node) => !node.self && node.capabilities !== null && node.capabilities.agentVersion !== own,
+    ) ?? [];
   if (own === undefined) return [];
   if (others.length === 0) return [finding('version', own, 'ok', `every visible node runs version ${own}`)];
   return others.map((node) =>
@@ -258,7 +317,10 @@ function versions({ status }: Examination): readonly Finding[] {
   );
 }
 
-function diskFault({ code, text }: NonNullable<DiskFacts['fault']>, freeBytes: number | null): readonly [string, string] {
+function diskFault(
+  { code, text }: NonNullable<DiskFacts['fault']>,
+  freeBytes: number | null,
+): readonly [string, string] {
   switch (code) {
     case 'ENOSPC':
     case 'EDQUOT':
@@ -269,7 +331,10 @@ function diskFault({ code, text }: NonNullable<DiskFacts['fault']>, freeBytes: n
     case 'EACCES':
       return [`state cannot be read: ${text}`, 'Run the same command with sudo.'];
     default:
-      return [`state cannot be written: ${text}`, 'Check `dmesg` and the mount options. An SD card that turns read-only is usually worn out.'];
+      return [
+        `state cannot be written: ${text}`,
+        'Check `dmesg` and the mount options. An SD card that turns read-only is usually worn out.',
+      ];
   }
 }
 
@@ -289,10 +354,20 @@ function machine({ disk, verdict, binding, wall }: Examination): readonly Findin
   else if (verdict?.problems.some(({ code }) => code === 'CLOCK_WRONG') !== true)
     rows.push(finding('clock', 'wall clock', 'ok', `the clock is plausible (year ${year})`));
   if (binding !== null) rows.push(finding('identity', 'hardware binding', 'ok', binding));
-  if (!disk.exists) rows.push(finding('disk', disk.path, 'notice', 'no state yet: the agent has never run on this machine'));
-  else if (disk.fault !== null) rows.push(finding('disk', disk.path, 'critical', ...diskFault(disk.fault, disk.freeBytes)));
+  if (!disk.exists)
+    rows.push(finding('disk', disk.path, 'notice', 'no state yet: the agent has never run on this machine'));
+  else if (disk.fault !== null)
+    rows.push(finding('disk', disk.path, 'critical', ...diskFault(disk.fault, disk.freeBytes)));
   else if (disk.freeBytes !== null && disk.freeBytes < FREE_BYTES_MIN)
-    rows.push(finding('disk', disk.path, 'critical', `only ${formatBytes(disk.freeBytes)} free`, 'Free some disk space; the journals need room to grow.'));
+    rows.push(
+      finding(
+        'disk',
+        disk.path,
+        'critical',
+        `only ${formatBytes(disk.freeBytes)} free`,
+        'Free some disk space; the journals need room to grow.',
+      ),
+    );
   else if (disk.fsyncMs !== null && disk.fsyncMs > FSYNC_SLOW_MS)
     rows.push(
       finding(

@@ -15,8 +15,21 @@ export function unreachedOf(members: readonly NodeView[]): string[] {
 }
 
 export function pairFindings(members: readonly NodeView[], checks: ReadonlyMap<string, Check>): Finding[] {
-  const nameOf = (id: string): string | undefined => members.find(({ aid, self, liveness }) => aid === id && (self || liveness === 'up'))?.name;
-  const pairs = [...checks].flatMap(([from, check]) => ('report' in check ? (check.report.unreached ?? []) : []).map((to) => [nameOf(from), nameOf(to)]));
-  const subjects = new Set(pairs.filter((pair) => !pair.includes(undefined)).map((pair) => pair.sort((a = '', b = '') => a.localeCompare(b)).join(' and ')));
-  return [...subjects].map((subject) => ({ check: 'pair', subject, level: 'warning', text: 'they are online, but cannot reach each other', next: NEXT }));
+  const nameOf = (id: string): string | undefined =>
+    members.find(({ aid, self, liveness }) => aid === id && (self || liveness === 'up'))?.name;
+  const pairs = [...checks].flatMap(([from, check]) =>
+    ('report' in check ? (check.report.unreached ?? []) : []).map((to) => [nameOf(from), nameOf(to)]),
+  );
+  const subjects = new Set(
+    pairs
+      .filter((pair) => !pair.includes(undefined))
+      .map((pair) => pair.sort((a = '', b = '') => a.localeCompare(b)).join(' and ')),
+  );
+  return [...subjects].map((subject) => ({
+    check: 'pair',
+    subject,
+    level: 'warning',
+    text: 'they are online, but cannot reach each other',
+    next: NEXT,
+  }));
 }

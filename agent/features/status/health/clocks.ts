@@ -7,7 +7,8 @@ import type { NodeView } from '#mesh/node/state/views.ts';
 
 const TOLERANCE_MS = 2 * MINUTE;
 const CRITICAL_MS = HOUR;
-const NEXT = 'Run `sudo timedatectl set-ntp true` there, or set the time with `sudo date -s`. A board without a clock battery needs a time server.';
+const NEXT =
+  'Run `sudo timedatectl set-ntp true` there, or set the time with `sudo date -s`. A board without a clock battery needs a time server.';
 
 /** A node's wall clock, all at the same instant. */
 export interface ClockReading {
@@ -28,16 +29,27 @@ export function clockProblems(readings: readonly ClockReading[]): readonly (read
     const problem = (severity: Problem['severity'], text: string): (readonly [NodeView, Problem])[] => [
       [reading.node, { code: 'CLOCK_WRONG', severity, text, next: NEXT }],
     ];
-    if (reading.wall < EARLIEST_WALL) return problem('critical', `the clock is not set: it reads the year ${String(new Date(reading.wall).getUTCFullYear())}`);
+    if (reading.wall < EARLIEST_WALL)
+      return problem(
+        'critical',
+        `the clock is not set: it reads the year ${String(new Date(reading.wall).getUTCFullYear())}`,
+      );
     const reference = references.find((one) => !agree(one, reading));
     if (reference === undefined || (!isTied && references.some((one) => agree(one, reading)))) return [];
     const offset = reading.wall - reference.wall;
     const by = `the clock is ${formatDuration(Math.round(Math.abs(offset) / MINUTE) * MINUTE)} ${offset > 0 ? 'ahead of' : 'behind'}`;
-    const text = isTied ? `${by} ${reference.node.name}, and no majority shows which is right` : `${by} the other nodes`;
+    const text = isTied
+      ? `${by} ${reference.node.name}, and no majority shows which is right`
+      : `${by} the other nodes`;
     return problem(Math.abs(offset) >= CRITICAL_MS ? 'critical' : 'warning', text);
   });
 }
 
 function clockOf(reading: ClockReading): ClockReading & WallClock {
-  return { ...reading, hasNetworkTime: !reading.node.conditions.some(({ kind, until }) => kind === 'clock-unsynchronised' && until === null) };
+  return {
+    ...reading,
+    hasNetworkTime: !reading.node.conditions.some(
+      ({ kind, until }) => kind === 'clock-unsynchronised' && until === null,
+    ),
+  };
 }

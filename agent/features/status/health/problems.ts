@@ -10,11 +10,17 @@ import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node
 export function quorumMargin(status: Pick<StatusView, 'mesh' | 'nodes'>): number | null {
   if (status.mesh === null) return null;
   const voters = status.nodes.filter((node) => node.voter);
-  return voters.filter((node) => node.self || node.liveness === 'up' || node.liveness === 'suspect').length - status.mesh.quorum;
+  return (
+    voters.filter((node) => node.self || node.liveness === 'up' || node.liveness === 'suspect').length -
+    status.mesh.quorum
+  );
 }
 
 /** What only this node knows of itself. `interfacesUsed` is null if unknown. */
-export function ownProblems(status: OwnStatusView & Pick<StatusView, 'nodes'>, interfacesUsed: number | null): readonly Problem[] {
+export function ownProblems(
+  status: OwnStatusView & Pick<StatusView, 'nodes'>,
+  interfacesUsed: number | null,
+): readonly Problem[] {
   return [...stateProblems(status, interfacesUsed), ...untold(status.self), ...strangers(status)];
 }
 
@@ -22,13 +28,30 @@ export function meshProblems(status: StatusView): readonly Problem[] {
   return [...quorumProblems(status), ...(status.state === 'refused' ? [] : commands(status)), ...waiting(status)];
 }
 
-function stateProblems(status: OwnStatusView & Pick<StatusView, 'nodes'>, interfacesUsed: number | null): readonly Problem[] {
+function stateProblems(
+  status: OwnStatusView & Pick<StatusView, 'nodes'>,
+  interfacesUsed: number | null,
+): readonly Problem[] {
   const problems: Problem[] = [];
   // A node may reach the others only through a VPN.
   if (interfacesUsed === 0 && !status.nodes.some(({ self, link }) => !self && link === 'open'))
-    problems.push(problem('NO_INTERFACE', 'critical', 'no usable LAN interface', 'Run `robonet doctor` to see why each interface was skipped.'));
+    problems.push(
+      problem(
+        'NO_INTERFACE',
+        'critical',
+        'no usable LAN interface',
+        'Run `robonet doctor` to see why each interface was skipped.',
+      ),
+    );
   if (status.mesh?.upgradeRequired != null)
-    problems.push(problem('UPGRADE_REQUIRED', 'critical', `upgrade required: ${status.mesh.upgradeRequired}`, 'Run `sudo robonet update` on this node.'));
+    problems.push(
+      problem(
+        'UPGRADE_REQUIRED',
+        'critical',
+        `upgrade required: ${status.mesh.upgradeRequired}`,
+        'Run `sudo robonet update` on this node.',
+      ),
+    );
   for (const flag of status.degraded)
     problems.push(
       problem(
@@ -51,11 +74,23 @@ function stateProblems(status: OwnStatusView & Pick<StatusView, 'nodes'>, interf
   switch (status.state) {
     case 'unjoined':
       problems.push(
-        problem('UNJOINED', 'notice', reason ?? 'this node belongs to no mesh', 'Create one with `robonet init NAME`, or join one with `robonet join`.'),
+        problem(
+          'UNJOINED',
+          'notice',
+          reason ?? 'this node belongs to no mesh',
+          'Create one with `robonet init NAME`, or join one with `robonet join`.',
+        ),
       );
       break;
     case 'joining':
-      problems.push(problem('JOINING', 'notice', reason ?? 'this node is joining', 'Wait a moment. If nothing happens, run `robonet doctor`.'));
+      problems.push(
+        problem(
+          'JOINING',
+          'notice',
+          reason ?? 'this node is joining',
+          'Wait a moment. If nothing happens, run `robonet doctor`.',
+        ),
+      );
       break;
     case 'lobby':
       problems.push(
@@ -97,10 +132,22 @@ function untold({ capabilities }: NodeView): readonly Problem[] {
   const left = capabilities?.skills.slice(advertisedSkills(capabilities).length) ?? [];
   if (left.length === 0) return [];
   const text = `this node has more skills, folders and labels than it can advertise; omitted: ${left.join(', ')}`;
-  return [problem('SKILLS_UNTOLD', 'warning', text, 'Remove or shorten some in /etc/robonet/config.yaml, and restart the agent.')];
+  return [
+    problem(
+      'SKILLS_UNTOLD',
+      'warning',
+      text,
+      'Remove or shorten some in /etc/robonet/config.yaml, and restart the agent.',
+    ),
+  ];
 }
 
-const REPAIR_PROBLEMS = { stalled: 'QUORUM_STALLED', offered: 'REPAIR_OFFERED', unfollowed: 'REPAIR_UNFOLLOWED', forked: 'LEDGER_FORKED' } as const;
+const REPAIR_PROBLEMS = {
+  stalled: 'QUORUM_STALLED',
+  offered: 'REPAIR_OFFERED',
+  unfollowed: 'REPAIR_UNFOLLOWED',
+  forked: 'LEDGER_FORKED',
+} as const;
 
 function quorumProblems(status: StatusView): readonly Problem[] {
   const { mesh } = status;
@@ -119,11 +166,19 @@ function quorumProblems(status: StatusView): readonly Problem[] {
       ),
     );
   }
-  for (const { kind, text, next } of mesh.repairs) problems.push(problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next));
+  for (const { kind, text, next } of mesh.repairs)
+    problems.push(problem(REPAIR_PROBLEMS[kind], kind === 'unfollowed' ? 'warning' : 'critical', text, next));
   if (mesh.parting !== null) problems.push(problem('LEDGER_FORKED', 'critical', mesh.parting.text, mesh.parting.next));
   const others = status.nodes.filter((node) => !node.self);
   if (others.every(isGone) && !others.every((node) => isAsleep(node) || node.capabilities?.drain === 'done'))
-    problems.push(problem('ISOLATED', 'critical', `none of the ${String(others.length)} other nodes can be reached`, 'Run `robonet doctor`.'));
+    problems.push(
+      problem(
+        'ISOLATED',
+        'critical',
+        `none of the ${String(others.length)} other nodes can be reached`,
+        'Run `robonet doctor`.',
+      ),
+    );
   return problems;
 }
 
@@ -132,7 +187,8 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
   const problems: Problem[] = [];
   const drain = node.capabilities?.drain;
   if (drain !== undefined) problems.push(drainProblem(node, drain));
-  else if (!node.self && (node.liveness === 'stopped' || node.liveness === 'down') && !isAsleep(node)) problems.push(offlineProblem(node, now, port));
+  else if (!node.self && (node.liveness === 'stopped' || node.liveness === 'down') && !isAsleep(node))
+    problems.push(offlineProblem(node, now, port));
   if (!node.self && node.contest?.believed === false)
     problems.push(
       problem(
@@ -143,7 +199,14 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
       ),
     );
   else if (!node.self && node.contest !== null)
-    problems.push(problem('IDENTITY_CONTESTED', 'critical', node.contest.text, settleWords(node, 'Decide which machine is the copy. Then, on a voter, run ')));
+    problems.push(
+      problem(
+        'IDENTITY_CONTESTED',
+        'critical',
+        node.contest.text,
+        settleWords(node, 'Decide which machine is the copy. Then, on a voter, run '),
+      ),
+    );
   if (node.trust?.standing === 'frozen')
     problems.push(
       problem(
@@ -154,7 +217,14 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
       ),
     );
   if (node.trust?.standing === 'clear' && node.access?.suspended != null)
-    problems.push(problem('RIGHTS_SUSPENDED', 'warning', `the rights of ${node.name} are suspended`, `${node.name}: ${node.access.remedy ?? ''}.`));
+    problems.push(
+      problem(
+        'RIGHTS_SUSPENDED',
+        'warning',
+        `the rights of ${node.name} are suspended`,
+        `${node.name}: ${node.access.remedy ?? ''}.`,
+      ),
+    );
   if (node.trust?.standing === 'convicted')
     problems.push(
       problem(
@@ -165,7 +235,9 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
       ),
     );
   if (!node.self && node.liveness === 'suspect' && !isAsleep(node))
-    problems.push(problem('NODE_SUSPECT', 'notice', `${node.name} is not responding`, 'Wait a few seconds while it is probed.'));
+    problems.push(
+      problem('NODE_SUSPECT', 'notice', `${node.name} is not responding`, 'Wait a few seconds while it is probed.'),
+    );
   if (node.unstable && node.capabilities?.sleeps !== true)
     problems.push(
       problem(
@@ -177,7 +249,12 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
     );
   else if (!node.self && node.liveness === 'up' && node.link === 'failing' && node.access?.suspended !== 'quarantine')
     problems.push(
-      problem('NODE_NOT_REACHED', 'notice', `${node.name} is online, but not reachable from here`, 'Run `robonet doctor` to find what blocks the connection.'),
+      problem(
+        'NODE_NOT_REACHED',
+        'notice',
+        `${node.name} is online, but not reachable from here`,
+        'Run `robonet doctor` to find what blocks the connection.',
+      ),
     );
   for (const condition of node.conditions) {
     if (condition.until !== null || (isAsleep(node) && isGone(node))) continue;
@@ -195,22 +272,45 @@ export function memberProblems(node: NodeView, now: Millis, port: PortAnswer = '
 
 function offlineProblem({ name, liveness, lastSeen }: NodeView, now: Millis, port: PortAnswer): Problem {
   const down = (text: string, next: string): Problem =>
-    problem('NODE_DOWN', 'warning', `${name} is offline${text}`, `${next} If it is permanently gone, run \`robonet node forget ${name}\`.`);
+    problem(
+      'NODE_DOWN',
+      'warning',
+      `${name} is offline${text}`,
+      `${next} If it is permanently gone, run \`robonet node forget ${name}\`.`,
+    );
   if (port === 'disk-full') return down(': its state disk is full', 'Free space on it; it then resumes by itself.');
   if (port === 'disk-read-only')
-    return down(': its state disk is read-only or failing', 'Look for disk errors there with `dmesg`, and reboot it to repair the disk.');
-  if (liveness === 'stopped') return down(': its agent was stopped', 'Power it on, or run `sudo robonet agent start` on it.');
-  const since = lastSeen === null ? ', not seen since this node started' : `, last seen ${formatRelative(lastSeen, now)}`;
+    return down(
+      ': its state disk is read-only or failing',
+      'Look for disk errors there with `dmesg`, and reboot it to repair the disk.',
+    );
+  if (liveness === 'stopped')
+    return down(': its agent was stopped', 'Power it on, or run `sudo robonet agent start` on it.');
+  const since =
+    lastSeen === null ? ', not seen since this node started' : `, last seen ${formatRelative(lastSeen, now)}`;
   if (port === 'closed')
-    return down(`${since}: its address answers, but no agent runs there`, 'Run `sudo robonet agent start` on it, which shows why it stopped.');
-  if (port === 'open') return down(`${since}: its port is open, but its agent does not answer`, 'Run `sudo systemctl restart robonet` on it.');
+    return down(
+      `${since}: its address answers, but no agent runs there`,
+      'Run `sudo robonet agent start` on it, which shows why it stopped.',
+    );
+  if (port === 'open')
+    return down(
+      `${since}: its port is open, but its agent does not answer`,
+      'Run `sudo systemctl restart robonet` on it.',
+    );
   return down(since, 'Check its power and network.');
 }
 
 function drainProblem(node: NodeView, stage: DrainStage): Problem {
   const { name } = node;
   const next = `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`;
-  if (stage === 'done') return problem('DRAINED', 'notice', isGone(node) ? `${name} is drained and offline` : `${name} is drained and safe to unplug`, next);
+  if (stage === 'done')
+    return problem(
+      'DRAINED',
+      'notice',
+      isGone(node) ? `${name} is drained and offline` : `${name} is drained and safe to unplug`,
+      next,
+    );
   const look = `\`robonet node drain ${name}\` lists`;
   return isGone(node)
     ? problem(
@@ -238,9 +338,15 @@ function settleWords(node: NodeView, lead: string): string {
 function waiting({ requests }: StatusView): readonly Problem[] {
   const [first] = requests;
   if (first === undefined) return [];
-  const who = requests.length === 1 ? `${first.name} (${first.fingerprint}) asks` : `${String(requests.length)} machines ask`;
+  const who =
+    requests.length === 1 ? `${first.name} (${first.fingerprint}) asks` : `${String(requests.length)} machines ask`;
   return [
-    problem('REQUESTS_WAITING', 'notice', `${who} to join`, "Compare the fingerprint with the machine's own screen, then `robonet approve FINGERPRINT`."),
+    problem(
+      'REQUESTS_WAITING',
+      'notice',
+      `${who} to join`,
+      "Compare the fingerprint with the machine's own screen, then `robonet approve FINGERPRINT`.",
+    ),
   ];
 }
 
@@ -249,9 +355,17 @@ function commands({ approvals }: StatusView): readonly Problem[] {
     const number = id.slice(0, 8);
     if (phase !== 'open' && phase !== 'certified') return [];
     if (asksHere === null || phase !== 'open') {
-      const awaited = phase === 'open' ? `approval (${String(Math.min(given, needed))} of ${String(needed)} voters)` : waitingFor;
+      const awaited =
+        phase === 'open' ? `approval (${String(Math.min(given, needed))} of ${String(needed)} voters)` : waitingFor;
       const text = `request ${number} (${what}) ${awaited === null ? 'is running' : `is waiting for ${awaited}`}`;
-      return [problem('COMMAND_PENDING', 'notice', text, `To cancel it, run \`robonet requests cancel ${number}\` on ${by.name} or as an admin.`)];
+      return [
+        problem(
+          'COMMAND_PENDING',
+          'notice',
+          text,
+          `To cancel it, run \`robonet requests cancel ${number}\` on ${by.name} or as an admin.`,
+        ),
+      ];
     }
     return [
       problem(

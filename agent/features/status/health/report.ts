@@ -40,7 +40,15 @@ export function fitted(report: HealthReport, bytesMax: number): z.input<typeof h
   const problems: Problem[] = [];
   let left = bytesMax;
   for (const { code, severity, text, next, scope, trustsClock, subject } of report.problems.toSorted(worstFirst)) {
-    const cut = { code, severity, text: text.slice(0, TEXT_MAX), next: next.slice(0, TEXT_MAX), scope, trustsClock, subject: subject?.slice(0, TEXT_MAX) };
+    const cut = {
+      code,
+      severity,
+      text: text.slice(0, TEXT_MAX),
+      next: next.slice(0, TEXT_MAX),
+      scope,
+      trustsClock,
+      subject: subject?.slice(0, TEXT_MAX),
+    };
     left -= Buffer.byteLength(JSON.stringify(cut));
     if (left < 0) break;
     problems.push(cut);

@@ -10,7 +10,9 @@ import { type HealthReport, worstFirst } from './report.ts';
 const NAMES_MAX = 3;
 
 /** The outcome of asking a node for its report. `wall` in the report is advanced to the time of the verdict. */
-export type Check = { readonly report: HealthReport } | { readonly failure: 'older-version' | 'silent' | 'refused'; readonly detail: string };
+export type Check =
+  | { readonly report: HealthReport }
+  | { readonly failure: 'older-version' | 'silent' | 'refused'; readonly detail: string };
 
 /** A problem and the node that it is on; null for the mesh as a whole. */
 export interface Located {
@@ -43,7 +45,12 @@ export interface Verdict {
 export type Ports = ReadonlyMap<string, PortAnswer>;
 
 /** `checks` is by identity, and includes this node. */
-export function locateProblems(status: StatusView, checks: ReadonlyMap<string, Check>, now: Millis, ports?: Ports): readonly Located[] {
+export function locateProblems(
+  status: StatusView,
+  checks: ReadonlyMap<string, Check>,
+  now: Millis,
+  ports?: Ports,
+): readonly Located[] {
   const members = membersIn(status);
   const reports = members.flatMap((node) => {
     const check = checks.get(node.aid);
@@ -63,7 +70,9 @@ export function locateProblems(status: StatusView, checks: ReadonlyMap<string, C
   );
   return [
     ...meshProblems(status).map((problem) => ({ node: null, problem })),
-    ...members.flatMap((node) => memberProblems(node, now, ports?.get(node.aid)).map((problem) => ({ node, problem, isNamed: true as const }))),
+    ...members.flatMap((node) =>
+      memberProblems(node, now, ports?.get(node.aid)).map((problem) => ({ node, problem, isNamed: true as const })),
+    ),
     ...reported,
     ...clocks.map(([node, problem]) => ({ node, problem })),
     ...members.flatMap((node) => unknownHealth(node, checks.get(node.aid)).map((problem) => ({ node, problem }))),
@@ -72,7 +81,10 @@ export function locateProblems(status: StatusView, checks: ReadonlyMap<string, C
 
 export function verdictOf(status: StatusView, checks: ReadonlyMap<string, Check>, now: Millis, ports?: Ports): Verdict {
   const members = membersIn(status);
-  const alike = Map.groupBy(locateProblems(status, checks, now, ports), ({ problem: { code, severity, text } }) => `${code} ${severity} ${text}`);
+  const alike = Map.groupBy(
+    locateProblems(status, checks, now, ports),
+    ({ problem: { code, severity, text } }) => `${code} ${severity} ${text}`,
+  );
   const problems = [...alike.values()].flatMap(([first, ...others]): ListedProblem[] => {
     if (first === undefined) return [];
     const { code, severity, text, next } = first.problem;
@@ -109,17 +121,24 @@ const REASONS: Readonly<Record<Unchecked['reason'], string>> = {
 
 /** "not checked: laptop (asleep or away)"; null if every node was. */
 export function uncheckedText(unchecked: readonly Unchecked[]): string | null {
-  const groups = [...Map.groupBy(unchecked, ({ reason }) => reason)].map(([reason, group]) => `${namesOf(group.map(({ node }) => node))} (${REASONS[reason]})`);
+  const groups = [...Map.groupBy(unchecked, ({ reason }) => reason)].map(
+    ([reason, group]) => `${namesOf(group.map(({ node }) => node))} (${REASONS[reason]})`,
+  );
   return groups.length === 0 ? null : `not checked: ${groups.join('; ')}`;
 }
 
 function namesOf(names: readonly string[]): string {
-  return names.length <= NAMES_MAX + 1 ? names.join(', ') : `${names.slice(0, NAMES_MAX).join(', ')} and ${String(names.length - NAMES_MAX)} more`;
+  return names.length <= NAMES_MAX + 1
+    ? names.join(', ')
+    : `${names.slice(0, NAMES_MAX).join(', ')} and ${String(names.length - NAMES_MAX)} more`;
 }
 
 /** This node first. A refused node's view of the members is out of date, and it can act on none of them. */
 function membersIn({ self, nodes, state }: StatusView): readonly NodeView[] {
-  return [nodes.find((node) => node.self) ?? self, ...(state === 'refused' ? [] : nodes.filter((node) => !node.self && node.liveness !== 'left'))];
+  return [
+    nodes.find((node) => node.self) ?? self,
+    ...(state === 'refused' ? [] : nodes.filter((node) => !node.self && node.liveness !== 'left')),
+  ];
 }
 
 function whyUnchecked(node: NodeView, check: Check | undefined): Unchecked['reason'] | null {
@@ -133,7 +152,14 @@ function unknownHealth(node: NodeView, check: Check | undefined): readonly Probl
   if (check === undefined || 'report' in check || isGone(node)) return [];
   const code = 'HEALTH_UNKNOWN';
   if (check.failure === 'older-version')
-    return [{ code, severity: 'notice', text: 'its agent is too old to report its problems', next: 'Run `robonet update --everywhere`.' }];
+    return [
+      {
+        code,
+        severity: 'notice',
+        text: 'its agent is too old to report its problems',
+        next: 'Run `robonet update --everywhere`.',
+      },
+    ];
   // A laptop that has just gone to sleep still counts as up for some seconds.
   if (check.failure === 'silent' && node.capabilities?.sleeps === true) return [];
   const next =
@@ -144,5 +170,10 @@ function unknownHealth(node: NodeView, check: Check | undefined): readonly Probl
 }
 
 function omission(count: number): Problem {
-  return { code: 'PROBLEMS_OMITTED', severity: 'notice', text: `${String(count)} more problems are not shown`, next: 'Run `robonet status`.' };
+  return {
+    code: 'PROBLEMS_OMITTED',
+    severity: 'notice',
+    text: `${String(count)} more problems are not shown`,
+    next: 'Run `robonet status`.',
+  };
 }

@@ -10,12 +10,23 @@ const MESSAGE_MS = 8_000;
 const Press = createContext<(button: Button) => void>(() => undefined);
 
 /** `subject` tells a screen reader which row a button belongs to. */
-export function Buttons({ buttons = [], subject }: { buttons: readonly Button[] | undefined; subject?: string }): JSX.Element {
+export function Buttons({
+  buttons = [],
+  subject,
+}: {
+  buttons: readonly Button[] | undefined;
+  subject?: string;
+}): JSX.Element {
   const press = useContext(Press);
   return (
     <span class="row">
       {buttons.map((button) => (
-        <button key={button.id} class={button.danger ? 'danger' : undefined} aria-label={subject && `${button.label} ${subject}`} onClick={() => press(button)}>
+        <button
+          key={button.id}
+          class={button.danger ? 'danger' : undefined}
+          aria-label={subject && `${button.label} ${subject}`}
+          onClick={() => press(button)}
+        >
           {button.label}
         </button>
       ))}
@@ -59,7 +70,13 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
   return (
     <Press.Provider value={(button) => (button.confirm || button.fields ? setAsking(button) : void run(button, {}))}>
       {children}
-      {asking && <Confirmation button={asking} onConfirm={(values) => void run(asking, values)} onClose={() => setAsking(undefined)} />}
+      {asking && (
+        <Confirmation
+          button={asking}
+          onConfirm={(values) => void run(asking, values)}
+          onClose={() => setAsking(undefined)}
+        />
+      )}
       <div class="toast" role="status">
         {message && (
           <NoticeView {...message}>
@@ -71,7 +88,15 @@ export function Actions({ route, onDone, onFocusLost, children }: Props): JSX.El
   );
 }
 
-function Confirmation({ button, onConfirm, onClose }: { button: Button; onConfirm: (values: object) => void; onClose: () => void }): JSX.Element {
+function Confirmation({
+  button,
+  onConfirm,
+  onClose,
+}: {
+  button: Button;
+  onConfirm: (values: object) => void;
+  onClose: () => void;
+}): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   const submit = (event: Event): void => {

@@ -29,14 +29,20 @@ export function takeTokenFromAddress(): void {
 }
 
 export async function post<Result>(path: string, input: object, signal: AbortSignal | null = null): Promise<Result> {
-  const headers = { 'content-type': 'application/json', authorization: `Bearer ${localStorage.getItem(TOKEN_KEY) ?? ''}` };
+  const headers = {
+    'content-type': 'application/json',
+    authorization: `Bearer ${localStorage.getItem(TOKEN_KEY) ?? ''}`,
+  };
   let response: Response;
   let body: unknown;
   try {
     response = await fetch(`api/${path}`, { method: 'POST', headers, body: JSON.stringify(input), signal });
     body = await response.json();
   } catch {
-    throw new RequestError({ message: 'the server does not answer', next: 'Check that `robonet ui` is still running.' }, 0);
+    throw new RequestError(
+      { message: 'the server does not answer', next: 'Check that `robonet ui` is still running.' },
+      0,
+    );
   }
   if (!response.ok) throw new RequestError((body as Failure).error, response.status);
   return body as Result;

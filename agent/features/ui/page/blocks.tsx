@@ -71,7 +71,13 @@ function BlockView({ block }: { block: PageBlock }): JSX.Element | null {
           <header>
             <h2>{block.title}</h2>
           </header>
-          {block.kind === 'graph' ? <GraphView graph={block} /> : block.text === '' ? <p class="empty">Empty.</p> : <Preformatted {...block} />}
+          {block.kind === 'graph' ? (
+            <GraphView graph={block} />
+          ) : block.text === '' ? (
+            <p class="empty">Empty.</p>
+          ) : (
+            <Preformatted {...block} />
+          )}
         </section>
       );
   }

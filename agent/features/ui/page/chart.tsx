@@ -10,10 +10,16 @@ const DAY_S = 86_400;
 /** These work on both themes, so a change of theme needs no redraw. */
 const COLOURS = ['#6366f1', '#10b981', '#f59e0b', '#0ea5e9', '#ec4899'];
 const FIRST_COLOUR: Partial<Record<Unit, number>> = { 'bytes/s': 3, celsius: 2, watts: 2, bytes: 1, count: 4 };
-const AXIS = { stroke: '#83838f', font: '11px Inter, system-ui, sans-serif', ticks: { show: false }, grid: { stroke: '#83838f26', width: 1 } };
+const AXIS = {
+  stroke: '#83838f',
+  font: '11px Inter, system-ui, sans-serif',
+  ticks: { show: false },
+  grid: { stroke: '#83838f26', width: 1 },
+};
 const BINARY_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
 
-const colourOf = (unit: Unit, index: number): string => COLOURS[((FIRST_COLOUR[unit] ?? 0) + index) % COLOURS.length] ?? '';
+const colourOf = (unit: Unit, index: number): string =>
+  COLOURS[((FIRST_COLOUR[unit] ?? 0) + index) % COLOURS.length] ?? '';
 
 export function ChartView({ chart }: { chart: Chart }): JSX.Element {
   const { title, unit, times, series } = chart;
@@ -34,23 +40,36 @@ export function ChartView({ chart }: { chart: Chart }): JSX.Element {
       plot.current = undefined;
     };
   }, [labels, unit]);
-  useEffect(() => plot.current?.setData([times.map((time) => time / 1_000), ...series.map(({ values }) => [...values])]), [chart]);
+  useEffect(
+    () => plot.current?.setData([times.map((time) => time / 1_000), ...series.map(({ values }) => [...values])]),
+    [chart],
+  );
   const pointed = cursor === null ? undefined : times[cursor];
   return (
     <section class="card chart">
       <header>
         <h2>
-          {title} {pointed !== undefined && <small>{new Date(pointed).toLocaleString(undefined, { dateStyle: 'short', timeStyle: 'short' })}</small>}
+          {title}{' '}
+          {pointed !== undefined && (
+            <small>{new Date(pointed).toLocaleString(undefined, { dateStyle: 'short', timeStyle: 'short' })}</small>
+          )}
         </h2>
         <ul class="legend">
           {series.map(({ label, values }, index) => (
             <li key={label} style={{ '--tone': colourOf(unit, index) }}>
-              {series.length > 1 && label} <strong>{formatValue(cursor === null ? values.findLast((value) => value !== null) : values[cursor], unit)}</strong>
+              {series.length > 1 && label}{' '}
+              <strong>
+                {formatValue(cursor === null ? values.findLast((value) => value !== null) : values[cursor], unit)}
+              </strong>
             </li>
           ))}
         </ul>
       </header>
-      {series.length === 0 ? <p class="empty">No samples in this time range.</p> : <div ref={holder} class="plot" role="img" aria-label={describe(chart)} />}
+      {series.length === 0 ? (
+        <p class="empty">No samples in this time range.</p>
+      ) : (
+        <div ref={holder} class="plot" role="img" aria-label={describe(chart)} />
+      )}
     </section>
   );
 }
@@ -59,7 +78,9 @@ function describe({ series, unit }: Chart): string {
   const sentences = series.map(({ label, values }) => {
     const known = values.filter((value) => value !== null);
     if (known.length === 0) return `${label}: no samples.`;
-    const [lowest, highest, latest] = [Math.min(...known), Math.max(...known), known.at(-1)].map((value) => formatValue(value, unit));
+    const [lowest, highest, latest] = [Math.min(...known), Math.max(...known), known.at(-1)].map((value) =>
+      formatValue(value, unit),
+    );
     return `${label}: between ${lowest} and ${highest}, last ${latest}${known.length < values.length ? ', with gaps' : ''}.`;
   });
   return sentences.join(' ');
@@ -68,9 +89,15 @@ function describe({ series, unit }: Chart): string {
 function options({ unit, series }: Chart, width: number, onCursor: (index: number | null) => void): uPlot.Options {
   const timeLabels = ({ scales }: uPlot, ticks: number[]): string[] => {
     const isLong = (scales['x']?.max ?? 0) - (scales['x']?.min ?? 0) > 2 * DAY_S;
-    return ticks.map((tick) => new Date(tick * 1_000).toLocaleString(undefined, isLong ? { month: 'short', day: 'numeric' } : { timeStyle: 'short' }));
+    return ticks.map((tick) =>
+      new Date(tick * 1_000).toLocaleString(
+        undefined,
+        isLong ? { month: 'short', day: 'numeric' } : { timeStyle: 'short' },
+      ),
+    );
   };
-  const top = (highest: number | null): number => Math.min(unit === 'percent' ? Math.max(100, highest ?? 0) : Infinity, (highest || 1) * 1.25);
+  const top = (highest: number | null): number =>
+    Math.min(unit === 'percent' ? Math.max(100, highest ?? 0) : Infinity, (highest || 1) * 1.25);
   return {
     width,
     height: HEIGHT,
@@ -94,8 +121,15 @@ function options({ unit, series }: Chart, width: number, onCursor: (index: numbe
         const stroke = colourOf(unit, index);
         // A sample between two gaps has no line, so it gets a point.
         const isolated = ({ data }: uPlot, at: number): number[] =>
-          [...(data[at] ?? [])].flatMap((value, place, all) => (value != null && all[place - 1] == null && all[place + 1] == null ? [place] : []));
-        return { stroke, fill: `${stroke}24`, width: 1.5, points: { show: false, size: 4, fill: stroke, filter: isolated } };
+          [...(data[at] ?? [])].flatMap((value, place, all) =>
+            value != null && all[place - 1] == null && all[place + 1] == null ? [place] : [],
+          );
+        return {
+          stroke,
+          fill: `${stroke}24`,
+          width: 1.5,
+          points: { show: false, size: 4, fill: stroke, filter: isolated },
+        };
       }),
     ],
   };

@@ -33,7 +33,11 @@ const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   count: short,
   time: (value) => {
     const age = Date.now() - value;
-    return Math.abs(age) < 5_000 ? 'just now' : age > 0 ? `${span(age, Math.floor)} ago` : `in ${span(-age, Math.floor)}`;
+    return Math.abs(age) < 5_000
+      ? 'just now'
+      : age > 0
+        ? `${span(age, Math.floor)} ago`
+        : `in ${span(-age, Math.floor)}`;
   },
 };
 

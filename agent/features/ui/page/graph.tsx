@@ -17,7 +17,12 @@ export function GraphView({ graph: { title, steps } }: { graph: Graph }): JSX.El
         ))}
       </ol>
     );
-  const corners = new Map([...layOutSteps(steps)].map(([id, { column, row }]) => [id, { left: column * (WIDTH + GAP_X), top: row * (HEIGHT + GAP_Y) }]));
+  const corners = new Map(
+    [...layOutSteps(steps)].map(([id, { column, row }]) => [
+      id,
+      { left: column * (WIDTH + GAP_X), top: row * (HEIGHT + GAP_Y) },
+    ]),
+  );
   const width = Math.max(...[...corners.values()].map(({ left }) => left)) + WIDTH;
   const height = Math.max(...[...corners.values()].map(({ top }) => top)) + HEIGHT;
   const edge = (from: string, to: string): string => {
@@ -43,7 +48,9 @@ export function GraphView({ graph: { title, steps } }: { graph: Graph }): JSX.El
               style={{ left: `${left}px`, top: `${top}px`, width: `${WIDTH}px`, height: `${HEIGHT}px` }}
             >
               <Step step={step} />
-              {step.needs.length > 0 && <span class="hidden">after {step.needs.map((need) => labels.get(need)).join(', ')}</span>}
+              {step.needs.length > 0 && (
+                <span class="hidden">after {step.needs.map((need) => labels.get(need)).join(', ')}</span>
+              )}
             </li>
           );
         })}

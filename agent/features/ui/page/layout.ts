@@ -33,7 +33,10 @@ const GOLDEN_ANGLE = Math.PI * (3 - Math.sqrt(5));
 
 /** A point in the unit circle: on its edge, or spread evenly over its area. */
 export function pointOf(index: number, count: number, shape: 'ring' | 'disc'): readonly [number, number] {
-  const angle = shape === 'disc' ? index * GOLDEN_ANGLE : 2 * Math.PI * ((index + (count === 2 ? 0 : 0.5)) / count) - (count <= 2 ? Math.PI : Math.PI / 2);
+  const angle =
+    shape === 'disc'
+      ? index * GOLDEN_ANGLE
+      : 2 * Math.PI * ((index + (count === 2 ? 0 : 0.5)) / count) - (count <= 2 ? Math.PI : Math.PI / 2);
   const radius = shape === 'disc' ? Math.sqrt((index + 0.5) / count) : 1;
   return [radius * Math.cos(angle), radius * Math.sin(angle)];
 }

@@ -49,10 +49,21 @@ function App(): JSX.Element {
         <Menu panels={page?.panels ?? []} current={route.panel} />
         <div class="tools">
           <small>{page && `Acting as ${page.operator}`}</small>
-          <button class="quiet" aria-label="Pause updates" title="Pause updates" aria-pressed={isPaused} onClick={() => setPaused(!isPaused)}>
+          <button
+            class="quiet"
+            aria-label="Pause updates"
+            title="Pause updates"
+            aria-pressed={isPaused}
+            onClick={() => setPaused(!isPaused)}
+          >
             <Icon name={isPaused ? 'play' : 'pause'} />
           </button>
-          <button class="quiet" aria-label="Switch between light and dark" title="Switch between light and dark" onClick={switchTheme}>
+          <button
+            class="quiet"
+            aria-label="Switch between light and dark"
+            title="Switch between light and dark"
+            onClick={switchTheme}
+          >
             <Icon name="theme" />
           </button>
         </div>
@@ -70,9 +81,15 @@ function App(): JSX.Element {
           {blocks?.some(({ kind }) => kind === 'chart') && <RangePicker route={route} />}
           {panel?.search !== undefined && <Search key={place} label={panel.search} route={route} />}
         </div>
-        <div role="alert">{error && <NoticeView tone="critical" text={`Not updating: ${error.message}`} next={error.next} />}</div>
+        <div role="alert">
+          {error && <NoticeView tone="critical" text={`Not updating: ${error.message}`} next={error.next} />}
+        </div>
         <Actions route={route} onDone={refresh} onFocusLost={() => heading.current?.focus({ preventScroll: true })}>
-          {blocks ? <Blocks key={place} blocks={blocks} isStale={error !== undefined} /> : !error && <p class="empty">Loading…</p>}
+          {blocks ? (
+            <Blocks key={place} blocks={blocks} isStale={error !== undefined} />
+          ) : (
+            !error && <p class="empty">Loading…</p>
+          )}
         </Actions>
       </main>
     </div>
@@ -101,7 +118,11 @@ function RangePicker({ route }: { route: Route }): JSX.Element {
   return (
     <nav class="ranges" aria-label="Time range">
       {Object.entries(RANGES).map(([label, sinceMs]) => (
-        <a key={label} href={hrefOf({ ...route, sinceMs })} aria-current={sinceMs === (route.sinceMs ?? HOUR) ? 'true' : undefined}>
+        <a
+          key={label}
+          href={hrefOf({ ...route, sinceMs })}
+          aria-current={sinceMs === (route.sinceMs ?? HOUR) ? 'true' : undefined}
+        >
           {label}
         </a>
       ))}
@@ -117,7 +138,13 @@ function Search({ label, route }: { label: string; route: Route }): JSX.Element 
   };
   return (
     <form class="row" role="search" onSubmit={submit}>
-      <input type="search" aria-label={label} placeholder={label} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
+      <input
+        type="search"
+        aria-label={label}
+        placeholder={label}
+        value={query}
+        onInput={(event) => setQuery(event.currentTarget.value)}
+      />
       <button>Search</button>
     </form>
   );
@@ -143,7 +170,9 @@ function SignIn({ onSaved }: { onSaved: () => void }): JSX.Element {
           Address or token
           <input name="token" type="password" autocomplete="off" required />
         </label>
-        <div role="alert">{attempts > 0 && <NoticeView key={attempts} tone="critical" text="That token is not valid." next="" />}</div>
+        <div role="alert">
+          {attempts > 0 && <NoticeView key={attempts} tone="critical" text="That token is not valid." next="" />}
+        </div>
         <button class="primary">Sign in</button>
       </form>
     </main>

@@ -30,7 +30,8 @@ export function MapView({ nodes }: { nodes: readonly MapNode[] }): JSX.Element {
 function Ring({ nodes }: { nodes: readonly MapNode[] }): JSX.Element {
   const peers = nodes.filter(({ link }) => link !== 'self');
   const points = peers.map((_, index) => pointOf(index, peers.length, 'ring'));
-  const stretch = (value: number, axis: 0 | 1): number => value / Math.max(0.4, ...points.map((point) => point[axis] * Math.sign(value)));
+  const stretch = (value: number, axis: 0 | 1): number =>
+    value / Math.max(0.4, ...points.map((point) => point[axis] * Math.sign(value)));
   const placed = nodes.map((node) => {
     const [x, y] = points[peers.indexOf(node)] ?? [0, 0];
     return { node, x: stretch(x, 0) * 168, y: stretch(y, 1) * 84 };
@@ -55,7 +56,9 @@ function Ring({ nodes }: { nodes: readonly MapNode[] }): JSX.Element {
           <g transform={`translate(${x} ${y})`}>
             <circle r="17" />
             <path d={node.role === 'leader' ? 'M-8 6l-1-11 5 4 4-7 4 7 5-4-1 11z' : 'M-7-7h14v6h-14zM-7 1h14v6h-14z'} />
-            <text y="32">{node.name.length > NAME_CHARACTERS ? `${node.name.slice(0, NAME_CHARACTERS - 1)}…` : node.name}</text>
+            <text y="32">
+              {node.name.length > NAME_CHARACTERS ? `${node.name.slice(0, NAME_CHARACTERS - 1)}…` : node.name}
+            </text>
             <text y="44" class="note">
               {node.tone === 'good' ? node.role : node.state}
             </text>

@@ -14,6 +14,9 @@ export function parseRoute(hash: string): Route {
 }
 
 export function hrefOf({ panel, item, sinceMs, query }: Route): string {
-  const search = new URLSearchParams({ ...(sinceMs ? { since: String(sinceMs) } : {}), ...(query ? { q: query } : {}) }).toString();
+  const search = new URLSearchParams({
+    ...(sinceMs ? { since: String(sinceMs) } : {}),
+    ...(query ? { q: query } : {}),
+  }).toString();
   return `#/${encodeURIComponent(panel)}${item ? `/${encodeURIComponent(item)}` : ''}${search && `?${search}`}`;
 }

@@ -37,7 +37,9 @@ export function Sentence({ onRun }: { onRun: () => void }): JSX.Element {
   };
   const run = (current: State, plan: string): void => {
     card.current?.focus();
-    void request(current, async () => ({ outcome: await post<Outcome>('run', { sentence: current.sentence, plan }).finally(onRun) }));
+    void request(current, async () => ({
+      outcome: await post<Outcome>('run', { sentence: current.sentence, plan }).finally(onRun),
+    }));
   };
   const submit = (event: Event): void => {
     event.preventDefault();

@@ -19,7 +19,12 @@ function sortKey(cell: Cell | undefined = null): string | number | null {
 function compare(a: Cell | undefined, b: Cell | undefined, direction: number): number {
   const [left, right] = [sortKey(a), sortKey(b)];
   if (left === null || right === null) return Number(left === null) - Number(right === null);
-  return direction * (typeof left === 'number' && typeof right === 'number' ? left - right : collator.compare(String(left), String(right)));
+  return (
+    direction *
+    (typeof left === 'number' && typeof right === 'number'
+      ? left - right
+      : collator.compare(String(left), String(right)))
+  );
 }
 
 export function TableView({ table: { title, columns, rows, empty } }: { table: Table<Button> }): JSX.Element {
@@ -27,7 +32,9 @@ export function TableView({ table: { title, columns, rows, empty } }: { table: T
   const [sort, setSort] = useState<{ column: number; direction: number }>();
   const [wantedPage, setPage] = useState(0);
   const needle = filter.trim().toLowerCase();
-  const matching = rows.filter(({ cells }) => needle === '' || cells.some((cell) => textOf(cell).toLowerCase().includes(needle)));
+  const matching = rows.filter(
+    ({ cells }) => needle === '' || cells.some((cell) => textOf(cell).toLowerCase().includes(needle)),
+  );
   if (sort !== undefined) matching.sort((a, b) => compare(a.cells[sort.column], b.cells[sort.column], sort.direction));
   const lastPage = Math.max(0, Math.ceil(matching.length / PAGE_ROWS) - 1);
   const page = Math.min(wantedPage, lastPage);
@@ -46,7 +53,13 @@ export function TableView({ table: { title, columns, rows, empty } }: { table: T
           {title} {rows.length > 0 && <span class="count">{matching.length}</span>}
         </h2>
         {(rows.length >= FILTER_ROWS_MIN || filter !== '') && (
-          <input type="search" placeholder="Filter" aria-label={`Filter ${title}`} value={filter} onInput={(event) => setFilter(event.currentTarget.value)} />
+          <input
+            type="search"
+            placeholder="Filter"
+            aria-label={`Filter ${title}`}
+            value={filter}
+            onInput={(event) => setFilter(event.currentTarget.value)}
+          />
         )}
       </header>
       {shown.length === 0 ? (
@@ -59,7 +72,11 @@ export function TableView({ table: { title, columns, rows, empty } }: { table: T
             <thead>
               <tr>
                 {columns.map((column, index) => (
-                  <th key={column} scope="col" aria-sort={sort?.column !== index ? undefined : sort.direction > 0 ? 'ascending' : 'descending'}>
+                  <th
+                    key={column}
+                    scope="col"
+                    aria-sort={sort?.column !== index ? undefined : sort.direction > 0 ? 'ascending' : 'descending'}
+                  >
                     <button onClick={() => sortBy(index)}>{capitalized(column) || 'Details'}</button>
                   </th>
                 ))}
@@ -77,7 +94,12 @@ export function TableView({ table: { title, columns, rows, empty } }: { table: T
                     const Tag = index === 0 ? 'th' : 'td';
                     const { length } = textOf(cells[index]);
                     return (
-                      <Tag key={column} scope={index === 0 ? 'row' : undefined} data-label={capitalized(column)} class={length > 24 ? 'long' : undefined}>
+                      <Tag
+                        key={column}
+                        scope={index === 0 ? 'row' : undefined}
+                        data-label={capitalized(column)}
+                        class={length > 24 ? 'long' : undefined}
+                      >
                         <CellView cell={cells[index]} />
                       </Tag>
                     );

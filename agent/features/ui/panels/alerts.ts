@@ -7,7 +7,8 @@ import { type CorePanel, SEVERITY_TONES, time } from './shared.ts';
 export const alertsPanel: CorePanel = {
   id: 'alerts',
   title: 'Alerts',
-  badge: ({ alerts = [] }) => alerts.filter(({ acknowledgedBy, silenced }) => acknowledgedBy === null && !silenced).length,
+  badge: ({ alerts = [] }) =>
+    alerts.filter(({ acknowledgedBy, silenced }) => acknowledgedBy === null && !silenced).length,
   async load({ api }) {
     const { alerts, silences } = await api.call('alerts.list', { all: true });
     return [
@@ -15,7 +16,9 @@ export const alertsPanel: CorePanel = {
         kind: 'table',
         title: 'Firing',
         columns: ['Rule', 'Severity', 'Summary', 'Started', 'Handled'],
-        rows: alerts.filter(({ state }) => state === 'firing').map((alert) => ({ cells: [...cellsOf(alert), handling(alert)], actions: actionsOf(alert) })),
+        rows: alerts
+          .filter(({ state }) => state === 'firing')
+          .map((alert) => ({ cells: [...cellsOf(alert), handling(alert)], actions: actionsOf(alert) })),
         empty: 'No alert is firing.',
       },
       {
@@ -32,7 +35,9 @@ export const alertsPanel: CorePanel = {
         kind: 'table',
         title: 'History',
         columns: ['Rule', 'Severity', 'Summary', 'Started', 'Resolved'],
-        rows: alerts.filter(({ state }) => state !== 'firing').map((alert) => ({ cells: [...cellsOf(alert), time(alert.endedAt)] })),
+        rows: alerts
+          .filter(({ state }) => state !== 'firing')
+          .map((alert) => ({ cells: [...cellsOf(alert), time(alert.endedAt)] })),
         empty: 'No earlier alerts.',
       },
     ];

@@ -21,7 +21,9 @@ export const approvalsPanel: CorePanel = {
       kind: 'table',
       title: 'Machines that have not asked to join',
       columns: ['Name', 'Fingerprint', 'Address', 'Hardware', 'Reason'],
-      rows: others.map(({ name, fingerprint, address, model, reason }) => ({ cells: [name, { text: fingerprint, code: true }, address, model, reason] })),
+      rows: others.map(({ name, fingerprint, address, model, reason }) => ({
+        cells: [name, { text: fingerprint, code: true }, address, model, reason],
+      })),
       empty: '',
     };
     return [
@@ -46,7 +48,13 @@ export const approvalsPanel: CorePanel = {
 
 function machineRow({ name, fingerprint, address, capabilities, since }: AdmissionRequest): Table['rows'][number] {
   return {
-    cells: [name, { text: fingerprint, code: true }, address, capabilities?.model ?? capabilities?.profile ?? null, time(since)],
+    cells: [
+      name,
+      { text: fingerprint, code: true },
+      address,
+      capabilities?.model ?? capabilities?.profile ?? null,
+      time(since),
+    ],
     actions: [
       {
         label: 'Approve',
@@ -54,7 +62,14 @@ function machineRow({ name, fingerprint, address, capabilities, since }: Admissi
         input: { fingerprint },
         confirm: `Admit ${name} only if the machine itself shows the fingerprint ${fingerprint}.`,
       },
-      { label: 'Deny', method: 'deny', input: { fingerprint, reason: '' }, confirm: `Refuse ${name} (${fingerprint})?`, fields: REASON, danger: true },
+      {
+        label: 'Deny',
+        method: 'deny',
+        input: { fingerprint, reason: '' },
+        confirm: `Refuse ${name} (${fingerprint})?`,
+        fields: REASON,
+        danger: true,
+      },
     ],
   };
 }

@@ -27,8 +27,17 @@ const CHARTS: readonly ChartSpec[] = [
 export async function nodePage({ api, status, sinceMs }: PanelRequest & Snapshot, name: string): Promise<Blocks> {
   const node = findNode(status, name);
   const open = node.conditions.filter(({ until }) => until === null);
-  const charts = await api.call('metrics.history', { node: node.aid, sinceMs, points: POINTS }).then(chartsOf, (error: unknown) => [failureBlock(error)]);
-  return [{ kind: 'notices', notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })) }, details(node), ...charts];
+  const charts = await api
+    .call('metrics.history', { node: node.aid, sinceMs, points: POINTS })
+    .then(chartsOf, (error: unknown) => [failureBlock(error)]);
+  return [
+    {
+      kind: 'notices',
+      notices: open.map(({ severity, text }) => ({ tone: SEVERITY_TONES[severity], text, next: '' })),
+    },
+    details(node),
+    ...charts,
+  ];
 }
 
 function chartsOf({ times, series }: History): Blocks {
@@ -54,7 +63,10 @@ function chartsOf({ times, series }: History): Blocks {
 
 /** One for each metric, with a line for each row of its query. */
 function pluginCharts(series: History['series']): readonly ChartSpec[] {
-  const byMetric = Map.groupBy(Object.keys(series).filter(isPluginMetric), (name) => name.replace(/:.*/s, '') as SeriesName);
+  const byMetric = Map.groupBy(
+    Object.keys(series).filter(isPluginMetric),
+    (name) => name.replace(/:.*/s, '') as SeriesName,
+  );
   return [...byMetric].map(([metric, names]) => {
     const { title, unit } = describeMetric(metric);
     return unit === 'seconds' || unit === 'flag' ? [`${title} (${unit})`, 'count', ...names] : [title, unit, ...names];
@@ -66,7 +78,12 @@ function details(node: NodeView): Details {
   const labels = Object.entries(capabilities?.labels ?? {}).map((label) => label.join('='));
   const drain: Action =
     capabilities?.drain === undefined
-      ? { label: 'Drain', method: 'drain', input: { node: aid, isOver: false }, confirm: `Take ${name} out of service? Its work moves to other nodes.` }
+      ? {
+          label: 'Drain',
+          method: 'drain',
+          input: { node: aid, isOver: false },
+          confirm: `Take ${name} out of service? Its work moves to other nodes.`,
+        }
       : { label: 'Return to service', method: 'drain', input: { node: aid, isOver: true } };
   return {
     kind: 'details',

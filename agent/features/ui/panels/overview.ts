@@ -16,20 +16,35 @@ export const overviewPanel: CorePanel = {
   async load(request) {
     if (request.item !== undefined) return nodePage(request, request.item);
     const { status } = request;
-    const metrics = new Map((await request.metrics()).flatMap(({ aid, stale, values }) => (stale ? [] : [[aid, values] as const])));
+    const metrics = new Map(
+      (await request.metrics()).flatMap(({ aid, stale, values }) => (stale ? [] : [[aid, values] as const])),
+    );
     const nodes = (status.nodes.length === 0 ? [status.self] : status.nodes).toSorted((a, b) => byName(a.name, b.name));
     const problems = status.problems.filter(({ code }) => !SHOWN_UNDER_APPROVALS.includes(code));
     const unknown = uncheckedText((status.unchecked ?? []).filter(({ reason }) => reason !== 'offline'));
     const unchecked = unknown === null ? [] : [{ tone: 'active' as const, text: `Health ${unknown}`, next: '' }];
     const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
     return [
-      { kind: 'notices', notices: [...problems.map(({ severity, text, next }) => ({ tone: SEVERITY_TONES[severity], text, next })), ...unchecked] },
+      {
+        kind: 'notices',
+        notices: [
+          ...problems.map(({ severity, text, next }) => ({ tone: SEVERITY_TONES[severity], text, next })),
+          ...unchecked,
+        ],
+      },
       figures(request, nodes, await request.tiles()),
       {
         kind: 'map',
         nodes: nodes.map((node) => {
           const { text, tone } = stateOf(node);
-          return { name: node.name, state: text, tone, role: roleOf(node), link: node.self ? 'self' : node.link, rttMs: node.rttMs };
+          return {
+            name: node.name,
+            state: text,
+            tone,
+            role: roleOf(node),
+            link: node.self ? 'self' : node.link,
+            rttMs: node.rttMs,
+          };
         }),
       },
       {

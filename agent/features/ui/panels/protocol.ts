@@ -48,7 +48,12 @@ export interface Page {
   /** The node that answers. */
   readonly via: string;
   readonly operator: string;
-  readonly panels: readonly { readonly id: string; readonly title: string; readonly badge: number; readonly search?: string | undefined }[];
+  readonly panels: readonly {
+    readonly id: string;
+    readonly title: string;
+    readonly badge: number;
+    readonly search?: string | undefined;
+  }[];
   readonly blocks: readonly PageBlock[];
 }
 
@@ -58,7 +63,13 @@ export interface Outcome {
 }
 
 export type Plan =
-  | { readonly kind: 'plan'; readonly id: string; readonly summary: string; readonly changes: boolean; readonly graph: Graph }
+  | {
+      readonly kind: 'plan';
+      readonly id: string;
+      readonly summary: string;
+      readonly changes: boolean;
+      readonly graph: Graph;
+    }
   | { readonly kind: 'unclear'; readonly message: string; readonly choices: readonly string[] };
 
 export interface Failure {

@@ -26,7 +26,12 @@ export interface CorePanel extends Omit<Panel, 'load'> {
   load(request: PanelRequest & Snapshot & { readonly tiles: Tiles }): Promise<Blocks>;
 }
 
-export const SEVERITY_TONES = { info: 'muted', notice: 'active', warning: 'warning', critical: 'critical' } as const satisfies Record<string, Tone>;
+export const SEVERITY_TONES = {
+  info: 'muted',
+  notice: 'active',
+  warning: 'warning',
+  critical: 'critical',
+} as const satisfies Record<string, Tone>;
 
 export function failureBlock(error: unknown): Notices {
   const { message, next } = errorReport(error);
@@ -41,14 +46,18 @@ export function nodeLink(name: string): Cell {
   return { text: name, link: { panel: 'nodes', item: name } };
 }
 
-export function stateOf({ self, liveness, unstable, link, capabilities, conditions }: NodeView): { readonly text: string; readonly tone: Tone } {
+export function stateOf({ self, liveness, unstable, link, capabilities, conditions }: NodeView): {
+  readonly text: string;
+  readonly tone: Tone;
+} {
   if (!self && liveness !== 'up') {
     if (liveness === 'suspect') return { text: 'silent', tone: 'warning' };
     return liveness === 'down' ? { text: 'offline', tone: 'critical' } : { text: liveness, tone: 'muted' };
   }
   if (unstable) return { text: 'unstable', tone: 'warning' };
   if (!self && link === 'failing') return { text: 'not reachable', tone: 'warning' };
-  if (capabilities?.drain !== undefined) return { text: capabilities.drain === 'done' ? 'drained' : 'draining', tone: 'active' };
+  if (capabilities?.drain !== undefined)
+    return { text: capabilities.drain === 'done' ? 'drained' : 'draining', tone: 'active' };
   const condition = conditions.find(({ until, severity }) => until === null && severity !== 'notice');
   return condition === undefined ? { text: 'online', tone: 'good' } : { text: condition.kind, tone: 'warning' };
 }

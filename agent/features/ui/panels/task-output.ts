@@ -8,7 +8,9 @@ import type { ApiCaller } from '#agent/platform/contract.ts';
 const OUTPUT_BYTES_MAX = 64 * 1024;
 
 class Tail {
-  readonly #reader = new TranscriptReader((_stream, data) => (this.bytes = Buffer.concat([this.bytes, data]).subarray(-OUTPUT_BYTES_MAX)));
+  readonly #reader = new TranscriptReader(
+    (_stream, data) => (this.bytes = Buffer.concat([this.bytes, data]).subarray(-OUTPUT_BYTES_MAX)),
+  );
   bytes = Buffer.alloc(0);
   offset = 0;
 
@@ -24,7 +26,10 @@ class Tail {
 const tails = new Map<string, { readonly attempt: number; readonly tail: Tail }>();
 const TAILS_MAX = 8;
 
-export async function readOutput(api: ApiCaller, id: string): Promise<{ readonly task: TaskView; readonly text: string; readonly isCut: boolean }> {
+export async function readOutput(
+  api: ApiCaller,
+  id: string,
+): Promise<{ readonly task: TaskView; readonly text: string; readonly isCut: boolean }> {
   for (;;) {
     const known = tails.get(id);
     const offset = known?.tail.offset ?? 0;
@@ -38,6 +43,10 @@ export async function readOutput(api: ApiCaller, id: string): Promise<{ readonly
     tails.set(id, { attempt: task.attempt, tail });
     tail.push(offset, Buffer.from(output, 'base64'));
     if (output === '' || tail.offset >= task.outputBytes)
-      return { task, text: stripVTControlCharacters(tail.bytes.toString()), isCut: tail.bytes.length === OUTPUT_BYTES_MAX };
+      return {
+        task,
+        text: stripVTControlCharacters(tail.bytes.toString()),
+        isCut: tail.bytes.length === OUTPUT_BYTES_MAX,
+      };
   }
 }

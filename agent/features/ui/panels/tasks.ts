@@ -29,7 +29,15 @@ export const tasksPanel: CorePanel = {
       };
     });
     const columns = ['Task', 'State', 'Command', 'Node', 'Started', 'Duration'];
-    return [{ kind: 'table', title: 'Recent tasks', columns, rows, empty: 'No tasks yet. Start one with `robonet run -- uptime`.' }];
+    return [
+      {
+        kind: 'table',
+        title: 'Recent tasks',
+        columns,
+        rows,
+        empty: 'No tasks yet. Start one with `robonet run -- uptime`.',
+      },
+    ];
   },
 };
 
@@ -56,11 +64,17 @@ async function taskPage(api: ApiCaller, id: string): Promise<Blocks> {
 
 function stateOf(task: TaskView): Cell {
   const { state, exitCode } = task;
-  if (state === 'done') return exitCode === 0 ? { text: 'succeeded', tone: 'good' } : { text: `exit ${exitCode ?? '?'}`, tone: 'critical' };
-  return { text: isInterrupted(task) ? 'interrupted' : state, tone: !isOver(task) ? 'active' : state === 'cancelled' ? 'muted' : 'critical' };
+  if (state === 'done')
+    return exitCode === 0 ? { text: 'succeeded', tone: 'good' } : { text: `exit ${exitCode ?? '?'}`, tone: 'critical' };
+  return {
+    text: isInterrupted(task) ? 'interrupted' : state,
+    tone: !isOver(task) ? 'active' : state === 'cancelled' ? 'muted' : 'critical',
+  };
 }
 
 function actionsOf(task: TaskView): readonly Action[] {
   const confirm = `Cancel task ${task.id.slice(0, 8)} on ${task.node.name}?`;
-  return isOver(task) ? [] : [{ label: 'Cancel task', method: 'task-cancel', input: { task: task.id }, confirm, danger: true }];
+  return isOver(task)
+    ? []
+    : [{ label: 'Cancel task', method: 'task-cancel', input: { task: task.id }, confirm, danger: true }];
 }

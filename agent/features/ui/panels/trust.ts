@@ -17,11 +17,22 @@ export const trustPanel: CorePanel = {
     const rows = status.nodes
       .filter(({ self }) => !self)
       .map((node) => ({
-        cells: [{ text: node.name, link: { panel: 'trust', item: node.name } }, trustWords(node), node.access?.admission ?? null, stageOf(byAid.get(node.aid))],
+        cells: [
+          { text: node.name, link: { panel: 'trust', item: node.name } },
+          trustWords(node),
+          node.access?.admission ?? null,
+          stageOf(byAid.get(node.aid)),
+        ],
         actions: actionsOf(byAid.get(node.aid)),
       }));
-    const observing = { text: 'Sentinel only observes: it raises alerts but quarantines nobody.', next: 'Run `robonet sentinel mode enforce`.' };
-    const notices = [...(mode === 'observe' ? [observing] : []), ...(doubt === null ? [] : [{ text: doubt, next: '' }])];
+    const observing = {
+      text: 'Sentinel only observes: it raises alerts but quarantines nobody.',
+      next: 'Run `robonet sentinel mode enforce`.',
+    };
+    const notices = [
+      ...(mode === 'observe' ? [observing] : []),
+      ...(doubt === null ? [] : [{ text: doubt, next: '' }]),
+    ];
     return [
       { kind: 'notices', notices: notices.map((notice) => ({ ...notice, tone: 'active' })) },
       {
@@ -56,7 +67,13 @@ async function peerPage(api: ApiCaller, name: string, peers: readonly PeerView[]
       title: 'Trust history',
       columns: ['Event', 'After first contact', 'Score before', 'Score after', 'Level'],
       rows: steps.toReversed().map(({ text, next, fromMs, before, after, levelAfter }) => ({
-        cells: [next === null ? text : `${text}. ${next}`, { value: fromMs, unit: 'ms' }, before.toFixed(2), after.toFixed(2), `T${levelAfter}`],
+        cells: [
+          next === null ? text : `${text}. ${next}`,
+          { value: fromMs, unit: 'ms' },
+          before.toFixed(2),
+          after.toFixed(2),
+          `T${levelAfter}`,
+        ],
       })),
       empty: 'Nothing has changed its score yet.',
     },
@@ -66,9 +83,17 @@ async function peerPage(api: ApiCaller, name: string, peers: readonly PeerView[]
 }
 
 function sentinelHistory(peers: readonly PeerView[]): Table {
-  const entries = peers.flatMap(({ name, history }) => history.map((entry) => ({ name, ...entry }))).sort((a, b) => b.at - a.at);
+  const entries = peers
+    .flatMap(({ name, history }) => history.map((entry) => ({ name, ...entry })))
+    .sort((a, b) => b.at - a.at);
   const rows = entries.map(({ name, at, text }) => ({ cells: [name, time(at), text] }));
-  return { kind: 'table', title: 'Sentinel history', columns: ['Node', 'When', 'Finding'], rows, empty: 'Sentinel has seen nothing unusual.' };
+  return {
+    kind: 'table',
+    title: 'Sentinel history',
+    columns: ['Node', 'When', 'Finding'],
+    rows,
+    empty: 'Sentinel has seen nothing unusual.',
+  };
 }
 
 function stageOf(peer: PeerView | undefined): Cell {
@@ -77,5 +102,12 @@ function stageOf(peer: PeerView | undefined): Cell {
 
 function actionsOf(peer: PeerView | undefined): readonly Action[] {
   if (peer === undefined || peer.stage === 'normal') return [];
-  return [{ label: 'Release', method: 'sentinel.release', input: { node: peer.aid }, confirm: `Lift Sentinel's restrictions on ${peer.name}, on all nodes?` }];
+  return [
+    {
+      label: 'Release',
+      method: 'sentinel.release',
+      input: { node: peer.aid },
+      confirm: `Lift Sentinel's restrictions on ${peer.name}, on all nodes?`,
+    },
+  ];
 }

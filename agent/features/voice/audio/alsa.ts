@@ -17,7 +17,11 @@ export async function record(device: string, onFrame: (frame: Int16Array) => voi
   const child = spawn('arecord', [`--device=${device}`, ...RECORDING], { signal, killSignal: 'SIGKILL' });
   let rest = Buffer.alloc(0);
   child.stdout.on('data', (chunk: Buffer) => {
-    for (rest = Buffer.concat([rest, chunk]); rest.length >= FRAME_BYTES && !signal.aborted; rest = rest.subarray(FRAME_BYTES))
+    for (
+      rest = Buffer.concat([rest, chunk]);
+      rest.length >= FRAME_BYTES && !signal.aborted;
+      rest = rest.subarray(FRAME_BYTES)
+    )
       onFrame(fromBytes(rest.subarray(0, FRAME_BYTES)));
   });
   await ended(child, `the microphone "${device}"`, signal);
@@ -31,7 +35,10 @@ export async function play(device: string, samples: Int16Array, signal: AbortSig
   // If aplay fails, its exit says why.
   child.stdin.on('error', () => undefined).end(toBytes(samples));
   // With a sound server or Bluetooth, aplay can end before the sound does.
-  await Promise.all([ended(child, `the speaker "${device}"`, signal), delay(durationMs(samples), undefined, { signal }).catch(() => undefined)]);
+  await Promise.all([
+    ended(child, `the speaker "${device}"`, signal),
+    delay(durationMs(samples), undefined, { signal }).catch(() => undefined),
+  ]);
 }
 
 function ended(child: ChildProcessWithoutNullStreams, what: string, signal: AbortSignal): Promise<void> {
@@ -40,7 +47,11 @@ function ended(child: ChildProcessWithoutNullStreams, what: string, signal: Abor
   return new Promise((resolve, reject) => {
     child.on('error', () => {
       if (!signal.aborted)
-        reject(new Fault(errors['RN-VOICE-005'], `${what} needs ${child.spawnfile}, which is not installed`, { next: 'Run `sudo robonet voice setup`.' }));
+        reject(
+          new Fault(errors['RN-VOICE-005'], `${what} needs ${child.spawnfile}, which is not installed`, {
+            next: 'Run `sudo robonet voice setup`.',
+          }),
+        );
     });
     child.on('close', (code) => {
       const why = log

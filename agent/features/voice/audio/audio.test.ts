@@ -33,13 +33,19 @@ test('an inverted second channel does not cancel the first', () => {
 });
 
 test('frequencies above 8 kHz are removed, not folded back', () => {
-  expect(levelOf(decodeWav(sox(['-n', '-r', '48000', '-b', '16', '-t', 'wav', '-', 'synth', '0.3', 'sine', '12000'])).value)).toBeLessThan(300);
+  expect(
+    levelOf(decodeWav(sox(['-n', '-r', '48000', '-b', '16', '-t', 'wav', '-', 'synth', '0.3', 'sine', '12000'])).value),
+  ).toBeLessThan(300);
 });
 
 test('an unusable file gets its reason', () => {
   const file = encodeWav(original);
   const adpcm = sox([...RAW, '-', '-t', 'wav', '-e', 'ima-adpcm', '-'], toBytes(original));
-  expect([Buffer.alloc(0), Buffer.from('ID3 music'), file.subarray(0, 30), file.subarray(0, 1_044), adpcm].map((bytes) => decodeWav(bytes).problem)).toEqual([
+  expect(
+    [Buffer.alloc(0), Buffer.from('ID3 music'), file.subarray(0, 30), file.subarray(0, 1_044), adpcm].map(
+      (bytes) => decodeWav(bytes).problem,
+    ),
+  ).toEqual([
     'it is empty',
     'it is not a WAV file',
     'it is truncated: it ends before its audio begins',
@@ -73,7 +79,9 @@ test('silence, steady noise and clicks are not speech; a very quiet voice is', (
 });
 
 test('speech beyond the limit is not kept', () => {
-  expect(utterancesOf(withNoise(new Array(30).fill(sine(400)), 300, 30, 'seed'), 2_000)).toEqual([{ kind: 'too-long' }]);
+  expect(utterancesOf(withNoise(new Array(30).fill(sine(400)), 300, 30, 'seed'), 2_000)).toEqual([
+    { kind: 'too-long' },
+  ]);
 });
 
 test('denoising lowers the noise and keeps the signal', () => {
@@ -84,7 +92,9 @@ test('denoising lowers the noise and keeps the signal', () => {
 });
 
 test('on a busy machine, late echo is not taken for speech, and a slow tone hides none', () => {
-  const hidden = (guard) => Array.from({ length: 200 }, () => guard.threshold(silence(20))).filter((threshold) => threshold !== undefined).length * 20;
+  const hidden = (guard) =>
+    Array.from({ length: 200 }, () => guard.threshold(silence(20))).filter((threshold) => threshold !== undefined)
+      .length * 20;
   const guard = new EchoGuard();
   guard.start(sine(2_000));
   guard.end('finished');

@@ -11,13 +11,18 @@ const COSINES = Float64Array.from({ length: SIZE }, (_, index) => Math.cos((2 * 
 
 export function denoise(samples: Int16Array): Float64Array {
   const frames = Array.from({ length: Math.max(0, Math.floor((samples.length - SIZE) / HOP) + 1) }, (_, index) => {
-    const [real, imaginary] = [WINDOW.map((weight, at) => weight * (samples[index * HOP + at] ?? 0)), new Float64Array(SIZE)];
+    const [real, imaginary] = [
+      WINDOW.map((weight, at) => weight * (samples[index * HOP + at] ?? 0)),
+      new Float64Array(SIZE),
+    ];
     fft(real, imaginary);
     const power = real.map((value, bin) => value ** 2 + (imaginary[bin] ?? 0) ** 2);
     return { real, imaginary, power, energy: power.reduce((sum, value) => sum + value) };
   });
   const quiet = frames.toSorted((a, b) => a.energy - b.energy).slice(0, Math.ceil(frames.length * QUIET_SHARE));
-  const noise = new Float64Array(SIZE).map((_, bin) => 1 + quiet.reduce((sum, { power }) => sum + (power[bin] ?? 0), 0) / quiet.length);
+  const noise = new Float64Array(SIZE).map(
+    (_, bin) => 1 + quiet.reduce((sum, { power }) => sum + (power[bin] ?? 0), 0) / quiet.length,
+  );
   const previous = new Float64Array(SIZE);
   const output = new Float64Array(samples.length);
   for (const [index, { real, imaginary, power }] of frames.entries()) {
@@ -31,7 +36,8 @@ export function denoise(samples: Int16Array): Float64Array {
     }
     // Swapping the parts inverts the transform.
     fft(imaginary, real);
-    for (let at = 0; at < SIZE; at++) output[index * HOP + at] = (output[index * HOP + at] ?? 0) + ((real[at] ?? 0) * (WINDOW[at] ?? 0)) / (2 * SIZE);
+    for (let at = 0; at < SIZE; at++)
+      output[index * HOP + at] = (output[index * HOP + at] ?? 0) + ((real[at] ?? 0) * (WINDOW[at] ?? 0)) / (2 * SIZE);
   }
   return output;
 }
@@ -41,7 +47,8 @@ function fft(real: Float64Array, imaginary: Float64Array): void {
     let bit = SIZE >> 1;
     for (; reversed & bit; bit >>= 1) reversed ^= bit;
     reversed ^= bit;
-    if (index < reversed) for (const part of [real, imaginary]) [part[index], part[reversed]] = [part[reversed] ?? 0, part[index] ?? 0];
+    if (index < reversed)
+      for (const part of [real, imaginary]) [part[index], part[reversed]] = [part[reversed] ?? 0, part[index] ?? 0];
   }
   for (let half = 1; half < SIZE; half *= 2)
     for (let offset = 0; offset < half; offset++) {

@@ -29,7 +29,11 @@ export class EchoGuard {
 
   /** After an interruption the user is speaking, so there is no tail and no measurement. */
   end(how: 'finished' | 'tone' | 'interrupted'): void {
-    this.#framesLeft = { finished: this.#framesDue + TAIL_FRAMES, tone: Math.min(this.#framesLeft, this.#framesDue + TAIL_FRAMES / 3), interrupted: 0 }[how];
+    this.#framesLeft = {
+      finished: this.#framesDue + TAIL_FRAMES,
+      tone: Math.min(this.#framesLeft, this.#framesDue + TAIL_FRAMES / 3),
+      interrupted: 0,
+    }[how];
     this.#measures = how === 'finished';
   }
 

@@ -78,7 +78,9 @@ export function utterancesOf(samples: Int16Array, pauseMs: number): Utterance[] 
     samples.subarray(index * FRAME_SAMPLES, (index + 1) * FRAME_SAMPLES),
   );
   const endpointer = new Endpointer(new Array<number>(NOISE_WINDOW_FRAMES).fill(backgroundOf(frames.map(levelOf))));
-  return [...frames.map((frame) => endpointer.push(frame, pauseMs)), endpointer.finish()].filter((utterance) => utterance !== undefined);
+  return [...frames.map((frame) => endpointer.push(frame, pauseMs)), endpointer.finish()].filter(
+    (utterance) => utterance !== undefined,
+  );
 }
 
 function backgroundOf(levels: readonly number[]): number {

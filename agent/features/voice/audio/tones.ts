@@ -19,6 +19,9 @@ export function tone(name: ToneName): Int16Array {
   const [noteMs, ...frequencies] = TONES[name];
   const length = noteMs * SAMPLES_PER_MS;
   const note = (frequency: number): Int16Array =>
-    new Int16Array(length).map((_, at) => LEVEL * Math.sqrt(Math.sin((Math.PI * at) / length)) * Math.sin((2 * Math.PI * frequency * at) / SAMPLE_RATE));
+    new Int16Array(length).map(
+      (_, at) =>
+        LEVEL * Math.sqrt(Math.sin((Math.PI * at) / length)) * Math.sin((2 * Math.PI * frequency * at) / SAMPLE_RATE),
+    );
   return concatenate(frequencies.flatMap((frequency) => [note(frequency), new Int16Array(30 * SAMPLES_PER_MS)]));
 }

@@ -49,7 +49,9 @@ export function decodeWav(bytes: Uint8Array): Parsed<Int16Array> {
     } else if (tag(at) === 'data') {
       if (format === undefined) return problem('it does not state its format');
       if (length === 0 || length >= UNKNOWN_LENGTH_MIN) return decodeSamples(file.subarray(at + 8), format);
-      return body.length < length ? problem(`it is truncated: ${body.length} of ${length} bytes of audio are there`) : decodeSamples(body, format);
+      return body.length < length
+        ? problem(`it is truncated: ${body.length} of ${length} bytes of audio are there`)
+        : decodeSamples(body, format);
     }
     at += 8 + length + (length % 2);
   }
@@ -63,11 +65,14 @@ export function decodeSamples(data: Buffer, { encoding, rate, channels, bits }: 
   if (channels < 1 || channels > 32) return problem(`it has ${channels} channels; 1 to 32 are supported`);
   const width = bits / 8;
   const frames = Math.floor(data.length / (width * channels));
-  if (frames / rate > VOICE_LIMITS.fileSecondsMax) return problem(`it is longer than ${VOICE_LIMITS.fileSecondsMax} seconds`);
+  if (frames / rate > VOICE_LIMITS.fileSecondsMax)
+    return problem(`it is longer than ${VOICE_LIMITS.fileSecondsMax} seconds`);
   // The loudest channel is used: a mix would cancel out where one channel is inverted.
   let [loudest, energyMax] = [new Float32Array(0), -1];
   for (let channel = 0; channel < channels; channel++) {
-    const samples = new Float32Array(frames).map((_, frame) => Math.max(-1, Math.min(1, read(data, (frame * channels + channel) * width) || 0)));
+    const samples = new Float32Array(frames).map((_, frame) =>
+      Math.max(-1, Math.min(1, read(data, (frame * channels + channel) * width) || 0)),
+    );
     const energy = samples.reduce((sum, value) => sum + value * value, 0);
     if (energy > energyMax) [loudest, energyMax] = [samples, energy];
   }

@@ -20,7 +20,13 @@ const APPROVAL_WAIT_MS = 1_500;
 const POLL_MS = 100;
 
 export type Action =
-  | { readonly kind: 'sentence'; readonly sentence: string; readonly plan: string; readonly verbs: readonly string[]; readonly targets: readonly string[] }
+  | {
+      readonly kind: 'sentence';
+      readonly sentence: string;
+      readonly plan: string;
+      readonly verbs: readonly string[];
+      readonly targets: readonly string[];
+    }
   | { readonly kind: 'acknowledge'; readonly alert: string }
   | { readonly kind: 'request'; readonly request: string; readonly approves: boolean }
   | { readonly kind: 'step'; readonly run: string; readonly step: string; readonly approves: boolean };
@@ -31,7 +37,12 @@ export interface Applied {
   readonly request?: string;
 }
 
-export async function applyAction(action: Action, invocation: Invocation, context: VerbContext, messages: Messages): Promise<Applied> {
+export async function applyAction(
+  action: Action,
+  invocation: Invocation,
+  context: VerbContext,
+  messages: Messages,
+): Promise<Applied> {
   const client = clientFor(invocation);
   const { signal } = context;
   switch (action.kind) {
@@ -39,13 +50,25 @@ export async function applyAction(action: Action, invocation: Invocation, contex
       await client.call('alerts.acknowledge', { alert: action.alert }, { signal });
       return { parts: [messages.acknowledged] };
     case 'step':
-      await client.call('workflows.approve', { run: action.run, step: action.step, approved: action.approves }, { signal });
+      await client.call(
+        'workflows.approve',
+        { run: action.run, step: action.step, approved: action.approves },
+        { signal },
+      );
       return { parts: [action.approves ? messages.approved : messages.denied] };
     case 'request': {
       const discard = { write: () => true };
       const output = new Output(discard, discard, { json: false, quiet: true, verbose: false, colour: false }, {});
-      const options = { socket: invocation.text('socket'), context: invocation.text('context'), reason: 'by voice or switch' };
-      await answerRequest(new Invocation([action.request], options, invocation.env), { ...context, output }, action.approves);
+      const options = {
+        socket: invocation.text('socket'),
+        context: invocation.text('context'),
+        reason: 'by voice or switch',
+      };
+      await answerRequest(
+        new Invocation([action.request], options, invocation.env),
+        { ...context, output },
+        action.approves,
+      );
       return { parts: [action.approves ? messages.approved : messages.denied] };
     }
     case 'sentence':
@@ -59,9 +82,18 @@ export function progressOf(view: CommandView, messages: Messages): Part[] {
   return view.phase === 'done' ? [messages.done] : [messages.failed, inEnglish(failureWords(view))];
 }
 
-async function runSentence(action: Extract<Action, { kind: 'sentence' }>, invocation: Invocation, context: VerbContext, messages: Messages): Promise<Applied> {
+async function runSentence(
+  action: Extract<Action, { kind: 'sentence' }>,
+  invocation: Invocation,
+  context: VerbContext,
+  messages: Messages,
+): Promise<Applied> {
   const client = clientFor(invocation);
-  const { request, answer } = await client.call('language.run', { sentence: action.sentence, confirm: action.plan }, { signal: context.signal, timeoutMs: 0 });
+  const { request, answer } = await client.call(
+    'language.run',
+    { sentence: action.sentence, confirm: action.plan },
+    { signal: context.signal, timeoutMs: 0 },
+  );
   if (request === null) return { parts: [inEnglish(answer)] };
   const admin = await currentAdmin(client, context);
   if (admin !== null) await sign(client, admin, 'confirm', request, (order) => wasReadBack(order, action));

@@ -56,7 +56,11 @@ function watchDevice(path: string, press: () => void, events: ButtonEvents): () 
     try {
       const length = readSync(file, buffer);
       for (let at = 0; at + EVENT.bytes <= length; at += EVENT.bytes)
-        if (buffer.readUInt16LE(at + EVENT.typeAt) === EVENT.key && buffer.readInt32LE(at + EVENT.valueAt) === EVENT.pressed) press();
+        if (
+          buffer.readUInt16LE(at + EVENT.typeAt) === EVENT.key &&
+          buffer.readInt32LE(at + EVENT.valueAt) === EVENT.pressed
+        )
+          press();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') events.onError(failure(error));
     }

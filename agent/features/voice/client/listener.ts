@@ -55,7 +55,8 @@ export class Listener {
     this.#session = new Session(invocation, context, surroundings, {
       say: (reply) => {
         const { fault } = this.#session;
-        if (reply.kind === 'error' && fault !== undefined) context.output.note(printable(`${fault.message}. ${fault.next}`));
+        if (reply.kind === 'error' && fault !== undefined)
+          context.output.note(printable(`${fault.message}. ${fault.next}`));
         this.#misses = reply.kind === 'not-understood' ? this.#misses + 1 : 0;
         this.#isAwake = this.#misses > 0 && this.#misses < MISSES_MAX;
         this.#speaker.speak(this.#session.audioOf(reply));
@@ -71,7 +72,10 @@ export class Listener {
   async run(): Promise<void> {
     const { signal } = this.#context;
     signal.addEventListener('abort', () => this.#ended.resolve(undefined));
-    const releaseButton = watchButton(this.#invocation.text('button'), { onPress: () => this.#onPress(), onError: this.#ended.reject });
+    const releaseButton = watchButton(this.#invocation.text('button'), {
+      onPress: () => this.#onPress(),
+      onError: this.#ended.reject,
+    });
     const timer = setInterval(() => this.#onTick(), TICK_MS);
     try {
       if (!this.#invocation.flag('pushToTalk')) this.#openMicrophone();
@@ -89,7 +93,11 @@ export class Listener {
   #openMicrophone(): void {
     if (this.#microphone !== undefined) return;
     this.#microphone = new AbortController();
-    record(this.#invocation.text('microphone') ?? 'default', (frame) => this.#onFrame(frame), this.#microphone.signal).catch(this.#ended.reject);
+    record(
+      this.#invocation.text('microphone') ?? 'default',
+      (frame) => this.#onFrame(frame),
+      this.#microphone.signal,
+    ).catch(this.#ended.reject);
     this.#show('microphone-on');
   }
 
@@ -157,8 +165,14 @@ export class Listener {
     const { pages, last } = this.#session.state;
     const isRecent = performance.now() - this.#promptedAt < settings.timeLimitMs;
     // Any short sound can pass for one of these words, so they count only if there is something to say.
-    const followUps = (['more', 'repeat'] as const).filter((command) => isRecent && (command === 'more' ? pages.length > 0 : last !== null));
-    const heard = await this.#session.recognize(utterance.samples, phrasebook.wakeGrammar(followUps), this.#wasUnavailable);
+    const followUps = (['more', 'repeat'] as const).filter(
+      (command) => isRecent && (command === 'more' ? pages.length > 0 : last !== null),
+    );
+    const heard = await this.#session.recognize(
+      utterance.samples,
+      phrasebook.wakeGrammar(followUps),
+      this.#wasUnavailable,
+    );
     this.#wasUnavailable = heard === undefined;
     if (heard === undefined) return;
     const { wake } = CONFIDENCE_LIMITS[settings.strictness];
@@ -166,7 +180,8 @@ export class Listener {
     if (text === undefined) {
       const command = phrasebook.requestsIn(heard.text)[0]?.command;
       if (heard.confidence >= wake && followUps.some((one) => one === command)) await this.#session.accept(heard);
-    } else if (heard.prefixConfidence >= wake) await (text === '' ? this.#wake() : this.#session.accept({ ...heard, text }));
+    } else if (heard.prefixConfidence >= wake)
+      await (text === '' ? this.#wake() : this.#session.accept({ ...heard, text }));
   }
 
   /** Only control words and choices can interrupt. The challenge words cannot, so the speaker's own sound never confirms a change. */
@@ -174,9 +189,14 @@ export class Listener {
     const { phrasebook, settings } = this.#session.surroundings;
     const { pending, pages } = this.#session.state;
     const grammar = phrasebook.interruptionGrammar(pending?.kind === 'choice', pages.length > 0);
-    const heard = utterance?.kind === 'speech' ? await this.#session.recognize(utterance.samples, grammar, true) : undefined;
+    const heard =
+      utterance?.kind === 'speech' ? await this.#session.recognize(utterance.samples, grammar, true) : undefined;
     // An engine without a grammar can return anything.
-    if (heard !== undefined && heard.confidence >= CONFIDENCE_LIMITS[settings.strictness].unclear && grammar.templates.includes(cleaned(heard.text)))
+    if (
+      heard !== undefined &&
+      heard.confidence >= CONFIDENCE_LIMITS[settings.strictness].unclear &&
+      grammar.templates.includes(cleaned(heard.text))
+    )
       return this.#session.accept(heard);
     this.#speaker.echo.falseAlarm();
     this.#speaker.resume();
@@ -187,7 +207,8 @@ export class Listener {
     if (this.#speaker.isBusy) this.#promptedAt = now;
     if (this.#speaker.isBusy || this.#backlog > 0) return;
     if (this.#isAddressed) {
-      if (this.#endpointer.isInUtterance || now - this.#promptedAt < this.#session.surroundings.settings.timeLimitMs) return;
+      if (this.#endpointer.isInUtterance || now - this.#promptedAt < this.#session.surroundings.settings.timeLimitMs)
+        return;
       this.#isAwake = false;
       return this.#enqueue(() => this.#session.dispatch({ type: 'timeout' }));
     }

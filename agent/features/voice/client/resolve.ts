@@ -11,7 +11,10 @@ import { inEnglish, type Part } from '../dialogue/reply.ts';
 import { paginate, rowText, type Summary, summarizeStatus } from '../dialogue/summaries.ts';
 import type { Action } from './actions.ts';
 
-export type Resolution = (Exclude<Outcome<Action>, { type: 'change' }> | { readonly type: 'change'; readonly change: Change<Action> }) & {
+export type Resolution = (
+  | Exclude<Outcome<Action>, { type: 'change' }>
+  | { readonly type: 'change'; readonly change: Change<Action> }
+) & {
   /** The id that `robonet do` gives the same request. */
   readonly plan?: string;
   /** What the next request may correct. */
@@ -29,13 +32,22 @@ interface Item {
 export function sentenceOf(request: Request): string | undefined {
   if (request.command === 'sentence') return request.text;
   const { sentence } = COMMANDS[request.command];
-  return sentence === undefined ? undefined : `${sentence} ${(request.node ?? ALL_NODES) === ALL_NODES ? 'all nodes' : request.node}`;
+  return sentence === undefined
+    ? undefined
+    : `${sentence} ${(request.node ?? ALL_NODES) === ALL_NODES ? 'all nodes' : request.node}`;
 }
 
-export async function resolve(request: Request, client: AgentClient, language: Language, signal: AbortSignal, previous?: string): Promise<Resolution> {
+export async function resolve(
+  request: Request,
+  client: AgentClient,
+  language: Language,
+  signal: AbortSignal,
+  previous?: string,
+): Promise<Resolution> {
   const messages = MESSAGES[language];
   const sentence = sentenceOf(request);
-  if (sentence !== undefined || request.command === 'sentence') return resolveSentence(sentence ?? '', request, client, language, signal, previous);
+  if (sentence !== undefined || request.command === 'sentence')
+    return resolveSentence(sentence ?? '', request, client, language, signal, previous);
   const { command, item } = request;
   switch (command) {
     case 'alerts': {
@@ -54,12 +66,22 @@ export async function resolve(request: Request, client: AgentClient, language: L
     }
     case 'acknowledge': {
       const alerts = (await firingAlerts(client, signal)).filter(({ acknowledgedBy }) => acknowledgedBy === null);
-      const items = alerts.map(({ id, summary }): Item => ({ id, label: summary, action: { kind: 'acknowledge', alert: id } }));
+      const items = alerts.map(({ id, summary }): Item => ({
+        id,
+        label: summary,
+        action: { kind: 'acknowledge', alert: id },
+      }));
       return pick(items, command, item?.id, messages.nothingToAcknowledge, language);
     }
     case 'approve':
     case 'deny':
-      return pick(await waitingItems(client, command === 'approve', signal), command, item?.id, messages.requests(0), language);
+      return pick(
+        await waitingItems(client, command === 'approve', signal),
+        command,
+        item?.id,
+        messages.requests(0),
+        language,
+      );
     case 'privacy': {
       const { recognizers, server } = await client.call('voice.audit', {}, { signal });
       return answer({ parts: [messages.privacy(recognizers, server, VOICE_LIMITS.auditRecordsMax)], pages: [] });
@@ -77,13 +99,26 @@ async function resolveSentence(
   signal: AbortSignal,
   previous?: string,
 ): Promise<Resolution> {
-  const plan = await client.call('language.plan', { sentence: said, previous: request.command === 'sentence' ? previous : undefined }, { signal });
-  if (plan.kind === 'refusal') return { type: 'reply', reply: { kind: 'not-understood', parts: [inEnglish(plan.message)] } };
-  if (plan.kind === 'choices') return { type: 'choices', choices: plan.choices.map((text) => ({ command: 'sentence', text })) };
+  const plan = await client.call(
+    'language.plan',
+    { sentence: said, previous: request.command === 'sentence' ? previous : undefined },
+    { signal },
+  );
+  if (plan.kind === 'refusal')
+    return { type: 'reply', reply: { kind: 'not-understood', parts: [inEnglish(plan.message)] } };
+  if (plan.kind === 'choices')
+    return { type: 'choices', choices: plan.choices.map((text) => ({ command: 'sentence', text })) };
   const sentence = plan.sentence ?? said;
   if (!plan.needsConfirmation) {
     const result = await client.call('language.run', { sentence }, { signal, timeoutMs: 0 });
-    return { ...answer({ parts: [inEnglish(result.answer)], pages: paginate(result.rows.map((row) => inEnglish(rowText(row)))) }), plan: plan.id, sentence };
+    return {
+      ...answer({
+        parts: [inEnglish(result.answer)],
+        pages: paginate(result.rows.map((row) => inEnglish(rowText(row)))),
+      }),
+      plan: plan.id,
+      sentence,
+    };
   }
   const isOfAll =
     plan.steps.some((step) => step.kind === 'query' && step.on.length + step.needs.length === 0) &&
@@ -94,9 +129,16 @@ async function resolveSentence(
   const targets = [self, ...nodes].filter(({ name }) => plan.targets.includes(name)).map(({ aid }) => aid);
   const verbs = plan.steps.flatMap((step) => (step.kind === 'act' ? step.action : []));
   const readBack: Part =
-    request.command === 'sentence' ? inEnglish(plan.summary) : MESSAGES[language].readBack(capitalized(labelOf(request.command, language)), plan.targets);
+    request.command === 'sentence'
+      ? inEnglish(plan.summary)
+      : MESSAGES[language].readBack(capitalized(labelOf(request.command, language)), plan.targets);
   const action = { kind: 'sentence', sentence, plan: plan.id, verbs, targets } as const;
-  return { type: 'change', change: { readBack: [readBack], description: plan.summary, action }, plan: plan.id, sentence };
+  return {
+    type: 'change',
+    change: { readBack: [readBack], description: plan.summary, action },
+    plan: plan.id,
+    sentence,
+  };
 }
 
 async function firingAlerts(client: AgentClient, signal: AbortSignal): Promise<AlertView[]> {
@@ -106,11 +148,18 @@ async function firingAlerts(client: AgentClient, signal: AbortSignal): Promise<A
 
 /** High-risk requests and workflow steps that wait for a person. */
 async function waitingItems(client: AgentClient, approves: boolean, signal: AbortSignal): Promise<Item[]> {
-  const [{ approvals }, steps] = await Promise.all([client.call('status', {}, { signal }), client.call('workflows.approvals', {}, { signal })]);
+  const [{ approvals }, steps] = await Promise.all([
+    client.call('status', {}, { signal }),
+    client.call('workflows.approvals', {}, { signal }),
+  ]);
   return [
     ...approvals
       .filter(({ phase }) => phase === 'open')
-      .map(({ id, what, by }): Item => ({ id, label: `${what}, asked by ${by.name}`, action: { kind: 'request', request: id, approves } })),
+      .map(({ id, what, by }): Item => ({
+        id,
+        label: `${what}, asked by ${by.name}`,
+        action: { kind: 'request', request: id, approves },
+      })),
     ...steps.map(({ run, step, workflow, message }): Item => ({
       id: `${run}/${step}`,
       label: `${workflow}: ${message}`,
@@ -119,12 +168,22 @@ async function waitingItems(client: AgentClient, approves: boolean, signal: Abor
   ];
 }
 
-function pick(items: readonly Item[], command: CommandName, chosen: string | undefined, none: string, language: Language): Resolution {
+function pick(
+  items: readonly Item[],
+  command: CommandName,
+  chosen: string | undefined,
+  none: string,
+  language: Language,
+): Resolution {
   const [item, ...others] = items.filter(({ id }) => id === (chosen ?? id));
   if (item === undefined) return answer({ parts: [none], pages: [] });
-  if (others.length > 0) return { type: 'choices', choices: items.map(({ id, label }) => ({ command, item: { id, label } })) };
+  if (others.length > 0)
+    return { type: 'choices', choices: items.map(({ id, label }) => ({ command, item: { id, label } })) };
   const readBack = [`${capitalized(labelOf(command, language))}:`, inEnglish(item.label)];
-  return { type: 'change', change: { readBack, description: `${capitalized(command)}: ${item.label}`, action: item.action } };
+  return {
+    type: 'change',
+    change: { readBack, description: `${capitalized(command)}: ${item.label}`, action: item.action },
+  };
 }
 
 function listing(heading: string, items: readonly string[]): Resolution {

@@ -17,7 +17,9 @@ export interface SavedDialogue {
 /** A missing or damaged file begins a new dialogue. */
 export function loadDialogue(env: Environment, name: string): SavedDialogue | undefined {
   try {
-    const saved = JSON.parse(asInvokingUser(env, (folder) => readFileSync(fileOf(folder, name), 'utf8'))) as SavedDialogue & { version: unknown };
+    const saved = JSON.parse(
+      asInvokingUser(env, (folder) => readFileSync(fileOf(folder, name), 'utf8')),
+    ) as SavedDialogue & { version: unknown };
     return saved.version === VERSION ? saved : undefined;
   } catch {
     return undefined;

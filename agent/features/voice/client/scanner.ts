@@ -30,7 +30,10 @@ export class Scanner {
     this.#isAudible = !invocation.flag('silent');
     this.#speaker = new Speaker(invocation.text('speaker') ?? 'default', {
       onError: (error) => {
-        if (this.#isAudible) context.output.note(printable(`Continuing with captions only: ${error instanceof Error ? error.message : error}`));
+        if (this.#isAudible)
+          context.output.note(
+            printable(`Continuing with captions only: ${error instanceof Error ? error.message : error}`),
+          );
         this.#isAudible = false;
       },
     });
@@ -68,7 +71,11 @@ export class Scanner {
     const { settings, phrasebook, nodes } = session.surroundings;
     const exit: MenuItem = { label: session.messages.exit, open: () => [] };
     const back: MenuItem = { label: session.messages.back, open: () => [] };
-    const top = menuFor(session.state, { settings, phrasebook, isGuest: this.#invocation.flag('guest'), usesSwitch: true }, nodes);
+    const top = menuFor(
+      session.state,
+      { settings, phrasebook, isGuest: this.#invocation.flag('guest'), usesSwitch: true },
+      nodes,
+    );
     // With a button there may be no keyboard to start the program again.
     const path = [hasQuestion || this.#invocation.text('button') !== undefined ? top : [...top, exit]];
     for (;;) {
@@ -91,7 +98,9 @@ export class Scanner {
     this.#context.output.document('voice-state', { state: 'paused', item: null });
     this.#context.output.line(`(${this.#session.messages.pressToStart})`);
     while (!this.#signal.aborted && !(await Promise.race([pressed, this.#wait(POLL_MS)])))
-      await this.#session.announceNews(() => Promise.race([pressed, this.#speaker.untilSilent()]).then(() => undefined));
+      await this.#session.announceNews(() =>
+        Promise.race([pressed, this.#speaker.untilSilent()]).then(() => undefined),
+      );
     this.#speaker.stop();
     await this.#session.refresh();
   }
@@ -108,7 +117,9 @@ export class Scanner {
         if (output.interactive) output.raw(`${caption.slice(0, output.columns - 12)}  (${index + 1}/${items.length})`);
         else output.line(caption);
         if (this.#isAudible) this.#speaker.speak(this.#session.audioOf({ kind: 'answer', parts: [item.label] }));
-        const isPressed = await this.#pressedDuring(Promise.all([this.#speaker.untilSilent(), this.#wait(scanMs + (round + index === 0 ? DEBOUNCE_MS : 0))]));
+        const isPressed = await this.#pressedDuring(
+          Promise.all([this.#speaker.untilSilent(), this.#wait(scanMs + (round + index === 0 ? DEBOUNCE_MS : 0))]),
+        );
         if (output.interactive) output.raw('\r\u001b[K');
         if (isPressed) return item;
       }

@@ -15,7 +15,15 @@ import type { Grammar } from '../common/grammar.ts';
 import type { UserSettings } from '../common/settings.ts';
 import { type CommandName, COMMANDS, WORDS } from '../dialogue/command-table.ts';
 import { chooseTranscript } from '../dialogue/free-speech.ts';
-import { CONFIDENCE_LIMITS, type Effect, type Event, INITIAL_STATE, requestLabel, type State, step } from '../dialogue/machine.ts';
+import {
+  CONFIDENCE_LIMITS,
+  type Effect,
+  type Event,
+  INITIAL_STATE,
+  requestLabel,
+  type State,
+  step,
+} from '../dialogue/machine.ts';
 import { MESSAGES, type Messages } from '../dialogue/messages.ts';
 import { Phrasebook } from '../dialogue/phrasebook.ts';
 import { captionOf, inEnglish, passagesOf, type Reply, speakable } from '../dialogue/reply.ts';
@@ -43,17 +51,27 @@ export interface FrontEnd {
 }
 
 export function userOf(invocation: Invocation): string {
-  return invocation.text('user') ?? (invocation.flag('guest') ? 'guest' : (invocation.env['SUDO_USER'] ?? account()?.username ?? 'owner'));
+  return (
+    invocation.text('user') ??
+    (invocation.flag('guest') ? 'guest' : (invocation.env['SUDO_USER'] ?? account()?.username ?? 'owner'))
+  );
 }
 
-export async function loadSurroundings(client: AgentClient, user: string, signal: AbortSignal, unsaved: Partial<UserSettings> = {}): Promise<Surroundings> {
+export async function loadSurroundings(
+  client: AgentClient,
+  user: string,
+  signal: AbortSignal,
+  unsaved: Partial<UserSettings> = {},
+): Promise<Surroundings> {
   const [saved, status, sentences] = await Promise.all([
     client.call('voice.settings', { user }, { signal }),
     client.call('status', {}, { signal }),
     client.call('language.grammar', {}, { signal }),
   ]);
   const settings = { ...saved, ...unsaved };
-  const members = [...status.nodes, status.self].toSorted((a, b) => (a.joinedAt ?? Number.MAX_VALUE) - (b.joinedAt ?? Number.MAX_VALUE));
+  const members = [...status.nodes, status.self].toSorted(
+    (a, b) => (a.joinedAt ?? Number.MAX_VALUE) - (b.joinedAt ?? Number.MAX_VALUE),
+  );
   const nodes = [...new Set(members.map(({ name }) => name))];
   return { settings, nodes, phrasebook: new Phrasebook(settings, nodes, sentences) };
 }
@@ -99,15 +117,27 @@ export class Session {
       if (kind === 'challenge') return this.dispatch({ type: 'heard', text: '', confidence: 0 });
       return this.announce({ kind: 'not-understood', parts: [this.messages.tooLong] });
     }
-    const grammar = kind === 'challenge' ? phrasebook.challengeGrammar() : kind === 'choice' ? phrasebook.choiceGrammar() : phrasebook.directGrammar();
+    const grammar =
+      kind === 'challenge'
+        ? phrasebook.challengeGrammar()
+        : kind === 'choice'
+          ? phrasebook.choiceGrammar()
+          : phrasebook.directGrammar();
     const heard = await this.recognize(utterance.samples, grammar);
-    if (heard !== undefined) await this.accept({ ...heard, text: phrasebook.afterWakePhrase(heard.text) || heard.text });
+    if (heard !== undefined)
+      await this.accept({ ...heard, text: phrasebook.afterWakePhrase(heard.text) || heard.text });
   }
 
   /** Undefined after a failure, which the user is told about unless `isQuiet`. */
   async recognize(samples: Int16Array, grammar: Grammar, isQuiet = false): Promise<Heard | undefined> {
     try {
-      return await recognizeSpeech(this.#client, samples, grammar, this.surroundings.settings.language, this.#context.signal);
+      return await recognizeSpeech(
+        this.#client,
+        samples,
+        grammar,
+        this.surroundings.settings.language,
+        this.#context.signal,
+      );
     } catch (error) {
       if (!isFault(error) || this.#context.signal.aborted) throw error;
       if (!isQuiet) this.#report(error, { kind: 'error', parts: [this.messages.unavailable] });
@@ -118,14 +148,22 @@ export class Session {
   async accept(decoded: Heard): Promise<void> {
     const { phrasebook, settings } = this.surroundings;
     const isQuestion = async (sentence: string): Promise<boolean> => {
-      const plan = await unlessFault(this.#client.call('language.plan', { sentence }, { signal: this.#context.signal }));
+      const plan = await unlessFault(
+        this.#client.call('language.plan', { sentence }, { signal: this.#context.signal }),
+      );
       return plan?.kind === 'plan' && !plan.needsConfirmation;
     };
-    const { doubted, ...chosen } = await chooseTranscript(decoded, { phrasebook, settings, isQuestion, doubted: this.state.doubted });
+    const { doubted, ...chosen } = await chooseTranscript(decoded, {
+      phrasebook,
+      settings,
+      isQuestion,
+      doubted: this.state.doubted,
+    });
     const heard = { ...decoded, ...chosen };
     this.state = { ...this.state, doubted };
     const isUnclear =
-      heard.confidence < CONFIDENCE_LIMITS[settings.strictness].unclear || (phrasebook.isDecoy(heard.text) && !phrasebook.isPersonalPhrase(heard.text));
+      heard.confidence < CONFIDENCE_LIMITS[settings.strictness].unclear ||
+      (phrasebook.isDecoy(heard.text) && !phrasebook.isPersonalPhrase(heard.text));
     this.#heard = isUnclear ? { ...heard, text: '' } : heard;
     this.#context.output.line(printable(`heard:  ${this.#heard.text || '(unclear)'}`));
     await this.dispatch({ type: 'heard', text: heard.text, confidence: heard.confidence });
@@ -135,7 +173,12 @@ export class Session {
 
   async dispatch(event: Event<Action>): Promise<void> {
     const { settings, phrasebook } = this.surroundings;
-    const context = { settings, phrasebook, isGuest: this.#invocation.flag('guest'), usesSwitch: this.#frontEnd.usesSwitch === true };
+    const context = {
+      settings,
+      phrasebook,
+      isGuest: this.#invocation.flag('guest'),
+      usesSwitch: this.#frontEnd.usesSwitch === true,
+    };
     const { state, effects } = step(this.state, event, context);
     this.state = state;
     try {
@@ -167,7 +210,10 @@ export class Session {
     // The claim expires if the user has begun a request meanwhile.
     if (claimed == null || isBusy()) return;
     const { severity, summary } = claimed.alert;
-    await this.dispatch({ type: 'reply', reply: { kind: severity, parts: [this.messages.severity[severity], inEnglish(summary)] } });
+    await this.dispatch({
+      type: 'reply',
+      reply: { kind: severity, parts: [this.messages.severity[severity], inEnglish(summary)] },
+    });
     await untilSpoken();
     await unlessFault(this.#client.call('voice.finish-alert', { claim: claimed.claim }, { signal }));
   }
@@ -177,15 +223,21 @@ export class Session {
     const { settings, nodes } = this.surroundings;
     const { output, signal } = this.#context;
     const { kind } = reply;
-    const tones = kind === 'error' || kind === 'notice' || kind === 'warning' || kind === 'critical' ? [tone(kind)] : [];
+    const tones =
+      kind === 'error' || kind === 'notice' || kind === 'warning' || kind === 'critical' ? [tone(kind)] : [];
     try {
       const speak = passagesOf(reply, settings.language).map((passage) =>
-        synthesizeSpeech(this.#client, { text: speakable(passage, nodes), language: passage.language, rate: settings.rate }, signal),
+        synthesizeSpeech(
+          this.#client,
+          { text: speakable(passage, nodes), language: passage.language, rate: settings.rate },
+          signal,
+        ),
       );
       return concatenate([...tones, ...(await Promise.all(speak))]);
     } catch (error) {
       if (!isFault(error)) throw error;
-      if (!this.#hasWarnedOfSilence && !signal.aborted) output.note(printable(`Answers are not spoken: ${error.message}. ${error.next}`));
+      if (!this.#hasWarnedOfSilence && !signal.aborted)
+        output.note(printable(`Answers are not spoken: ${error.message}. ${error.next}`));
       this.#hasWarnedOfSilence = true;
       return tones[0] ?? tone('listening');
     }
@@ -222,28 +274,47 @@ export class Session {
       }
       case 'audit': {
         if (isDryRun) return;
-        const attempt = { user: userOf(this.#invocation), change: effect.change.slice(0, 500), outcome: effect.outcome };
-        if ((await unlessFault(this.#client.call('voice.record', attempt, { signal, timeoutMs: WRITE_MS_MAX }))) === undefined)
-          output.note('This attempt may be missing from `robonet voice audit`: the mesh did not accept the record in time.');
+        const attempt = {
+          user: userOf(this.#invocation),
+          change: effect.change.slice(0, 500),
+          outcome: effect.outcome,
+        };
+        if (
+          (await unlessFault(this.#client.call('voice.record', attempt, { signal, timeoutMs: WRITE_MS_MAX }))) ===
+          undefined
+        )
+          output.note(
+            'This attempt may be missing from `robonet voice audit`: the mesh did not accept the record in time.',
+          );
       }
     }
   }
 
   async #adjust(command: CommandName): Promise<void> {
     const changes = COMMANDS[command].adjust?.(this.surroundings.settings) ?? {};
-    const input = { user: userOf(this.#invocation), changes: { ...this.#unsaved, ...changes }, dryRun: this.#invocation.flag('dryRun') };
-    const save = (): Promise<unknown> => this.#client.call('voice.configure', input, { signal: this.#context.signal, timeoutMs: WRITE_MS_MAX });
+    const input = {
+      user: userOf(this.#invocation),
+      changes: { ...this.#unsaved, ...changes },
+      dryRun: this.#invocation.flag('dryRun'),
+    };
+    const save = (): Promise<unknown> =>
+      this.#client.call('voice.configure', input, { signal: this.#context.signal, timeoutMs: WRITE_MS_MAX });
     const isSaved = !this.#invocation.flag('guest') && (await unlessFault(save())) !== undefined;
     this.#unsaved = isSaved && !input.dryRun ? {} : input.changes;
     await this.refresh();
     const { messages, state, surroundings } = this;
-    const said = [(changes.rate === undefined ? messages.settings : messages.rate)(surroundings.settings), ...(isSaved ? [] : [messages.notSaved])];
+    const said = [
+      (changes.rate === undefined ? messages.settings : messages.rate)(surroundings.settings),
+      ...(isSaved ? [] : [messages.notSaved]),
+    ];
     const again = changes.rate === undefined ? [] : (state.last?.parts ?? []);
     this.announce({ kind: state.pending === null ? 'answer' : 'question', parts: [...said, ...again] });
   }
 
   #newChallenge(): readonly string[] {
-    const pool = WORDS[this.surroundings.settings.language].challenge.filter((word) => !this.state.lastChallenge.includes(word));
+    const pool = WORDS[this.surroundings.settings.language].challenge.filter(
+      (word) => !this.state.lastChallenge.includes(word),
+    );
     return Array.from({ length: CHALLENGE_WORDS }).flatMap(() => pool.splice(randomInt(pool.length), 1));
   }
 

@@ -54,7 +54,9 @@ export class Speaker {
     this.#stop.abort();
     this.#stop = new AbortController();
     if (current === undefined) return;
-    this.#rest = current.samples.subarray(Math.max(0, performance.now() - current.startedAt - REWIND_MS) * SAMPLES_PER_MS);
+    this.#rest = current.samples.subarray(
+      Math.max(0, performance.now() - current.startedAt - REWIND_MS) * SAMPLES_PER_MS,
+    );
     this.echo.end('interrupted');
     if (current.isSpeech) this.#events.onSpeech?.('silent');
   }

@@ -15,14 +15,24 @@ import { type Speech, synthesize } from '../engines/synthesis.ts';
 
 export type Heard = Transcript & { readonly node: string };
 
-export async function recognizeSpeech(client: AgentClient, samples: Int16Array, grammar: Grammar, language: Language, signal: AbortSignal): Promise<Heard> {
+export async function recognizeSpeech(
+  client: AgentClient,
+  samples: Int16Array,
+  grammar: Grammar,
+  language: Language,
+  signal: AbortSignal,
+): Promise<Heard> {
   if ((await client.remote()) !== undefined) {
     if (hasPocketsphinx()) return { ...(await recognize(samples, grammar, language, signal)), node: 'this machine' };
     const { self } = await client.call('status', {}, { signal });
     if (self.access?.rights.receivesAudio !== true)
-      throw new Fault(errors['RN-VOICE-003'], `this machine has no speech engine, and ${self.name} is not allowed to receive audio`, {
-        next: allowAudio(self),
-      });
+      throw new Fault(
+        errors['RN-VOICE-003'],
+        `this machine has no speech engine, and ${self.name} is not allowed to receive audio`,
+        {
+          next: allowAudio(self),
+        },
+      );
   }
   // The grammar is too large for the input's header.
   const body = Readable.from([Buffer.from(`${JSON.stringify(grammar)}\n`), toBytes(samples)]);
@@ -31,7 +41,8 @@ export async function recognizeSpeech(client: AgentClient, samples: Int16Array, 
 
 export async function synthesizeSpeech(client: AgentClient, whole: Speech, signal: AbortSignal): Promise<Int16Array> {
   const speech = { ...whole, text: whole.text.slice(0, VOICE_LIMITS.spokenCharactersMax) };
-  if ((await client.remote()) !== undefined && process.platform === 'linux' && hasProgram('espeak-ng')) return synthesize(speech, signal);
+  if ((await client.remote()) !== undefined && process.platform === 'linux' && hasProgram('espeak-ng'))
+    return synthesize(speech, signal);
   const chunks: Uint8Array[] = [];
   for await (const chunk of client.stream('voice.synthesize', speech, { signal })) chunks.push(chunk);
   return fromBytes(Buffer.concat(chunks));

@@ -17,7 +17,12 @@ export const grammar = z.object({
   lists: z.record(z.string().regex(/^[a-z0-9]+$/), z.array(phrase.max(200)).min(1).max(2_000).readonly()),
   prefix: phrase.optional().describe('comes before any template, or alone'),
   unprefixed: z.array(phrase).max(50).readonly().optional().describe('phrases that need no prefix'),
-  words: z.array(phrase.max(40)).max(5_000).readonly().optional().describe('further words; with them, the speech is also decoded in free word order'),
+  words: z
+    .array(phrase.max(40))
+    .max(5_000)
+    .readonly()
+    .optional()
+    .describe('further words; with them, the speech is also decoded in free word order'),
 });
 export type Grammar = z.output<typeof grammar>;
 
@@ -50,7 +55,9 @@ export function toJsgf({ templates, lists, prefix, unprefixed = [] }: Grammar): 
 export function accepts({ templates, lists }: Grammar, text: string): boolean {
   const matches = (sequence: Sequence, rest: string): boolean =>
     expand(sequence).some(([first, ...others]) =>
-      typeof first === 'string' ? rest.startsWith(`${first} `) && matches(others, rest.slice(first.length + 1)) : rest === '',
+      typeof first === 'string'
+        ? rest.startsWith(`${first} `) && matches(others, rest.slice(first.length + 1))
+        : rest === '',
     );
   return templates.some((template) => matches(parse(template, lists), `${text} `));
 }
@@ -72,7 +79,9 @@ export function successorsOf({ templates, lists, prefix }: Grammar): Map<string,
   const lastWords = (sequence: Sequence, before: ReadonlySet<string>): ReadonlySet<string> =>
     sequence.reduce<ReadonlySet<string>>(
       (previous, part) =>
-        typeof part === 'string' ? part.split(' ').reduce(link, previous) : new Set(part.flatMap((choice) => [...lastWords(choice, previous)])),
+        typeof part === 'string'
+          ? part.split(' ').reduce(link, previous)
+          : new Set(part.flatMap((choice) => [...lastWords(choice, previous)])),
       before,
     );
   const start = lastWords(prefix === undefined ? [] : [prefix], new Set(['<s>']));
@@ -83,7 +92,9 @@ export function successorsOf({ templates, lists, prefix }: Grammar): Map<string,
 /** Equivalent sequences that each begin with a word or are empty. */
 function expand(sequence: Sequence): Sequence[] {
   const [first, ...rest] = sequence;
-  return first === undefined || typeof first === 'string' ? [sequence] : first.flatMap((choice) => expand([...choice, ...rest]));
+  return first === undefined || typeof first === 'string'
+    ? [sequence]
+    : first.flatMap((choice) => expand([...choice, ...rest]));
 }
 
 export function parse(template: string, lists: Grammar['lists']): Sequence {

@@ -1,2 +1,7 @@
 /** The smallest and largest value of each numeric user setting. Apart from the schemas, because every command loads them. */
-export const RANGES = { pauseMs: [300, 15_000], rate: [50, 200], timeLimitMs: [3_000, 600_000], scanMs: [300, 30_000] } as const;
+export const RANGES = {
+  pauseMs: [300, 15_000],
+  rate: [50, 200],
+  timeLimitMs: [3_000, 600_000],
+  scanMs: [300, 30_000],
+} as const;

@@ -9,12 +9,16 @@ export type Language = z.output<typeof language>;
 
 const within = ([min, max]: readonly [number, number]): z.ZodInt => z.int().min(min).max(max);
 
-export const userName = z.string().regex(/^[\p{L}\p{N}_][\p{L}\p{N}_.@ -]{0,63}$/u, { error: 'expected a name of at most 64 letters and digits' });
+export const userName = z
+  .string()
+  .regex(/^[\p{L}\p{N}_][\p{L}\p{N}_.@ -]{0,63}$/u, { error: 'expected a name of at most 64 letters and digits' });
 
 export const userSettings = z.object({
   language: language.describe('of recognition, answers and confirmations'),
   pauseMs: within(RANGES.pauseMs).describe('the silence that ends an utterance'),
-  strictness: z.enum(['lenient', 'normal', 'strict']).describe('how clear speech must be to be accepted without a question'),
+  strictness: z
+    .enum(['lenient', 'normal', 'strict'])
+    .describe('how clear speech must be to be accepted without a question'),
   rate: within(RANGES.rate).describe('of answers, in percent of the normal speed'),
   timeLimitMs: within(RANGES.timeLimitMs).describe('to begin an answer to a question'),
   scanMs: within(RANGES.scanMs).describe('for which `voice switch` offers each item'),
@@ -37,10 +41,15 @@ export const DEFAULT_SETTINGS: Omit<UserSettings, 'language'> = {
 const server = z.string().refine((text) => parseHostPort(text).kind === 'value', { error: 'expected HOST:PORT' });
 
 export const meshSettings = z.object({
-  language: language.default('en').describe('the language of users who have chosen none, and of phrases that their language lacks'),
+  language: language
+    .default('en')
+    .describe('the language of users who have chosen none, and of phrases that their language lacks'),
   sttServer: server.optional().describe('a Wyoming speech-to-text server such as Whisper, as HOST:PORT'),
   ttsServer: server.optional().describe('a Wyoming text-to-speech server such as Piper, as HOST:PORT'),
-  alertNodes: z.array(z.string()).default([]).describe('the nodes that each speak every alert; by default any one listening node does'),
+  alertNodes: z
+    .array(z.string())
+    .default([])
+    .describe('the nodes that each speak every alert; by default any one listening node does'),
   quietHours: z
     .string()
     .regex(/^([01]?\d|2[0-3]):[0-5]\d ?- ?([01]?\d|2[0-3]):[0-5]\d$/, { error: 'expected a range such as 22:00-07:00' })

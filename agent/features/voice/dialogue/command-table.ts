@@ -14,7 +14,8 @@ export interface Command extends Readonly<Record<Language, string>> {
 
 const RATE_STEP = 20;
 
-const clamp = (value: number, [min, max]: readonly [number, number]): number => Math.round(Math.max(min, Math.min(max, value)));
+const clamp = (value: number, [min, max]: readonly [number, number]): number =>
+  Math.round(Math.max(min, Math.min(max, value)));
 
 function patience(factor: number): NonNullable<Command['adjust']> {
   return ({ pauseMs, timeLimitMs, scanMs }) => ({
@@ -25,7 +26,11 @@ function patience(factor: number): NonNullable<Command['adjust']> {
 }
 
 const table = {
-  status: { group: 'mesh', en: 'status|mesh status|how is the mesh|is everything okay|is everything ok', es: 'estado|estado de la red|cómo está la red' },
+  status: {
+    group: 'mesh',
+    en: 'status|mesh status|how is the mesh|is everything okay|is everything ok',
+    es: 'estado|estado de la red|cómo está la red',
+  },
   alerts: { group: 'mesh', en: 'alerts|any alerts', es: 'alertas' },
   acknowledge: { group: 'approval', en: 'acknowledge|acknowledge alert|acknowledge the alert', es: 'reconocer alerta' },
   requests: { group: 'approval', en: 'requests|approvals|what is waiting', es: 'solicitudes' },
@@ -46,10 +51,25 @@ const table = {
 
   reboot: { group: 'change', en: 'reboot', es: 'reiniciar|reinicia', sentence: 'reboot' },
   shutdown: { group: 'change', en: 'shut down|shutdown|power off', es: 'apagar|apaga', sentence: 'shut down' },
-  update: { group: 'change', en: 'update packages|install updates', es: 'actualizar paquetes', sentence: 'update packages on' },
+  update: {
+    group: 'change',
+    en: 'update packages|install updates',
+    es: 'actualizar paquetes',
+    sentence: 'update packages on',
+  },
 
-  slower: { group: 'setting', en: 'slower|speak slower', es: 'más despacio', adjust: ({ rate }) => ({ rate: clamp(rate - RATE_STEP, RANGES.rate) }) },
-  faster: { group: 'setting', en: 'faster|speak faster', es: 'más rápido', adjust: ({ rate }) => ({ rate: clamp(rate + RATE_STEP, RANGES.rate) }) },
+  slower: {
+    group: 'setting',
+    en: 'slower|speak slower',
+    es: 'más despacio',
+    adjust: ({ rate }) => ({ rate: clamp(rate - RATE_STEP, RANGES.rate) }),
+  },
+  faster: {
+    group: 'setting',
+    en: 'faster|speak faster',
+    es: 'más rápido',
+    adjust: ({ rate }) => ({ rate: clamp(rate + RATE_STEP, RANGES.rate) }),
+  },
   moreTime: { group: 'setting', en: 'give me more time|wait longer', es: 'dame más tiempo', adjust: patience(1.5) },
   lessTime: { group: 'setting', en: 'give me less time', es: 'dame menos tiempo', adjust: patience(1 / 1.5) },
   lenient: {
@@ -64,7 +84,12 @@ const table = {
     es: 'sé más estricto',
     adjust: ({ strictness }) => ({ strictness: strictness === 'lenient' ? 'normal' : 'strict' }),
   },
-  language: { group: 'setting', en: 'speak Spanish', es: 'habla inglés', adjust: ({ language }) => ({ language: language === 'en' ? 'es' : 'en' }) },
+  language: {
+    group: 'setting',
+    en: 'speak Spanish',
+    es: 'habla inglés',
+    adjust: ({ language }) => ({ language: language === 'en' ? 'es' : 'en' }),
+  },
 
   more: { group: 'control', en: 'more|tell me more|details', es: 'más|detalles' },
   repeat: { group: 'control', en: 'repeat|say that again', es: 'repite|repetir' },
@@ -90,7 +115,11 @@ export function labelOf(name: CommandName, language: Language): string {
 export const ALL_NODES = '*';
 
 export type Request =
-  | { readonly command: CommandName; readonly node?: string; readonly item?: { readonly id: string; readonly label: string } }
+  | {
+      readonly command: CommandName;
+      readonly node?: string;
+      readonly item?: { readonly id: string; readonly label: string };
+    }
   /** Any other sentence of `robonet do`. */
   | { readonly command: 'sentence'; readonly text: string };
 
@@ -123,7 +152,8 @@ export const WORDS: Readonly<Record<Language, Words>> = {
     yes: ['yes', 'yeah'],
     no: ['no'],
     numbers: ['one', 'two', 'three'],
-    challenge: 'bravo charlie delta foxtrot hotel india november oscar romeo sierra tango uniform victor yankee zulu'.split(' '),
+    challenge:
+      'bravo charlie delta foxtrot hotel india november oscar romeo sierra tango uniform victor yankee zulu'.split(' '),
   },
   es: {
     wake: 'hola robo net',
@@ -136,6 +166,9 @@ export const WORDS: Readonly<Record<Language, Words>> = {
     yes: ['si'],
     no: ['no'],
     numbers: ['uno', 'dos', 'tres'],
-    challenge: 'antonio barcelona chocolate domingo enrique francia guitarra historia lorenzo mariposa naranja portugal ulises valencia zapato'.split(' '),
+    challenge:
+      'antonio barcelona chocolate domingo enrique francia guitarra historia lorenzo mariposa naranja portugal ulises valencia zapato'.split(
+        ' ',
+      ),
   },
 };

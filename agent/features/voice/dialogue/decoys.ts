@@ -43,7 +43,10 @@ export const DECOYS: Readonly<Record<Language, Decoys>> = {
   es: {
     negations: 'no | nunca | no quiero | no hay que',
     strays: 'quien',
-    talk: ['(apaga | enciende) la (luz | tele | radio)', '(hola | buenos dias | buenas noches | gracias | hasta luego | que hora es | cierra la puerta)'],
+    talk: [
+      '(apaga | enciende) la (luz | tele | radio)',
+      '(hola | buenos dias | buenas noches | gracias | hasta luego | que hora es | cierra la puerta)',
+    ],
     words: '',
   },
 };

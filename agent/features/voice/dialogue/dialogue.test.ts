@@ -11,11 +11,20 @@ import { captionOf, inEnglish, speakable } from './reply.ts';
 import { summarizeStatus } from './summaries.ts';
 
 const NODES = ['pi-attic', 'pi-kitchen', 'nas', 'shed', 'sled', 'rack07', 'rack-13', 'rack-30'];
-const SENTENCES = { templates: [{ template: 'restart {service} [on {node}]', changes: true }], lists: { service: ['nginx', 'home-assistant'] } };
+const SENTENCES = {
+  templates: [{ template: 'restart {service} [on {node}]', changes: true }],
+  lists: { service: ['nginx', 'home-assistant'] },
+};
 
 function contextOf(settings = {}, rest = {}) {
   const all = { ...DEFAULT_SETTINGS, language: 'en', ...settings };
-  return { settings: all, phrasebook: new Phrasebook(all, NODES, SENTENCES), isGuest: false, usesSwitch: false, ...rest };
+  return {
+    settings: all,
+    phrasebook: new Phrasebook(all, NODES, SENTENCES),
+    isGuest: false,
+    usesSwitch: false,
+    ...rest,
+  };
 }
 
 function run(events, context = contextOf()) {
@@ -25,12 +34,18 @@ function run(events, context = contextOf()) {
     state = next.state;
     return next.effects;
   });
-  const said = effects.filter(({ type }) => type === 'say').map(({ reply }) => captionOf(reply, context.settings.language));
+  const said = effects
+    .filter(({ type }) => type === 'say')
+    .map(({ reply }) => captionOf(reply, context.settings.language));
   return { state, said, done: effects.filter(({ type }) => type !== 'say') };
 }
 
 const heard = (text, confidence = 0.9) => ({ type: 'heard', text, confidence });
-const change = { type: 'change', change: { readBack: ['Reboot nas.'], description: 'reboot nas', action: 'ACTION' }, challenge: ['tango', 'oscar'] };
+const change = {
+  type: 'change',
+  change: { readBack: ['Reboot nas.'], description: 'reboot nas', action: 'ACTION' },
+  challenge: ['tango', 'oscar'],
+};
 const audit = (outcome) => ({ type: 'audit', change: 'reboot nas', outcome });
 
 describe('transcripts', () => {
@@ -59,20 +74,32 @@ describe('transcripts', () => {
 
   test.each(['en', 'es'])('every phrase in %s means its own command', (language) => {
     const own = contextOf({ language }).phrasebook;
-    for (const command of COMMAND_NAMES) for (const phrase of phrasesOf(command, language)) expect(own.requestsIn(phrase), phrase).toEqual([{ command }]);
+    for (const command of COMMAND_NAMES)
+      for (const phrase of phrasesOf(command, language)) expect(own.requestsIn(phrase), phrase).toEqual([{ command }]);
   });
 
   test('any node names and phrases give a valid grammar', () => {
-    const property = fc.property(fc.array(fc.string({ maxLength: 12 })), fc.string(), fc.string(), (names, phrase, text) => {
-      const book = new Phrasebook({ ...contextOf().settings, phrases: [{ phrase, meaning: 'status' }] }, names, SENTENCES);
-      expect(grammar.safeParse(book.wakeGrammar(['more', 'repeat'])).error).toBeUndefined();
-      expect(book.requestsIn(text).length).toBeLessThanOrEqual(3);
-    });
+    const property = fc.property(
+      fc.array(fc.string({ maxLength: 12 })),
+      fc.string(),
+      fc.string(),
+      (names, phrase, text) => {
+        const book = new Phrasebook(
+          { ...contextOf().settings, phrases: [{ phrase, meaning: 'status' }] },
+          names,
+          SENTENCES,
+        );
+        expect(grammar.safeParse(book.wakeGrammar(['more', 'repeat'])).error).toBeUndefined();
+        expect(book.requestsIn(text).length).toBeLessThanOrEqual(3);
+      },
+    );
     fc.assert(property, { seed: 1, numRuns: 40 });
   });
 
   test('the wake phrase is found in free text too', () => {
-    expect(['OK, RoboNet. Status.', 'okay robo net', 'okay then'].map((text) => phrasebook.afterWakePhrase(text))).toEqual(['Status.', '', undefined]);
+    expect(
+      ['OK, RoboNet. Status.', 'okay robo net', 'okay then'].map((text) => phrasebook.afterWakePhrase(text)),
+    ).toEqual(['Status.', '', undefined]);
   });
 });
 
@@ -93,19 +120,31 @@ describe('a change', () => {
     expect(run([change, event, 'tango oscar']).done.filter(({ type }) => type !== 'resolve')).toEqual([audit(outcome)]);
   });
 
-  test.each(['oscar tango', 'tango oscar zulu', 'tan tango oscar', heard('tango oscar', 0.5)])('is asked for again after %j, but only twice', (stammer) => {
-    expect(run([change, stammer])).toMatchObject({ done: [], said: [expect.any(String), 'I heard only a part of that. To confirm, say: tango oscar.'] });
-    expect(run([change, stammer, 'tango oscar']).done[0]).toEqual(audit('confirmed'));
-    expect(run([change, stammer, stammer, stammer]).done).toEqual([audit('challenge-failed')]);
-  });
+  test.each(['oscar tango', 'tango oscar zulu', 'tan tango oscar', heard('tango oscar', 0.5)])(
+    'is asked for again after %j, but only twice',
+    (stammer) => {
+      expect(run([change, stammer])).toMatchObject({
+        done: [],
+        said: [expect.any(String), 'I heard only a part of that. To confirm, say: tango oscar.'],
+      });
+      expect(run([change, stammer, 'tango oscar']).done[0]).toEqual(audit('confirmed'));
+      expect(run([change, stammer, stammer, stammer]).done).toEqual([audit('challenge-failed')]);
+    },
+  );
 
-  test.each(['lenient', 'normal', 'strict'])('needs more confidence than a question, and is not offered below it: %s', (strictness) => {
-    const { doubtful, order } = CONFIDENCE_LIMITS[strictness];
-    expect(order).toBeGreaterThan(doubtful);
-    for (const text of ['reboot nas', 'shut down', 'approve', 'restart nginx', 'restart nginx on attic'])
-      expect(run([heard(text, order - 0.01)], contextOf({ strictness })), text).toMatchObject({ done: [], said: [MESSAGES.en.notUnderstood] });
-    expect(run([heard('memory nas', doubtful)], contextOf({ strictness })).done).toHaveLength(1);
-  });
+  test.each(['lenient', 'normal', 'strict'])(
+    'needs more confidence than a question, and is not offered below it: %s',
+    (strictness) => {
+      const { doubtful, order } = CONFIDENCE_LIMITS[strictness];
+      expect(order).toBeGreaterThan(doubtful);
+      for (const text of ['reboot nas', 'shut down', 'approve', 'restart nginx', 'restart nginx on attic'])
+        expect(run([heard(text, order - 0.01)], contextOf({ strictness })), text).toMatchObject({
+          done: [],
+          said: [MESSAGES.en.notUnderstood],
+        });
+      expect(run([heard('memory nas', doubtful)], contextOf({ strictness })).done).toHaveLength(1);
+    },
+  );
 
   test.each([['everything power off'], ['shut down all'], ['reboot', 'everything'], ['turn off the light']])(
     'of all nodes is not inferred from %j',
@@ -116,12 +155,27 @@ describe('a change', () => {
   );
 
   test('is refused to a guest', () => {
-    expect(run([change], contextOf({}, { isGuest: true }))).toMatchObject({ done: [audit('guest-refused')], state: { pending: null } });
+    expect(run([change], contextOf({}, { isGuest: true }))).toMatchObject({
+      done: [audit('guest-refused')],
+      state: { pending: null },
+    });
   });
 
   test('never happens below the confidence limit, whatever is heard', () => {
-    const texts = [...COMMAND_NAMES.map((name) => phrasesOf(name, 'en')[0]), 'yes', 'one', 'nas', 'tango', 'oscar', 'tango oscar'];
-    const faint = fc.record({ type: fc.constant('heard'), text: fc.constantFrom(...texts), confidence: fc.double({ min: 0, max: 0.51, noNaN: true }) });
+    const texts = [
+      ...COMMAND_NAMES.map((name) => phrasesOf(name, 'en')[0]),
+      'yes',
+      'one',
+      'nas',
+      'tango',
+      'oscar',
+      'tango oscar',
+    ];
+    const faint = fc.record({
+      type: fc.constant('heard'),
+      text: fc.constantFrom(...texts),
+      confidence: fc.double({ min: 0, max: 0.51, noNaN: true }),
+    });
     const property = fc.property(fc.array(fc.oneof(faint, fc.constant(change)), { maxLength: 8 }), (events) => {
       expect(run(events).done.filter(({ type }) => type !== 'audit')).toEqual([]);
     });
@@ -138,11 +192,18 @@ describe('questions', () => {
 
   test('strictness decides whether doubtful speech is asked about', () => {
     const saidAt = (strictness) => run([heard('memory nas', 0.5)], contextOf({ strictness })).said;
-    expect(['lenient', 'normal', 'strict'].map(saidAt)).toEqual([[], ['Did you mean: memory nas? Say yes or no.'], [MESSAGES.en.notUnderstood]]);
+    expect(['lenient', 'normal', 'strict'].map(saidAt)).toEqual([
+      [],
+      ['Did you mean: memory nas? Say yes or no.'],
+      [MESSAGES.en.notUnderstood],
+    ]);
   });
 
   test('a verb alone asks for its node', () => {
-    expect(run(['reboot', 'kitchen'])).toMatchObject({ said: ['Which node should I reboot?'], done: [{ request: { command: 'reboot', node: 'pi-kitchen' } }] });
+    expect(run(['reboot', 'kitchen'])).toMatchObject({
+      said: ['Which node should I reboot?'],
+      done: [{ request: { command: 'reboot', node: 'pi-kitchen' } }],
+    });
   });
 
   test('settings other than the rate are confirmed first', () => {
@@ -156,8 +217,15 @@ describe('answers', () => {
 
   test('forty nodes: the exceptions come first, and details on "more"', () => {
     const problems = [{ severity: 'warning', nodes: ['pi-attic'], text: 'pi-attic: it is at 83 °C' }];
-    const nodes = [...Array.from({ length: 38 }, (_, index) => node(`n${index}`)), node('pi-attic'), node('nas', 'down')];
-    const { parts, pages } = summarizeStatus({ nodes, self: nodes[0], problems, unchecked: [{ node: 'nas' }] }, MESSAGES.en);
+    const nodes = [
+      ...Array.from({ length: 38 }, (_, index) => node(`n${index}`)),
+      node('pi-attic'),
+      node('nas', 'down'),
+    ];
+    const { parts, pages } = summarizeStatus(
+      { nodes, self: nodes[0], problems, unchecked: [{ node: 'nas' }] },
+      MESSAGES.en,
+    );
     expect(run([{ type: 'reply', reply: { kind: 'answer', parts }, pages }, 'more', 'more']).said).toEqual([
       '38 nodes are fine, 2 are not: pi-attic and nas. Say more for details.',
       'pi-attic: it is at 83 °C. nas does not answer.',
@@ -166,9 +234,9 @@ describe('answers', () => {
   });
 
   test('names, addresses and units are spelled out', () => {
-    expect(speakable({ text: 'rack07: 45.5 °C, 3 GiB (80%) at 10.0.0.7 for 2 d. `[[x]]`', language: 'en' }, NODES).trim()).toBe(
-      'rack 07: 45.5 degrees, 3 gigabytes (80 percent) at 10 dot 0 dot 0 dot 7 for 2 days. x',
-    );
+    expect(
+      speakable({ text: 'rack07: 45.5 °C, 3 GiB (80%) at 10.0.0.7 for 2 d. `[[x]]`', language: 'en' }, NODES).trim(),
+    ).toBe('rack 07: 45.5 degrees, 3 gigabytes (80 percent) at 10 dot 0 dot 0 dot 7 for 2 days. x');
   });
 
   test('English text in a Spanish answer is announced', () => {
@@ -189,26 +257,38 @@ describe('the switch menu', () => {
     expect(COMMAND_NAMES.filter((name) => !requests.some(({ command }) => command === name))).toEqual(['stop', 'mute']);
     for (const name of COMMAND_NAMES.filter((each) => COMMANDS[each].sentence !== undefined))
       expect(requests.filter(({ command }) => command === name)).toHaveLength(NODES.length + 1);
-    expect(events.map(({ text }) => text)).toEqual(expect.arrayContaining(['bedtime', 'restart nginx', 'restart home assistant on pi attic']));
+    expect(events.map(({ text }) => text)).toEqual(
+      expect.arrayContaining(['bedtime', 'restart nginx', 'restart home assistant on pi attic']),
+    );
   });
 
   test('keeps its positions when there is more to hear, a phrase is added or a node joins', () => {
     const labels = (items) => items.map(({ label }) => label);
     const plain = labels(menuFor(INITIAL_STATE, contextOf(), NODES));
-    const later = menuFor({ ...INITIAL_STATE, pages: [['x']] }, contextOf({ phrases: [{ phrase: 'bedtime', meaning: 'status' }] }), [...NODES, 'aardvark']);
+    const later = menuFor(
+      { ...INITIAL_STATE, pages: [['x']] },
+      contextOf({ phrases: [{ phrase: 'bedtime', meaning: 'status' }] }),
+      [...NODES, 'aardvark'],
+    );
     expect(labels(later).slice(0, plain.length)).toEqual(plain);
     expect(labels(later[plain.indexOf('change nodes')].open()[0].open()).slice(0, NODES.length)).toEqual(NODES);
   });
 
   test('offers each challenge word among others, after cancel', () => {
     for (const word of WORDS.en.challenge) {
-      const labels = menuFor(run([{ ...change, challenge: [word] }]).state, contextOf(), NODES).map(({ label }) => label);
+      const labels = menuFor(run([{ ...change, challenge: [word] }]).state, contextOf(), NODES).map(
+        ({ label }) => label,
+      );
       expect([labels[0], labels.includes(word), labels.length > 4]).toEqual(['cancel', true, true]);
     }
   });
 
   test('builds sentences word by word', () => {
     const sentences = { templates: ['(show | list) [all] {thing}', 'stop'], lists: { thing: ['big jobs'] } };
-    expect([[], ['show'], ['show', 'big jobs']].map((chosen) => nextWords(sentences, chosen))).toEqual([['list', 'show', 'stop'], ['all', 'big jobs'], ['']]);
+    expect([[], ['show'], ['show', 'big jobs']].map((chosen) => nextWords(sentences, chosen))).toEqual([
+      ['list', 'show', 'stop'],
+      ['all', 'big jobs'],
+      [''],
+    ]);
   });
 });

@@ -12,7 +12,10 @@ const choose = (text, free, doubted) =>
   );
 
 test('a freely decoded question replaces a worse match, and a freely decoded order never does', async () => {
-  expect(await choose('reboot attic', 'show the errors from today')).toEqual({ text: 'show the errors from today', confidence: 0.8 });
+  expect(await choose('reboot attic', 'show the errors from today')).toEqual({
+    text: 'show the errors from today',
+    confidence: 0.8,
+  });
   expect(await choose('attic memory', 'attic reboot')).toEqual({ text: 'attic memory', confidence: 0.7 });
 });
 
@@ -23,9 +26,15 @@ test('an order that other words fit better counts only if it is said again', asy
   expect((await choose('reboot kitchen', 'review kitchen', first.doubted)).confidence).toBe(0);
 });
 
-test.each(["we can't reboot attic", 'who rebooted attic', 'no reboot attic'])('"%s" rules an order out, also the second time', async (free) => {
-  expect(await choose('reboot attic', free, JSON.stringify({ command: 'reboot', node: 'attic' }))).toEqual({ text: 'reboot attic', confidence: 0 });
-});
+test.each(["we can't reboot attic", 'who rebooted attic', 'no reboot attic'])(
+  '"%s" rules an order out, also the second time',
+  async (free) => {
+    expect(await choose('reboot attic', free, JSON.stringify({ command: 'reboot', node: 'attic' }))).toEqual({
+      text: 'reboot attic',
+      confidence: 0,
+    });
+  },
+);
 
 test('a personal phrase may sound like anything', async () => {
   expect((await choose('wake up', 'we cup')).confidence).toBe(0.7);

@@ -7,7 +7,8 @@ import type { Context } from './machine.ts';
 const GAINS = { question: 0.18, noOrder: 0.02, doubt: { lenient: 0.2, normal: 0.12, strict: 0.08 } } as const;
 /** Free word order fits unrelated speech better too, so its confidence is lowered by this much. */
 const PENALTY = 0.2;
-const QUESTION_OR_REPORT = /^(is|are|was|were|has|have|did|does|should|will|who|what|when|why|how|which|where|i|we|they|he|she)\b/;
+const QUESTION_OR_REPORT =
+  /^(is|are|was|were|has|have|did|does|should|will|who|what|when|why|how|which|where|i|we|they|he|she)\b/;
 const NEGATION = /^(\S+ ){0,2}(not|no|never|nothing|nobody|without|avoid|\w+n't)\b/;
 
 export interface Choice extends Pick<Transcript, 'text' | 'confidence'> {
@@ -21,22 +22,33 @@ interface Dialogue extends Pick<Context, 'phrasebook' | 'settings'> {
   isQuestion(sentence: string): Promise<boolean>;
 }
 
-export async function chooseTranscript({ text, confidence, free }: Omit<Transcript, 'prefixConfidence'>, dialogue: Dialogue): Promise<Choice> {
+export async function chooseTranscript(
+  { text, confidence, free }: Omit<Transcript, 'prefixConfidence'>,
+  dialogue: Dialogue,
+): Promise<Choice> {
   const { phrasebook, settings } = dialogue;
   if (free === undefined || phrasebook.isPersonalPhrase(text)) return { text, confidence };
   const freeText = phrasebook.afterWakePhrase(free.text) ?? free.text;
   const gain = free.confidence - confidence;
   const [[freeRequest], [request]] = [phrasebook.requestsIn(freeText), phrasebook.requestsIn(text)];
   const onlyReads = async (one: Request): Promise<boolean> =>
-    one.command === 'sentence' ? dialogue.isQuestion(one.text) : ['mesh', 'query'].includes(COMMANDS[one.command].group);
+    one.command === 'sentence'
+      ? dialogue.isQuestion(one.text)
+      : ['mesh', 'query'].includes(COMMANDS[one.command].group);
   if (gain >= GAINS.question && freeRequest !== undefined && (await onlyReads(freeRequest)))
     return { text: freeText, confidence: Math.max(confidence, free.confidence - PENALTY) };
   const letters = text.replaceAll(' ', '');
   const hasOtherWords = freeText
     .split(' ')
-    .some((word) => (word.length < 3 ? !text.split(' ').includes(word) : !letters.includes(word)) && !/^(the|a|my)$/.test(word));
+    .some(
+      (word) =>
+        (word.length < 3 ? !text.split(' ').includes(word) : !letters.includes(word)) && !/^(the|a|my)$/.test(word),
+    );
   if (request === undefined || !phrasebook.isOrder(request) || !hasOtherWords) return { text, confidence };
-  if (gain >= GAINS.noOrder && (QUESTION_OR_REPORT.test(freeText) || NEGATION.test(freeText))) return { text, confidence: 0 };
+  if (gain >= GAINS.noOrder && (QUESTION_OR_REPORT.test(freeText) || NEGATION.test(freeText)))
+    return { text, confidence: 0 };
   const order = JSON.stringify(request);
-  return gain < GAINS.doubt[settings.strictness] || order === dialogue.doubted ? { text, confidence } : { text, confidence: 0, doubted: order };
+  return gain < GAINS.doubt[settings.strictness] || order === dialogue.doubted
+    ? { text, confidence }
+    : { text, confidence: 0, doubted: order };
 }

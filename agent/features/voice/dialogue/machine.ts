@@ -8,7 +8,9 @@ import { cleaned, type Phrasebook } from './phrasebook.ts';
 import type { Part, Reply, ReplyKind } from './reply.ts';
 
 /** Confidence below `unclear` is rejected, and below `doubtful` it leads to a question. An order below `order` is rejected, not asked about. The wake phrase must reach `wake`. */
-export const CONFIDENCE_LIMITS: Readonly<Record<UserSettings['strictness'], Readonly<Record<'unclear' | 'doubtful' | 'order' | 'wake', number>>>> = {
+export const CONFIDENCE_LIMITS: Readonly<
+  Record<UserSettings['strictness'], Readonly<Record<'unclear' | 'doubtful' | 'order' | 'wake', number>>>
+> = {
   lenient: { unclear: 0.25, doubtful: 0.45, order: 0.6, wake: 0.5 },
   normal: { unclear: 0.4, doubtful: 0.52, order: 0.62, wake: 0.56 },
   strict: { unclear: 0.55, doubtful: 0.7, order: 0.75, wake: 0.7 },
@@ -29,7 +31,12 @@ export type Pending<Action> =
   | { readonly kind: 'choice'; readonly choices: readonly Request[] }
   | { readonly kind: 'node'; readonly command: CommandName }
   /** `words` are those still to be heard. */
-  | { readonly kind: 'challenge'; readonly change: Change<Action>; readonly words: readonly string[]; readonly retries?: number };
+  | {
+      readonly kind: 'challenge';
+      readonly change: Change<Action>;
+      readonly words: readonly string[];
+      readonly retries?: number;
+    };
 
 export interface State<Action> {
   readonly pending: Pending<Action> | null;
@@ -82,14 +89,19 @@ export function step<Action>(state: State<Action>, event: Event<Action>, context
   const messages = messagesOf(context);
   switch (event.type) {
     case 'heard':
-      return state.pending?.kind === 'challenge' ? checkChallenge(state, state.pending, event, context) : hear(state, event, context);
+      return state.pending?.kind === 'challenge'
+        ? checkChallenge(state, state.pending, event, context)
+        : hear(state, event, context);
     case 'selected':
       return perform(state, event.request, context);
     case 'timeout':
       return state.pending === null ? { state, effects: [] } : abandon(state, 'timed-out', messages.timedOut);
     case 'reply': {
       const { reply, pages = [] } = event;
-      return say({ ...state, pending: null, pages }, reply.kind, [...reply.parts, ...(pages.length > 0 ? [messages.sayMore] : [])]);
+      return say({ ...state, pending: null, pages }, reply.kind, [
+        ...reply.parts,
+        ...(pages.length > 0 ? [messages.sayMore] : []),
+      ]);
     }
     case 'choices':
       return offer(state, event.choices, context);
@@ -108,15 +120,24 @@ export function step<Action>(state: State<Action>, event: Event<Action>, context
 export function requestLabel(request: Request, language: Language): string {
   if (request.command === 'sentence') return request.text;
   const { command, node, item } = request;
-  return [labelOf(command, language), node === ALL_NODES ? MESSAGES[language].allNodes : node, item?.label].filter((part) => part !== undefined).join(' ');
+  return [labelOf(command, language), node === ALL_NODES ? MESSAGES[language].allNodes : node, item?.label]
+    .filter((part) => part !== undefined)
+    .join(' ');
 }
 
-function hear<Action>(state: State<Action>, { text, confidence }: { text: string; confidence: number }, context: Context): Step<Action> {
+function hear<Action>(
+  state: State<Action>,
+  { text, confidence }: { text: string; confidence: number },
+  context: Context,
+): Step<Action> {
   const { pending } = state;
   const { phrasebook, settings } = context;
   const { unclear, doubtful, order } = CONFIDENCE_LIMITS[settings.strictness];
   // An open question stays open, and stays what "repeat" says.
-  const notUnderstood: Step<Action> = { state, effects: [{ type: 'say', reply: { kind: 'not-understood', parts: [messagesOf(context).notUnderstood] } }] };
+  const notUnderstood: Step<Action> = {
+    state,
+    effects: [{ type: 'say', reply: { kind: 'not-understood', parts: [messagesOf(context).notUnderstood] } }],
+  };
   if (confidence < unclear) return notUnderstood;
   const reaction = phrasebook.reactionIn(text);
   if (reaction === 'no') return abandon(state, 'cancelled', messagesOf(context).cancelled);
@@ -125,15 +146,19 @@ function hear<Action>(state: State<Action>, { text, confidence }: { text: string
     const choice = reaction === 'yes' ? (choices.length === 1 ? choices[0] : undefined) : choices[reaction - 1];
     return choice === undefined || confidence < doubtful ? notUnderstood : perform(state, choice, context);
   }
-  const nodes = pending?.kind === 'node' ? phrasebook.nodesIn(text).map((node) => ({ command: pending.command, node })) : [];
+  const nodes =
+    pending?.kind === 'node' ? phrasebook.nodesIn(text).map((node) => ({ command: pending.command, node })) : [];
   const requests: readonly Request[] = nodes.length > 0 ? nodes : phrasebook.requestsIn(text);
   const [request] = requests;
   if (request === undefined || (confidence < order && phrasebook.isOrder(request))) return notUnderstood;
   const { command } = request;
   const isImmediate = command === 'slower' || command === 'faster' || command === 'mute';
   const needsConsent = !isImmediate && command !== 'sentence' && COMMANDS[command].adjust !== undefined;
-  const isCertain = requests.length === 1 && !needsConsent && confidence >= doubtful + (isImmediate ? IMMEDIATE_MARGIN : 0);
-  return isCertain || command === 'stop' || command === 'repeat' ? perform(state, request, context) : offer(state, requests, context);
+  const isCertain =
+    requests.length === 1 && !needsConsent && confidence >= doubtful + (isImmediate ? IMMEDIATE_MARGIN : 0);
+  return isCertain || command === 'stop' || command === 'repeat'
+    ? perform(state, request, context)
+    : offer(state, requests, context);
 }
 
 function checkChallenge<Action>(
@@ -147,20 +172,32 @@ function checkChallenge<Action>(
   const messages = messagesOf(context);
   const { doubtful } = CONFIDENCE_LIMITS[settings.strictness];
   const [request] = phrasebook.requestsIn(text);
-  if (phrasebook.reactionIn(text) === 'no' || request?.command === 'stop') return abandon(state, 'cancelled', messages.cancelled);
+  if (phrasebook.reactionIn(text) === 'no' || request?.command === 'stop')
+    return abandon(state, 'cancelled', messages.cancelled);
   if (confidence >= doubtful && request?.command === 'repeat') return perform(state, request, context);
-  if (confidence >= doubtful + IMMEDIATE_MARGIN && request?.command === 'slower') return perform(state, request, context);
+  if (confidence >= doubtful + IMMEDIATE_MARGIN && request?.command === 'slower')
+    return perform(state, request, context);
   const said = cleaned(text).split(' ');
   if (confidence < doubtful || said.some((word, index) => word !== words[index])) {
     // A recording of the previous challenge has none of these words, so it still cancels.
-    const isStammer = said.some((word) => word.length >= 2 && state.lastChallenge.some((expected) => expected.startsWith(word)));
+    const isStammer = said.some(
+      (word) => word.length >= 2 && state.lastChallenge.some((expected) => expected.startsWith(word)),
+    );
     const { retries = 0 } = pending;
-    if (!isStammer || retries >= RETRIES_MAX || context.usesSwitch) return abandon(state, 'challenge-failed', messages.challengeFailed);
-    const reply = { kind: 'question', parts: [messages.challengeAgain, messages.challenge(state.lastChallenge)] } as const;
-    return { state: { ...state, pending: { ...pending, words: state.lastChallenge, retries: retries + 1 } }, effects: [{ type: 'say', reply }] };
+    if (!isStammer || retries >= RETRIES_MAX || context.usesSwitch)
+      return abandon(state, 'challenge-failed', messages.challengeFailed);
+    const reply = {
+      kind: 'question',
+      parts: [messages.challengeAgain, messages.challenge(state.lastChallenge)],
+    } as const;
+    return {
+      state: { ...state, pending: { ...pending, words: state.lastChallenge, retries: retries + 1 } },
+      effects: [{ type: 'say', reply }],
+    };
   }
   // The words may come one at a time, with any pause up to the time limit.
-  if (said.length < words.length) return { state: { ...state, pending: { ...pending, words: words.slice(said.length) } }, effects: [] };
+  if (said.length < words.length)
+    return { state: { ...state, pending: { ...pending, words: words.slice(said.length) } }, effects: [] };
   return {
     state: { ...state, pending: null },
     effects: [
@@ -178,9 +215,14 @@ function perform<Action>(state: State<Action>, request: Request, context: Contex
     const reply = state.last ?? { kind: 'answer', parts: [messages.nothingToRepeat] };
     return { state, effects: [{ type: 'say', reply }] };
   }
-  if (command === 'stop') return state.pending === null ? { state, effects: [] } : abandon(state, 'cancelled', messages.cancelled);
+  if (command === 'stop')
+    return state.pending === null ? { state, effects: [] } : abandon(state, 'cancelled', messages.cancelled);
   if (command === 'help') return say(idle, 'answer', [messages.help]);
-  if (command === 'mute') return { state: idle, effects: [{ type: 'mute' }, { type: 'say', reply: { kind: 'answer', parts: [messages.muted] } }] };
+  if (command === 'mute')
+    return {
+      state: idle,
+      effects: [{ type: 'mute' }, { type: 'say', reply: { kind: 'answer', parts: [messages.muted] } }],
+    };
   if (command === 'more') {
     const [parts = [messages.nothingMore], ...pages] = state.pages;
     return step(idle, { type: 'reply', reply: { kind: 'answer', parts }, pages }, context);
@@ -188,7 +230,9 @@ function perform<Action>(state: State<Action>, request: Request, context: Contex
   if (command !== 'sentence' && COMMANDS[command].adjust !== undefined)
     return { state: state.pending?.kind === 'challenge' ? state : idle, effects: [{ type: 'adjust', command }] };
   if (command !== 'sentence' && COMMANDS[command].group === 'change' && request.node === undefined)
-    return say({ ...state, pending: { kind: 'node', command } }, 'question', [messages.whichNode(labelOf(command, context.settings.language))]);
+    return say({ ...state, pending: { kind: 'node', command } }, 'question', [
+      messages.whichNode(labelOf(command, context.settings.language)),
+    ]);
   return { state: idle, effects: [{ type: 'resolve', request }] };
 }
 

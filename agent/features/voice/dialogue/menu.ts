@@ -1,6 +1,15 @@
 /** The menus of the one-switch interface, built from the same commands and sentences as the speech grammar. */
 import { type Grammar, nextWords } from '../common/grammar.ts';
-import { ALL_NODES, COMMAND_NAMES, type CommandName, COMMANDS, type Group, labelOf, type Request, WORDS } from './command-table.ts';
+import {
+  ALL_NODES,
+  COMMAND_NAMES,
+  type CommandName,
+  COMMANDS,
+  type Group,
+  labelOf,
+  type Request,
+  WORDS,
+} from './command-table.ts';
 import { type Context, type Event, requestLabel, type State } from './machine.ts';
 import { MESSAGES } from './messages.ts';
 
@@ -8,7 +17,10 @@ import { MESSAGES } from './messages.ts';
 const ITEMS_MAX = 12;
 const CHALLENGE_ITEMS = 4;
 
-export type MenuItem = { readonly label: string } & ({ readonly event: Event<never> } | { readonly open: () => readonly MenuItem[] });
+export type MenuItem = { readonly label: string } & (
+  | { readonly event: Event<never> }
+  | { readonly open: () => readonly MenuItem[] }
+);
 
 /** No item comes or goes with the dialogue or the mesh, and `nodes` are in the order of joining, so a learned number of steps stays right. */
 export function menuFor(state: State<unknown>, context: Context, nodes: readonly string[]): readonly MenuItem[] {
@@ -17,7 +29,10 @@ export function menuFor(state: State<unknown>, context: Context, nodes: readonly
   const messages = MESSAGES[language];
   const select = (label: string, request: Request): MenuItem => ({ label, event: { type: 'selected', request } });
   const say = (label: string, text: string): MenuItem => ({ label, event: { type: 'heard', text, confidence: 1 } });
-  const submenu = (label: string, items: () => readonly MenuItem[]): MenuItem => ({ label, open: () => inRanges(items(), messages.range) });
+  const submenu = (label: string, items: () => readonly MenuItem[]): MenuItem => ({
+    label,
+    open: () => inRanges(items(), messages.range),
+  });
   const itemOf = (command: CommandName): MenuItem => {
     const label = labelOf(command, language);
     if (COMMANDS[command].sentence === undefined) return select(label, { command });
@@ -25,17 +40,24 @@ export function menuFor(state: State<unknown>, context: Context, nodes: readonly
     const each = nodes.map((node) => select(node, { command, node }));
     return submenu(label, () => (COMMANDS[command].group === 'query' ? [all, ...each] : [...each, all]));
   };
-  const inGroup = (group: Group): MenuItem[] => COMMAND_NAMES.filter((name) => COMMANDS[name].group === group).map(itemOf);
+  const inGroup = (group: Group): MenuItem[] =>
+    COMMAND_NAMES.filter((name) => COMMANDS[name].group === group).map(itemOf);
   const continuations = (grammar: Grammar, chosen: readonly string[]): MenuItem[] =>
     nextWords(grammar, chosen).map((word) =>
-      word === '' ? say(messages.finish, chosen.join(' ')) : submenu(word, () => continuations(grammar, [...chosen, word])),
+      word === ''
+        ? say(messages.finish, chosen.join(' '))
+        : submenu(word, () => continuations(grammar, [...chosen, word])),
     );
   /** Skips the words that leave no choice. Without names for a slot, the words before it get the mesh's answer. */
   const operation = (label: string, template: string, chosen: readonly string[]): MenuItem => {
     const next = nextWords({ templates: [template], lists: phrasebook.sentences.lists }, chosen);
     const [only = ''] = next;
     if (next.length > 1)
-      return submenu(label, () => next.map((word) => (word === '' ? say(messages.finish, chosen.join(' ')) : operation(word, template, [...chosen, word]))));
+      return submenu(label, () =>
+        next.map((word) =>
+          word === '' ? say(messages.finish, chosen.join(' ')) : operation(word, template, [...chosen, word]),
+        ),
+      );
     return only === '' ? say(label, chosen.join(' ') || label) : operation(label, template, [...chosen, only]);
   };
   const topics = (): MenuItem[] =>
@@ -45,7 +67,12 @@ export function menuFor(state: State<unknown>, context: Context, nodes: readonly
   const cancel = select(messages.cancel, { command: 'stop' });
 
   const { pending } = state;
-  if (pending?.kind === 'choice') return [...pending.choices.map((choice) => select(requestLabel(choice, language), choice)), cancel, itemOf('repeat')];
+  if (pending?.kind === 'choice')
+    return [
+      ...pending.choices.map((choice) => select(requestLabel(choice, language), choice)),
+      cancel,
+      itemOf('repeat'),
+    ];
   if (pending?.kind === 'node') return [cancel, itemOf(pending.command)];
   if (pending?.kind === 'challenge') {
     // Cancel comes first, so that a stuck or repeated press never confirms.
@@ -61,9 +88,13 @@ export function menuFor(state: State<unknown>, context: Context, nodes: readonly
     ...(['query', 'change', 'approval'] as const).map((group) => submenu(messages.menu[group], () => inGroup(group))),
     itemOf('repeat'),
     ...(phrasebook.menu.length > 0 ? [submenu(messages.menu.features, topics)] : []),
-    ...(phrasebook.sentences.templates.length > 0 ? [submenu(messages.menu.sentences, () => continuations(phrasebook.sentences, []))] : []),
+    ...(phrasebook.sentences.templates.length > 0
+      ? [submenu(messages.menu.sentences, () => continuations(phrasebook.sentences, []))]
+      : []),
     submenu(messages.menu.setting, () => [...inGroup('setting'), itemOf('privacy'), itemOf('help')]),
-    ...(phrases.length > 0 ? [submenu(messages.menu.phrases, () => phrases.map(({ phrase }) => say(phrase, phrase)))] : []),
+    ...(phrases.length > 0
+      ? [submenu(messages.menu.phrases, () => phrases.map(({ phrase }) => say(phrase, phrase)))]
+      : []),
   ];
 }
 

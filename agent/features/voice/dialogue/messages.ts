@@ -22,7 +22,8 @@ const en = {
       'or',
     )}? Say the number.`,
   whichNode: (label: string) => `Which node should I ${label}${label.includes('packages') ? ' on' : ''}?`,
-  readBack: (label: string, nodes: readonly string[]) => `${label}: ${count(nodes.length, 'node', 'nodes')}, ${listOf(nodes, 'and')}.`,
+  readBack: (label: string, nodes: readonly string[]) =>
+    `${label}: ${count(nodes.length, 'node', 'nodes')}, ${listOf(nodes, 'and')}.`,
   challenge: (words: readonly string[]) => `To confirm, say: ${words.join(' ')}.`,
   challengeBySwitch: (words: readonly string[]) => `To confirm, select: ${words.join(' ')}.`,
   cancelled: 'Cancelled. Nothing was changed.',
@@ -45,15 +46,18 @@ const en = {
   settings: ({ pauseMs, timeLimitMs, strictness }: UserSettings) =>
     `I speak English. I allow pauses of ${seconds(pauseMs)} seconds and wait ${seconds(timeLimitMs)} seconds for an answer. Strictness is ${strictness}.`,
   allFine: (nodes: number): string => (nodes === 1 ? 'The only node is fine.' : `All ${nodes} nodes are fine.`),
-  someNotFine: (fine: number, others: number, names: string) => `${count(fine, 'node is', 'nodes are')} fine, ${count(others, 'is', 'are')} not: ${names}.`,
+  someNotFine: (fine: number, others: number, names: string) =>
+    `${count(fine, 'node is', 'nodes are')} fine, ${count(others, 'is', 'are')} not: ${names}.`,
   others: (number: number) => `${number} others`,
   problems: (number: number) => `The mesh has ${count(number, 'problem', 'problems')}.`,
   offline: (name: string) => `${name} does not answer.`,
-  alerts: (number: number): string => (number === 0 ? 'There are no alerts.' : `There ${number === 1 ? 'is' : 'are'} ${count(number, 'alert', 'alerts')}.`),
+  alerts: (number: number): string =>
+    number === 0 ? 'There are no alerts.' : `There ${number === 1 ? 'is' : 'are'} ${count(number, 'alert', 'alerts')}.`,
   severity: { critical: 'Critical alert.', warning: 'Warning.', notice: 'Notice.' },
   nothingToAcknowledge: 'No alert needs acknowledging.',
   acknowledged: 'The alert is acknowledged.',
-  requests: (number: number): string => (number === 0 ? 'Nothing is waiting for approval.' : `${count(number, 'request is', 'requests are')} waiting.`),
+  requests: (number: number): string =>
+    number === 0 ? 'Nothing is waiting for approval.' : `${count(number, 'request is', 'requests are')} waiting.`,
   approved: 'You approved it.',
   denied: 'You denied it.',
   waitingForQuorum: (given: number, needed: number) =>
@@ -126,10 +130,14 @@ const es: Messages = {
   severity: { critical: 'Alerta crítica.', warning: 'Advertencia.', notice: 'Aviso.' },
   nothingToAcknowledge: 'No hay ninguna alerta que reconocer.',
   acknowledged: 'La alerta está reconocida.',
-  requests: (number) => (number === 0 ? 'No hay solicitudes pendientes.' : `Hay ${count(number, 'solicitud pendiente', 'solicitudes pendientes')}.`),
+  requests: (number) =>
+    number === 0
+      ? 'No hay solicitudes pendientes.'
+      : `Hay ${count(number, 'solicitud pendiente', 'solicitudes pendientes')}.`,
   approved: 'La has aprobado.',
   denied: 'La has rechazado.',
-  waitingForQuorum: (given, needed) => `La solicitud tiene ${given} de las ${needed} aprobaciones necesarias. No pasará nada hasta que las tenga todas.`,
+  waitingForQuorum: (given, needed) =>
+    `La solicitud tiene ${given} de las ${needed} aprobaciones necesarias. No pasará nada hasta que las tenga todas.`,
   started: 'La solicitud está aprobada y en marcha.',
   done: 'Hecho.',
   privacy: (nodes, server, records) =>

@@ -18,7 +18,9 @@ export function spokenForms(names: readonly string[], reserved: ReadonlySet<stri
     if (/^[a-z]{3,}$/.test(word) && !reserved.has(word) && owners.length <= CHOICES_MAX) forms.set(word, owners);
   }
   for (const { name, form } of spoken) {
-    const similar = spoken.filter((other) => other.name !== name && soundAlike(form, other.form)).map((other) => other.name);
+    const similar = spoken
+      .filter((other) => other.name !== name && soundAlike(form, other.form))
+      .map((other) => other.name);
     // People call pi-attic "the attic pi".
     for (const variant of [form, form.replaceAll(/\b0+(?=\d)/g, ''), form.replace(/^pi ([a-z]+)$/, '$1 pi')])
       forms.set(variant, [name, ...similar].slice(0, CHOICES_MAX));
@@ -41,24 +43,33 @@ function soundOf(word: string): string {
 }
 
 /** Respells the words of free text that sound like one word of a name. `isKnown` words stay as they are. */
-export function withNamesBySound(text: string, nameWords: readonly string[], isKnown: (word: string) => boolean): string {
+export function withNamesBySound(
+  text: string,
+  nameWords: readonly string[],
+  isKnown: (word: string) => boolean,
+): string {
   const bySound = Map.groupBy(new Set(nameWords), soundOf);
   const respell = (said: string): string => {
     const words = said.toLowerCase().split(' ');
-    const [word, ...others] = words.every((one) => isKnown(one) || nameWords.includes(one)) ? [] : (bySound.get(soundOf(words.join(''))) ?? []);
+    const [word, ...others] = words.every((one) => isKnown(one) || nameWords.includes(one))
+      ? []
+      : (bySound.get(soundOf(words.join(''))) ?? []);
     return word !== undefined && others.length === 0 ? word : said;
   };
   // A name may be heard as two words: "jelly fin".
   const joined = text.split(' ').reduce<readonly string[]>((words, word) => {
     const [, letters = '', end = ''] = /^([a-z]*)(.*)$/is.exec(word) ?? [];
     const pair = `${words.at(-1) ?? ''} ${letters}`;
-    return /^[a-z]{2,} [a-z]{2,}$/i.test(pair) && respell(pair) !== pair ? [...words.slice(0, -1), respell(pair) + end] : [...words, word];
+    return /^[a-z]{2,} [a-z]{2,}$/i.test(pair) && respell(pair) !== pair
+      ? [...words.slice(0, -1), respell(pair) + end]
+      : [...words, word];
   }, []);
   return joined.join(' ').replaceAll(/(?<![\w'/.-])[a-z]{2,}(?![\w'/-]|\.\w)/gi, respell);
 }
 
 function soundAlike(a: string, b: string): boolean {
-  const numbers = (form: string): string => (form.match(/\d+/g) ?? []).map((digits) => digits.replace(/^1([3-9])$/, '$10')).join();
+  const numbers = (form: string): string =>
+    (form.match(/\d+/g) ?? []).map((digits) => digits.replace(/^1([3-9])$/, '$10')).join();
   const letters = (form: string): string => form.replaceAll(/[\d ]/g, '');
   // Thirteen sounds like thirty, and so on; other numbers tell names apart.
   if (numbers(a) !== numbers(b)) return false;

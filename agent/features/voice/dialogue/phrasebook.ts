@@ -2,7 +2,16 @@
 import type { SpeechGrammar } from '#agent/features/language/contract.ts';
 import { accepts, type Grammar, listsIn, nextWords, plainWords, wordsOf } from '../common/grammar.ts';
 import type { UserSettings } from '../common/settings.ts';
-import { ALL_NODES, COMMAND_NAMES, type CommandName, COMMANDS, type Group, phrasesOf, type Request, WORDS } from './command-table.ts';
+import {
+  ALL_NODES,
+  COMMAND_NAMES,
+  type CommandName,
+  COMMANDS,
+  type Group,
+  phrasesOf,
+  type Request,
+  WORDS,
+} from './command-table.ts';
 import { DECOYS } from './decoys.ts';
 import { spokenForms, withNamesBySound } from './node-names.ts';
 
@@ -33,7 +42,9 @@ export class Phrasebook {
     const entries = Object.entries({ ...sentences.lists, node: [...this.#forms.keys()] });
     const lists = Object.fromEntries(
       entries
-        .map(([name, phrases]) => [name, [...new Set(phrases.map(plainWords))].filter((phrase) => phrase !== '')] as const)
+        .map(
+          ([name, phrases]) => [name, [...new Set(phrases.map(plainWords))].filter((phrase) => phrase !== '')] as const,
+        )
         .filter(([name, phrases]) => /^[a-z0-9]+$/.test(name) && phrases.length > 0),
     );
     const templates = (settings.language === 'en' ? sentences.templates : [])
@@ -42,7 +53,8 @@ export class Phrasebook {
     this.sentences = { templates: templates.map(({ template }) => template), lists };
     this.#orders = templates.filter(({ changes }) => changes).map(({ template }) => template);
     const { words } = DECOYS[settings.language];
-    this.#freeWords = templates.length === 0 ? undefined : [...new Set([...(sentences.words ?? []), ...words.split(/\s+/)])];
+    this.#freeWords =
+      templates.length === 0 ? undefined : [...new Set([...(sentences.words ?? []), ...words.split(/\s+/)])];
     this.menu = settings.language === 'en' ? (sentences.menu ?? []) : [];
   }
 
@@ -50,7 +62,8 @@ export class Phrasebook {
   #requestGrammar(): Grammar {
     const { show, articles, prepositions, all, allExplicitly } = this.#words;
     const either = (phrases: readonly string[]): string => phrases.join(' | ');
-    const inGroup = (...groups: readonly Group[]): string => either(this.#phrases(COMMAND_NAMES.filter((name) => groups.includes(COMMANDS[name].group))));
+    const inGroup = (...groups: readonly Group[]): string =>
+      either(this.#phrases(COMMAND_NAMES.filter((name) => groups.includes(COMMANDS[name].group))));
     const node = this.#forms.size > 0 ? ['{node}'] : [];
     const target = either([...node, ...all]);
     const changed = `[${either(prepositions)}] [${either(articles)}] (${either([...node, ...allExplicitly])})`;
@@ -64,7 +77,9 @@ export class Phrasebook {
         `(${inGroup('change')}) [${changed}]`,
         ...node.map((name) => `${name} (${inGroup('change')})`),
         `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
-        ...(this.#orders.length > 0 ? [`(${negations} | ${strays} | ${POLITE}) (${either(this.#orders)}) [please]`] : []),
+        ...(this.#orders.length > 0
+          ? [`(${negations} | ${strays} | ${POLITE}) (${either(this.#orders)}) [please]`]
+          : []),
         ...talk,
         inGroup('approval', 'setting', 'control'),
         ...this.#settings.phrases.flatMap(({ phrase }) => plainWords(phrase) || []),
@@ -81,7 +96,12 @@ export class Phrasebook {
 
   /** `followUps` need no wake phrase. */
   wakeGrammar(followUps: readonly CommandName[] = []): Grammar {
-    return { ...this.#requestGrammar(), prefix: this.#words.wake, unprefixed: this.#phrases(followUps), words: this.#freeWords };
+    return {
+      ...this.#requestGrammar(),
+      prefix: this.#words.wake,
+      unprefixed: this.#phrases(followUps),
+      words: this.#freeWords,
+    };
   }
 
   choiceGrammar(): Grammar {
@@ -91,7 +111,10 @@ export class Phrasebook {
 
   interruptionGrammar(isChoosing: boolean, hasMore: boolean): Grammar {
     return {
-      templates: [...this.#phrases(hasMore ? [...INTERRUPTIONS, 'more'] : INTERRUPTIONS), ...(isChoosing ? this.#reactions() : this.#words.no)],
+      templates: [
+        ...this.#phrases(hasMore ? [...INTERRUPTIONS, 'more'] : INTERRUPTIONS),
+        ...(isChoosing ? this.#reactions() : this.#words.no),
+      ],
       lists: {},
     };
   }
@@ -99,7 +122,10 @@ export class Phrasebook {
   /** Has every challenge word, so that a recording of another challenge is heard as what it is. */
   challengeGrammar(): Grammar {
     const { challenge, yes, no } = this.#words;
-    return { templates: ['{word} [{word}] [{word}] [{word}]', ...yes, ...no, ...this.#phrases(['stop', 'repeat', 'slower'])], lists: { word: challenge } };
+    return {
+      templates: ['{word} [{word}] [{word}] [{word}]', ...yes, ...no, ...this.#phrases(['stop', 'repeat', 'slower'])],
+      lists: { word: challenge },
+    };
   }
 
   /** The rest of a transcript that begins with the wake phrase. */
@@ -111,7 +137,9 @@ export class Phrasebook {
     const said = cleaned(text);
     const { yes, no, numbers } = this.#words;
     if (yes.includes(said)) return 'yes';
-    return no.includes(said) ? 'no' : ([1, 2, 3] as const).find((number) => said === numbers[number - 1] || said === String(number));
+    return no.includes(said)
+      ? 'no'
+      : ([1, 2, 3] as const).find((number) => said === numbers[number - 1] || said === String(number));
   }
 
   /** The nodes meant, if the text is only a node's name. */
@@ -130,7 +158,9 @@ export class Phrasebook {
     const { strays, talk } = DECOYS[this.#settings.language];
     const templates = [...talk, ...(this.#orders.length > 0 ? [`(${strays}) (${this.#orders.join(' | ')})`] : [])];
     // "Who shut down the nas" is a question of its own.
-    return accepts({ templates, lists: this.sentences.lists }, cleaned(text)) && !accepts(this.sentences, cleaned(text));
+    return (
+      accepts({ templates, lists: this.sentences.lists }, cleaned(text)) && !accepts(this.sentences, cleaned(text))
+    );
   }
 
   isPersonalPhrase(text: string): boolean {
@@ -138,33 +168,53 @@ export class Phrasebook {
   }
 
   isOrder(request: Request): boolean {
-    if (request.command !== 'sentence') return COMMANDS[request.command].group === 'change' || ['acknowledge', 'approve', 'deny'].includes(request.command);
+    if (request.command !== 'sentence')
+      return (
+        COMMANDS[request.command].group === 'change' || ['acknowledge', 'approve', 'deny'].includes(request.command)
+      );
     const said = cleaned(request.text).replace(/^(can|could|would) you /, '');
     const orders = { templates: this.#orders, lists: this.sentences.lists };
-    const verbs = [...nextWords(orders, []), ...this.#phrases(COMMAND_NAMES.filter((name) => COMMANDS[name].group === 'change'))];
-    return accepts(orders, said) || (!accepts(this.sentences, said) && verbs.some((verb) => !this.#forms.has(verb) && `${said} `.startsWith(`${verb} `)));
+    const verbs = [
+      ...nextWords(orders, []),
+      ...this.#phrases(COMMAND_NAMES.filter((name) => COMMANDS[name].group === 'change')),
+    ];
+    return (
+      accepts(orders, said) ||
+      (!accepts(this.sentences, said) &&
+        verbs.some((verb) => !this.#forms.has(verb) && `${said} `.startsWith(`${verb} `)))
+    );
   }
 
   #bySound(text: string): string {
     const { lists } = this.sentences;
-    const known = new Set([...wordsOf({ templates: this.#requestGrammar().templates, lists: {} }), ...(this.#freeWords ?? [])]);
+    const known = new Set([
+      ...wordsOf({ templates: this.#requestGrammar().templates, lists: {} }),
+      ...(this.#freeWords ?? []),
+    ]);
     return withNamesBySound(text, wordsOf({ templates: [], lists }), (word) => known.has(word));
   }
 
   /** One request for each node that the text may mean. */
   requestsIn(transcript: string): Request[] {
-    const text = this.#settings.phrases.find(({ phrase }) => cleaned(phrase) === cleaned(transcript))?.meaning ?? this.#bySound(transcript);
+    const text =
+      this.#settings.phrases.find(({ phrase }) => cleaned(phrase) === cleaned(transcript))?.meaning ??
+      this.#bySound(transcript);
     const said = cleaned(text);
     if (said === '' || this.isDecoy(said)) return [];
     const whole = this.#commandOf(said);
     if (whole !== undefined) return [{ command: whole }];
     const { nodes, rest, form } = this.#splitNode(said);
     const command = rest === '' ? 'status' : this.#commandOf(rest);
-    if (command === 'status' || command === 'alerts') return nodes.map((node) => (node === ALL_NODES ? { command } : { command: 'health', node }));
-    if (command !== undefined && COMMANDS[command].group === 'change' && !this.#isExplicit(form, nodes)) return [{ command }];
-    if (command !== undefined && COMMANDS[command].sentence !== undefined) return nodes.map((node) => ({ command, node }));
+    if (command === 'status' || command === 'alerts')
+      return nodes.map((node) => (node === ALL_NODES ? { command } : { command: 'health', node }));
+    if (command !== undefined && COMMANDS[command].group === 'change' && !this.#isExplicit(form, nodes))
+      return [{ command }];
+    if (command !== undefined && COMMANDS[command].sentence !== undefined)
+      return nodes.map((node) => ({ command, node }));
     // Only text from the grammar is rewritten. Free text keeps its punctuation and goes to the sentence parser as it is.
-    return this.#sentencesFor(form === undefined || text !== said ? undefined : said) ?? [{ command: 'sentence', text }];
+    return (
+      this.#sentencesFor(form === undefined || text !== said ? undefined : said) ?? [{ command: 'sentence', text }]
+    );
   }
 
   /** Replaces each spoken form by its node's name. The first ambiguous one gives the alternatives. */
@@ -181,13 +231,21 @@ export class Phrasebook {
   #splitNode(said: string): { readonly nodes: readonly string[]; readonly rest: string; readonly form?: string } {
     const [form] = said.match(anyOf([...this.#forms.keys(), ...this.#words.all])) ?? [];
     if (form === undefined) return { nodes: [], rest: said };
-    const rest = said.replace(new RegExp(`(?:\\b(?:${this.#words.prepositions.join('|')}) )?(?:\\b(?:${this.#words.articles.join('|')}) )?\\b${form}\\b`), '');
+    const rest = said.replace(
+      new RegExp(
+        `(?:\\b(?:${this.#words.prepositions.join('|')}) )?(?:\\b(?:${this.#words.articles.join('|')}) )?\\b${form}\\b`,
+      ),
+      '',
+    );
     return { nodes: this.#forms.get(form) ?? [ALL_NODES], rest: cleaned(rest), form };
   }
 
   #commandOf(said: string): CommandName | undefined {
     const { show, articles } = this.#words;
-    const bare = said.replace(new RegExp(`^(?:(?:${show.toReversed().join('|')}) )?(?:(?:${articles.join('|')}) )?`), '');
+    const bare = said.replace(
+      new RegExp(`^(?:(?:${show.toReversed().join('|')}) )?(?:(?:${articles.join('|')}) )?`),
+      '',
+    );
     return COMMAND_NAMES.find((name) => {
       const phrases = this.#phrases([name]);
       return phrases.includes(said) || (['query', 'mesh'].includes(COMMANDS[name].group) && phrases.includes(bare));

@@ -6,7 +6,15 @@ import { spokenName } from './node-names.ts';
 /** A string is in the user's language. Text from other features exists only in English. */
 export type Part = string | { readonly english: string };
 
-export type ReplyKind = 'answer' | 'question' | 'not-understood' | 'refusal' | 'error' | 'notice' | 'warning' | 'critical';
+export type ReplyKind =
+  | 'answer'
+  | 'question'
+  | 'not-understood'
+  | 'refusal'
+  | 'error'
+  | 'notice'
+  | 'warning'
+  | 'critical';
 
 export interface Reply {
   readonly kind: ReplyKind;
@@ -40,7 +48,8 @@ export function inEnglish(text: string): Part {
 
 /** Joins neighbouring parts of one language, and says so if some are not in the user's. */
 export function passagesOf({ parts }: Reply, language: Language): Passage[] {
-  const notice = language !== 'en' && parts.some((part) => typeof part !== 'string') ? [MESSAGES[language].englishOnly] : [];
+  const notice =
+    language !== 'en' && parts.some((part) => typeof part !== 'string') ? [MESSAGES[language].englishOnly] : [];
   const passages: Passage[] = [];
   for (const part of [...notice, ...parts]) {
     const next: Passage = typeof part === 'string' ? { text: part, language } : { text: part.english, language: 'en' };
@@ -60,8 +69,14 @@ export function captionOf(reply: Reply, language: Language): string {
 export function speakable({ text, language }: Passage, nodes: readonly string[]): string {
   const isEnglish = language === 'en';
   const named = text.replaceAll(/[\w-]+(?:\.[\w-]+)*/g, (word) => (nodes.includes(word) ? spokenName(word) : word));
-  const dotted = named.replaceAll(/\b\d+(?:\.\d+){3}\b/g, (address) => address.replaceAll('.', isEnglish ? ' dot ' : ' punto '));
-  return UNITS.reduce((result, [symbol, en, es]) => result.replaceAll(new RegExp(`(?<=\\d) ?${symbol}(?![\\w-])`, 'g'), ` ${isEnglish ? en : es}`), dotted)
+  const dotted = named.replaceAll(/\b\d+(?:\.\d+){3}\b/g, (address) =>
+    address.replaceAll('.', isEnglish ? ' dot ' : ' punto '),
+  );
+  return UNITS.reduce(
+    (result, [symbol, en, es]) =>
+      result.replaceAll(new RegExp(`(?<=\\d) ?${symbol}(?![\\w-])`, 'g'), ` ${isEnglish ? en : es}`),
+    dotted,
+  )
     .replaceAll(/[\p{Cc}`"*<>[\]_|]/gu, ' ')
     .replaceAll(/ +/g, ' ');
 }

@@ -14,7 +14,9 @@ export interface Summary {
 }
 
 export function paginate(items: readonly Part[]): Part[][] {
-  return Array.from({ length: Math.ceil(items.length / PAGE_ITEMS) }, (_, page) => items.slice(page * PAGE_ITEMS, (page + 1) * PAGE_ITEMS));
+  return Array.from({ length: Math.ceil(items.length / PAGE_ITEMS) }, (_, page) =>
+    items.slice(page * PAGE_ITEMS, (page + 1) * PAGE_ITEMS),
+  );
 }
 
 export function summarizeStatus(
@@ -29,11 +31,14 @@ export function summarizeStatus(
       : serious.filter((problem) => problem.nodes.includes(name)).map(({ text }) => inEnglish(text));
   const exceptions = members.filter((node) => detailsOf(node).length > 0);
   const names = exceptions.map(({ name }) => name);
-  const named = names.length > NAMES_MAX + 1 ? [...names.slice(0, NAMES_MAX), messages.others(names.length - NAMES_MAX)] : names;
+  const named =
+    names.length > NAMES_MAX + 1 ? [...names.slice(0, NAMES_MAX), messages.others(names.length - NAMES_MAX)] : names;
   const others = serious.filter((problem) => problem.nodes.length === 0);
   return {
     parts: [
-      names.length === 0 ? messages.allFine(members.length) : messages.someNotFine(members.length - names.length, names.length, listOf(named, messages.and)),
+      names.length === 0
+        ? messages.allFine(members.length)
+        : messages.someNotFine(members.length - names.length, names.length, listOf(named, messages.and)),
       ...(others.length === 0 ? [] : [messages.problems(others.length)]),
     ],
     pages: paginate([...exceptions.flatMap(detailsOf), ...others.map(({ text }) => inEnglish(text))]),
@@ -42,6 +47,10 @@ export function summarizeStatus(
 
 /** "attic: used 41 %, free 2 GB". The first column names the row. */
 export function rowText(row: Readonly<Record<string, Cell>>): string {
-  const [[, subject] = [], ...cells] = Object.entries(row).filter(([, value]) => value !== null && value !== '' && value !== '-');
-  return cells.length === 0 ? String(subject ?? '') : `${subject}: ${cells.map(([heading, value]) => `${heading.toLowerCase()} ${value}`).join(', ')}`;
+  const [[, subject] = [], ...cells] = Object.entries(row).filter(
+    ([, value]) => value !== null && value !== '' && value !== '-',
+  );
+  return cells.length === 0
+    ? String(subject ?? '')
+    : `${subject}: ${cells.map(([heading, value]) => `${heading.toLowerCase()} ${value}`).join(', ')}`;
 }

@@ -23,7 +23,13 @@ test('the automaton accepts exactly the sentences of its grammar', () => {
 
 test('a prefix comes before any sentence or alone', () => {
   const fsg = toFsg({ ...grammar, prefix: 'x y', unprefixed: ['z'] });
-  expect(['x y', 'x y b', 'z', 'b', 'x y z'].map((text) => walk(fsg, text.split(' ')))).toEqual([true, true, true, false, false]);
+  expect(['x y', 'x y b', 'z', 'b', 'x y z'].map((text) => walk(fsg, text.split(' ')))).toEqual([
+    true,
+    true,
+    true,
+    false,
+    false,
+  ]);
 });
 
 test('the bigram model prefers the order of the templates, and has every word', () => {

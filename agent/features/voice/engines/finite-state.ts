@@ -31,7 +31,10 @@ export function toFsg({ templates, lists, prefix, unprefixed = [] }: Grammar): s
     }, start);
   const any = templates.map((template) => parse(template, lists));
   const start = newPosition();
-  const end = add([[prefix === undefined ? [any] : [prefix, [[], ...any]], ...unprefixed.map((phrase) => [phrase])]], start);
+  const end = add(
+    [[prefix === undefined ? [any] : [prefix, [[], ...any]], ...unprefixed.map((phrase) => [phrase])]],
+    start,
+  );
 
   // The automaton has no cycle, so states with the same transitions are the same. State 0 is the final one.
   const [bySet, byTransitions] = [new Map<string, number>(), new Map([['*', 0]])];
@@ -46,7 +49,8 @@ export function toFsg({ templates, lists, prefix, unprefixed = [] }: Grammar): s
       .join();
     const known = bySet.get(key);
     if (known !== undefined) return known;
-    if (bySet.size > STATES_MAX) throw new Fault(errors['RN-VOICE-001'], `the grammar has more than ${STATES_MAX} states`);
+    if (bySet.size > STATES_MAX)
+      throw new Fault(errors['RN-VOICE-001'], `the grammar has more than ${STATES_MAX} states`);
     const byWord = Map.groupBy(
       members.flatMap(({ words }) => words),
       ([word]) => word,
@@ -64,5 +68,13 @@ export function toFsg({ templates, lists, prefix, unprefixed = [] }: Grammar): s
     return state;
   };
   const first = stateOf([start]);
-  return ['FSG_BEGIN voice', `NUM_STATES ${byTransitions.size}`, `START_STATE ${first}`, 'FINAL_STATE 0', ...lines, 'FSG_END', ''].join('\n');
+  return [
+    'FSG_BEGIN voice',
+    `NUM_STATES ${byTransitions.size}`,
+    `START_STATE ${first}`,
+    'FINAL_STATE 0',
+    ...lines,
+    'FSG_END',
+    '',
+  ].join('\n');
 }

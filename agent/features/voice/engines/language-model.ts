@@ -8,7 +8,8 @@ export function toArpa(grammar: Grammar): string {
   const successors = successorsOf(grammar);
   // As in Kneser-Ney smoothing, a word that follows many words is likely to follow others too.
   const weights = new Map((grammar.words ?? []).map((word) => [word, 1]));
-  for (const word of [...successors.values()].flatMap((next) => [...next])) weights.set(word, (weights.get(word) ?? 1) + 1);
+  for (const word of [...successors.values()].flatMap((next) => [...next]))
+    weights.set(word, (weights.get(word) ?? 1) + 1);
   const total = [...weights.values()].reduce((sum, weight) => sum + weight, 0);
   const log = (probability: number): string => Math.log10(probability).toFixed(3);
   const unigramOf = (word: string): number => (weights.get(word) ?? 0) / total;

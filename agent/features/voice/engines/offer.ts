@@ -23,6 +23,8 @@ export function localSkills({ config }: Pick<Platform, 'config'>): string[] {
 }
 
 export function announceSkills(platform: Platform): void {
-  const isOffered = existsSync(join(platform.directory, OFFER_FILE)) || ['sttServer', 'ttsServer'].some((name) => platform.config.raw(name) !== undefined);
+  const isOffered =
+    existsSync(join(platform.directory, OFFER_FILE)) ||
+    ['sttServer', 'ttsServer'].some((name) => platform.config.raw(name) !== undefined);
   platform.announce({ skills: isOffered ? localSkills(platform) : [] });
 }

@@ -45,19 +45,40 @@ interface Segment {
   readonly score: number;
 }
 
-export async function recognize(samples: Int16Array, grammar: Grammar, language: Language, signal: AbortSignal): Promise<Transcript> {
+export async function recognize(
+  samples: Int16Array,
+  grammar: Grammar,
+  language: Language,
+  signal: AbortSignal,
+): Promise<Transcript> {
   const audio = toBytes(prepare(samples));
   const decode = async (options: string, words: readonly string[], model: string): Promise<Segment[]> => {
     const inputs = [audio, `${AUDIO}\n`, await dictionaryOf(words, language, signal), FILLERS, model];
-    return segmentsOf((await runProgram('pocketsphinx_batch', ['-cepext', '', ...`${COMMON_OPTIONS} ${options}`.split(' ')], inputs, signal)).toString());
+    return segmentsOf(
+      (
+        await runProgram(
+          'pocketsphinx_batch',
+          ['-cepext', '', ...`${COMMON_OPTIONS} ${options}`.split(' ')],
+          inputs,
+          signal,
+        )
+      ).toString(),
+    );
   };
   const { prefix = '', words: further } = grammar;
   const models = modelsOf(grammar);
-  const [path, phones] = await Promise.all([decode(GRAMMAR_OPTIONS, wordsOf(grammar), models.fsg), decode(PHONE_OPTIONS, ['a'], '')]);
+  const [path, phones] = await Promise.all([
+    decode(GRAMMAR_OPTIONS, wordsOf(grammar), models.fsg),
+    decode(PHONE_OPTIONS, ['a'], ''),
+  ]);
   const heard = transcriptOf(path, phones, prefix, LOSS_MAX[language]);
   const isRequest = prefix === '' || (heard.prefixConfidence >= PREFIX_CONFIDENCE_MIN && heard.text !== prefix);
   if (further === undefined || !isRequest || heard.confidence >= CERTAIN) return heard;
-  const free = await decode(FREE_OPTIONS, [...new Set([...wordsOf(grammar), ...further])], (models.arpa ??= toArpa(grammar)));
+  const free = await decode(
+    FREE_OPTIONS,
+    [...new Set([...wordsOf(grammar), ...further])],
+    (models.arpa ??= toArpa(grammar)),
+  );
   const { text, confidence } = transcriptOf(free, phones, prefix, LOSS_MAX[language]);
   return text === '' || text === heard.text ? heard : { ...heard, free: { text, confidence } };
 }
@@ -70,7 +91,12 @@ function modelsOf(grammar: Grammar): { readonly fsg: string; arpa?: string } {
   return models;
 }
 
-function transcriptOf(path: readonly Segment[], phones: readonly Segment[], prefix: string, lossMax: number): Transcript {
+function transcriptOf(
+  path: readonly Segment[],
+  phones: readonly Segment[],
+  prefix: string,
+  lossMax: number,
+): Transcript {
   const words = path.filter(isWord);
   if (words.length === 0) return { text: '', confidence: 0, prefixConfidence: 0 };
   const text = words.map(({ word }) => word).join(' ');
@@ -112,10 +138,19 @@ function longestDuration(word: string): number {
 }
 
 /** The log-likelihood ratio of the two decodings over a span, per frame that words explain, scaled to between 0 and 1. */
-function confidenceOf(path: readonly Segment[], phones: readonly Segment[], from: number, to: number, lossMax: number): number {
+function confidenceOf(
+  path: readonly Segment[],
+  phones: readonly Segment[],
+  from: number,
+  to: number,
+  lossMax: number,
+): number {
   const overlap = ({ start, end }: Segment): number => Math.max(0, Math.min(end, to) - Math.max(start, from));
-  const score = (segments: readonly Segment[]): number => segments.reduce((sum, each) => sum + (each.score * overlap(each)) / (each.end - each.start || 1), 0);
-  const frames = path.filter(isWord).reduce((sum, each) => sum + Math.min(overlap(each), longestDuration(each.word)), 0);
+  const score = (segments: readonly Segment[]): number =>
+    segments.reduce((sum, each) => sum + (each.score * overlap(each)) / (each.end - each.start || 1), 0);
+  const frames = path
+    .filter(isWord)
+    .reduce((sum, each) => sum + Math.min(overlap(each), longestDuration(each.word)), 0);
   const loss = (score(phones) - score(path)) / Math.max(frames, SCORED_FRAMES_MIN);
   return Math.round(100 * Math.max(0, Math.min(1, 1 - loss / lossMax))) / 100;
 }

@@ -5,7 +5,12 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from '../common/errors.ts';
 import { VOICE_LIMITS } from '../common/limits.ts';
 
-export async function runProgram(program: string, args: readonly string[], inputs: readonly (string | Uint8Array)[], signal: AbortSignal): Promise<Buffer> {
+export async function runProgram(
+  program: string,
+  args: readonly string[],
+  inputs: readonly (string | Uint8Array)[],
+  signal: AbortSignal,
+): Promise<Buffer> {
   try {
     return await runFilter({ command: [program, ...args], inputs, timeoutMs: VOICE_LIMITS.engineMsMax }, signal);
   } catch (error) {

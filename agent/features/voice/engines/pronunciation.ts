@@ -9,7 +9,9 @@ import { ESPEAK_VOICES } from './synthesis.ts';
 const CACHED_WORDS_MAX = 5_000;
 
 function table(text: string): ReadonlyMap<string, string> {
-  return new Map(text.split(', ').map((entry) => [entry.slice(0, entry.indexOf(' ')), entry.slice(entry.indexOf(' ') + 1)]));
+  return new Map(
+    text.split(', ').map((entry) => [entry.slice(0, entry.indexOf(' ')), entry.slice(entry.indexOf(' ') + 1)]),
+  );
 }
 
 const COMMON =
@@ -34,7 +36,9 @@ const OVERRIDES: Readonly<Record<string, readonly string[]>> = {
 const cache = new Map<string, readonly string[]>();
 
 export async function dictionaryOf(words: readonly string[], language: Language, signal: AbortSignal): Promise<string> {
-  const known = new Map(words.map((word) => [word, OVERRIDES[`${language} ${word}`] ?? cache.get(`${language} ${word}`) ?? []]));
+  const known = new Map(
+    words.map((word) => [word, OVERRIDES[`${language} ${word}`] ?? cache.get(`${language} ${word}`) ?? []]),
+  );
   const missing = (): string[] => words.filter((word) => known.get(word)?.length === 0);
   if (language === 'en' && missing().length > 0) {
     const dictionary = await readFile(`${MODEL_FOLDER}/cmudict-en-us.dict`, 'latin1');
@@ -46,13 +50,23 @@ export async function dictionaryOf(words: readonly string[], language: Language,
   const rest = missing();
   if (rest.length > 0) {
     const text = rest.map((word) => `${word}.\n\n`).join('');
-    const ipa = await runProgram('espeak-ng', ['-q', '--ipa', '--sep= ', '-v', ESPEAK_VOICES[language], '-f', inputPath(0)], [text], signal);
+    const ipa = await runProgram(
+      'espeak-ng',
+      ['-q', '--ipa', '--sep= ', '-v', ESPEAK_VOICES[language], '-f', inputPath(0)],
+      [text],
+      signal,
+    );
     const lines = ipa.toString().match(/^.*\S.*$/gm) ?? [];
-    for (const [index, word] of rest.entries()) known.set(word, [...new Set(PHONES[language].map((phones) => phonesOf(lines[index] ?? '', phones)))]);
+    for (const [index, word] of rest.entries())
+      known.set(word, [...new Set(PHONES[language].map((phones) => phonesOf(lines[index] ?? '', phones)))]);
   }
   if (cache.size > CACHED_WORDS_MAX) cache.clear();
   for (const [word, variants] of known) cache.set(`${language} ${word}`, variants);
-  return [...known].flatMap(([word, variants]) => variants.map((phones, index) => `${word}${index === 0 ? '' : `(${index + 1})`} ${phones}\n`)).join('');
+  return [...known]
+    .flatMap(([word, variants]) =>
+      variants.map((phones, index) => `${word}${index === 0 ? '' : `(${index + 1})`} ${phones}\n`),
+    )
+    .join('');
 }
 
 function phonesOf(ipa: string, phones: ReadonlyMap<string, string>): string {

@@ -22,8 +22,17 @@ export async function synthesize({ text, language, rate }: Speech, signal: Abort
   const [program, ...args] =
     language === 'en' && hasProgram('flite')
       ? ['flite', '-voice', 'rms', '--setf', `duration_stretch=${100 / rate}`, '-o', OUTPUT]
-      : ['espeak-ng', '-v', ESPEAK_VOICES[language], '-s', String(Math.round((ESPEAK_WORDS_PER_MINUTE * rate) / 100)), '-w', OUTPUT];
+      : [
+          'espeak-ng',
+          '-v',
+          ESPEAK_VOICES[language],
+          '-s',
+          String(Math.round((ESPEAK_WORDS_PER_MINUTE * rate) / 100)),
+          '-w',
+          OUTPUT,
+        ];
   const audio = decodeWav(await runProgram(program, [...args, '-f', inputPath(0)], [`${text}\n`], signal));
-  if (audio.kind === 'problem') throw new Fault(errors['RN-VOICE-004'], `the audio from ${program} cannot be read: ${audio.problem}`);
+  if (audio.kind === 'problem')
+    throw new Fault(errors['RN-VOICE-004'], `the audio from ${program} cannot be read: ${audio.problem}`);
   return audio.value;
 }

@@ -30,7 +30,9 @@ export function encodeEvent({ type, data, payload = new Uint8Array() }: WyomingE
   return Buffer.concat([Buffer.from(`${JSON.stringify({ type, data, payload_length: payload.length })}\n`), payload]);
 }
 
-export async function* decodeEvents(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Required<WyomingEvent>> {
+export async function* decodeEvents(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<Required<WyomingEvent>> {
   let buffer = Buffer.alloc(0);
   let total = 0;
   for await (const chunk of chunks) {
@@ -38,7 +40,12 @@ export async function* decodeEvents(chunks: AsyncIterable<Uint8Array> | Iterable
     if (total > RESPONSE_BYTES_MAX) throw new Error(`it sent more than ${RESPONSE_BYTES_MAX} bytes`);
     buffer = Buffer.concat([buffer, chunk]);
     for (let dataAt = buffer.indexOf('\n') + 1; dataAt > 0; dataAt = buffer.indexOf('\n') + 1) {
-      const { type, data, data_length: dataBytes, payload_length: payloadBytes } = parseJson(header, buffer.subarray(0, dataAt));
+      const {
+        type,
+        data,
+        data_length: dataBytes,
+        payload_length: payloadBytes,
+      } = parseJson(header, buffer.subarray(0, dataAt));
       const payloadAt = dataAt + (dataBytes ?? 0);
       const end = payloadAt + (payloadBytes ?? 0);
       if (buffer.length < end) break;
@@ -49,7 +56,12 @@ export async function* decodeEvents(chunks: AsyncIterable<Uint8Array> | Iterable
   }
 }
 
-export async function transcribe(server: string, samples: Int16Array, language: Language, signal: AbortSignal): Promise<string> {
+export async function transcribe(
+  server: string,
+  samples: Int16Array,
+  language: Language,
+  signal: AbortSignal,
+): Promise<string> {
   const data = { rate: SAMPLE_RATE, width: 2, channels: 1 };
   const bytes = toBytes(samples);
   const chunks = Array.from({ length: Math.ceil(bytes.length / CHUNK_BYTES) }, (_, index) => ({
@@ -57,7 +69,12 @@ export async function transcribe(server: string, samples: Int16Array, language: 
     data,
     payload: bytes.subarray(index * CHUNK_BYTES, (index + 1) * CHUNK_BYTES),
   }));
-  const request = [{ type: 'transcribe', data: { language } }, { type: 'audio-start', data }, ...chunks, { type: 'audio-stop', data: {} }];
+  const request = [
+    { type: 'transcribe', data: { language } },
+    { type: 'audio-start', data },
+    ...chunks,
+    { type: 'audio-stop', data: {} },
+  ];
   const text = (await exchange(server, request, 'transcript', signal)).at(-1)?.data['text'];
   if (typeof text !== 'string') throw failure(server, 'its transcript has no text');
   return text.trim().slice(0, 500);
@@ -65,21 +82,38 @@ export async function transcribe(server: string, samples: Int16Array, language: 
 
 /** The protocol has no speech rate. */
 export async function synthesizeRemotely(server: string, text: string, signal: AbortSignal): Promise<Int16Array> {
-  const chunks = (await exchange(server, [{ type: 'synthesize', data: { text } }], 'audio-stop', signal)).filter(({ type }) => type === 'audio-chunk');
+  const chunks = (await exchange(server, [{ type: 'synthesize', data: { text } }], 'audio-stop', signal)).filter(
+    ({ type }) => type === 'audio-chunk',
+  );
   const format = audioFormat.safeParse(chunks[0]?.data).data;
   if (format === undefined) throw failure(server, 'it sent no audio');
-  const audio = decodeSamples(Buffer.concat(chunks.map(({ payload }) => payload)), { ...format, encoding: PCM, bits: format.width * 8 });
+  const audio = decodeSamples(Buffer.concat(chunks.map(({ payload }) => payload)), {
+    ...format,
+    encoding: PCM,
+    bits: format.width * 8,
+  });
   if (audio.kind === 'problem') throw failure(server, audio.problem);
   return audio.value;
 }
 
-async function exchange(server: string, request: readonly WyomingEvent[], lastType: string, signal: AbortSignal): Promise<Required<WyomingEvent>[]> {
+async function exchange(
+  server: string,
+  request: readonly WyomingEvent[],
+  lastType: string,
+  signal: AbortSignal,
+): Promise<Required<WyomingEvent>[]> {
   const address = parseHostPort(server);
   if (address.kind === 'problem') throw failure(server, address.problem);
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), CONNECT_MS_MAX);
-  const socket = await connectOutgoing(address.value.host, address.value.port ?? DEFAULT_PORT, AbortSignal.any([signal, late.signal]))
-    .catch((error: unknown) => Promise.reject(failure(server, late.signal.aborted ? 'it did not answer in time' : messageOf(error))))
+  const socket = await connectOutgoing(
+    address.value.host,
+    address.value.port ?? DEFAULT_PORT,
+    AbortSignal.any([signal, late.signal]),
+  )
+    .catch((error: unknown) =>
+      Promise.reject(failure(server, late.signal.aborted ? 'it did not answer in time' : messageOf(error))),
+    )
     .finally(() => clearTimeout(timer));
   socket.setTimeout(VOICE_LIMITS.engineMsMax, () => socket.destroy(new Error('it did not answer in time')));
   try {

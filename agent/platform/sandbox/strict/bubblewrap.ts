@@ -7,18 +7,39 @@ import { ControlGroup, memoryLimits, prepareGroups } from '../control-groups.ts'
 import { type GroupPlace, refusalOf } from '../group-places.ts';
 import { PATH } from '../sandbox.ts';
 import { seccompFilter } from './seccomp.ts';
-import { ENVIRONMENT, groupsOf, ownerDigest, SCRATCH, type StrictCommand, type StrictSandbox, SYSTEM_PATHS, UNIT_PREFIX } from './strict-sandbox.ts';
+import {
+  ENVIRONMENT,
+  groupsOf,
+  ownerDigest,
+  SCRATCH,
+  type StrictCommand,
+  type StrictSandbox,
+  SYSTEM_PATHS,
+  UNIT_PREFIX,
+} from './strict-sandbox.ts';
 
 /** Above the users of tasks. */
 const FIRST_UID = DYNAMIC_UIDS.first + 2_048;
 /** bubblewrap's monitor and its init process. */
 const OWN_TASKS = 2;
 const CPU_PERIOD_US = 100_000;
-const NAMESPACES = ['--unshare-pid', '--unshare-net', '--unshare-ipc', '--unshare-uts', '--unshare-cgroup-try', '--die-with-parent', '--new-session'];
+const NAMESPACES = [
+  '--unshare-pid',
+  '--unshare-net',
+  '--unshare-ipc',
+  '--unshare-uts',
+  '--unshare-cgroup-try',
+  '--die-with-parent',
+  '--new-session',
+];
 
 let isPrepared = false;
 
-export function openBubblewrap(places: readonly GroupPlace[], hasMemoryController: boolean, directory: string): StrictSandbox {
+export function openBubblewrap(
+  places: readonly GroupPlace[],
+  hasMemoryController: boolean,
+  directory: string,
+): StrictSandbox {
   if (!isPrepared) prepareGroups(places, UNIT_PREFIX);
   isPrepared = true;
   const filter = join(directory, 'seccomp.bpf');
@@ -32,16 +53,37 @@ export function openBubblewrap(places: readonly GroupPlace[], hasMemoryControlle
       group.remove();
     };
     const cpu = order.cpuPercent === null ? {} : cpuLimits(order.cpuPercent);
-    const enter = group.create({ ...memoryLimits(order.memoryBytes), 'pids.max': order.tasks + OWN_TASKS, ...cpu }, cleanUp);
+    const enter = group.create(
+      { ...memoryLimits(order.memoryBytes), 'pids.max': order.tasks + OWN_TASKS, ...cpu },
+      cleanUp,
+    );
     const limits = [
       'prlimit',
       '--core=0',
       `--fsize=${String(order.fileBytes)}`,
       ...(hasMemoryController || order.limitsOwnData ? [] : [`--data=${String(order.memoryBytes)}`]),
     ];
-    const bwrap = ['/bin/sh', '-c', 'exec "$@" 3<"$0"', filter, 'bwrap', '--seccomp', '3', ...NAMESPACES, ...fileSystem(order), '--clearenv'];
+    const bwrap = [
+      '/bin/sh',
+      '-c',
+      'exec "$@" 3<"$0"',
+      filter,
+      'bwrap',
+      '--seccomp',
+      '3',
+      ...NAMESPACES,
+      ...fileSystem(order),
+      '--clearenv',
+    ];
     return {
-      argv: [...enter, ...limits, ...bwrap, ...becomeSandboxUser(uidOf(order), groupsOf(order)), ...withVariables(ENVIRONMENT), ...order.command],
+      argv: [
+        ...enter,
+        ...limits,
+        ...bwrap,
+        ...becomeSandboxUser(uidOf(order), groupsOf(order)),
+        ...withVariables(ENVIRONMENT),
+        ...order.command,
+      ],
       cwd: '/',
       environment: { PATH },
       limitCpu: (percent) => Promise.resolve(void refusalOf(() => group.limit(cpuLimits(percent)))),

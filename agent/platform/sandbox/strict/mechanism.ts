@@ -18,7 +18,11 @@ export interface MissingMechanism {
 
 export function strictMechanism(): Mechanism | MissingMechanism {
   const here = confinementHere();
-  if (here.kind === 'none') return { ...here, next: here.next ?? 'Run the agent as root on a machine with systemd, or with bubblewrap and util-linux.' };
+  if (here.kind === 'none')
+    return {
+      ...here,
+      next: here.next ?? 'Run the agent as root on a machine with systemd, or with bubblewrap and util-linux.',
+    };
   if (here.kind === 'systemd' && here.version < PROTECT_PROC_VERSION)
     return {
       kind: 'none',
@@ -28,7 +32,9 @@ export function strictMechanism(): Mechanism | MissingMechanism {
   if (here.kind !== 'systemd' && !hasProgram('bwrap'))
     return { kind: 'none', why: 'there is neither systemd nor bubblewrap', next: 'Run `apt install bubblewrap`.' };
   const has = (name: 'cpu' | 'memory' | 'pids'): boolean =>
-    here.kind === 'systemd' ? systemdHasController(name) : here.places.some(({ controllers }) => controllers.includes(name));
+    here.kind === 'systemd'
+      ? systemdHasController(name)
+      : here.places.some(({ controllers }) => controllers.includes(name));
   const missing = (['cpu', 'pids'] as const).filter((name) => !has(name));
   if (missing.length > 0)
     return {
@@ -36,12 +42,15 @@ export function strictMechanism(): Mechanism | MissingMechanism {
       why: `no control group can limit ${missing.join(' and ')}`,
       next: 'Mount /sys/fs/cgroup writable, with the cpu and pids controllers, and restart the agent.',
     };
-  return here.kind === 'systemd' ? here : { kind: 'bubblewrap', places: here.places, hasMemoryController: has('memory') };
+  return here.kind === 'systemd'
+    ? here
+    : { kind: 'bubblewrap', places: here.places, hasMemoryController: has('memory') };
 }
 
 /** `directory` is for the sandbox's own files. */
 export async function openStrictSandbox(mechanism: Mechanism, directory: string): Promise<StrictSandbox> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  if (mechanism.kind === 'systemd') return (await import('./systemd.ts')).openSystemd(mechanism.hasMemoryController, directory);
+  if (mechanism.kind === 'systemd')
+    return (await import('./systemd.ts')).openSystemd(mechanism.hasMemoryController, directory);
   return (await import('./bubblewrap.ts')).openBubblewrap(mechanism.places, mechanism.hasMemoryController, directory);
 }

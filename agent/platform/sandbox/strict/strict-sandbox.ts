@@ -6,7 +6,16 @@ import { refusalOf } from '../group-places.ts';
 import { type Confined, PATH } from '../sandbox.ts';
 
 /** Mounted read-only where they exist. */
-export const SYSTEM_PATHS = ['/usr', '/bin', '/sbin', '/lib', '/lib64', '/etc/alternatives', '/etc/ld.so.cache', '/etc/localtime'] as const;
+export const SYSTEM_PATHS = [
+  '/usr',
+  '/bin',
+  '/sbin',
+  '/lib',
+  '/lib64',
+  '/etc/alternatives',
+  '/etc/ld.so.cache',
+  '/etc/localtime',
+] as const;
 export const SCRATCH = '/scratch';
 export const ENVIRONMENT = { PATH, LANG: 'C.UTF-8', HOME: SCRATCH, TMPDIR: SCRATCH } as const;
 export const UNIT_PREFIX = 'robonet-plugin';

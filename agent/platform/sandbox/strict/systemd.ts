@@ -8,7 +8,16 @@ import { refusalOf } from '../group-places.ts';
 import { PATH } from '../sandbox.ts';
 import { killLeftovers, systemdRun, unitKiller } from '../systemd-run.ts';
 import { ISOLATION } from '../systemd-unit.ts';
-import { ENVIRONMENT, groupsOf, ownerDigest, SCRATCH, type StrictCommand, type StrictSandbox, SYSTEM_PATHS, UNIT_PREFIX } from './strict-sandbox.ts';
+import {
+  ENVIRONMENT,
+  groupsOf,
+  ownerDigest,
+  SCRATCH,
+  type StrictCommand,
+  type StrictSandbox,
+  SYSTEM_PATHS,
+  UNIT_PREFIX,
+} from './strict-sandbox.ts';
 
 /** The shell outlives SIGTERM, turns a signal into an exit code, and counts as one task. */
 const SHELL = ['/bin/sh', '-c', 'trap : TERM; "$@"; exit $?', 'sh'];
@@ -59,10 +68,18 @@ export async function openSystemd(hasMemoryController: boolean, directory: strin
     const description = `roboNet plugin ${order.owner}`;
     let hasEnded = false;
     return {
-      argv: systemdRun({ name: unit, description, mode: 'attached', properties, variables: ENVIRONMENT, command: [...SHELL, ...order.command] }),
+      argv: systemdRun({
+        name: unit,
+        description,
+        mode: 'attached',
+        properties,
+        variables: ENVIRONMENT,
+        command: [...SHELL, ...order.command],
+      }),
       cwd: '/',
       environment: { PATH, LANG: 'C.UTF-8' },
-      limitCpu: async (percent) => void (await outputOf(['systemctl', 'set-property', '--runtime', unit, `CPUQuota=${String(percent)}%`])),
+      limitCpu: async (percent) =>
+        void (await outputOf(['systemctl', 'set-property', '--runtime', unit, `CPUQuota=${String(percent)}%`])),
       stop: unitKiller(unit, 'all', order.graceMs, () => hasEnded),
       cleanUp: () => {
         hasEnded = true;
@@ -78,7 +95,9 @@ function accessOf(order: StrictCommand): readonly string[] {
     `User=robonet-p${ownerDigest(order).toString('hex', 0, 6)}`,
     ...groupsOf(order).map((gid) => `SupplementaryGroups=${String(gid)}`),
     ...[...SYSTEM_PATHS, ...read].map((path) => `BindReadOnlyPaths=-"${path}"`),
-    ...mounts.map(({ from, to, isWritable = false }) => `${isWritable ? 'BindPaths' : 'BindReadOnlyPaths'}="${from}":"${to}"`),
+    ...mounts.map(
+      ({ from, to, isWritable = false }) => `${isWritable ? 'BindPaths' : 'BindReadOnlyPaths'}="${from}":"${to}"`,
+    ),
     ...devices.map((path) => `BindPaths=-${path}`),
     ...deviceNodes({ devices }).map((path) => `DeviceAllow=${path} ${mayWriteDevices ? 'rw' : 'r'}`),
     ...(scratchBytes === 0 ? [] : [`TemporaryFileSystem=${SCRATCH}:size=${String(scratchBytes)},mode=1777`]),

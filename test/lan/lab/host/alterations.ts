@@ -20,8 +20,16 @@ export function pretendMachine(machine: string): Alteration {
 
 /** A 64-bit kernel under a 32-bit userland, as an early Raspberry Pi OS on a Pi 4 is found. */
 export const pretend32BitUserland: Alteration = async (root) => {
-  await wrap(root, 'usr/bin/getconf', 'case "$1" in LONG_BIT|WORD_BIT) echo 32;; *) exec /usr/bin/getconf.real "$@";; esac');
-  await wrap(root, 'usr/bin/dpkg', 'case "$1" in --print-architecture) echo i386;; *) exec /usr/bin/dpkg.real "$@";; esac');
+  await wrap(
+    root,
+    'usr/bin/getconf',
+    'case "$1" in LONG_BIT|WORD_BIT) echo 32;; *) exec /usr/bin/getconf.real "$@";; esac',
+  );
+  await wrap(
+    root,
+    'usr/bin/dpkg',
+    'case "$1" in --print-architecture) echo i386;; *) exec /usr/bin/dpkg.real "$@";; esac',
+  );
 };
 
 /** No `sudo` at all. */
@@ -47,7 +55,12 @@ export const withoutStandardCxx: Alteration = async (root) => {
 
 /** The host says its address on `_workstation._tcp` and `_ssh._tcp` as some distributions do. */
 export const announcingServices: Alteration = async (root) => {
-  await runChecked(['sed', '-i', 's/^publish-workstation=.*/publish-workstation=yes/', join(root, 'etc/avahi/avahi-daemon.conf')]);
+  await runChecked([
+    'sed',
+    '-i',
+    's/^publish-workstation=.*/publish-workstation=yes/',
+    join(root, 'etc/avahi/avahi-daemon.conf'),
+  ]);
   await writeFile(
     join(root, 'etc/avahi/services/ssh.service'),
     '<?xml version="1.0" standalone="no"?><!DOCTYPE service-group SYSTEM "avahi-service.dtd">\n<service-group><name replace-wildcards="yes">%h</name><service><type>_ssh._tcp</type><port>22</port></service></service-group>\n',

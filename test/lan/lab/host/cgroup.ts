@@ -19,7 +19,9 @@ function ownGroups(): readonly string[] {
   for (const line of readFileSync('/proc/self/cgroup', 'utf8').trim().split('\n')) {
     const [, controllers = '', path = '/'] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
     const mount = mounts.find((each) =>
-      controllers === '' ? each.type === 'cgroup2' : each.type === 'cgroup' && controllers.split(',').every((name) => each.options.includes(name)),
+      controllers === ''
+        ? each.type === 'cgroup2'
+        : each.type === 'cgroup' && controllers.split(',').every((name) => each.options.includes(name)),
     );
     if (mount !== undefined) groups.push(join(mount.point, path));
   }
@@ -33,7 +35,8 @@ export function makeCgroups(name: string): readonly string[] {
     mkdirSync(directory, { recursive: true });
     // A version 1 cpuset takes no process until it has processors and memory nodes.
     if (existsSync(join(group, 'cpuset.mem_hardwall')))
-      for (const file of ['cpuset.cpus', 'cpuset.mems']) writeFileSync(join(directory, file), readFileSync(join(group, file)));
+      for (const file of ['cpuset.cpus', 'cpuset.mems'])
+        writeFileSync(join(directory, file), readFileSync(join(group, file)));
     return directory;
   });
 }
@@ -73,7 +76,10 @@ function processesBelow(directory: string): readonly number[] {
   if (!existsSync(directory)) return [];
   const own = readFileSync(join(directory, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean).map(Number);
   // 0 stands for a process of another PID namespace, which is not ours to touch.
-  return [...own.filter((pid) => pid > 0), ...childGroups(directory).flatMap((name) => processesBelow(join(directory, name)))];
+  return [
+    ...own.filter((pid) => pid > 0),
+    ...childGroups(directory).flatMap((name) => processesBelow(join(directory, name))),
+  ];
 }
 
 /** False when a process still lives there. */

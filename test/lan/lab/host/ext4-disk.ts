@@ -2,7 +2,18 @@
  * A small ext4 of a host's own, in an image behind a loop device: it can be filled to the last block and freed, and turned
  * read-only by its own kernel, as a dying card is. It stays through power cuts, as a card does.
  */
-import { closeSync, copyFileSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  copyFileSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runChecked, runCommand } from '../command.ts';

@@ -6,9 +6,26 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { appendFile, mkdir, readFile, readdir, readlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type CommandOptions, type CommandResult, type RunningCommand, describeResult, runChecked, runCommand, startCommand } from '../command.ts';
+import {
+  type CommandOptions,
+  type CommandResult,
+  type RunningCommand,
+  describeResult,
+  runChecked,
+  runCommand,
+  startCommand,
+} from '../command.ts';
 import type { Ext4Disk } from './ext4-disk.ts';
-import { type Card, addDeadCard, addIdleBridge, addVlan, dropNamespace, makeNamespace, plugCard, setCable } from './link.ts';
+import {
+  type Card,
+  addDeadCard,
+  addIdleBridge,
+  addVlan,
+  dropNamespace,
+  makeNamespace,
+  plugCard,
+  setCable,
+} from './link.ts';
 import { type HostKind, type Machine, type SmallDisk, cutPower, goneDown, powerOn, shutDown } from './power.ts';
 import { type HostRoot, accountOf, dropRoot } from './root.ts';
 import { type Snapshot, firewallOf, takeSnapshot } from './snapshot.ts';
@@ -164,7 +181,22 @@ export class Host {
   /** Slows what the LAN sends to this host (e.g. `40mbit`), or ends that; power-on ends it too. */
   async limitRate(rate: string | null): Promise<void> {
     await runCommand(['tc', 'qdisc', 'del', 'dev', this.card.port, 'root']);
-    if (rate !== null) await runChecked(['tc', 'qdisc', 'add', 'dev', this.card.port, 'root', 'tbf', 'rate', rate, 'burst', '64kb', 'latency', '200ms']);
+    if (rate !== null)
+      await runChecked([
+        'tc',
+        'qdisc',
+        'add',
+        'dev',
+        this.card.port,
+        'root',
+        'tbf',
+        'rate',
+        rate,
+        'burst',
+        '64kb',
+        'latency',
+        '200ms',
+      ]);
   }
 
   /** Runs a command inside the host to its end, whatever its exit code. */
@@ -182,20 +214,31 @@ export class Host {
   /** Starts a command inside the host; it dies with the test process. */
   async start(argv: readonly string[], options: HostCommandOptions = {}): Promise<RunningCommand> {
     const { env, ...rest } = options;
-    return startCommand(await this.commandInside(argv, options), { ...rest, env: await this.environment(options.user ?? 'root', env) });
+    return startCommand(await this.commandInside(argv, options), {
+      ...rest,
+      env: await this.environment(options.user ?? 'root', env),
+    });
   }
 
   /** The command line of this machine that runs `argv` inside the host. */
   async commandInside(argv: readonly string[], options: { readonly user?: string } = {}): Promise<readonly string[]> {
     const enter = ['nsenter', '-t', String(this.#running().pid), '-m', '-u', '-i', '-n', '-p', '--root', '--wd'];
     const user = options.user ?? 'root';
-    const become = ['setpriv', '--pdeathsig', 'KILL', ...(user === 'root' ? [] : [`--reuid=${user}`, `--regid=${user}`, '--init-groups'])];
+    const become = [
+      'setpriv',
+      '--pdeathsig',
+      'KILL',
+      ...(user === 'root' ? [] : [`--reuid=${user}`, `--regid=${user}`, '--init-groups']),
+    ];
     return [...enter, ...become, '--', ...argv];
   }
 
   /** Runs a command of this machine (its files, its tools) on the host's network only. */
   startOnNetwork(argv: readonly string[], options: CommandOptions = {}): RunningCommand {
-    return startCommand(['ip', 'netns', 'exec', this.description.namespace, 'setpriv', '--pdeathsig', 'KILL', '--', ...argv], options);
+    return startCommand(
+      ['ip', 'netns', 'exec', this.description.namespace, 'setpriv', '--pdeathsig', 'KILL', '--', ...argv],
+      options,
+    );
   }
 
   /** Where a file of the host is for this process; follows no absolute symbolic link of the host. */
@@ -274,7 +317,9 @@ export class Host {
       if (this.has(file)) parts.push(`-- ${file}`, tail(await this.readFile(file), lines));
     }
     if (this.isOn && this.description.kind !== 'light') {
-      const journal = await this.run(['journalctl', '--no-pager', '-n', String(lines), '-o', 'cat'], { timeoutMs: 5_000 });
+      const journal = await this.run(['journalctl', '--no-pager', '-n', String(lines), '-o', 'cat'], {
+        timeoutMs: 5_000,
+      });
       parts.push('-- journal', journal.stdout.trimEnd());
     }
     return parts.join('\n');
@@ -292,9 +337,21 @@ export class Host {
   }
 
   /** The environment a log-in would give that user. */
-  async environment(user: string, extra: Readonly<Record<string, string>> = {}): Promise<Readonly<Record<string, string>>> {
+  async environment(
+    user: string,
+    extra: Readonly<Record<string, string>> = {},
+  ): Promise<Readonly<Record<string, string>>> {
     const account = await accountOf(this.description.root.merged, user);
-    return { PATH: HOST_PATH, HOME: account.home, USER: user, LOGNAME: user, SHELL: '/bin/bash', LANG: 'C.UTF-8', TERM: 'xterm-256color', ...extra };
+    return {
+      PATH: HOST_PATH,
+      HOME: account.home,
+      USER: user,
+      LOGNAME: user,
+      SHELL: '/bin/bash',
+      LANG: 'C.UTF-8',
+      TERM: 'xterm-256color',
+      ...extra,
+    };
   }
 }
 

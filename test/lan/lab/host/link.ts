@@ -23,7 +23,21 @@ export async function makeNamespace(namespace: string): Promise<void> {
 
 /** Plugs a card into the switch. */
 export async function plugCard(namespace: string, bridge: string, card: Card): Promise<void> {
-  await runChecked(['ip', 'link', 'add', card.port, 'type', 'veth', 'peer', 'name', card.name, 'address', card.mac, 'netns', namespace]);
+  await runChecked([
+    'ip',
+    'link',
+    'add',
+    card.port,
+    'type',
+    'veth',
+    'peer',
+    'name',
+    card.name,
+    'address',
+    card.mac,
+    'netns',
+    namespace,
+  ]);
   await runChecked(['ip', 'link', 'set', card.port, 'master', bridge, 'up']);
   const batch = [`link set ${card.name} up`];
   if (card.address !== null) batch.push(`addr add ${card.address} brd + dev ${card.name}`);
@@ -50,10 +64,44 @@ export async function addIdleBridge(namespace: string, name: string, address: st
 }
 
 /** A VLAN sub-interface; where the kernel has no 802.1Q, a macvlan of the same name stands in. Says which it was. */
-export async function addVlan(namespace: string, parent: string, id: number, address: string): Promise<'vlan' | 'macvlan'> {
+export async function addVlan(
+  namespace: string,
+  parent: string,
+  id: number,
+  address: string,
+): Promise<'vlan' | 'macvlan'> {
   const name = `${parent}.${id}`;
-  const real = await runCommand(['ip', '-n', namespace, 'link', 'add', 'link', parent, 'name', name, 'type', 'vlan', 'id', String(id)]);
-  if (real.code !== 0) await runChecked(['ip', '-n', namespace, 'link', 'add', 'link', parent, 'name', name, 'type', 'macvlan', 'mode', 'private']);
+  const real = await runCommand([
+    'ip',
+    '-n',
+    namespace,
+    'link',
+    'add',
+    'link',
+    parent,
+    'name',
+    name,
+    'type',
+    'vlan',
+    'id',
+    String(id),
+  ]);
+  if (real.code !== 0)
+    await runChecked([
+      'ip',
+      '-n',
+      namespace,
+      'link',
+      'add',
+      'link',
+      parent,
+      'name',
+      name,
+      'type',
+      'macvlan',
+      'mode',
+      'private',
+    ]);
   await runChecked(['ip', '-n', namespace, 'addr', 'add', address, 'brd', '+', 'dev', name]);
   await runChecked(['ip', '-n', namespace, 'link', 'set', name, 'up']);
   return real.code === 0 ? 'vlan' : 'macvlan';
@@ -62,7 +110,21 @@ export async function addVlan(namespace: string, parent: string, id: number, add
 /** A card that is up but at the other end of whose cable nothing is: no carrier, an address all the same. */
 export async function addDeadCard(namespace: string, name: string, mac: string, address: string | null): Promise<void> {
   const port = `dead-${randomInt(36 ** 5).toString(36)}`;
-  await runChecked(['ip', 'link', 'add', port, 'type', 'veth', 'peer', 'name', name, 'address', mac, 'netns', namespace]);
+  await runChecked([
+    'ip',
+    'link',
+    'add',
+    port,
+    'type',
+    'veth',
+    'peer',
+    'name',
+    name,
+    'address',
+    mac,
+    'netns',
+    namespace,
+  ]);
   await runChecked(['ip', '-n', namespace, 'link', 'set', name, 'up']);
   if (address !== null) await runChecked(['ip', '-n', namespace, 'addr', 'add', address, 'brd', '+', 'dev', name]);
 }

@@ -52,13 +52,20 @@ export async function powerOn(options: PowerOptions): Promise<Machine> {
   const cgroups = options.kind === 'light' ? [] : makeCgroups(options.namespace);
   const argv = options.kind === 'light' ? lightArgv(options) : bootedArgv(options, cgroups);
   const [program = '', ...rest] = argv;
-  const launcher = spawn(program, rest, { stdio: ['ignore', console_, console_], env: { PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin' } });
-  const consoleText = (): string => readFileSync(join(options.root.logs, 'console.log'), 'utf8').slice(-4_000);
-  const ready = await waitFor(`${options.name} has booted`, { withinMs: READY_WITHIN_MS, everyMs: 15, evidence: consoleText }, () => {
-    if (launcher.exitCode !== null) throw new Error(`its launcher ended with exit ${launcher.exitCode}`);
-    const pid = initOf(launcher.pid ?? 0);
-    return pid !== undefined && existsSync(`/proc/${pid}/root/run/sshd.pid`) ? pid : undefined;
+  const launcher = spawn(program, rest, {
+    stdio: ['ignore', console_, console_],
+    env: { PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin' },
   });
+  const consoleText = (): string => readFileSync(join(options.root.logs, 'console.log'), 'utf8').slice(-4_000);
+  const ready = await waitFor(
+    `${options.name} has booted`,
+    { withinMs: READY_WITHIN_MS, everyMs: 15, evidence: consoleText },
+    () => {
+      if (launcher.exitCode !== null) throw new Error(`its launcher ended with exit ${launcher.exitCode}`);
+      const pid = initOf(launcher.pid ?? 0);
+      return pid !== undefined && existsSync(`/proc/${pid}/root/run/sshd.pid`) ? pid : undefined;
+    },
+  );
   return { pid: ready.value, launcher, cgroups };
 }
 
@@ -85,7 +92,11 @@ async function end(machine: Machine, signal: NodeJS.Signals | number): Promise<v
 }
 
 async function ended(machine: Machine, withinMs: number): Promise<void> {
-  await waitFor('the machine is off', { withinMs, everyMs: 10 }, () => machine.launcher.exitCode !== null || machine.launcher.signalCode !== null);
+  await waitFor(
+    'the machine is off',
+    { withinMs, everyMs: 10 },
+    () => machine.launcher.exitCode !== null || machine.launcher.signalCode !== null,
+  );
   killCgroups(machine.cgroups);
   removeCgroups(machine.cgroups);
 }
@@ -112,10 +123,25 @@ function initOf(launcher: number): number | undefined {
 
 function lightArgv(options: PowerOptions): readonly string[] {
   const { root, name, namespace } = options;
-  writeFileSync(join(root.logs, 'small-disks'), options.smallDisks.map((disk) => `${disk.path} ${disk.size}\n`).join(''));
+  writeFileSync(
+    join(root.logs, 'small-disks'),
+    options.smallDisks.map((disk) => `${disk.path} ${disk.size}\n`).join(''),
+  );
   if (options.readOnly) writeFileSync(join(root.logs, 'read-only'), '');
   const unshare = ['unshare', '-m', '-u', '-i', '-p', '--fork', '--kill-child=SIGKILL', '--propagation', 'private'];
-  return ['ip', 'netns', 'exec', namespace, ...unshare, 'bash', LIGHT_INIT, root.merged, name, root.logs, ...(options.avahi ? [] : ['no-avahi'])];
+  return [
+    'ip',
+    'netns',
+    'exec',
+    namespace,
+    ...unshare,
+    'bash',
+    LIGHT_INIT,
+    root.merged,
+    name,
+    root.logs,
+    ...(options.avahi ? [] : ['no-avahi']),
+  ];
 }
 
 function bootedArgv(options: PowerOptions, cgroups: readonly string[]): readonly string[] {
@@ -139,7 +165,15 @@ function bootedArgv(options: PowerOptions, cgroups: readonly string[]): readonly
   if (options.readOnly) nspawn.push('--read-only');
   nspawn.push(...(options.kind === 'full' ? fullHostWords(root) : ['-b']));
   // The launcher enters its control groups first, so that everything of the machine is born there.
-  return ['bash', '-c', 'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"', 'boot', ...cgroups, '--', ...nspawn];
+  return [
+    'bash',
+    '-c',
+    'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"',
+    'boot',
+    ...cgroups,
+    '--',
+    ...nspawn,
+  ];
 }
 
 function fullHostWords(root: HostRoot): readonly string[] {
@@ -149,5 +183,12 @@ function fullHostWords(root: HostRoot): readonly string[] {
     mkdirSync(folder, { recursive: true });
     return `--bind=${folder}:/var/lib/${engine}`;
   });
-  return [...binds, '--capability=CAP_NET_ADMIN', '--system-call-filter=@keyring bpf', '/bin/sh', '-ec', readFileSync(FULL_INIT, 'utf8')];
+  return [
+    ...binds,
+    '--capability=CAP_NET_ADMIN',
+    '--system-call-filter=@keyring bpf',
+    '/bin/sh',
+    '-ec',
+    readFileSync(FULL_INIT, 'utf8'),
+  ];
 }

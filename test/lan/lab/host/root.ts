@@ -35,15 +35,39 @@ export interface RootOptions {
 /** Mounts a fresh root and gives it its identity; about 30 ms. */
 export async function makeRoot(options: RootOptions): Promise<HostRoot> {
   const { directory, base, name } = options;
-  const root: HostRoot = { merged: join(directory, 'root'), upper: join(directory, 'upper'), lower: base, logs: join(directory, 'logs') };
+  const root: HostRoot = {
+    merged: join(directory, 'root'),
+    upper: join(directory, 'upper'),
+    lower: base,
+    logs: join(directory, 'logs'),
+  };
   const work = join(directory, 'work');
   for (const each of [root.merged, root.upper, root.logs, work]) await mkdir(each, { recursive: true });
-  await runChecked(['mount', '-t', 'overlay', 'overlay', '-o', `lowerdir=${base},upperdir=${root.upper},workdir=${work}`, root.merged]);
+  await runChecked([
+    'mount',
+    '-t',
+    'overlay',
+    'overlay',
+    '-o',
+    `lowerdir=${base},upperdir=${root.upper},workdir=${work}`,
+    root.merged,
+  ]);
   const at = (path: string): string => join(root.merged, path);
   await writeFile(at('etc/hostname'), `${name}\n`);
   await writeFile(at('etc/hosts'), `127.0.0.1 localhost\n127.0.1.1 ${name}\n`);
   await writeFile(at('etc/machine-id'), `${randomBytes(16).toString('hex')}\n`);
-  await runChecked(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-C', `root@${name}`, '-f', at('etc/ssh/ssh_host_ed25519_key')]);
+  await runChecked([
+    'ssh-keygen',
+    '-q',
+    '-t',
+    'ed25519',
+    '-N',
+    '',
+    '-C',
+    `root@${name}`,
+    '-f',
+    at('etc/ssh/ssh_host_ed25519_key'),
+  ]);
   await writeHomeFile(root, 'admin', '.ssh/authorized_keys', `${options.authorizedKey.trim()}\n`, 0o600);
   for (const alter of options.alterations) await alter(root.merged);
   return root;
@@ -56,7 +80,13 @@ export async function dropRoot(root: HostRoot, directory: string): Promise<void>
 }
 
 /** Writes a file below a user's home, owned by that user, its directory private. */
-export async function writeHomeFile(root: HostRoot, user: string, path: string, text: string, mode: number): Promise<void> {
+export async function writeHomeFile(
+  root: HostRoot,
+  user: string,
+  path: string,
+  text: string,
+  mode: number,
+): Promise<void> {
   const account = await accountOf(root.merged, user);
   const file = join(root.merged, account.home, path);
   const folder = join(file, '..');
@@ -76,7 +106,9 @@ export interface Account {
 
 /** Looks a user up in the host's own password file. */
 export async function accountOf(tree: string, user: string): Promise<Account> {
-  const line = (await readFile(join(tree, 'etc/passwd'), 'utf8')).split('\n').find((each) => each.startsWith(`${user}:`));
+  const line = (await readFile(join(tree, 'etc/passwd'), 'utf8'))
+    .split('\n')
+    .find((each) => each.startsWith(`${user}:`));
   const [, , uid, gid, , home] = line?.split(':') ?? [];
   if (uid === undefined || gid === undefined || home === undefined) throw new Error(`the host has no user ${user}`);
   return { uid: Number(uid), gid: Number(gid), home };

@@ -12,7 +12,18 @@ import { helloFeatures, MESH_VERSION } from '#mesh/wire/mesh-version.ts';
 import { frame, frameTypes } from './frames.ts';
 
 /** The ways. */
-export const attackKinds = ['connects', 'half-open', 'slow', 'oversize', 'hs1', 'hs1-token', 'replay', 'reflect', 'relay', 'broken'] as const;
+export const attackKinds = [
+  'connects',
+  'half-open',
+  'slow',
+  'oversize',
+  'hs1',
+  'hs1-token',
+  'replay',
+  'reflect',
+  'relay',
+  'broken',
+] as const;
 
 /** What to do, and to whom. */
 export interface AttackOrder {
@@ -41,7 +52,14 @@ function hello(order: AttackOrder, mode: number): Buffer {
   const token = mode === 1 ? { tid: Buffer.from(order.tokenId, 'hex') } : {};
   return frame({
     type: frameTypes.hello,
-    payload: encodeRmp({ fb: helloFeatures(MESH_VERSION), m: Buffer.from(order.tag, 'hex'), md: mode, r: randomBytes(16), ...token, v: [1] }),
+    payload: encodeRmp({
+      fb: helloFeatures(MESH_VERSION),
+      m: Buffer.from(order.tag, 'hex'),
+      md: mode,
+      r: randomBytes(16),
+      ...token,
+      v: [1],
+    }),
   });
 }
 
@@ -115,7 +133,11 @@ if (import.meta.main) {
     }
     const from = order.faces[count % order.faces.length] ?? '';
     count++;
-    const socket = connect({ host: order.host, port: doing === 'control' ? order.controlPort : order.port, localAddress: from });
+    const socket = connect({
+      host: order.host,
+      port: doing === 'control' ? order.controlPort : order.port,
+      localAddress: from,
+    });
     socket.on('error', () => undefined);
     socket.on('connect', () => void ways[order.kind](socket, order));
     setTimeout(() => socket.destroy(), order.kind === 'slow' ? LINGER_MS * 2 : LINGER_MS);

@@ -26,11 +26,17 @@ const { rpc, members } = host.platformFor(sentinel);
 let timer: NodeJS.Timeout | undefined;
 
 function repeat(everyMs: number, send: (aid: string) => readonly Promise<unknown>[]): void {
-  timer = setInterval(() => void Promise.allSettled(members.online().flatMap(({ aid, self }) => (self ? [] : send(aid)))), everyMs);
+  timer = setInterval(
+    () => void Promise.allSettled(members.online().flatMap(({ aid, self }) => (self ? [] : send(aid)))),
+    everyMs,
+  );
 }
 
 const behaviours: Readonly<Record<string, (argument: string) => void>> = {
-  methods: () => repeat(1_000, (aid) => Array.from({ length: 30 }, (_, at) => node.request(aid, `guess.${String(at)}`, new Uint8Array(0), 5_000))),
+  methods: () =>
+    repeat(1_000, (aid) =>
+      Array.from({ length: 30 }, (_, at) => node.request(aid, `guess.${String(at)}`, new Uint8Array(0), 5_000)),
+    ),
   chatter: (count) => {
     // Pings that a user orders are never counted, so these are sent as the node's own probes.
     const { ping } = Links.prototype;
@@ -42,7 +48,9 @@ const behaviours: Readonly<Record<string, (argument: string) => void>> = {
   accuse: (victim) => {
     const target = members.find(victim).aid;
     const finding = { measure: 'malformed', rule: 'hard', usualMax: 10, seen: 99 };
-    const report = node.monitor?.sign(pack({ target, incarnation: 1, release: 0, at: Date.now(), stage: 'disconnect', finding }));
+    const report = node.monitor?.sign(
+      pack({ target, incarnation: 1, release: 0, at: Date.now(), stage: 'disconnect', finding }),
+    );
     repeat(5_000, (aid) => (report === undefined || aid === target ? [] : [rpc.call(aid, 'sentinel.report', report)]));
   },
 };

@@ -43,10 +43,22 @@ export function frame(options: FrameOptions): Buffer {
 
 /** A HELLO an honest joiner could have sent, asking for approval in the mesh of this tag. */
 export function hello(meshTag: string, versions: readonly number[] = [1]): Uint8Array {
-  return encodeRmp({ fb: helloFeatures(MESH_VERSION), m: Buffer.from(meshTag, 'hex'), md: 2, r: randomBytes(16), v: [...versions] });
+  return encodeRmp({
+    fb: helloFeatures(MESH_VERSION),
+    m: Buffer.from(meshTag, 'hex'),
+    md: 2,
+    r: randomBytes(16),
+    v: [...versions],
+  });
 }
 
 /** The answer an agent of that one version gives. */
 export function helloAnswer(meshTag: string, version: number): Uint8Array {
-  return encodeRmp({ fb: helloFeatures(MESH_VERSION), m: Buffer.from(meshTag, 'hex'), md: 1, r: randomBytes(16), v: version });
+  return encodeRmp({
+    fb: helloFeatures(MESH_VERSION),
+    m: Buffer.from(meshTag, 'hex'),
+    md: 1,
+    r: randomBytes(16),
+    v: version,
+  });
 }

@@ -20,10 +20,18 @@ export function handshakesIn(pcap: Buffer): readonly RecordedHandshake[] {
   return directions.flatMap((asked) => {
     const answered = directions.find((other) => other.from === asked.to && other.to === asked.from);
     const [mine, theirs] = [framesOf(asked), answered === undefined ? [] : framesOf(answered)];
-    const isInitiator = mine[0]?.[3] === frameTypes.hello && mine[1]?.[3] === frameTypes.hs1 && mine[2]?.[3] === frameTypes.hs3;
+    const isInitiator =
+      mine[0]?.[3] === frameTypes.hello && mine[1]?.[3] === frameTypes.hs1 && mine[2]?.[3] === frameTypes.hs3;
     if (!isInitiator || theirs.length < 2) return [];
     const hex = (frames: readonly Buffer[]): readonly string[] => frames.map((each) => each.toString('hex'));
-    return [{ initiator: hostOf(asked.from), responder: hostOf(asked.to), asked: hex(mine.slice(0, 3)), answered: hex(theirs.slice(0, 2)) }];
+    return [
+      {
+        initiator: hostOf(asked.from),
+        responder: hostOf(asked.to),
+        asked: hex(mine.slice(0, 3)),
+        answered: hex(theirs.slice(0, 2)),
+      },
+    ];
   });
 }
 
