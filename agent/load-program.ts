@@ -7,17 +7,17 @@ type Declarations = () => Promise<{ readonly commands: readonly CommandGroup[] }
 
 /** For the commands that scripts run most often, the modules that declare them. A test compares each with the whole program. */
 export const FREQUENT_COMMANDS = new Map<string, readonly Declarations[]>([
-  ['ask', [() => import('./features/queries/commands.ts')]],
-  ['kv', [() => import('./features/kv/commands.ts')]],
-  ['pool', [() => import('./features/pools/commands.ts')]],
-  ['run', [() => import('./features/tasks/commands.ts')]],
-  ['status', [() => import('./features/status/commands.ts')]],
+  ['ask', [() => import('./features/work/queries/commands.ts')]],
+  ['kv', [() => import('./features/cluster/kv/commands.ts')]],
+  ['pool', [() => import('./features/work/pools/commands.ts')]],
+  ['run', [() => import('./features/work/tasks/commands.ts')]],
+  ['status', [() => import('./features/cluster/status/commands.ts')]],
   [
     'store',
     [
-      () => import('./features/objects/commands.ts'),
-      () => import('./features/s3/commands.ts'),
-      () => import('./features/backups/commands.ts'),
+      () => import('./features/storage/objects/commands.ts'),
+      () => import('./features/storage/s3/commands.ts'),
+      () => import('./features/maintenance/backups/commands.ts'),
     ],
   ],
 ]);

@@ -3,8 +3,8 @@
  * complete, and hold no secret.
  */
 import { describe, expect, test } from 'vitest';
-import { verdictOf } from '#agent/features/status/health/verdict.ts';
-import { raftOf, SANDBOX } from '#agent/features/status/self-report.ts';
+import { verdictOf } from '#agent/features/cluster/status/health/verdict.ts';
+import { raftOf, SANDBOX } from '#agent/features/cluster/status/self-report.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { Invitation, InvitationShown, NodeView, Ordered } from '#mesh/node/state/views.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';

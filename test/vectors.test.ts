@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { reportSchema } from '#agent/features/sentinel/model.ts';
+import { reportSchema } from '#agent/features/security/sentinel/model.ts';
 import { pack, unpack } from '#agent/platform/payload.ts';
 import { concat, fromHex, hex, utf8 } from '#core/bytes/bytes.ts';
 import { genesisVoterKeys, makeMembershipRecord, verifyMembershipRecord } from '#mesh/admission/membership-record.ts';

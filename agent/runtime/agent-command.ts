@@ -41,7 +41,7 @@ async function tell(
   invocation: Invocation,
   { env, signal }: VerbContext,
 ): Promise<void> {
-  const { showStartFailure } = await import('#agent/features/onboarding/start-failure.ts');
+  const { showStartFailure } = await import('#agent/features/cluster/onboarding/start-failure.ts');
   const log = createLog({ threshold: 'notice', env, isTerminal: process.stderr.isTTY });
   await showStartFailure({ error, runDirectory, facts: absolute(invocation.text('facts')) ?? null, log, signal });
 }

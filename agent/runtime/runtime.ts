@@ -1,8 +1,8 @@
 /** The running agent: mesh node, features and local API, started in this order and stopped in reverse. */
 import { join } from 'node:path';
 import { serveApi } from '#agent/api/server.ts';
-import { chooseBinding } from '#agent/features/hardware/binding/choose-binding.ts';
-import { openFacts } from '#agent/features/hardware/facts/facts-root.ts';
+import { chooseBinding } from '#agent/features/cluster/hardware/binding/choose-binding.ts';
+import { openFacts } from '#agent/features/cluster/hardware/facts/facts-root.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import { LiveSettings } from '#agent/platform/config/live-settings.ts';
 import { Redactor } from '#agent/platform/config/redactor.ts';

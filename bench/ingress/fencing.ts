@@ -1,6 +1,6 @@
 /** Inside the lab: `fencing.ts FAULTS MESHES`. Partitions or freezes the floating address's holder, and watches the addresses in each node's kernel. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LEASE_MS } from '#agent/features/ingress/lease.ts';
+import { LEASE_MS } from '#agent/features/deploy/ingress/lease.ts';
 import type { RunningCommand } from '#test/lan/lab/command.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import type { Lab } from '#test/lan/lab/lab.ts';

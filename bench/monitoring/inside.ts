@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LOG_LIMITS } from '#agent/features/logs/limits.ts';
-import { METRICS_LIMITS } from '#agent/features/metrics/limits.ts';
+import { LOG_LIMITS } from '#agent/features/monitoring/logs/limits.ts';
+import { METRICS_LIMITS } from '#agent/features/monitoring/metrics/limits.ts';
 import { dropFromPageCache, memoryOf } from '#bench/process-memory.ts';
 import { processorMs } from '#bench/processor-time.ts';
 import { measureHistoryWrites } from '#test/kit/history-writes.ts';

@@ -1,5 +1,5 @@
 /** Runs jobs while workers, the coordinator and the log's leader are killed, and compares every result that a client ever saw. */
-import type { JobView } from '#agent/features/pools/contract.ts';
+import type { JobView } from '#agent/features/work/pools/contract.ts';
 import { NODES } from '#bench/loopback-mesh.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';

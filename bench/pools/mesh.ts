@@ -1,8 +1,8 @@
 /** The benchmarks' mesh, with workers and jobs. */
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import type { JobRequest, JobView } from '#agent/features/pools/contract.ts';
-import { jsonLines } from '#agent/features/pools/lines.ts';
+import type { JobRequest, JobView } from '#agent/features/work/pools/contract.ts';
+import { jsonLines } from '#agent/features/work/pools/lines.ts';
 import { LoopbackMesh } from '#bench/loopback-mesh.ts';
 
 const BULK = 1_000;

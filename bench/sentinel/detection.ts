@@ -1,5 +1,5 @@
 /** Scores Sentinel's decisions by episode on simulated meshes. A peer-day is one node watched by all the others for a day. */
-import { SENTINEL_LIMITS as LIMITS } from '#agent/features/sentinel/limits.ts';
+import { SENTINEL_LIMITS as LIMITS } from '#agent/features/security/sentinel/limits.ts';
 import { assert } from '#core/errors/assert.ts';
 import { ATTACKS, between, CONFOUNDERS } from '#test/sim/sentinel/scenarios.ts';
 import { type Effect, HOUR, World } from '#test/sim/sentinel/world.ts';

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { PeerView, UndoResult } from '#agent/features/sentinel/contract.ts';
+import type { PeerView, UndoResult } from '#agent/features/security/sentinel/contract.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 

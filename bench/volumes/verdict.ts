@@ -1,5 +1,5 @@
 /** Compares what a client was told during a fault with what the database holds after it. Pure. */
-import type { Loss } from '#agent/features/volumes/records.ts';
+import type { Loss } from '#agent/features/deploy/volumes/records.ts';
 import type { Commit } from './database.ts';
 import type { Violation } from './figures.ts';
 

@@ -3,8 +3,8 @@
  * one laptop; each as it is installed, each a program of its own as a person would start it.
  */
 import { createClient } from '#agent/api/client.ts';
-import { isOver } from '#agent/features/tasks/task.ts';
-import type { RunRequest } from '#agent/features/tasks/tasks.ts';
+import { isOver } from '#agent/features/work/tasks/task.ts';
+import type { RunRequest } from '#agent/features/work/tasks/tasks.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';
 import { Lab } from '#test/lan/lab/lab.ts';
 import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';

@@ -62,13 +62,11 @@ function readVariable(inventory: Inventory, line: string, group: string, at: Pos
   const [, key, text = ''] = /^([^=\s]+)\s*=\s*(.*)$/.exec(line) ?? [];
   if (key === undefined) inventory.report(at, 'expected key=value in a :vars section');
   else
-    inventory
-      .group(group)
-      .variables.set(key, {
-        text: /^["']/.test(text) ? literal(text) : text.replace(/\s[#;].*/, '').trim(),
-        at,
-        keyAt: at,
-      });
+    inventory.group(group).variables.set(key, {
+      text: /^["']/.test(text) ? literal(text) : text.replace(/\s[#;].*/, '').trim(),
+      at,
+      keyAt: at,
+    });
 }
 
 function unquote(word: string): string {

@@ -1,7 +1,7 @@
 /** Replaces the module that bundles the web page at run time with the finished files. */
 import { pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
-import type * as PageModule from '#agent/features/ui/page-files.ts';
+import type * as PageModule from '#agent/features/interfaces/ui/page-files.ts';
 
 export const PAGE_MODULE = /agent[\\/]features[\\/]ui[\\/]page-files\.ts$/;
 

@@ -37,7 +37,7 @@ export const checks: readonly Check[] = [
   {
     name: 'page types',
     tool: 'typescript/bin/tsc',
-    words: ['-p', 'agent/features/ui/page'],
+    words: ['-p', 'agent/features/interfaces/ui/page'],
     hint: 'types of the browser code do not fit',
   },
   { name: 'format', tool: 'oxfmt/bin/oxfmt', words: ['--check', '.'], hint: 'run: npm run check -- --fix' },

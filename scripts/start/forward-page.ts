@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { UI_PORT } from '#agent/features/ui/limits.ts';
+import { UI_PORT } from '#agent/features/interfaces/ui/limits.ts';
 import { relay } from '#test/lan/lab/port-forward.ts';
 
 /** `flags` tell the demonstration where to connect. Takes any free port if the usual one is busy. */

@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { changesSomething, type Reading } from '#agent/features/language/reading.ts';
-import { type Graph, stagesOf, stepOf } from '#agent/features/plans/graph.ts';
+import { changesSomething, type Reading } from '#agent/features/interfaces/language/reading.ts';
+import { type Graph, stagesOf, stepOf } from '#agent/features/work/plans/graph.ts';
 import { namedLexicon } from './sentence-mesh.ts';
 
 export interface BlindSentence {

@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HistoryStore } from '#agent/features/metrics/history-store.ts';
-import { METRICS_LIMITS as LIMITS } from '#agent/features/metrics/limits.ts';
+import { HistoryStore } from '#agent/features/monitoring/metrics/history-store.ts';
+import { METRICS_LIMITS as LIMITS } from '#agent/features/monitoring/metrics/limits.ts';
 import { StateRegistry } from '#agent/platform/state/state.ts';
 import { DAY } from '#core/time/time.ts';
 

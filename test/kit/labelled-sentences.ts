@@ -1,10 +1,10 @@
 /** Scores the parser on the model-labelled sentences in test/vectors/sentences; held-out.txt describes their format. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Lexicon } from '#agent/features/language/lexicon.ts';
-import { readSentence } from '#agent/features/language/read-sentence.ts';
-import { conditionsOf, type Graph, stagesOf, stepOf, stepsOf, waitWords } from '#agent/features/plans/graph.ts';
-import { timingWords } from '#agent/features/plans/timing.ts';
+import { Lexicon } from '#agent/features/interfaces/language/lexicon.ts';
+import { readSentence } from '#agent/features/interfaces/language/read-sentence.ts';
+import { conditionsOf, type Graph, stagesOf, stepOf, stepsOf, waitWords } from '#agent/features/work/plans/graph.ts';
+import { timingWords } from '#agent/features/work/plans/timing.ts';
 
 const NODES = ['laptop', 'nas', 'pi-attic', 'pi-kitchen'];
 export const homeLexicon = new Lexicon({ names: NODES, skills: ['code-execution', 'folder=photos'] });

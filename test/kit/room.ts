@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { FRAME_MS, FRAME_SAMPLES } from '#agent/features/voice/audio/endpointer.ts';
-import { clip, concatenate, fromBytes, toBytes } from '#agent/features/voice/audio/pcm.ts';
+import { FRAME_MS, FRAME_SAMPLES } from '#agent/features/interfaces/voice/audio/endpointer.ts';
+import { clip, concatenate, fromBytes, toBytes } from '#agent/features/interfaces/voice/audio/pcm.ts';
 import { createRng } from '#core/random/random.ts';
 
 /** The share of the speaker's sound that reaches the microphone. */

@@ -1,8 +1,8 @@
 /** A mesh that exists only as names, for reading sentences without agents. */
 import { features } from '#agent/features.ts';
-import { Lexicon } from '#agent/features/language/lexicon.ts';
-import { interpret } from '#agent/features/language/planner.ts';
-import type { Reading } from '#agent/features/language/reading.ts';
+import { Lexicon } from '#agent/features/interfaces/language/lexicon.ts';
+import { interpret } from '#agent/features/interfaces/language/planner.ts';
+import type { Reading } from '#agent/features/interfaces/language/reading.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 
 export const NOW = new Date(2026, 2, 5, 14, 30).getTime();

@@ -1,8 +1,8 @@
 /** The regression corpus (test/vectors/sentences/corpus.txt), and plans in its short form. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Lexicon } from '#agent/features/language/lexicon.ts';
-import { readSentence } from '#agent/features/language/read-sentence.ts';
+import { Lexicon } from '#agent/features/interfaces/language/lexicon.ts';
+import { readSentence } from '#agent/features/interfaces/language/read-sentence.ts';
 import {
   type Condition,
   type Graph,
@@ -11,8 +11,8 @@ import {
   stepOf,
   stepsOf,
   waitWords,
-} from '#agent/features/plans/graph.ts';
-import { timingWords } from '#agent/features/plans/timing.ts';
+} from '#agent/features/work/plans/graph.ts';
+import { timingWords } from '#agent/features/work/plans/timing.ts';
 
 /** The mesh that the corpus speaks of. */
 export const corpusLexicon = new Lexicon({

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { clip, concatenate, fromBytes, SAMPLES_PER_MS } from '#agent/features/voice/audio/pcm.ts';
+import { clip, concatenate, fromBytes, SAMPLES_PER_MS } from '#agent/features/interfaces/voice/audio/pcm.ts';
 import { createRng } from '#core/random/random.ts';
 
 export const RAW = ['-t', 'raw', '-r', '16000', '-c', '1', '-b', '16', '-e', 'signed'];

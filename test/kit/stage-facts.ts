@@ -10,7 +10,9 @@ import { fileURLToPath } from 'node:url';
 export type FactChanges = Readonly<Record<string, string | null>>;
 
 /** Where the fact trees of the boards are. */
-export const fixturesDirectory = fileURLToPath(new URL('../../agent/features/hardware/fixtures/', import.meta.url));
+export const fixturesDirectory = fileURLToPath(
+  new URL('../../agent/features/cluster/hardware/fixtures/', import.meta.url),
+);
 
 /** Copy the fact tree of a board (the identifier of its profile) to `directory`, which must not exist or be empty. */
 export function stageBoard(directory: string, board: string): void {

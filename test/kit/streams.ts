@@ -1,7 +1,7 @@
 /** Stand-ins for `platform.streams` and the streaming task API. */
-import { mergeOutputs } from '#agent/features/tasks/attach.ts';
-import { isOver } from '#agent/features/tasks/task.ts';
-import type { TaskReading } from '#agent/features/tasks/tasks.ts';
+import { mergeOutputs } from '#agent/features/work/tasks/attach.ts';
+import { isOver } from '#agent/features/work/tasks/task.ts';
+import type { TaskReading } from '#agent/features/work/tasks/tasks.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
 
 /** A mesh whose other members run version 1 agents. */

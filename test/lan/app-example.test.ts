@@ -11,12 +11,10 @@ import { expectNobodyQuarantined } from './stage/sentinel.ts';
 const images = await debianImages();
 const sh = async (script, stdin?) =>
   (
-    await lan
-      .host('a')
-      .check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/feeds; cd /root/feeds; ${script}`], {
-        timeoutMs: 400_000,
-        stdin,
-      })
+    await lan.host('a').check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/feeds; cd /root/feeds; ${script}`], {
+      timeoutMs: 400_000,
+      stdin,
+    })
   ).trim();
 const eventually = (script) =>
   waitFor(script, { withinMs: 120_000, everyMs: 1_000, evidence: lan.evidence }, () => sh(script)).then(

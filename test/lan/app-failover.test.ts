@@ -25,12 +25,10 @@ echo $TOKEN $(cat /data/notes)
 `;
 const sh = async (script, host = 'a', stdin?) =>
   (
-    await lan
-      .host(host)
-      .check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/notes; cd /root/notes; ${script}`], {
-        timeoutMs: 180_000,
-        stdin,
-      })
+    await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /root/notes; cd /root/notes; ${script}`], {
+      timeoutMs: 180_000,
+      stdin,
+    })
   ).trim();
 const eventually = (script, host = 'a') =>
   waitFor(

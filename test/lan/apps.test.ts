@@ -24,12 +24,10 @@ volumes:
 `;
 const sh = async (script, stdin?) =>
   (
-    await lan
-      .host('a')
-      .check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /tmp/shop; cd /tmp/shop; ${script}`], {
-        timeoutMs: 180_000,
-        stdin,
-      })
+    await lan.host('a').check(['bash', '-eo', 'pipefail', '-c', `mkdir -p /tmp/shop; cd /tmp/shop; ${script}`], {
+      timeoutMs: 180_000,
+      stdin,
+    })
   ).trim();
 const page = () => sh(`timeout 3 busybox wget -qO- http://${lan.host('a').address}:8081/`);
 

@@ -97,12 +97,10 @@ test('a shell, a forwarded port and a journal', async () => {
 });
 
 test('a container finds a service by name', async () => {
-  await lan
-    .host('a')
-    .check(['robonet', 'image', 'push', '-'], {
-      stdin: await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }),
-      timeoutMs: 120_000,
-    });
+  await lan.host('a').check(['robonet', 'image', 'push', '-'], {
+    stdin: await tinyImage({ name: 'localhost/tiny:1', text: 'tiny' }),
+    timeoutMs: 120_000,
+  });
   await sh(
     `robonet service run asker --on a --image localhost/tiny:1 -- sh -c 'until wget -qO- http://web.local; do sleep 1; done; exec sleep 600'`,
   );

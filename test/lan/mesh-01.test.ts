@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { TaskView } from '#agent/features/tasks/task.ts';
+import type { TaskView } from '#agent/features/work/tasks/task.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
 import type { Host } from './lab/host/host.ts';
 import { record } from './lab/report.ts';

@@ -5,7 +5,7 @@
  * meanwhile is done once. Then the valley has three voters, and its gateway is deposed.
  */
 import { expect, test } from 'vitest';
-import type { AskedAnswer, FederationAnswer } from '#agent/features/federation/contract.ts';
+import type { AskedAnswer, FederationAnswer } from '#agent/features/work/federation/contract.ts';
 import { BORDER_LIMITS } from '#mesh/border/limits.ts';
 import { Capture } from '#test/lan/lab/capture.ts';
 import type { Host } from '#test/lan/lab/host/host.ts';

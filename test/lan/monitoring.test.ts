@@ -1,9 +1,9 @@
 /** The use cases of monitoring, on one mesh of five nodes with three voters. `outside` runs the receivers and a second mesh. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Report } from '#agent/features/drills/contract.ts';
-import type { Line } from '#agent/features/logs/contract.ts';
-import { METRICS_LIMITS } from '#agent/features/metrics/limits.ts';
+import type { Report } from '#agent/features/security/drills/contract.ts';
+import type { Line } from '#agent/features/monitoring/logs/contract.ts';
+import { METRICS_LIMITS } from '#agent/features/monitoring/metrics/limits.ts';
 import { DAY, MINUTE } from '#core/time/time.ts';
 import { measureHistoryWrites } from '#test/kit/history-writes.ts';
 import { record } from './lab/report.ts';

@@ -5,8 +5,8 @@
  */
 import { expect, test } from 'vitest';
 import { type FactChanges, stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
-import type { PlacementView } from '#agent/features/tasks/placement.ts';
-import type { TaskView } from '#agent/features/tasks/task.ts';
+import type { PlacementView } from '#agent/features/work/tasks/placement.ts';
+import type { TaskView } from '#agent/features/work/tasks/task.ts';
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';

@@ -1,9 +1,9 @@
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { toBytes } from '#agent/features/voice/audio/pcm.ts';
-import { tone } from '#agent/features/voice/audio/tones.ts';
-import { decodeWav } from '#agent/features/voice/audio/wav.ts';
-import { utterancesOf } from '#agent/features/voice/audio/endpointer.ts';
-import { recognize } from '#agent/features/voice/engines/pocketsphinx.ts';
+import { toBytes } from '#agent/features/interfaces/voice/audio/pcm.ts';
+import { tone } from '#agent/features/interfaces/voice/audio/tones.ts';
+import { decodeWav } from '#agent/features/interfaces/voice/audio/wav.ts';
+import { utterancesOf } from '#agent/features/interfaces/voice/audio/endpointer.ts';
+import { recognize } from '#agent/features/interfaces/voice/engines/pocketsphinx.ts';
 import { speak } from '#test/kit/speech.ts';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';

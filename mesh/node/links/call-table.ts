@@ -62,9 +62,7 @@ export class CallTable {
   }
 
   /** Requests whose deadline has passed, with their wire numbers for a CANCEL. */
-  sweep(
-    now: Millis,
-  ): readonly {
+  sweep(now: Millis): readonly {
     readonly request: number;
     readonly peer: string;
     readonly wireId: number;

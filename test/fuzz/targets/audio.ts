@@ -1,5 +1,5 @@
 /** Audio files that users pass to `voice ask`. */
-import { decodeWav, encodeWav } from '#agent/features/voice/audio/wav.ts';
+import { decodeWav, encodeWav } from '#agent/features/interfaces/voice/audio/wav.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';
 import { promise } from '../promises.ts';

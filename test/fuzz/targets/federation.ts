@@ -4,7 +4,7 @@ import {
   decodeSiteOutcome,
   encodeSiteCommand,
   encodeSiteOutcome,
-} from '#agent/features/tasks/site-command.ts';
+} from '#agent/features/work/tasks/site-command.ts';
 import { fromHex } from '#core/bytes/bytes.ts';
 import {
   decodeMark,

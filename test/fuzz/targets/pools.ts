@@ -1,5 +1,5 @@
 /** The command templates of `map` and of workers. */
-import { checkTemplate, commandFor } from '#agent/features/pools/arguments.ts';
+import { checkTemplate, commandFor } from '#agent/features/work/pools/arguments.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { FuzzTarget } from '#scripts/fuzz/target.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { levelOf } from '#agent/features/voice/audio/endpointer.ts';
-import { decodeWav } from '#agent/features/voice/audio/wav.ts';
+import { levelOf } from '#agent/features/interfaces/voice/audio/endpointer.ts';
+import { decodeWav } from '#agent/features/interfaces/voice/audio/wav.ts';
 import { speechTree } from '../lab/base-tree.ts';
 import { record } from '../lab/report.ts';
 import { useLan } from '../stage/lan.ts';

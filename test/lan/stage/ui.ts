@@ -1,5 +1,5 @@
 /** `robonet ui` on a host of the lab. */
-import { UI_PORT } from '#agent/features/ui/limits.ts';
+import { UI_PORT } from '#agent/features/interfaces/ui/limits.ts';
 import type { RunningCommand } from '../lab/command.ts';
 import type { Host } from '../lab/host/host.ts';
 import { exposePort } from '../lab/port-forward.ts';

@@ -1,7 +1,7 @@
 /** A user at a lab host who speaks, listens and presses the switch. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { DEBOUNCE_MS } from '#agent/features/voice/client/button.ts';
-import { encodeWav } from '#agent/features/voice/audio/wav.ts';
+import { DEBOUNCE_MS } from '#agent/features/interfaces/voice/client/button.ts';
+import { encodeWav } from '#agent/features/interfaces/voice/audio/wav.ts';
 import { alsaConfiguration, Room } from '#test/kit/room.ts';
 import { type Manner, silence, speak } from '#test/kit/speech.ts';
 import type { RunningCommand } from '../lab/command.ts';

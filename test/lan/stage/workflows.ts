@@ -1,5 +1,5 @@
 /** A mesh of three voters for workflow tests. */
-import type { RunView, StepView } from '#agent/features/workflows/contract.ts';
+import type { RunView, StepView } from '#agent/features/work/workflows/contract.ts';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
 import { robonetOk, statusOf } from './documents.ts';

@@ -1,7 +1,7 @@
 /** Single mishaps and single misbehaving nodes, each in a calm simulated mesh. */
 import { afterEach, expect, test } from 'vitest';
-import { encodeFrame, readFrames } from '#agent/features/objects/engine/journal.ts';
-import { planRevert, revert } from '#agent/features/objects/engine/revert.ts';
+import { encodeFrame, readFrames } from '#agent/features/storage/objects/engine/journal.ts';
+import { planRevert, revert } from '#agent/features/storage/objects/engine/revert.ts';
 import { createRng } from '#core/random/random.ts';
 import { KEY, POLICY, World } from './world.ts';
 

@@ -4,8 +4,8 @@
  * A write that stated N copies must survive N - 1 events that destroy data. Each round ends with healing, after which all nodes must agree.
  */
 import { hash } from 'node:crypto';
-import type { Entry } from '#agent/features/objects/engine/catalog.ts';
-import type { Unlocked } from '#agent/features/objects/engine/storage-node.ts';
+import type { Entry } from '#agent/features/storage/objects/engine/catalog.ts';
+import type { Unlocked } from '#agent/features/storage/objects/engine/storage-node.ts';
 import {
   chunksOf,
   conflictCopyOf,
@@ -13,7 +13,7 @@ import {
   type Summary,
   supersedes,
   type Version,
-} from '#agent/features/objects/engine/version.ts';
+} from '#agent/features/storage/objects/engine/version.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { KEY, type Machine, POLICY, World } from './world.ts';
 

@@ -1,12 +1,12 @@
 /** Real storage nodes, with real SQLite and encryption, on a virtual clock, network and disk. */
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate as settle } from 'node:timers/promises';
-import { MIGRATIONS } from '#agent/features/objects/engine/database.ts';
-import type { Disk, Environment, JournalFile, Policy } from '#agent/features/objects/engine/environment.ts';
-import { KeyRing } from '#agent/features/objects/engine/key-ring.ts';
-import { REQUESTS } from '#agent/features/objects/engine/protocol.ts';
-import { StorageNode } from '#agent/features/objects/engine/storage-node.ts';
-import { StoreKey } from '#agent/features/objects/engine/store-key.ts';
+import { MIGRATIONS } from '#agent/features/storage/objects/engine/database.ts';
+import type { Disk, Environment, JournalFile, Policy } from '#agent/features/storage/objects/engine/environment.ts';
+import { KeyRing } from '#agent/features/storage/objects/engine/key-ring.ts';
+import { REQUESTS } from '#agent/features/storage/objects/engine/protocol.ts';
+import { StorageNode } from '#agent/features/storage/objects/engine/storage-node.ts';
+import { StoreKey } from '#agent/features/storage/objects/engine/store-key.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { createRng, type Rng } from '#core/random/random.ts';
 

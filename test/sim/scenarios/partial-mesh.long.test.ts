@@ -34,12 +34,10 @@ function joinTogether(count: number, trustProfile: TrustProfile = 'home') {
   });
   world.run(100);
   const { token } = (founder.replies.get(invited) as { value: Invitation }).value;
-  const joins = machines
-    .slice(1)
-    .map((machine) => ({
-      machine,
-      id: world.command(machine, { kind: 'join', options: { mode: 'token', token, peers: [] } }),
-    }));
+  const joins = machines.slice(1).map((machine) => ({
+    machine,
+    id: world.command(machine, { kind: 'join', options: { mode: 'token', token, peers: [] } }),
+  }));
   world.run(15_000);
   const unlinkedPair = () => {
     const from = machines.findLast((machine) => machine.run !== null && !votes(machine))!;

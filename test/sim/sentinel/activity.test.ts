@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Observer } from '#agent/features/sentinel/observer.ts';
-import { problemsOf } from '#agent/features/sentinel/problems.ts';
-import { statusView } from '#agent/features/sentinel/views.ts';
+import { Observer } from '#agent/features/security/sentinel/observer.ts';
+import { problemsOf } from '#agent/features/security/sentinel/problems.ts';
+import { statusView } from '#agent/features/security/sentinel/views.ts';
 import { ask, HOUR, World } from './world.ts';
 
 const does =

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { usualMessagesMax } from '#agent/features/sentinel/detector.ts';
-import { statusView } from '#agent/features/sentinel/views.ts';
+import { usualMessagesMax } from '#agent/features/security/sentinel/detector.ts';
+import { statusView } from '#agent/features/security/sentinel/views.ts';
 import { HOUR, World } from './world.ts';
 
 const fuzz =

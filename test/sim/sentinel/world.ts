@@ -1,8 +1,8 @@
 /** A mesh of real observers fed with modelled traffic, a window at a time. Node 0 is the owner's laptop; the next three vote. */
-import type { Tally } from '#agent/features/sentinel/activity-profile.ts';
-import { SENTINEL_LIMITS as LIMITS } from '#agent/features/sentinel/limits.ts';
-import type { Notice, Report, Stage, Summary } from '#agent/features/sentinel/model.ts';
-import { Observer } from '#agent/features/sentinel/observer.ts';
+import type { Tally } from '#agent/features/security/sentinel/activity-profile.ts';
+import { SENTINEL_LIMITS as LIMITS } from '#agent/features/security/sentinel/limits.ts';
+import type { Notice, Report, Stage, Summary } from '#agent/features/security/sentinel/model.ts';
+import { Observer } from '#agent/features/security/sentinel/observer.ts';
 import type { ActivityKind } from '#agent/platform/activity.ts';
 import { createRng, type Rng } from '#core/random/random.ts';
 import type { MeshSample, PeerSample } from '#mesh/node/links/peer-monitor.ts';

@@ -1,5 +1,5 @@
 /** Reboots, partitions, drains, scaling and bad versions in a seeded order, with the invariants of the service scheduler. */
-import { rollbackVersion } from '#agent/features/services/history.ts';
+import { rollbackVersion } from '#agent/features/deploy/services/history.ts';
 import { createRng } from '#core/random/random.ts';
 import { type Behaviour, Cluster, SimNode } from './cluster.ts';
 

@@ -2,11 +2,11 @@
  * The lease and the choice of a successor under power cuts, partitions, frozen and restarted agents, late messages, writes that take
  * effect after they seemed to fail, and clocks that differ in rate. The data is a count of writes.
  */
-import { chooseSuccessor } from '#agent/features/volumes/choices.ts';
-import { handedOver, Lease, takenOver, type Versioned } from '#agent/features/volumes/lease.ts';
-import { VOLUME_LIMITS as LIMITS } from '#agent/features/volumes/limits.ts';
-import type { VolumeSet } from '#agent/features/volumes/records.ts';
-import { parseSnapshot } from '#agent/features/volumes/snapshots.ts';
+import { chooseSuccessor } from '#agent/features/deploy/volumes/choices.ts';
+import { handedOver, Lease, takenOver, type Versioned } from '#agent/features/deploy/volumes/lease.ts';
+import { VOLUME_LIMITS as LIMITS } from '#agent/features/deploy/volumes/limits.ts';
+import type { VolumeSet } from '#agent/features/deploy/volumes/records.ts';
+import { parseSnapshot } from '#agent/features/deploy/volumes/snapshots.ts';
 import { createRng, type Rng } from '#core/random/random.ts';
 
 const STEP_MS = 250;

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { Lease } from '#agent/features/volumes/lease.ts';
+import { Lease } from '#agent/features/deploy/volumes/lease.ts';
 import { VolumeSimulation } from './scenario.ts';
 
 const simulate = (seeds) => Array.from({ length: seeds }, (_, seed) => new VolumeSimulation(seed).run().counts);

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { features } from '#agent/features.ts';
-import { sentinel } from '#agent/features/sentinel/feature.ts';
+import { sentinel } from '#agent/features/security/sentinel/feature.ts';
 import { settingsSchema } from '#agent/platform/config/settings.ts';
 import { pack } from '#agent/platform/payload.ts';
 import { startAgent } from '#agent/runtime/runtime.ts';

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createNodeCrypto, systemEntropy } from '#core/node/crypto.ts';
-import { noBinding } from '#agent/features/hardware/binding/soft-binding.ts';
+import { noBinding } from '#agent/features/cluster/hardware/binding/soft-binding.ts';
 import { Handshake } from '#mesh/channel/handshake.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { decodeBoot, makeBoot } from '#mesh/hcth/boot-event.ts';

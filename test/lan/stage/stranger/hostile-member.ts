@@ -6,7 +6,7 @@
 import { createInterface } from 'node:readline';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { SealedChannel } from '#mesh/session/sealed-channel.ts';
-import { noBinding } from '#agent/features/hardware/binding/soft-binding.ts';
+import { noBinding } from '#agent/features/cluster/hardware/binding/soft-binding.ts';
 
 /** Frames of the opening (HELLO … BYE) are left alone: the identity is to be proved before it is abused. */
 const FIRST_CHAINED_TYPE = 0x10;

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { noBinding } from '#agent/features/hardware/binding/soft-binding.ts';
+import { noBinding } from '#agent/features/cluster/hardware/binding/soft-binding.ts';
 import { createMeshNode } from '#mesh/driver/create-mesh-node.ts';
 import { createTcpTransport } from '#mesh/transport/tcp.ts';
 

@@ -1,0 +1,31 @@
+/** What the hardware feature offers to clients and other features. */
+import type { FactsRoot } from './facts/facts-root.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import type { HardwareWatch } from './hardware-watch.ts';
+
+export interface HardwareInterface {
+  readonly facts: FactsRoot;
+  readonly watch: HardwareWatch;
+  /** Calls back with every sensor poll, which saves an idle agent another timer. */
+  onPoll(listener: () => void): void;
+}
+
+export const contract = {
+  events: {
+    HARDWARE_CHANGED: 'the hardware changed since the last start; the event lists each difference',
+    DISK_FULL: 'a file system has used 95 % of its space or inodes',
+    DISK_READ_ONLY: 'a file system that was writable has turned read-only, usually after an I/O error',
+    DISK_UNAVAILABLE: 'a mount does not respond, or reports errors',
+    DISK_UNWATCHED: 'the agent may not reach a mount point, so it cannot warn when that disk fills',
+    CONDITION_WORSENED: 'an existing health problem got worse',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    hardware: typeof contract;
+  }
+  interface Provided {
+    hardware: HardwareInterface;
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Watches this machine's hardware: conditions every few seconds, capabilities hourly, and changes since the last start. It reports changes, and the runtime
+ * announces them (PHYS-08).
+ */
+import { join } from 'node:path';
+import type { FactsRoot } from './facts/facts-root.ts';
+import type { HardwareRecord } from './facts/facts.ts';
+import { hasSlept } from './facts/sleep.ts';
+import { readCapabilities, readConditions, readHardware } from './hardware.ts';
+import { compareHardware, type HardwareDifference, hardwareChangedCondition } from './judge/compare-hardware.ts';
+import { conditionChanges } from './judge/conditions.ts';
+import { identifyProfile } from './profiles/identify-profile.ts';
+import type { Loop } from '#agent/platform/health.ts';
+import type { Log } from '#core/log/log.ts';
+import type { FeatureState } from '#agent/platform/state/state.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { DAY, HOUR, SECOND, type Millis } from '#core/time/time.ts';
+import type { Capabilities, Condition, EventRecord } from '#mesh/node/state/views.ts';
+
+/** Well below the 10 s within which the whole mesh must know. One check takes under a millisecond (PHYS-09). */
+const CONDITIONS_MS: Millis = 2 * SECOND;
+const CAPABILITIES_MS: Millis = HOUR;
+/** How long a hardware change is shown as a condition. */
+const CHANGE_SHOWN_MS: Millis = DAY;
+const RECORD_NAME = 'hardware.json';
+
+/** An event of the agent itself, before the mesh stamps it. */
+export interface OwnEvent {
+  readonly code: string;
+  readonly severity: EventRecord['severity'];
+  readonly text: string;
+  readonly data?: EventRecord['data'];
+}
+
+export interface HardwareWatchOptions {
+  readonly facts: FactsRoot;
+  readonly stateDirectory: string;
+  readonly state: FeatureState;
+  readonly agentVersion: string;
+  readonly onChange: (capabilities: Capabilities, conditions: readonly Condition[]) => void;
+  readonly onEvent: (event: OwnEvent) => void;
+  /** Called at every poll, for callers that would otherwise need their own timer. */
+  readonly onLook?: () => void;
+  readonly log: Log;
+  readonly loop: (activity: string) => Pick<Loop, 'run'>;
+}
+
+export class HardwareWatch {
+  readonly #options: HardwareWatchOptions;
+  readonly #record: HardwareRecord;
+  readonly #timers: ReturnType<typeof setInterval>[] = [];
+  #capabilities: Capabilities;
+  #conditions: readonly Condition[];
+
+  private constructor(
+    options: HardwareWatchOptions,
+    record: HardwareRecord,
+    capabilities: Capabilities,
+    conditions: readonly Condition[],
+  ) {
+    this.#options = options;
+    this.#record = record;
+    this.#capabilities = capabilities;
+    this.#conditions = conditions;
+  }
+
+  /** Reads the hardware, compares it with the last start, and stores it. */
+  static async open(options: HardwareWatchOptions): Promise<HardwareWatch> {
+    const record = readHardware(options.facts);
+    const capabilities = await readCapabilities(options.facts, options.agentVersion);
+    const difference = compareWithLast(options, record);
+    const now = Date.now();
+    const changed = difference === null ? null : hardwareChangedCondition(difference, now);
+    const watch = new HardwareWatch(options, record, capabilities, changed === null ? [] : [changed]);
+    if (difference !== null && difference.changes.length > 0) options.onEvent(changeEvent(difference));
+    watch.#poll();
+    options.onChange(watch.#capabilities, watch.#conditions);
+    return watch;
+  }
+
+  get capabilities(): Capabilities {
+    return this.#capabilities;
+  }
+
+  get conditions(): readonly Condition[] {
+    return this.#conditions;
+  }
+
+  /** Which profile the hardware fits, and why. */
+  get profileReason(): string {
+    return identifyProfile(this.#record).reason;
+  }
+
+  start(): void {
+    const { loop, onLook } = this.#options;
+    const repeat = (activity: string, intervalMs: Millis, work: () => Promise<void> | void): void => {
+      const reporting = loop(activity);
+      this.#timers.push(setInterval(() => void reporting.run(work), intervalMs).unref());
+    };
+    repeat('reading the sensors', CONDITIONS_MS, () => {
+      this.#poll();
+      onLook?.();
+    });
+    repeat('reading the hardware', CAPABILITIES_MS, () => this.#readCapabilities());
+  }
+
+  stop(): void {
+    for (const timer of this.#timers) clearInterval(timer);
+  }
+
+  /** Clears the `hardware-changed` condition once a person has admitted the machine as it is now (PHYS-08). */
+  acknowledge(): void {
+    const now = Date.now();
+    this.#adopt(
+      this.#conditions.map((condition) =>
+        condition.kind === 'hardware-changed' && condition.until === null ? { ...condition, until: now } : condition,
+      ),
+    );
+  }
+
+  #poll(): void {
+    if (this.#capabilities.sleeps !== true && hasSlept(this.#options.facts)) {
+      this.#capabilities = { ...this.#capabilities, sleeps: true };
+      this.#options.onChange(this.#capabilities, this.#conditions);
+    }
+    const now = Date.now();
+    const before = this.#conditions.filter(
+      (condition) => condition.kind !== 'hardware-changed' || now - condition.since < CHANGE_SHOWN_MS,
+    );
+    this.#adopt(readConditions(this.#options.facts, identifyProfile(this.#record).profile, before, now));
+  }
+
+  #adopt(after: readonly Condition[]): void {
+    const { started, ended, worsened } = conditionChanges(this.#conditions, after);
+    this.#conditions = after;
+    for (const condition of started) this.#options.onEvent(conditionEvent('CONDITION_BEGAN', condition));
+    for (const condition of worsened) this.#options.onEvent(conditionEvent('CONDITION_WORSENED', condition));
+    for (const condition of ended) this.#options.onEvent(conditionEvent('CONDITION_ENDED', condition));
+    if (started.length + ended.length + worsened.length > 0) this.#options.onChange(this.#capabilities, after);
+  }
+
+  async #readCapabilities(): Promise<void> {
+    this.#capabilities = await readCapabilities(this.#options.facts, this.#options.agentVersion);
+    this.#options.onChange(this.#capabilities, this.#conditions);
+  }
+}
+
+/** The status needs this feature, so a disk that cannot be written must not stop it. */
+function compareWithLast(
+  { stateDirectory, state, log }: HardwareWatchOptions,
+  record: HardwareRecord,
+): HardwareDifference | null {
+  const file = state.file({ name: RECORD_NAME, path: join(stateDirectory, RECORD_NAME), isCache: true });
+  try {
+    const before = file.readJson((json) => json as HardwareRecord).value;
+    if (JSON.stringify(before) === JSON.stringify(record)) return null;
+    file.writeJson(record);
+    return before === undefined ? null : compareHardware(before, record);
+  } catch (error) {
+    log('warning', `the hardware record in ${file.path} cannot be compared: ${messageOf(error)}`);
+    return null;
+  }
+}
+
+function changeEvent(difference: HardwareDifference): OwnEvent {
+  const data = Object.fromEntries(
+    difference.changes.flatMap(({ what, before, after }) => [
+      [`${what}: before`, before],
+      [`${what}: after`, after],
+    ]),
+  );
+  return {
+    code: 'HARDWARE_CHANGED',
+    severity: difference.identityChanged ? 'critical' : 'warning',
+    text: difference.text.replaceAll('\n', '; '),
+    data,
+  };
+}
+
+function conditionEvent(code: string, condition: Condition): OwnEvent {
+  const { kind, value, worst, unit, since, until } = condition;
+  return {
+    code,
+    severity: code === 'CONDITION_ENDED' ? 'info' : condition.severity,
+    text: condition.text,
+    data: { kind, value, worst, unit, since, until },
+  };
+}

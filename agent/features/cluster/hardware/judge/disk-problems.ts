@@ -1,0 +1,57 @@
+/** The problems of the file systems that hold data. Pure. */
+import { type Filesystem, percentUsed } from '../facts/filesystems.ts';
+import type { Problem } from '#agent/platform/health.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+
+const FULL_PERCENT = 95;
+const CRITICAL_PERCENT = 99;
+
+/** The space and the writability of the state's file system are conditions of the node, and are left out. */
+export function diskProblems({ mount, holdsState, turnedReadOnly, usage }: Filesystem): readonly Problem[] {
+  const problem = (code: string, severity: Problem['severity'], text: string, next: string): Problem[] => [
+    { code, severity, subject: mount, text, next },
+  ];
+  if (turnedReadOnly && !holdsState)
+    return problem(
+      'DISK_READ_ONLY',
+      'critical',
+      `${mount} has turned read-only`,
+      'Read `dmesg`, check the cable, then unmount it and run `fsck`.',
+    );
+  if (usage === 'pending') return [];
+  if (usage === 'denied') {
+    const next =
+      'Mount it under /mnt or /srv, or let others pass through the folders above it with `sudo chmod o+x FOLDER`.';
+    return problem(
+      'DISK_UNWATCHED',
+      'notice',
+      `the free space of ${mount} is unknown: the agent may not enter a folder above it`,
+      next,
+    );
+  }
+  if (typeof usage === 'string') {
+    const text = usage === 'hung' ? `the mount ${mount} does not respond` : `the mount ${mount} cannot be read`;
+    return problem(
+      'DISK_UNAVAILABLE',
+      'warning',
+      text,
+      'Check its server or cable, or detach it with `sudo umount -l`.',
+    );
+  }
+  const { space, inodes } = percentUsed(usage);
+  if (space >= FULL_PERCENT && !holdsState)
+    return problem(
+      'DISK_FULL',
+      'warning',
+      `${mount} is ${String(Math.floor(space))} % full (${formatBytes(usage.freeBytes)} free)`,
+      'Delete or move files.',
+    );
+  if (inodes < FULL_PERCENT) return [];
+  const text = `${mount} has used ${String(Math.floor(inodes))} % of its inodes; without one, no file can be created`;
+  return problem(
+    'DISK_FULL',
+    holdsState && inodes >= CRITICAL_PERCENT ? 'critical' : 'warning',
+    text,
+    'Delete small files; `sudo du --inodes -x` finds them.',
+  );
+}

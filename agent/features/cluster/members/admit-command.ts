@@ -1,0 +1,226 @@
+/** `invite`, `requests`, `approve` and `deny`: admission of new nodes. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { answerRequest } from '#agent/features/security/approvals/answer-command.ts';
+import { approved, commandTable } from '#agent/features/security/approvals/approval.ts';
+import type { PendingBoard } from '#agent/features/cluster/discovery/contract.ts';
+import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatRelative } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
+import type { InviteOptions } from '#mesh/node/state/views.ts';
+import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
+import { closeForGood } from './node-command.ts';
+
+export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
+
+export async function invite(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const role = inviteRoles.find((candidate) => candidate === invocation.text('role')) ?? 'member';
+  const options: InviteOptions = {
+    role,
+    uses: invocation.number('uses') ?? 1,
+    expiresInMs: invocation.number('expires') ?? 3_600_000,
+    label: invocation.text('label') ?? null,
+    ...(invocation.flag('unattended') ? { unattended: true } : {}),
+  };
+  if (invocation.flag('dryRun')) {
+    await checkWritable(clientFor(invocation), context);
+    return sayWould(
+      context,
+      `create an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(Date.now() + options.expiresInMs)}`,
+    );
+  }
+  const client = clientFor(invocation);
+  const { request, ...invitation } = await client.call('invite', options, { signal });
+  if (request !== null) await approved(client, { request, value: null }, context);
+  output.document('invitation', invitation);
+  output.line(invitation.token);
+  output.note(
+    `invitation ${invitation.tokenId} to ${printable(invitation.meshName)}: ${String(invitation.uses)} use${invitation.uses === 1 ? '' : 's'}, role ${invitation.role}, expires ${formatRelative(invitation.expiresAt, Date.now())} (${formatTimestamp(invitation.expiresAt)})`,
+    'Keep it secret. On the new machine, run `robonet join --token-file FILE` (or pipe it to `--token-file -`).',
+  );
+  return undefined;
+}
+
+export async function listInvitations(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const invitations = await clientFor(invocation).call('invitations', {}, { signal });
+  output.document('invitations', { invitations });
+  const now = Date.now();
+  const rows = invitations.map(({ tokenId, role, uses, expiresAt, standing, label }) => [
+    tokenId,
+    role,
+    String(uses),
+    standing === 'open' ? formatRelative(expiresAt, now) : standing,
+    printable(label ?? ''),
+  ]);
+  output.line(
+    ...renderTable(
+      [
+        { heading: 'ID' },
+        { heading: 'ROLE' },
+        { heading: 'USES LEFT', align: 'right' },
+        { heading: 'EXPIRES' },
+        { heading: 'LABEL' },
+      ],
+      rows,
+      output.palette.dim,
+    ),
+  );
+  if (rows.length === 0) output.note('No invitations. Create one with `robonet invite`.');
+  return undefined;
+}
+
+export async function revokeInvitation(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const tokenId = invocation.argument(0) ?? '';
+  if (invocation.flag('dryRun')) {
+    await checkInvitation(clientFor(invocation), tokenId, context);
+    return sayWould(context, `revoke the invitation ${tokenId}`);
+  }
+  await clientFor(invocation).call('revoke-invitation', { tokenId }, { signal: context.signal });
+  context.output.document('revoked', { tokenId });
+  context.output.line(`Revoked the invitation ${printable(tokenId)}.`);
+  return undefined;
+}
+
+export async function listRequests(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  const { state, nodes, requests, approvals, pending } = await client.call('status', {}, { signal });
+  const heard = namesHeard({ nodes, requests, pending });
+  const cards = state === 'member' ? silentCards(await client.call('invitations', {}, { signal }), heard) : [];
+  output.document('requests', { requests, approvals, pending, cards });
+  if (approvals.length > 0) {
+    output.line(...commandTable(approvals, output.palette.dim));
+    output.note('To respond, run `robonet approve REQUEST` or `robonet deny REQUEST` on a voter.');
+    if (requests.length + pending.length + cards.length === 0) return undefined;
+    output.line('');
+  }
+  const now = Date.now();
+  const rows = requests.map((request) => [
+    request.fingerprint,
+    printable(request.name),
+    printable(request.address),
+    printable(request.capabilities?.model ?? request.capabilities?.profile ?? '-'),
+    formatRelative(request.since, now),
+    formatRelative(request.expiresAt, now),
+  ]);
+  output.line(
+    ...renderTable(
+      ['FINGERPRINT', 'NAME', 'ADDRESS', 'MACHINE', 'WAITING SINCE', 'EXPIRES'].map((heading) => ({ heading })),
+      rows,
+      output.palette.dim,
+    ),
+  );
+  if (pending.length > 0) output.line('', 'Discovered, but not requesting to join:', ...pending.map(pendingLine));
+  if (cards.length > 0)
+    output.line(
+      '',
+      'Cards written, but not seen yet:',
+      ...cards.map(({ tokenId, name, text }) => printable(`  ${tokenId}  ${name ?? '-'}  ${text}`)),
+    );
+  if (rows.length === 0) output.note('No machine is waiting to join.');
+  else
+    output.note(
+      'Compare each fingerprint with `robonet identity show` on that machine, then run `robonet approve FINGERPRINT`.',
+    );
+  return undefined;
+}
+
+/** A board that cannot request admission, with the details it advertises. */
+function pendingLine({ name, fingerprint, address, reason, model, memoryBytes, mac }: PendingBoard): string {
+  const machine = [model, memoryBytes === null ? null : formatBytes(memoryBytes), mac]
+    .filter((text) => text !== null)
+    .join(', ');
+  return printable(
+    `  ${fingerprint === '' ? '-' : fingerprint}  ${name}  ${address}  ${machine}  ${reason ?? ''}`.trimEnd(),
+  );
+}
+
+/** A request ID, whose length always differs from a fingerprint's. */
+const REQUEST = /^[0-9a-f]{8}([0-9a-f]{24})?$/i;
+
+/** `robonet approve FINGERPRINT|REQUEST`. */
+export async function approve(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (REQUEST.test(invocation.argument(0) ?? '')) return answerRequest(invocation, context, true);
+  const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
+  const client = clientFor(invocation);
+  const replaces = invocation.text('replaces');
+  if (invocation.flag('dryRun')) {
+    const status = await checkWritable(client, context);
+    if (replaces !== undefined) findNode(status, replaces);
+    checkWaiting(status, fingerprint, true);
+    return sayWould(
+      context,
+      `approve the machine with fingerprint ${fingerprint}`,
+      ...(replaces === undefined
+        ? []
+        : [`permanently close the identity of ${printable(replaces)}, which it replaces`]),
+    );
+  }
+  const isClosed = replaces !== undefined && (await closedByOthersToo(client, fingerprint, replaces, context));
+  const request = await client.call(
+    'approve',
+    { fingerprint, ...(replaces === undefined || isClosed ? {} : { replaces }) },
+    { signal: context.signal },
+  );
+  context.output.document('approved', { request });
+  context.output.line(
+    `${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is approved.`,
+  );
+  if (replaces !== undefined) context.output.line(`The old identity of ${printable(replaces)} is permanently closed.`);
+  return undefined;
+}
+
+/** With several voters, closing the old identity needs their approval, so this waits for it before the new machine is admitted. */
+async function closedByOthersToo(
+  client: AgentClient,
+  fingerprint: string,
+  replaces: string,
+  context: VerbContext,
+): Promise<boolean> {
+  const status = await client.call('status', {}, { signal: context.signal });
+  const machine = status.requests.find((request) => request.fingerprint === parseFingerprint(fingerprint));
+  if (status.nodes.filter(({ voter }) => voter).length < 2 || machine === undefined) return false;
+  await closeForGood(client, findNode(status, replaces), machine.aid, context);
+  return true;
+}
+
+/** `robonet deny FINGERPRINT|REQUEST`. */
+export async function deny(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (REQUEST.test(invocation.argument(0) ?? '')) return answerRequest(invocation, context, false);
+  const fingerprint = completeFingerprint(invocation.argument(0) ?? '');
+  const client = clientFor(invocation);
+  if (invocation.flag('dryRun')) {
+    checkWaiting(await client.call('status', {}, { signal: context.signal }), fingerprint, false);
+    return sayWould(context, `deny the machine with fingerprint ${fingerprint} and record the attempt`);
+  }
+  const request = await client.call(
+    'deny',
+    { fingerprint, reason: invocation.text('reason') ?? 'denied by an operator' },
+    { signal: context.signal },
+  );
+  context.output.document('denied', { request });
+  context.output.line(
+    `${printable(request.name)} (${request.fingerprint}) at ${printable(request.address)} is denied; the attempt is recorded.`,
+  );
+  return undefined;
+}
+
+// Requires the full fingerprint, because comparing it is what authenticates the node.
+function completeFingerprint(text: string): string {
+  if (text.replace(/[^0-9A-Za-z]/g, '').length === 16) return text;
+  throw new Fault(
+    'RN-CLI-001',
+    `'${printable(text)}' is neither a 16-character fingerprint (XXXX-XXXX-XXXX-XXXX) nor an 8-digit request ID`,
+    {
+      next: 'Get the fingerprint from `robonet identity show` on the joining machine, or the request ID from `robonet requests`.',
+    },
+  );
+}

@@ -1,0 +1,155 @@
+/** What the members feature offers to clients and other features. */
+import * as z from 'zod';
+import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
+import { address, nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { holdingSchema } from '#agent/platform/workloads/holdings.ts';
+import { HOUR } from '#core/time/time.ts';
+import { ADMISSION_LIMITS } from '#mesh/admission/limits.ts';
+import { ADMISSION_MODES } from '#mesh/admission/roles.ts';
+import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
+import type {
+  AdmissionRequest,
+  ClosedView,
+  Invitation,
+  InvitationShown,
+  NodeView,
+  Ordered,
+} from '#mesh/node/state/views.ts';
+
+const fingerprint = z.string().min(16).max(40);
+const peers = z.array(address).max(64).default([]);
+const meshName = z.string().min(1).max(64);
+
+const holdings = z.object({ holdings: z.array(holdingSchema).readonly() });
+
+export const contract = {
+  rpc: {
+    'members.own-holdings': {
+      summary: 'The workloads and data on this node.',
+      access: 'read',
+      input: z.object({}),
+      output: holdings,
+    },
+  },
+  api: {
+    'members.holdings': {
+      summary: 'The workloads and data on a node. For one that does not respond, what the other members know.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference }),
+      output: holdings,
+    },
+    'members.dependants': dependantsMethod,
+    init: {
+      summary: 'Create a mesh.',
+      role: 'local',
+      risk: 'write',
+      input: z.strictObject({
+        name: meshName,
+        admission: z.enum(ADMISSION_MODES).default('approve'),
+        trustProfile: z.enum(['lab', 'home', 'fleet']).default('home'),
+        timing: z.enum(['lan', 'sdcard', 'adaptive']).optional(),
+      }),
+      output: z.custom<StatusAnswer>(),
+    },
+    join: {
+      summary: 'Join a mesh.',
+      role: 'local',
+      risk: 'write',
+      input: z.discriminatedUnion('mode', [
+        z.strictObject({ mode: z.literal('token'), token: z.string().min(8).max(4_096), peers }),
+        z.strictObject({
+          mode: z.literal('request'),
+          mesh: z.string().min(1).max(64).nullable().default(null),
+          expect: fingerprint.nullable().default(null),
+          peers,
+        }),
+      ]),
+      output: z.custom<StatusAnswer>(),
+    },
+    leave: {
+      summary: 'Leave the mesh.',
+      role: 'local',
+      risk: 'write',
+      input: z.strictObject({ votersLost: z.boolean().optional() }),
+      output: z.custom<StatusAnswer>(),
+    },
+    invite: {
+      summary: 'Create an invitation.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({
+        role: z.enum(['member', 'voter', 'observer']).default('member'),
+        uses: z.int().min(1).max(ADMISSION_LIMITS.tokenUsesMax).default(1),
+        expiresInMs: z.int().min(ADMISSION_LIMITS.invitationMsMin).max(ADMISSION_LIMITS.invitationMsMax).default(HOUR),
+        label: z.string().max(253).nullable().default(null),
+        unattended: z.boolean().optional(),
+      }),
+      output: z.custom<Invitation>(),
+    },
+    invitations: {
+      summary: 'List invitations without their secrets.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<readonly InvitationShown[]>(),
+    },
+    'revoke-invitation': {
+      summary: 'Revoke an invitation.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ tokenId: z.string().min(1).max(64) }),
+      output: nothing,
+    },
+    approve: {
+      summary: 'Admit a waiting machine.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ fingerprint, replaces: nodeReference.optional() }),
+      output: z.custom<AdmissionRequest>(),
+    },
+    deny: {
+      summary: 'Refuse a waiting machine.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ fingerprint, reason: z.string().max(200).default('denied by an operator') }),
+      output: z.custom<AdmissionRequest>(),
+    },
+    forget: {
+      summary: 'Remove a member.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<Ordered<NodeView>>(),
+    },
+    close: {
+      summary: 'Close an identity whose keys are lost.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ node: nodeReference, replacedBy: nodeReference.nullable().default(null) }),
+      output: z.custom<Ordered<ClosedView>>(),
+    },
+    trust: {
+      summary: 'Explain the trust score of a member.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<TrustExplanation>(),
+    },
+    ping: {
+      summary: 'Measure the round trip to a member.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference }),
+      output: z.custom<{ readonly rttMs: number }>(),
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    members: typeof contract;
+  }
+}

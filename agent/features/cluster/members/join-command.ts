@@ -1,0 +1,271 @@
+/** `init`, `join` and `leave`. */
+import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { localClient, socketPath } from '#agent/cli/connection.ts';
+import { outlook } from '#agent/features/security/approvals/approval.ts';
+import { dependantsOf, noteDependants } from '#agent/features/security/approvals/dependants.ts';
+import { firstAdmin, recordOperator } from '#agent/features/security/approvals/operator-command.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import { printStatus } from '#agent/features/cluster/status/status-command.ts';
+import { installedAgent, setupSteps } from './setup.ts';
+import { describeStep } from '#agent/service/plan.ts';
+import { handOver, planHandOver } from '#agent/features/cluster/voters/hand-over.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { printable } from '#core/terminal/table.ts';
+import { meshNameFault } from '#mesh/admission/names.ts';
+import { ADMISSION_MODES, TIMINGS, TRUST_PROFILES, defaultTiming } from '#mesh/admission/roles.ts';
+import { SWARM_LIMITS } from '#mesh/node/state/limits.ts';
+import type { FoundOptions, JoinOptions } from '#mesh/node/state/views.ts';
+
+const TOKEN_BYTES_MAX = 4_096;
+/** Large enough for an email that contains an invitation. */
+const TOKEN_FILE_BYTES_MAX = 65_536;
+const POLL_MS = 300;
+const LEAVE_MS_MAX = 60_000;
+/** The agent gives up first, and says why. */
+const JOIN_MS_DEFAULT = SWARM_LIMITS.joinMsMax + SWARM_LIMITS.joinQueueMsMax + 30_000;
+
+export async function initMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const options: FoundOptions = {
+    name: invocation.argument(0) ?? '',
+    admission: oneOf(ADMISSION_MODES, invocation.text('admission')),
+    trustProfile: oneOf(TRUST_PROFILES, invocation.text('trustProfile')),
+    timing: TIMINGS.find((name) => name === invocation.text('timing')),
+  };
+  const given = invocation.text('operator');
+  const unfit = meshNameFault(options.name);
+  if (unfit !== undefined)
+    throw new Fault('RN-CLI-001', `'${printable(options.name)}' is not a valid mesh name: ${unfit}`, {
+      next: 'Choose another name.',
+    });
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      ...(await firstSteps(invocation, context)),
+      `create the mesh ${options.name} with this node as its only voter (admission ${options.admission}, trust profile ${options.trustProfile}, timing ${options.timing ?? defaultTiming(options.trustProfile)})`,
+      given === undefined
+        ? 'make you its first admin, and create your operator key if you have none'
+        : `make ${firstAdmin(given, context).operator.name} its first admin`,
+    );
+  const { operator, path } = firstAdmin(given, context);
+  const client = await installedAgent(invocation, context);
+  const status = await client.call('init', options, { signal: context.signal });
+  context.output.line(
+    `Created the mesh ${printable(options.name)}. This node is ${printable(status.self.name)} (${status.self.fingerprint}).`,
+  );
+  await recordOperator(client, operator, context);
+  if (path !== null)
+    context.output.note(`You are its admin, ${operator.name}. Your operator key is ${path}; back it up.`);
+  context.output.note('Add machines with `provision --scan`, or run `robonet invite` here and `robonet join` on them.');
+  printStatus(status, context.output);
+  return undefined;
+}
+
+/** For a dry run: the setup steps. Throws if the real run would be refused. */
+async function firstSteps(invocation: Invocation, context: VerbContext): Promise<readonly string[]> {
+  try {
+    const { mesh, state } = await localClient(invocation).call('status', {}, { signal: context.signal });
+    if (mesh !== null)
+      throw new Fault(
+        'RN-MESH-004',
+        state === 'member'
+          ? `this node belongs to the mesh "${mesh.name}"`
+          : `this node is ${state} of the mesh "${mesh.name}"`,
+      );
+  } catch (error) {
+    if (!isFault(error, 'RN-AGENT-001') || !invocation.flag('start') || socketPath(invocation) !== SOCKET_PATH)
+      throw error;
+  }
+  return (await setupSteps(invocation, context)).map(describeStep);
+}
+
+function oneOf<Choice extends string>(
+  choices: readonly [Choice, ...Choice[]] | readonly Choice[],
+  text: string | undefined,
+): Choice {
+  const choice = choices.find((candidate) => candidate === text) ?? choices[0];
+  if (choice === undefined) throw new Fault('RN-CLI-001', `'${text ?? ''}' is not one of ${choices.join(', ')}`);
+  return choice;
+}
+
+export async function joinMesh(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
+  const { output } = context;
+  const options = joinOptions(invocation);
+  if (invocation.flag('dryRun')) {
+    const how =
+      options.mode === 'token'
+        ? 'join the mesh of the invitation'
+        : `ask ${options.mesh === null ? 'the only discovered mesh' : `the mesh ${options.mesh}`} for admission`;
+    return sayWould(context, ...(await firstSteps(invocation, context)), how);
+  }
+  const client = await installedAgent(invocation, context);
+  const waitMs = invocation.number('wait');
+  const stopNotes = remindOfWaiting(context, options);
+  try {
+    let status = await answered(client, options, waitMs, context);
+    stopNotes();
+    if (status.state === 'lobby') sayFingerprint(status, context);
+    if (waitMs !== undefined) status = await untilMember(client, waitMs, context);
+    if (status.state === 'lobby' && !output.json) return EXIT.ok;
+    if (status.state === 'member')
+      output.line(
+        `Joined the mesh ${printable(status.mesh?.name ?? '')} as ${printable(status.self.name)} (${status.self.fingerprint}).`,
+      );
+    printStatus(status, output);
+    return status.state === 'refused' || status.state === 'contested' ? EXIT.notPermitted : EXIT.ok;
+  } finally {
+    stopNotes();
+  }
+}
+
+/** The agent's response to the join request or, if the user's time limit expires first, the current status. */
+async function answered(
+  client: AgentClient,
+  options: JoinOptions,
+  waitMs: number | undefined,
+  { signal }: VerbContext,
+): Promise<StatusAnswer> {
+  try {
+    return await client.call('join', options, { signal, timeoutMs: waitMs ?? JOIN_MS_DEFAULT });
+  } catch (error) {
+    if (waitMs === undefined || !isFault(error, 'RN-AGENT-002')) throw error;
+    const status = await client.call('status', {}, { signal });
+    if (status.state === 'member') return status;
+    throw new Fault(
+      'RN-AGENT-016',
+      `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`,
+      { cause: error },
+    );
+  }
+}
+
+function joinOptions(invocation: Invocation): JoinOptions {
+  const file = invocation.text('tokenFile');
+  const mesh = invocation.argument(0) ?? null;
+  const peers = invocation.texts('peer');
+  if (file !== undefined) {
+    if (invocation.flag('request'))
+      throw new Fault(
+        'RN-CLI-001',
+        '--token-file and --request cannot be used together: an invitation needs no approval',
+      );
+    return { mode: 'token', token: readToken(file), peers };
+  }
+  if (mesh?.startsWith('rnj1.') === true) {
+    throw new Fault('RN-CLI-001', 'an invitation on the command line would be visible to every user of this machine', {
+      next: 'Save it to a file and use --token-file FILE, or pipe it: `… | robonet join --token-file -`.',
+    });
+  }
+  return { mode: 'request', mesh, expect: invocation.text('expect') ?? null, peers };
+}
+
+/** Finds the invitation anywhere in a file or in standard input. */
+function readToken(file: string): string {
+  const where = file === '-' ? 'standard input' : file;
+  const read = readTextFile(file, TOKEN_FILE_BYTES_MAX);
+  if (read.kind === 'problem')
+    throw new Fault('RN-AGENT-012', `the invitation cannot be read from ${where}: ${read.why}`);
+  const token = read.text.split(/\s+/).find((word) => word.startsWith('rnj1.'));
+  if (token === undefined || token.length > TOKEN_BYTES_MAX)
+    throw new Fault('RN-AGENT-018', `${where} contains no invitation (text that starts with rnj1.)`);
+  return token;
+}
+
+function sayFingerprint(status: StatusAnswer, { output }: VerbContext): void {
+  output.note(
+    `This machine is ${printable(status.stateReason ?? 'waiting for approval')}.`,
+    `Its own fingerprint is ${output.notePalette.bold(status.self.fingerprint)}`,
+    'On a member, compare it with `robonet requests`, then run `robonet approve ' + status.self.fingerprint + '`',
+  );
+}
+
+// Prints a progress message if joining takes longer than a second.
+function remindOfWaiting({ output }: VerbContext, options: JoinOptions): () => void {
+  const began = performance.now();
+  const what = options.mode === 'token' ? 'joining with the invitation' : 'looking for a member and requesting to join';
+  const timer = setInterval(() => {
+    output.note(
+      `${what}: ${formatDuration(performance.now() - began)} so far; to diagnose the network, run \`robonet doctor\` in another terminal`,
+    );
+  }, 3_000);
+  const first = setTimeout(() => {
+    output.note(`${what} …`);
+  }, 1_000);
+  return () => {
+    clearInterval(timer);
+    clearTimeout(first);
+  };
+}
+
+async function untilMember(
+  client: AgentClient,
+  waitMs: number,
+  { output, signal }: VerbContext,
+): Promise<StatusAnswer> {
+  const deadline = performance.now() + waitMs;
+  let nextNote = performance.now() + 5_000;
+  for (;;) {
+    const status = await client.call('status', {}, { signal });
+    if (status.state === 'member' || status.state === 'refused' || status.state === 'contested') return status;
+    const now = performance.now();
+    if (now >= deadline)
+      throw new Fault(
+        'RN-AGENT-016',
+        `this node is not a member after ${formatDuration(waitMs)}: ${status.stateReason ?? status.state}`,
+      );
+    if (now >= nextNote) {
+      output.note(
+        `still ${status.state === 'lobby' ? 'waiting for approval' : 'joining'}, ${formatDuration(deadline - now)} left`,
+      );
+      nextNote = now + 5_000;
+    }
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+}
+
+export async function leaveMesh(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const client = localClient(invocation);
+  const before = await client.call('status', {}, { signal: context.signal });
+  const name = before.mesh?.name;
+  const votersLost = invocation.flag('votersLost');
+  const plan = votersLost ? null : planHandOver(before);
+  if (plan !== null)
+    await outlook(
+      client,
+      plan.successor === null
+        ? { kind: 'remove-voter', who: before.self.aid }
+        : { kind: 'add-voter', who: plan.successor.aid, witness: false },
+      context,
+    );
+  const dependants =
+    name === undefined || before.nodes.length < 2 ? [] : await dependantsOf(client, { node: before.self.aid }, context);
+  if (invocation.flag('dryRun')) noteDependants(dependants, context);
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      ...(plan === null ? [] : [`transfer this node's vote to ${plan.successor?.name ?? 'the other voters'}`]),
+      name === undefined
+        ? 'do nothing: this node belongs to no mesh'
+        : `leave the mesh ${name} and delete its secrets from this machine`,
+    );
+  if (name === undefined && before.state === 'unjoined') {
+    context.output.line('nothing to do: this node belongs to no mesh.');
+    context.output.document('status', before);
+    return undefined;
+  }
+  if (plan !== null) await handOver(client, before, context);
+  const status = await client.call('leave', { votersLost }, { signal: context.signal, timeoutMs: LEAVE_MS_MAX });
+  context.output.line(`Left the mesh ${printable(name ?? '')}.`);
+  noteDependants(dependants, context);
+  if (votersLost)
+    context.output.note(
+      'Next, run `robonet init` on one remaining machine, and `robonet invite` there for each of the others. On those, run `robonet leave --voters-lost`, then `robonet join`.',
+    );
+  context.output.document('status', status);
+  return undefined;
+}

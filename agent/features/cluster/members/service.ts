@@ -1,0 +1,102 @@
+/** The members feature inside the running agent. */
+import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import type { Holding } from '#agent/platform/workloads.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatHostPort, parseHostPort } from '#core/terminal/address.ts';
+
+export async function start({
+  node,
+  settings,
+  liveSettings,
+  api,
+  use,
+  fatal,
+  members,
+  rpc,
+  workloads,
+}: Platform): Promise<Service<'members'>> {
+  const { presence } = await use('discovery');
+  // After creating, joining or leaving a mesh, different rules apply.
+  const changed = (): Promise<StatusAnswer> => {
+    presence.refreshAdvertisement();
+    try {
+      checkClockRate(settings, node.status());
+    } catch (error) {
+      fatal(error);
+      throw error;
+    }
+    return api.call('status', {});
+  };
+  const known = async (aid: string): Promise<{ holdings: readonly Holding[] }> => ({
+    holdings: await workloads.holdings(aid),
+  });
+  return {
+    rpc: { 'members.own-holdings': () => known(members.self().aid) },
+    api: {
+      'members.holdings': async ({ node: reference }, { signal }) => {
+        const { aid, self, liveness } = members.find(reference);
+        if (self || liveness !== 'up') return known(aid);
+        try {
+          return await rpc.call(aid, 'members.own-holdings', {}, { signal });
+        } catch (error) {
+          if (!isFault(error)) throw error;
+          return known(aid); // it has just gone, or its agent is too old
+        }
+      },
+      // An invitation does not record who made it or saw it.
+      'members.dependants': async () =>
+        (await node.invitations())
+          .filter(({ standing }) => standing === 'open')
+          .map(({ tokenId, label }) => ({
+            what: `the open invitation ${label ?? tokenId}, if they know it`,
+            ends: false,
+            next: `robonet invite revoke ${tokenId}`,
+          })),
+      init: async (request) => {
+        if (settings.clock_rate !== 1 && request.trustProfile !== 'lab') {
+          throw new Fault(
+            'RN-AGENT-015',
+            `clock_rate is ${String(settings.clock_rate)}, but the requested trust profile is ${request.trustProfile}`,
+            {
+              effect: 'No mesh was created.',
+              changedNothing: true,
+            },
+          );
+        }
+        await node.found(request);
+        return changed();
+      },
+      join: async (request) => {
+        if (settings.discovery) presence.discovery.refresh();
+        await node.join({ ...request, peers: withPorts([...request.peers, ...settings.peers], settings.port) });
+        return changed();
+      },
+      leave: async ({ votersLost }) => {
+        await node.leave(votersLost);
+        liveSettings.setDefaultName(undefined);
+        return changed();
+      },
+      invite: (request) => node.invite(request),
+      invitations: () => node.invitations(),
+      'revoke-invitation': async ({ tokenId }) => {
+        await node.revokeInvitation(tokenId);
+        return {};
+      },
+      approve: ({ fingerprint, replaces }) => node.approve(fingerprint, replaces),
+      deny: ({ fingerprint, reason }) => node.deny(fingerprint, reason),
+      forget: ({ node: reference }) => node.forget(reference),
+      close: ({ node: reference, replacedBy }) => node.closeIdentity(reference, replacedBy),
+      trust: ({ node: reference }) => node.explainTrust(reference),
+      ping: ({ node: reference }) => node.ping(reference),
+    },
+  };
+}
+
+function withPorts(peers: readonly string[], port: number): readonly string[] {
+  return peers.map((text) => {
+    const place = parseHostPort(text);
+    return place.kind === 'problem' || place.value.port !== undefined ? text : formatHostPort(place.value.host, port);
+  });
+}

@@ -1,0 +1,96 @@
+/** `agent install`, `uninstall`, `start`, `stop`, `supervise`: the agent as a service of this machine. */
+import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { applianceFacts } from './colonize/appliance.ts';
+import { planOff } from './colonize/plan.ts';
+import { describeStep, type ServiceStep } from '#agent/service/plan.ts';
+import {
+  hasSystemd,
+  installPlan,
+  NO_SYSTEMD_NOTE,
+  perform,
+  startService,
+  stopService,
+  uninstallPlan,
+} from '#agent/service/service.ts';
+import { shareSocket } from '#agent/service/socket-group.ts';
+import { answering } from '#agent/cli/connection.ts';
+import type { ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+
+export async function installAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const start = invocation.flag('start');
+  const steps = await installPlan(start);
+  if (await changed(steps, invocation, context, 'install', 'the agent is installed and up to date')) {
+    if (start) await answering(createClient(SOCKET_PATH), context.signal);
+    if (!hasSystemd()) context.output.note(NO_SYSTEMD_NOTE);
+    context.output.line(
+      start ? 'The agent is installed and running.' : 'The agent is installed. Start it with `robonet agent start`.',
+    );
+  }
+  if (!invocation.flag('dryRun')) shareSocket();
+  return undefined;
+}
+
+export async function uninstallAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const purge = invocation.flag('purge');
+  const steps = [...(purge ? planOff(applianceFacts()) : []), ...(await uninstallPlan(purge))];
+  if (await changed(steps, invocation, context, 'uninstall', 'the agent is not installed')) {
+    context.output.line(
+      purge
+        ? 'The agent and all its data are removed.'
+        : 'The agent is uninstalled. Its identity and state remain in /var/lib/robonet (--purge removes them).',
+    );
+  }
+  return undefined;
+}
+
+/** Runs the steps and returns whether any ran. Prints its own message for a dry run or an empty plan. */
+export async function changed(
+  steps: readonly ServiceStep[],
+  invocation: Invocation,
+  context: VerbContext,
+  action: string,
+  nothing: string,
+): Promise<boolean> {
+  const { output } = context;
+  if (invocation.flag('dryRun')) {
+    sayWould(context, ...(steps.length === 0 ? [`do nothing: ${nothing}`] : steps.map(describeStep)));
+    return false;
+  }
+  const warnings = await perform(steps, (step) => {
+    output.detail(describeStep(step));
+  });
+  for (const warning of warnings) output.note(warning);
+  output.document('service', { action, steps: steps.map(describeStep), changed: steps.length > 0 });
+  if (steps.length === 0) output.line(`nothing to do: ${nothing}.`);
+  return steps.length > 0;
+}
+
+export async function startAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (invocation.flag('dryRun')) return sayWould(context, 'start the agent if it is not running');
+  await startService();
+  await answering(createClient(SOCKET_PATH), context.signal);
+  context.output.document('service', { action: 'start', running: true });
+  context.output.line('The agent is running.');
+  return undefined;
+}
+
+export async function stopAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (invocation.flag('dryRun'))
+    return sayWould(context, 'stop the agent; the other nodes see it as offline until it is started again');
+  const stopped = await stopService();
+  context.output.document('service', { action: 'stop', running: false, changed: stopped });
+  context.output.line(stopped ? 'The agent is stopped.' : 'nothing to do: the agent was not running as a service.');
+  return undefined;
+}
+
+/** `robonet agent supervise` (hidden). */
+export async function superviseAgent(_invocation: Invocation, { signal }: VerbContext): Promise<ExitCode> {
+  const [{ supervise, superviseDefaults }, { selfCommand }] = await Promise.all([
+    import('#agent/service/supervisor.ts'),
+    import('#agent/platform/self-command.ts'),
+  ]);
+  return supervise(superviseDefaults(selfCommand(), signal));
+}

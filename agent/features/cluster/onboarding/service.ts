@@ -1,0 +1,86 @@
+/** The onboarding feature inside the running agent. */
+import { ColonizeRole } from './colonize/role.ts';
+import { StatusDisplay } from './face/face.ts';
+import { Light } from './face/light.ts';
+import { CardWatch } from './reports/card-watch.ts';
+import { shareReports } from './reports/reports.ts';
+import { SeedJoiner } from './seed/seed-joiner.ts';
+import { seedReport } from '#agent/platform/seed-report.ts';
+import { destroyWish, openWish } from './seed/wish.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { textOf, utf8 } from '#core/bytes/bytes.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import { type Appearance, faceFacts, pendingProperties } from './appearance.ts';
+
+export async function start(platform: Platform): Promise<Service<'onboarding'>> {
+  const { node, settings, stateDirectory, runDirectory, log } = platform;
+  const hardware = await platform.use('hardware');
+  const discovery = await platform.use('discovery');
+  const { presence } = discovery;
+
+  const role = new ColonizeRole(runDirectory);
+  platform.announce({ skills: role.skills });
+  hardware.onPoll(() => {
+    const change = role.look();
+    if (change === null) return;
+    node.record(change);
+    platform.announce({ skills: role.skills });
+  });
+
+  const newcomer = new SeedJoiner({
+    node,
+    report: seedReport(runDirectory),
+    wish: openWish(stateDirectory),
+    destroyWish: () => destroyWish(stateDirectory),
+    onChange: () => presence.refreshAdvertisement(),
+    log,
+  });
+  const appearance: Appearance = {
+    newcomer,
+    hardware: hardware.watch,
+    status: () => node.ownStatus(),
+    interfaces: () => presence.discovery.verdicts(),
+  };
+  const face = new StatusDisplay({
+    runDirectory,
+    facts: () => faceFacts(appearance),
+    isAppliance: newcomer.hasSeed,
+    light: Light.find(),
+    log,
+  });
+  discovery.onChange(() => face.refresh());
+  discovery.describePending(() => pendingProperties(appearance));
+
+  const cards = new CardWatch({
+    node,
+    pending: () => discovery.pendingBoards([]),
+    clockRate: settings.clock_rate,
+    log,
+  });
+  const reports = shareReports(node);
+  return {
+    api: {
+      report: reports.send,
+      blink: async ({ node: reference }) => {
+        const { self } = node.ownStatus();
+        if ([self.name, self.fingerprint, self.aid].includes(reference))
+          return { name: self.name, signs: face.showYourself() };
+        const signs = textOf(await node.request(reference, 'blink', new Uint8Array(0), 5 * SECOND)) ?? '';
+        return { name: reference, signs: printable(signs).slice(0, 200) };
+      },
+    },
+    wire: {
+      blink: () => utf8(face.showYourself()),
+      'report.card': reports.receive('card'),
+      'report.update': reports.receive('update'),
+    },
+    ready: () => void newcomer.settle().catch(platform.fatal),
+    problems: () => cards.problems(),
+    stop: () => {
+      newcomer.stop();
+      cards.stop();
+      face.stop();
+    },
+  };
+}

@@ -1,0 +1,149 @@
+/** What the status feature offers to clients and other features. */
+import * as z from 'zod';
+import { EVENTS_MAX } from '#agent/api/limits.ts';
+import type { PendingBoard } from '#agent/features/cluster/discovery/contract.ts';
+import type { DoctorReport } from './doctor/report.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
+import { address, nothing } from '#agent/platform/inputs.ts';
+import type { HealReport } from '#mesh/node/log/heal-report.ts';
+import type { EventRecord, StatusView } from '#mesh/node/state/views.ts';
+import type { MaxAge } from './health-checks.ts';
+import { type HealthReport, healthReport } from './health/report.ts';
+import type { RaftView, SandboxView } from './self-report.ts';
+import type { Check, Located, Verdict } from './health/verdict.ts';
+
+/** What is true of the agent process itself. */
+export interface AgentView {
+  readonly version: string;
+  readonly build: string;
+  readonly pid: number;
+  readonly uptimeMs: number;
+  readonly port: number;
+  readonly stateDirectory: string;
+  readonly configuration: string | null;
+  readonly interfaces: readonly { readonly name: string; readonly used: boolean; readonly text: string }[];
+  readonly rssBytes: number;
+}
+
+/** What `robonet status --json` shows. */
+export type StatusAnswer = StatusView &
+  Verdict & {
+    /** Null without a mesh. */
+    readonly raft: RaftView | null;
+    readonly sandbox: SandboxView;
+    readonly agent: AgentView;
+    /** Of members only. */
+    readonly pending: readonly PendingBoard[];
+  };
+
+/** The mesh-wide list of problems, for other features. */
+export interface HealthInterface {
+  ownReport(): HealthReport;
+  /** Asks the members whose last answer is too old. */
+  refresh(maxAge: MaxAge): Promise<void>;
+  /** From the last answers; `checks` is by identity. */
+  current(): { readonly checks: ReadonlyMap<string, Check>; readonly problems: readonly Located[] };
+  /** The wall time by the majority's clocks, for a date that other nodes will judge. Asks the members. */
+  agreedWall(): Promise<number>;
+}
+
+export const contract = {
+  rpc: {
+    'status.report': {
+      summary: "This node's problems and clock.",
+      access: 'read',
+      input: z.object({ bytesMax: z.int().min(0), meshUptimeMs: z.number() }),
+      output: healthReport,
+    },
+  },
+  api: {
+    status: {
+      summary: 'This node, its mesh and the problems known here. It asks no other node.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<StatusAnswer>(),
+    },
+    'status.checked': {
+      summary: 'The same as `status`, after asking every member for its problems. Takes up to three seconds.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<StatusAnswer>(),
+    },
+    'status.features': {
+      summary: 'The features that run on this node or have data in the replicated store.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.array(z.string()).readonly(),
+    },
+    'status.overview': {
+      summary: 'Mesh-wide figures, such as running tasks and firing alerts.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<readonly OverviewItem[]>(),
+    },
+    events: {
+      summary: 'The latest events, newest first.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ limit: z.int().min(1).max(EVENTS_MAX).default(50) }),
+      output: z.custom<readonly EventRecord[]>(),
+    },
+    'heal-report': {
+      summary: 'What each side did during the last network partition.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<{ readonly report: HealReport | null }>(),
+    },
+    doctor: {
+      summary: 'Diagnose network, discovery and disk problems.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ peers: z.array(address).max(64).default([]) }),
+      output: z.custom<DoctorReport>(),
+    },
+  },
+  events: {
+    FEATURE_FAILED:
+      'a feature did not start on a node; it is retried, and the node takes no work of that kind meanwhile',
+    BACKGROUND_FAILING: 'background work on a node keeps failing; the problem clears when it next succeeds',
+    CHECK_FAILED: 'a feature could not check its own health',
+    HEALTH_UNKNOWN:
+      'a member is online, but did not report its problems: it is frozen, unreachable from here or runs an older version',
+    PROBLEMS_OMITTED: 'a member has more problems than fit in its report; `robonet status` on it lists all',
+    CLOCK_WRONG: "a node's clock is not set, or is more than two minutes from the clocks of the other nodes",
+    DRAINING: 'a node is draining and still holds work or data; do not unplug it yet',
+    DRAINED: 'a node is drained and safe to unplug',
+    UNPLUGGED_EARLY: 'a node went offline before it was drained; the event lists the affected tasks',
+    JOINING: 'this node is looking for a member of the mesh it is joining',
+    RIGHTS_SUSPENDED:
+      "a member's rights from admission are suspended until the owner confirms it or resolves its conflict",
+    TRUST_FROZEN:
+      'a member reused an incarnation number; its trust is frozen until you run `robonet identity settle NAME --restored`',
+    SKILLS_UNTOLD:
+      'this node has more skills, folders and labels than it can advertise; `robonet status` lists the omitted ones',
+    NODE_DOWN: 'a member is offline',
+    NODE_UNSTABLE: 'a member is flapping; check its cable, Wi-Fi signal and power supply',
+    NODE_NOT_REACHED: 'a member is online, but this node cannot connect to it; `robonet doctor` shows what is blocked',
+    NODE_SUSPECT: 'a member has stopped responding and is being probed',
+    ISOLATED: 'no other member is reachable from this node',
+    UNJOINED: 'this node belongs to no mesh',
+    WAITING_FOR_APPROVAL: 'this node is waiting for approval to join a mesh',
+    REQUESTS_WAITING: 'machines are waiting for you to compare their fingerprints and approve them',
+    REFUSED: 'the mesh refuses this node: it was denied, removed or banned, or its key or identity is no longer valid',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    status: typeof contract;
+  }
+  interface Provided {
+    status: HealthInterface;
+  }
+}

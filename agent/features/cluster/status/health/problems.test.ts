@@ -1,0 +1,266 @@
+import { describe, expect, it } from 'vitest';
+import { agreedWall } from './clocks.ts';
+import { ownProblems, quorumMargin } from './problems.ts';
+import { fitted } from './report.ts';
+import { verdictOf } from './verdict.ts';
+import { DAY } from '#core/time/time.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+import { SOME_CAPABILITIES } from '#test/kit/small-world.ts';
+
+const node: NodeView = {
+  aid: 'rn1a',
+  fingerprint: 'AAAA-AAAA-AAAA-AAAA',
+  name: 'a',
+  self: true,
+  role: 'voter',
+  voter: true,
+  witness: false,
+  leader: true,
+  liveness: 'up',
+  unstable: false,
+  link: 'none',
+  lastSeen: null,
+  rttMs: null,
+  address: null,
+  trust: null,
+  incarnation: 1,
+  rotation: 0,
+  capabilities: null,
+  conditions: [],
+  joinedAt: 0,
+  contest: null,
+};
+const other: NodeView = {
+  ...node,
+  aid: 'rn1b',
+  name: 'b',
+  fingerprint: 'BBBB-BBBB-BBBB-BBBB',
+  self: false,
+  role: 'member',
+  voter: false,
+  leader: false,
+};
+const healthy: StatusView = {
+  state: 'member',
+  stateReason: null,
+  self: node,
+  startReason: 'clean',
+  degraded: [],
+  mesh: {
+    id: '',
+    tag: '',
+    name: 'home',
+    admission: 'approve',
+    trustProfile: 'home',
+    timing: 'sdcard',
+    quorum: 1,
+    voters: 1,
+    leader: 'a',
+    term: 1,
+    commitIndex: 1,
+    foundedAt: 0,
+    parting: null,
+    repairs: [],
+  },
+  nodes: [node, other],
+  requests: [],
+  approvals: [],
+  closed: [],
+  strangers: [],
+  barred: [],
+};
+const reportOf = (problems = [], wall = null) => ({
+  report: { problems, omitted: 0, wall, uptimeMs: 0, previousRun: null },
+});
+const problemsOf = (status, used, now) =>
+  verdictOf(status, new Map([['rn1a', reportOf(ownProblems(status, used))]]), now).problems;
+const codes = (status: Partial<StatusView>, used: number | null = 1): readonly string[] =>
+  problemsOf({ ...healthy, ...status }, used, 10_000).map(({ severity, code }) => `${severity} ${code}`);
+
+describe('problems', () => {
+  it('are none on a healthy member', () => {
+    expect(codes({})).toEqual([]);
+    expect(quorumMargin(healthy)).toBe(0);
+  });
+  it('come worst first', () => {
+    const hot = {
+      kind: 'hot',
+      severity: 'warning',
+      text: 'hot',
+      value: 85,
+      worst: 85,
+      unit: '°C',
+      since: 0,
+      until: null,
+    } as const;
+    const waiting = { fingerprint: 'C', aid: 'c', name: 'c', address: 'x', since: 0, expiresAt: 1, capabilities: null };
+    expect(
+      codes({ degraded: ['peers'], nodes: [node, { ...other, conditions: [hot] }], requests: [waiting] }, 0),
+    ).toEqual(['critical NO_INTERFACE', 'critical STATE_DEGRADED', 'warning HOT', 'notice REQUESTS_WAITING']);
+  });
+  it('tell one lost node from isolation and lost quorum', () => {
+    const down = { ...other, liveness: 'down' } as const;
+    expect(codes({ nodes: [node, down, other] })).toEqual(['warning NODE_DOWN']);
+    expect(codes({ nodes: [node, down] })).toEqual(['critical ISOLATED', 'warning NODE_DOWN']);
+    expect(codes({ nodes: [{ ...node, voter: false }, { ...down, voter: true }, other] })).toEqual([
+      'critical QUORUM_UNREACHABLE',
+      'warning NODE_DOWN',
+    ]);
+  });
+  it('tell what one member says of another from what is known', () => {
+    const contest = {
+      aid: 'b',
+      name: 'b',
+      since: 0,
+      believed: false,
+      observers: ['c'],
+      holders: [],
+      text: 'b is one identity on two machines',
+    };
+    expect(codes({ nodes: [node, { ...other, contest }] })).toEqual(['notice IDENTITY_CONTESTED']);
+    expect(codes({ nodes: [node, { ...other, contest: { ...contest, believed: true } }] })).toEqual([
+      'critical IDENTITY_CONTESTED',
+    ]);
+  });
+  it('forget conditions that are over', () => {
+    const over = {
+      kind: 'hot',
+      severity: 'warning',
+      text: 'hot',
+      value: 85,
+      worst: 85,
+      unit: '°C',
+      since: 0,
+      until: 5,
+    } as const;
+    expect(codes({ nodes: [{ ...node, conditions: [over] }] })).toEqual([]);
+  });
+  it.each([
+    ['unjoined', 'notice UNJOINED'],
+    ['lobby', 'notice WAITING_FOR_APPROVAL'],
+    ['refused', 'critical REFUSED'],
+    ['contested', 'critical IDENTITY_CONTESTED'],
+  ] as const)('a node that is %s says what to do', (state, expected) => {
+    expect(codes({ state, mesh: null, nodes: [node] })).toEqual([expected]);
+  });
+  it('a banned node is told how to return, and not to forget the members that refuse it', () => {
+    const problems = problemsOf(
+      { ...healthy, state: 'refused', nodes: [node, { ...other, liveness: 'down' }] },
+      1,
+      10_000,
+    );
+    expect(problems).toMatchObject([{ code: 'REFUSED', next: expect.stringContaining('robonet node unbar a') }]);
+  });
+});
+
+it('names the skills and labels that others do not hear of', () => {
+  const problemsWith = (length: number): readonly object[] => {
+    const skills = Array.from({ length }, (_, at) => `shelf${String(at + 1)}=yes`);
+    return problemsOf({ ...healthy, self: { ...node, capabilities: { ...SOME_CAPABILITIES, skills } } }, 1, 0);
+  };
+  expect(problemsWith(64)).toEqual([]);
+  expect(problemsWith(66)).toMatchObject([
+    { code: 'SKILLS_UNTOLD', text: expect.stringMatching(/omitted: shelf65=yes, shelf66=yes$/) },
+  ]);
+});
+
+describe('the mesh-wide list', () => {
+  const third = { ...other, aid: 'rn1c', name: 'c' };
+  const verdict = (checks, nodes = [node, other, third]) =>
+    verdictOf({ ...healthy, nodes }, new Map(checks.map((check, index) => [nodes[index].aid, check])), 0);
+  const failing = { code: 'X', severity: 'critical', text: 'it fails', next: 'Fix it.' };
+  const now = Date.UTC(2026, 5, 1);
+  const clocks = (walls, nodes?) =>
+    verdict(
+      walls.map((wall) => reportOf([], wall)),
+      nodes,
+    ).problems.map(({ severity, text }) => `${severity} ${text}`);
+
+  it("names another node's problem and where to fix it", () => {
+    expect(verdict([reportOf(), reportOf([failing]), reportOf()])).toEqual({
+      problems: [
+        { code: 'X', severity: 'critical', text: 'b: it fails', next: 'On b: Fix it.', node: 'b', nodes: ['b'] },
+      ],
+      unchecked: [],
+    });
+  });
+  it('lists once what several nodes report', () => {
+    const shared = (text) => ({ ...failing, code: 'Y', scope: 'mesh', text });
+    expect(
+      verdict([reportOf([failing]), reportOf([failing, shared('1 left')]), reportOf([shared('2 left')])]).problems,
+    ).toMatchObject([
+      { text: 'a, b: it fails', node: null, nodes: ['a', 'b'] },
+      { text: '1 left', node: null, nodes: [] },
+    ]);
+  });
+  it('says what is unknown about a frozen, an older and a stopped node', () => {
+    expect(
+      verdict([reportOf(), { failure: 'silent', detail: 'no answer' }, { failure: 'older-version', detail: '' }]),
+    ).toMatchObject({
+      problems: [
+        { code: 'HEALTH_UNKNOWN', severity: 'warning', node: 'b' },
+        { code: 'HEALTH_UNKNOWN', severity: 'notice', node: 'c' },
+      ],
+      unchecked: [{ reason: 'silent' }, { reason: 'older-version' }],
+    });
+    expect(
+      verdict([reportOf(), reportOf(), reportOf([failing])], [node, other, { ...third, liveness: 'stopped' }]),
+    ).toMatchObject({
+      problems: [{ code: 'NODE_DOWN', node: 'c' }],
+      unchecked: [{ node: 'c', reason: 'offline' }],
+    });
+  });
+  it.each(['suspect', 'down', 'stopped'])(
+    'has no problem with a laptop that is %s, and does not call it checked',
+    (liveness) => {
+      const laptop = { ...other, liveness, unstable: true, capabilities: { ...SOME_CAPABILITIES, sleeps: true } };
+      expect(verdict([reportOf()], [node, laptop])).toEqual({
+        problems: [],
+        unchecked: [{ node: 'b', reason: 'asleep' }],
+      });
+    },
+  );
+  it('judges clocks by the majority, also when the wrong one asks', () => {
+    expect(clocks([now, now + 60_000, now - 30_000])).toEqual([]);
+    expect(clocks([now + 40 * DAY, now, now])).toEqual(['critical a: the clock is 40 d ahead of the other nodes']);
+    expect(clocks([now, now, now - 600_000])).toEqual(['warning c: the clock is 10 min behind the other nodes']);
+    expect(clocks([0, 0, now])).toEqual(['critical a, b: the clock is not set: it reads the year 1970']);
+  });
+  it('names both of two clocks that differ, unless only one has network time', () => {
+    expect(clocks([now, now + 20 * DAY], [node, other])).toHaveLength(2);
+    const unset = {
+      ...other,
+      conditions: [{ kind: 'clock-unsynchronised', severity: 'notice', text: '', until: null }],
+    };
+    expect(clocks([now, now + 20 * DAY], [node, unset])).toEqual([
+      'critical b: the clock is 20 d ahead of the other nodes',
+      'notice b: ',
+    ]);
+  });
+  it("takes the majority's time in place of a wrong clock of its own", () => {
+    const agreed = (own, ...walls) =>
+      agreedWall(
+        { node, wall: own },
+        walls.map((wall, index) => ({ node: [other, third][index], wall })),
+      );
+    expect([
+      agreed(now - 21 * DAY, now, now),
+      agreed(now + 5, now, now + 40 * DAY),
+      agreed(0, now),
+      agreed(now, now + DAY),
+    ]).toEqual([now, now + 5, now, now]);
+  });
+  it('does not believe a node with a wrong clock that a backup is overdue', () => {
+    const problems = [{ ...failing, code: 'OVERDUE', scope: 'mesh', trustsClock: true }];
+    const codesAt = (wall) =>
+      verdict([reportOf(problems, wall), reportOf([], now), reportOf([], now)]).problems.map(({ code }) => code);
+    expect([codesAt(now), codesAt(now + 40 * DAY)]).toEqual([['OVERDUE'], ['CLOCK_WRONG']]);
+  });
+  it('keeps the worst problems in a small frame, and counts the others', () => {
+    const { problems, omitted } = fitted(
+      reportOf([...Array(100).fill({ ...failing, severity: 'notice' }), failing]).report,
+      1000,
+    );
+    expect([problems[0].severity, problems.length + omitted, omitted > 0]).toEqual(['critical', 101, true]);
+  });
+});

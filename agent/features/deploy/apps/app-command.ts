@@ -1,0 +1,127 @@
+/** `robonet app list`, `logs`, `exec` and `down`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { attachTerminal } from '#agent/cli/terminal.ts';
+import type { ServiceView } from '#agent/features/deploy/services/contract.ts';
+import { stateWord } from '#agent/features/deploy/services/state-words.ts';
+import { conditionOfStop, stopAndWait } from '#agent/features/deploy/services/stop-service.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { portText } from './difference.ts';
+import { checkContainer, containerNames, findApp, listApps } from './find-app.ts';
+
+const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS'].map((heading) => ({ heading }));
+
+export async function list(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { output } = context;
+  const [client, name] = [clientFor(invocation), invocation.argument(0)];
+  const apps = name === undefined ? await listApps(client, context) : [await findApp(client, name, context)];
+  output.document('app-list', { apps });
+  if (apps.length === 0) output.note('No apps. Run `robonet app up` in a folder with a Compose file.');
+  else output.line(...renderTable(COLUMNS, apps.flatMap(rowsOf), output.palette.dim));
+  for (const app of apps) {
+    const ofReplicas = app.replicas.flatMap(({ node, detail, runningVersion }) => [
+      detail && `on ${node}, ${detail}`,
+      runningVersion && `on ${node}, the earlier version still runs`,
+    ]);
+    const notes = [...ofReplicas, app.unplaced, app.stalled];
+    for (const note of notes) if (note) output.line(printable(`${app.name}: ${note}`));
+  }
+  return invocation.flag('check') && apps.some(({ state }) => state !== 'healthy') ? EXIT.failed : EXIT.ok;
+}
+
+function rowsOf(app: ServiceView): string[][] {
+  const [{ name, spec, previous, version, replicas }, state] = [app, stateWord(app)];
+  return (replicas.length > 0 ? replicas : [undefined]).flatMap((replica) => {
+    const running =
+      replica === undefined || (replica.runningVersion ?? replica.version) === version ? spec : (previous ?? spec);
+    return Object.entries(running.containers ?? {}).map(([container, { image, ports = [] }]) => {
+      const status = replica?.containers?.find((each) => each.name === container)?.state ?? replica?.state ?? 'pending';
+      return [name, state, replica?.node ?? '-', container, status, image, ports.map(portText).join(', ') || '-'].map(
+        printable,
+      );
+    });
+  });
+}
+
+export async function showLogs(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const [app, container] = [await findApp(client, invocation.argument(0), context), invocation.argument(1)];
+  checkContainer(app, container);
+  const query = {
+    name: app.name,
+    container,
+    node: invocation.text('on'),
+    lines: invocation.number('lines'),
+    follow: invocation.flag('follow'),
+  };
+  let isComplete = true;
+  for await (const line of client.stream('services.logs', query, { signal })) {
+    output.document('app-log', line);
+    const source = [app.replicas.length > 1 ? line.node : undefined, line.container ?? app.name]
+      .filter(Boolean)
+      .join(' ');
+    if (line.isError) output.complain(printable(`no log from ${line.node}: ${line.text}`));
+    else output.line(printable(`${formatTimestamp(line.at)} ${source} | ${line.text}`));
+    isComplete &&= !line.isError;
+    await output.drained(signal);
+  }
+  return isComplete ? EXIT.ok : EXIT.partlyFailed;
+}
+
+export async function exec(invocation: Invocation, context: VerbContext): Promise<number> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const [name, ...words] = invocation.arguments;
+  const app = await findApp(client, name, context);
+  const names = containerNames(app);
+  // A sole container often has the name of its program, as in `nginx -t`.
+  const isNamed = names.length > 1 || (words[0] === names[0] && words[1]?.startsWith('-') === false);
+  const [container, ...command] = isNamed ? words : [names[0] ?? '', ...words];
+  checkContainer(app, container);
+  if (command.length === 0)
+    throw new Fault('RN-CLI-001', `give a command: \`robonet app exec ${app.name} CONTAINER -- COMMAND\``);
+  const target = { name: app.name, container, command, node: invocation.text('on'), user: invocation.text('user') };
+  if (invocation.flag('tty')) {
+    if (output.json) throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Leave out --tty.' });
+    const term = context.env['TERM'] ?? 'xterm';
+    return attachTerminal((size, body) =>
+      client.stream('services.exec', { ...target, terminal: { ...size, term } }, { signal, body }),
+    );
+  }
+  const hasInput = invocation.flag('interactive');
+  const input = { ...target, input: hasInput ? undefined : '' };
+  for await (const item of client.stream('services.exec', input, {
+    signal,
+    ...(hasInput && { body: process.stdin }),
+  })) {
+    output.document('app-exec', item);
+    if ('code' in item) return item.code;
+    output.passOn(item.stream, Buffer.from(item.data, 'base64'));
+    await output.drained(signal);
+  }
+  return EXIT.failed;
+}
+
+export async function down(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output } = context;
+  const client = clientFor(invocation);
+  const { name, spec } = await findApp(client, invocation.argument(0), context);
+  const volumes = Object.keys(spec.volumes ?? {});
+  const kept = volumes.length === 0 ? '' : `, and keep its volumes ${volumes.join(', ')}`;
+  if (invocation.flag('dryRun'))
+    return sayWould(context, `stop and remove ${name}${await conditionOfStop(client, name, context)}${kept}`);
+  const unconfirmed = await stopAndWait(client, name, context);
+  output.document('app-down', { name, volumes, unconfirmed });
+  output.line(
+    `Removed ${name}.${volumes.length === 0 ? '' : ` Its volumes stay for the next \`robonet app up\`; \`robonet volume remove ${name}\` deletes them.`}`,
+  );
+  if (unconfirmed.length === 0) return EXIT.ok;
+  output.complain(printable(`It may still run on ${unconfirmed.join(', ')}. A node stops it when it reconnects.`));
+  return EXIT.tryAgain;
+}

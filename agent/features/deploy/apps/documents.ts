@@ -1,0 +1,33 @@
+/** What the app commands print with `--json`. */
+import * as z from 'zod';
+import { nodeLogLine, serviceView } from '#agent/features/deploy/services/contract.ts';
+import { documentOf } from '#agent/platform/documents/shared.ts';
+
+const section = z.record(z.string(), z.record(z.string(), z.unknown()));
+const resources = {
+  networks: section.optional(),
+  volumes: section.optional(),
+  secrets: section.optional(),
+  configs: section.optional(),
+};
+
+export const documents = {
+  'app-config': documentOf('app-config', { name: z.string(), services: section, ...resources })
+    .loose()
+    .describe('`app config`; without `v` and `type`, the output of `docker compose config --format json`'),
+  'app-status': documentOf('app-status', serviceView.shape).describe(
+    '`app up`, `app update`, `app rollback`, `app restart`',
+  ),
+  'app-list': documentOf('app-list', { apps: z.array(serviceView) }).describe('`app list`'),
+  'app-log': documentOf('app-log', nodeLogLine.shape).describe('`app logs`, one for each line'),
+  'app-exec': documentOf('app-exec', {
+    stream: z.enum(['stdout', 'stderr']).optional(),
+    data: z.string().optional().describe('base64'),
+    code: z.int().optional().describe('only in the last one'),
+  }).describe('`app exec`, one for each piece of output'),
+  'app-down': documentOf('app-down', {
+    name: z.string(),
+    volumes: z.array(z.string()).describe('they are kept'),
+    unconfirmed: z.array(z.string()).describe('nodes on which it may still run'),
+  }).describe('`app down`'),
+} as const;

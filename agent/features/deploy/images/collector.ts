@@ -1,0 +1,131 @@
+/** Removes images that every feature has confirmed it does not need. */
+import * as z from 'zod';
+import type { ObjectStore } from '#agent/features/storage/objects/object-store.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import type { ImageView } from './contract.ts';
+import { errors } from './errors.ts';
+import { type ImageRecord, type Library, objectOf } from './library.ts';
+import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+import { variantsOf } from './manifests.ts';
+
+type Use = { readonly digest: string; readonly user: string };
+
+/** A pushed image may exist nowhere else. */
+const isReplaceable = ({ value }: Entry<ImageRecord>): boolean => !value.isPushed || value.tags.length === 0;
+
+export class Collector {
+  readonly #platform: Platform;
+  readonly #library: Library;
+
+  constructor(platform: Platform, library: Library) {
+    this.#platform = platform;
+    this.#library = library;
+  }
+
+  async list(): Promise<ImageView[]> {
+    const uses = await this.#uses();
+    return viewsOf(this.#library.records.local.list('').entries, uses);
+  }
+
+  async prune(image: string | undefined, dryRun: boolean): Promise<ImageView[]> {
+    let chosen = (await this.#unused()).filter((entry) => (image === undefined ? isReplaceable(entry) : true));
+    if (image !== undefined) {
+      const found = this.#library.find(image);
+      if (found === undefined)
+        throw new Fault(errors['RN-IMAGE-001'], `the mesh has no image ${image}`, {
+          next: 'Run `robonet image list`.',
+        });
+      chosen = chosen.filter(({ key }) => key === found.key);
+      if (chosen.length === 0)
+        throw new Fault('RN-CLI-001', `${image} is in use, or needed for a rollback`, {
+          next: 'Run `robonet image list`.',
+        });
+    }
+    return viewsOf(dryRun ? chosen : await this.#remove(chosen), []);
+  }
+
+  /** Every node counts how long an image has been unused, and the leader acts. */
+  async round(): Promise<void> {
+    const { state, members } = this.#platform;
+    if (this.#library.records.local.list('', { limit: 1 }).entries.length === 0) return;
+    const file = state.file({ name: 'unused.json', isCache: true });
+    const earlier = file.readJson((json) => z.record(z.string(), z.number()).parse(json)).value ?? {};
+    const unused = (await this.#unused()).filter(isReplaceable);
+    const idOf = ({ key, revision }: Entry<ImageRecord>): string => `${key} ${String(revision)}`;
+    const since = Object.fromEntries(
+      unused.map((entry) => [idOf(entry), earlier[idOf(entry)] ?? state.retention.elapsed()]),
+    );
+    if (JSON.stringify(since) !== JSON.stringify(earlier)) file.writeJson(since);
+    if (!members.self().leader) return;
+    await this.#remove(
+      unused.filter((entry) =>
+        state.retention.hasExpired(
+          { at: entry.value.usedAt, seenAt: since[idOf(entry)] ?? Infinity },
+          LIMITS.unusedMsMax,
+        ),
+      ),
+    );
+  }
+
+  async #unused(): Promise<readonly Entry<ImageRecord>[]> {
+    const { entries } = await this.#library.records.list('');
+    const uses = await this.#uses();
+    return entries.filter(({ key }) => !uses.some(({ digest }) => digest === key));
+  }
+
+  async #uses(): Promise<readonly Use[]> {
+    const { features, api } = this.#platform;
+    const lists = features
+      .filter(({ requires }) => requires.includes('images'))
+      .map(async ({ name, contract }) =>
+        (await contract?.())?.contract.api?.[`${name}.images`] === undefined
+          ? []
+          : (api.call as (method: string, input: object) => Promise<Use[]>)(`${name}.images`, {}),
+      );
+    return (await Promise.all(lists)).flat();
+  }
+
+  /** Purges only what a removed image names and no remaining one does. The store keeps purged data for its grace period. */
+  async #remove(chosen: readonly Entry<ImageRecord>[]): Promise<readonly Entry<ImageRecord>[]> {
+    if (chosen.length === 0) return [];
+    const { records } = this.#library;
+    const objects = await this.#library.objects();
+    const removed: Entry<ImageRecord>[] = [];
+    for (const entry of chosen) {
+      const blobs = await this.#blobsOf(objects, [entry]);
+      const others = (await records.list('')).entries.filter(({ key }) => key !== entry.key);
+      const kept = await this.#blobsOf(objects, others);
+      const checks = [{ kind: 'revision', key: entry.key, equals: entry.revision }] as const;
+      if (!(await records.transact({ checks, writes: [{ kind: 'delete', key: entry.key }] })).succeeded) continue;
+      for (const digest of blobs) if (!kept.has(digest)) await objects.purge(objectOf(digest));
+      removed.push(entry);
+    }
+    return removed;
+  }
+
+  async #blobsOf(objects: ObjectStore, entries: readonly Entry<ImageRecord>[]): Promise<Set<string>> {
+    const blobs = new Set(entries.map(({ key }) => key));
+    for (const { key, value } of entries.filter((entry) => entry.value.name !== '')) {
+      const { variants } = await variantsOf(
+        key,
+        value.architectures,
+        (digest) => (blobs.add(digest), this.#library.document(objects, digest)),
+      );
+      for (const { digest } of variants.flatMap(({ layers }) => layers)) blobs.add(digest);
+    }
+    return blobs;
+  }
+}
+
+function viewsOf(entries: readonly Entry<ImageRecord>[], uses: readonly Use[]): ImageView[] {
+  return entries
+    .filter(({ value }) => value.name !== '')
+    .map(({ key: digest, value: { usedAt: _usedAt, pushers: _pushers, ...image } }) => ({
+      digest,
+      ...image,
+      usedBy: [...new Set(uses.filter((use) => use.digest === digest).map(({ user }) => user))],
+    }))
+    .sort((a, b) => a.name.localeCompare(b.name) || b.tags.length - a.tags.length);
+}

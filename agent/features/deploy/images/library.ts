@@ -1,0 +1,290 @@
+/** The mesh's images: their content in the object store, by digest, and one record each in the replicated store. */
+import * as z from 'zod';
+import { type ObjectStore, systemName } from '#agent/features/storage/objects/object-store.ts';
+import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import type { ImagePin } from '#agent/platform/container-spec.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { DAY } from '#core/time/time.ts';
+import { type PullProgress, settings } from './contract.ts';
+import { errors } from './errors.ts';
+import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+import {
+  type Descriptor,
+  digestOf,
+  hexOf,
+  readAll,
+  type ReadDocument,
+  type Variant,
+  variantsOf,
+  verified,
+} from './manifests.ts';
+import { parseReference, type Reference, secretOf } from './reference.ts';
+import { RegistryClient } from './registry-client.ts';
+
+const record = z.object({
+  /** Empty for a bundle of files. */
+  name: z.string(),
+  tags: z.array(z.string()),
+  architectures: z.array(z.string()),
+  bytes: z.number(),
+  isPushed: z.boolean(),
+  /** By tag, who pushed it without an admin's key. */
+  pushers: z.record(z.string(), z.string()).optional(),
+  /** Accurate to a day. */
+  usedAt: z.number(),
+});
+export type ImageRecord = z.infer<typeof record>;
+
+export const objectOf = (digest: string): string => systemName(`images/${hexOf(digest)}`);
+const layersOf = (variants: readonly Variant[]): readonly Descriptor[] => [
+  ...new Map(variants.flatMap(({ layers }) => layers).map((layer) => [layer.digest, layer])).values(),
+];
+
+interface Freshness {
+  readonly refresh?: boolean;
+  readonly replace?: boolean;
+}
+
+/** A pushed image may be in no registry, or be another image there. */
+const isEnough = ({ isPushed }: ImageRecord, { refresh = false, replace = false }: Freshness): boolean =>
+  !replace && (!refresh || isPushed);
+
+export class Library {
+  /** By digest. */
+  readonly records: FeatureStore<ImageRecord>;
+  readonly #platform: Platform;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.records = platform.store.at('trusted/images/', record);
+  }
+
+  async objects(): Promise<ObjectStore> {
+    return (await this.#platform.use('objects')).open();
+  }
+
+  /** A pushed image may be named without the `localhost/` that Podman gave it. */
+  find(image: string): { readonly key: string; readonly value: ImageRecord; readonly revision: number } | undefined {
+    const { name, target } = parseReference(image);
+    const { entries } = this.records.local.list('');
+    return (
+      entries.find(({ key, value }) => key === target || value.tags.includes(name)) ??
+      entries.find(({ value }) => value.tags.includes(localName(image)))
+    );
+  }
+
+  pusherOf(image: string, digest: string): string | undefined {
+    const { name, target } = parseReference(image);
+    const { pushers = {} } = this.records.local.get(digest)?.value ?? {};
+    return target === digest ? undefined : (pushers[name] ?? pushers[localName(image)]);
+  }
+
+  async resolve(image: string, freshness: Freshness, signal: AbortSignal): Promise<ImagePin> {
+    const known = this.find(image);
+    if (known !== undefined && isEnough(known.value, freshness))
+      return { digest: known.key, architectures: known.value.architectures };
+    const client = this.#clientFor(parseReference(image), signal);
+    const digest = await client.resolve(known?.key);
+    const objects = digest === known?.key ? await this.objects() : undefined;
+    const read: ReadDocument = (each, kind) =>
+      objects?.has(objectOf(each)) === true ? this.document(objects, each) : client.document(each, kind);
+    return this.#pinOf(digest, await this.#variantsFor(image, digest, read));
+  }
+
+  async *pull(image: string, freshness: Freshness, signal: AbortSignal): AsyncGenerator<PullProgress, void, void> {
+    const known = this.find(image);
+    if (known !== undefined && isEnough(known.value, freshness)) {
+      // A task can use a stored image without a quorum.
+      if (this.#platform.clock.now().wall - known.value.usedAt > DAY)
+        this.#platform.health.loop('noting the use of an image').runUntilDone(async () => {
+          const current = this.find(image);
+          if (current !== undefined) await this.#register(current.key, current.value);
+        });
+      return yield {
+        text: `${known.value.name} is in the mesh`,
+        pin: { digest: known.key, architectures: known.value.architectures },
+      };
+    }
+    const reference = parseReference(image);
+    const client = this.#clientFor(reference, signal);
+    const digest = await client.resolve(known?.key);
+    const objects = await this.objects();
+    const documents = new Map<string, Uint8Array>();
+    const variants = await this.#variantsFor(image, digest, async (each, kind) => {
+      const bytes = objects.has(objectOf(each))
+        ? await this.document(objects, each)
+        : await client.document(each, kind);
+      documents.set(each, bytes);
+      return bytes;
+    });
+    const missing = layersOf(variants).filter((layer) => !objects.has(objectOf(layer.digest)));
+    for (const [index, layer] of missing.entries()) {
+      yield {
+        text: `${reference.name}: fetching layer ${String(index + 1)} of ${String(missing.length)} (${formatBytes(layer.size)})`,
+      };
+      await this.#fetch(client, layer);
+    }
+    for (const [each, bytes] of documents) if (!objects.has(objectOf(each))) await objects.put(objectOf(each), [bytes]);
+    const pin = await this.#name(reference, digest, variants, false);
+    yield { text: `${reference.name} is in the mesh`, pin };
+  }
+
+  async tag(image: string, digest: string, pusher: string | undefined): Promise<ImagePin> {
+    const objects = await this.objects();
+    const variants = await this.#variantsFor(image, digest, (each) => this.document(objects, each));
+    const missing = layersOf(variants).find((layer) => !objects.has(objectOf(layer.digest)));
+    if (missing !== undefined)
+      throw new Fault(errors['RN-IMAGE-006'], `the layer ${missing.digest} of ${image} is missing`);
+    return this.#name(parseReference(image), digest, variants, true, pusher);
+  }
+
+  async putBlob(digest: string, content: AsyncIterable<Uint8Array>, bytesMax = Infinity): Promise<void> {
+    await (await this.objects()).put(objectOf(digest), verified(content, digest, bytesMax));
+  }
+
+  async putFiles(files: readonly BundledFile[], dryRun: boolean): Promise<string> {
+    const bytes = Buffer.from(
+      JSON.stringify(
+        files
+          .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+          .map(({ path, mode, content }) => ({ path, mode, content })),
+      ),
+    );
+    const digest = digestOf(bytes);
+    if (dryRun) return digest;
+    const objects = await this.objects();
+    if (!objects.has(objectOf(digest))) await objects.put(objectOf(digest), [bytes]);
+    await this.#register(digest, { name: '', tags: [], architectures: [], bytes: bytes.length, isPushed: false });
+    return digest;
+  }
+
+  /** Any member that can write objects could have changed it, so it is verified. */
+  content(objects: ObjectStore, digest: string, bytesMax: number): AsyncIterable<Uint8Array> {
+    if (!objects.has(objectOf(digest)))
+      throw new Fault(errors['RN-IMAGE-001'], `${digest} is not in the mesh`, {
+        next: 'Fetch the image again with `robonet image pull` or `robonet image push`.',
+      });
+    return verified(objects.read({ name: objectOf(digest) }), digest, bytesMax);
+  }
+
+  async document(objects: ObjectStore, digest: string, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {
+    return readAll(this.content(objects, digest, bytesMax), bytesMax);
+  }
+
+  async #fetch(client: RegistryClient, layer: Descriptor): Promise<void> {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await this.putBlob(layer.digest, client.layer(layer), layer.size);
+      } catch (error) {
+        if (attempt === LIMITS.attemptsMax || !isFault(error, 'RN-IMAGE-005')) throw error;
+      }
+    }
+  }
+
+  /** For the nodes that run containers; before there are any, for all. */
+  async #variantsFor(image: string, digest: string, read: ReadDocument): Promise<readonly Variant[]> {
+    const machines = this.#platform.members
+      .list()
+      .flatMap(({ capabilities, liveness }) => (liveness === 'left' ? [] : (capabilities ?? [])));
+    const able = machines.filter(({ skills }) => skills.includes(CONTAINERS_SKILL));
+    const wanted = [...new Set((able.length > 0 ? able : machines).map(({ arch }) => arch))];
+    const { variants, offered } = await variantsOf(
+      digest,
+      [...wanted, ...(this.records.local.get(digest)?.value.architectures ?? [])],
+      read,
+    );
+    if (variants.length > 0) return variants;
+    throw new Fault(
+      errors['RN-IMAGE-002'],
+      `the image ${image} is for the architecture ${offered.join(', ') || 'of no machine'}, but the nodes are ${wanted.join(', ')}`,
+    );
+  }
+
+  #pinOf(digest: string, variants: readonly Variant[]): { digest: string; architectures: string[] } {
+    return { digest, architectures: variants.map(({ architecture }) => architecture).sort() };
+  }
+
+  async #name(
+    { name, target }: Reference,
+    digest: string,
+    variants: readonly Variant[],
+    isPushed: boolean,
+    pusher?: string,
+  ): Promise<ImagePin> {
+    const pin = this.#pinOf(digest, variants);
+    const bytes = layersOf(variants).reduce((sum, { size }) => sum + size, 0);
+    const pushers = pusher === undefined ? {} : { [name]: pusher };
+    await this.#register(digest, {
+      name,
+      tags: target === digest ? [] : [name],
+      architectures: pin.architectures,
+      bytes,
+      isPushed,
+      pushers,
+    });
+    return pin;
+  }
+
+  /** Moves the tags from other images in the same transaction. */
+  async #register(digest: string, given: Omit<ImageRecord, 'usedAt'>): Promise<void> {
+    for (;;) {
+      const own = await this.records.get(digest);
+      const others = this.records.local
+        .list('')
+        .entries.filter(({ key, value }) => key !== digest && value.tags.some((tag) => given.tags.includes(tag)));
+      const tags = [...new Set([...(own?.value.tags ?? []), ...given.tags])];
+      const value = {
+        ...given,
+        tags,
+        pushers: {
+          ...Object.fromEntries(Object.entries(own?.value.pushers ?? {}).filter(([tag]) => !given.tags.includes(tag))),
+          ...given.pushers,
+        },
+        isPushed:
+          given.isPushed || (own?.value.isPushed === true && own.value.tags.some((tag) => !given.tags.includes(tag))),
+        usedAt: this.#platform.clock.now().wall,
+      };
+      const { succeeded } = await this.records.transact({
+        checks: [{ key: digest, revision: own?.revision ?? 0 }, ...others].map(({ key, revision }) => ({
+          kind: 'revision',
+          key,
+          equals: revision,
+        })),
+        writes: [
+          { kind: 'put', key: digest, value },
+          ...others.map(
+            ({ key, value: other }) =>
+              ({
+                kind: 'put',
+                key,
+                value: { ...other, tags: other.tags.filter((tag) => !given.tags.includes(tag)) },
+              }) as const,
+          ),
+        ],
+      });
+      if (succeeded) return;
+    }
+  }
+
+  #clientFor(reference: Reference, signal: AbortSignal): RegistryClient {
+    const platform = this.#platform;
+    const credentials = async (): Promise<string | undefined> => {
+      const secrets = await platform.use('secrets');
+      // A node without the secret can still fetch public images.
+      const isReader = secrets.readers(secretOf(reference)).includes(platform.members.self().aid);
+      return isReader ? secrets.read(secretOf(reference), `images from ${reference.registry}`) : undefined;
+    };
+    return new RegistryClient(reference, {
+      insecure: platform.config.read(settings).insecure.split(/[\s,]+/),
+      credentials,
+      signal,
+    });
+  }
+}
+
+function localName(image: string): string {
+  return `localhost/${image}${/:[^/]*$/.test(image) ? '' : ':latest'}`;
+}

@@ -1,0 +1,99 @@
+/** The images feature inside the running agent. */
+import { missingSupport } from '#agent/features/deploy/volumes/support.ts';
+import { CONTAINERS_SKILL, containerSkills } from '#agent/platform/containers.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { describePrincipal } from '#agent/platform/principal.ts';
+import { validate } from '#agent/platform/validate.ts';
+import { assert } from '#core/errors/assert.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { STORE_ERRORS } from '#mesh/store/types.ts';
+import { Collector } from './collector.ts';
+import { bundle } from './contract.ts';
+import { Library, objectOf } from './library.ts';
+import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+import { LocalImages } from './local-images.ts';
+import { readAll } from './manifests.ts';
+
+export function start(platform: Platform): Service<'images'> {
+  const { authority, health, store } = platform;
+  const library = new Library(platform);
+  const local = new LocalImages(platform, library);
+  const collector = new Collector(platform, library);
+  const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs });
+  let unloaded: Promise<unknown> = Promise.resolve();
+  const unload = (): void =>
+    void (unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum))));
+  const unsubscribe = store.onChange('trusted/images/', unload);
+  health.every('removing unused images', LIMITS.collectMs, () => collector.round().then(unload, ignoreLostQuorum), {
+    graceMs: LIMITS.collectMs,
+  });
+  return {
+    api: {
+      'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),
+      'images.pull': ({ image, ...freshness }, { signal }) => library.pull(image, freshness, signal),
+      'images.list': () => collector.list(),
+      'images.missing': async ({ digests }) => {
+        const objects = await library.objects();
+        return digests.filter((digest) => !objects.has(objectOf(digest)));
+      },
+      'images.put-blob': ({ digest }, { body }) => library.putBlob(digest, body).then(() => null),
+      'images.tag': async ({ image, digest }, { principal }) => {
+        const pin = await library.tag(
+          image,
+          digest,
+          authority.actsAsAdmin(principal) ? undefined : describePrincipal(principal),
+        );
+        authority.record(principal, {
+          code: 'IMAGE_CHANGED',
+          severity: 'info',
+          text: `the image ${image} was pushed`,
+          data: { digest },
+        });
+        return pin;
+      },
+      'images.put-files': async ({ files, dryRun }, { body }) => ({
+        digest: await library.putFiles(
+          files ?? validate(bundle, JSON.parse((await readAll(body, LIMITS.bundleBytesMax)).toString() || 'null')),
+          dryRun,
+        ),
+      }),
+      'images.prune': async ({ image, dryRun }, { principal }) => {
+        const removed = await collector.prune(image, dryRun);
+        for (const { name, digest } of dryRun ? [] : removed)
+          authority.record(principal, {
+            code: 'IMAGE_CHANGED',
+            text: `the image ${name} was removed`,
+            data: { digest },
+          });
+        return removed;
+      },
+    },
+    operations: {
+      'images.setup': async () => {
+        const wasThere = containerSkills().includes(CONTAINERS_SKILL) && missingSupport() === null;
+        if (!wasThere) await (await platform.workloads.containers()).install();
+        platform.announce({ skills: containerSkills() });
+        return wasThere ? 'Podman was already installed' : 'Podman is installed';
+      },
+    },
+    provides: {
+      pin: async (image, dryRun) => {
+        if (dryRun) return library.resolve(image, {}, platform.signal);
+        const pin = (await Array.fromAsync(library.pull(image, {}, platform.signal))).at(-1)?.pin;
+        assert(pin !== undefined, 'a pull ends with its pin');
+        return pin;
+      },
+      pusherOf: (image, digest) => library.pusherOf(image, digest),
+      load: (digests) => local.load(digests),
+      preload: (digest) => local.preload(digest),
+      preloadFiles: (digest) => local.preloadFiles(digest),
+      files: (digest) => local.files(digest),
+    },
+    stop: unsubscribe,
+  };
+}
+
+/** A lost quorum is already in the list of problems. */
+function ignoreLostQuorum(error: unknown): void {
+  if (!isFault(error, STORE_ERRORS.unavailable)) throw error;
+}

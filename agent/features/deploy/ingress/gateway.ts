@@ -1,0 +1,292 @@
+/** Makes this node's listeners, names and floating addresses follow the directory. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { Certificates } from './certificates.ts';
+import { contract } from './contract.ts';
+import type { Directory, Obstacles } from './directory.ts';
+import { serveDnsTcp, serveDnsUdp, type Zone } from './dns.ts';
+import { FloatingAddress } from './floating-address.ts';
+import { HttpProxy } from './http-proxy.ts';
+import { INGRESS_LIMITS as LIMITS } from './limits.ts';
+import { type Listener, Listeners } from './listeners.ts';
+import { MulticastNames } from './multicast-names.ts';
+import { isReserved, type Lan, Networks } from './networks.ts';
+import { Pool } from './pool.ts';
+import { forwardTcp, forwardUdp } from './port-proxy.ts';
+import { chooseNode, hostsOf, isSamePort, type Port, type Publication } from './publication.ts';
+import { Reachability } from './reachability.ts';
+
+export const [DNS_PORT, HTTP_PORT, HTTPS_PORT] = [53, 80, 443];
+
+export class Gateway {
+  readonly networks: Networks;
+  readonly names: MulticastNames;
+  readonly certificates: Certificates;
+  readonly reachability: Reachability;
+  readonly listeners = new Listeners(() => this.sync());
+  readonly pools = new Map<string, Pool>();
+  readonly addresses = new Map<string, FloatingAddress>();
+  /** What this node serves. */
+  served: readonly Publication[] = [];
+  readonly #platform: Platform;
+  readonly #directory: Directory;
+  readonly #http = new HttpProxy((host) => this.#byHost.get(host));
+  #byHost = new Map<string, Pool>();
+  #isClosed = false;
+
+  constructor(platform: Platform, directory: Directory, secrets: Secrets) {
+    this.#platform = platform;
+    this.#directory = directory;
+    this.networks = new Networks(
+      platform.members,
+      (node) => directory.proxies.local.list(`${node}/proxy`).entries[0]?.value.addresses ?? [],
+    );
+    this.reachability = new Reachability(this.networks);
+    this.names = new MulticastNames(() => `robonet=${platform.node.ownStatus().mesh?.id.slice(0, 16) ?? ''}`);
+    this.certificates = new Certificates(
+      platform,
+      secrets,
+      (host) => this.#byHost.get(host)?.publication.name,
+      (socket) => this.#http.accept(socket),
+    );
+  }
+
+  get servesDns(): boolean {
+    return this.#platform.config.read(contract.settings).dns && this.isProxy();
+  }
+
+  /** A laptop that sleeps opens no port unless it runs a replica or has a name. A node that the mesh refuses has outdated routes. */
+  isProxy(all = this.#directory.publications()): boolean {
+    const { members, config } = this.#platform;
+    if (members.isRefused()) return false;
+    const { aid, access, capabilities } = members.self();
+    const hasWork =
+      this.#directory.occupied.length > 0 || all.some(({ backends }) => backends.some(({ node }) => node === aid));
+    return (
+      config.read(contract.settings).proxy && access?.rights.host === true && (capabilities?.sleeps !== true || hasWork)
+    );
+  }
+
+  sync(): void {
+    if (this.#isClosed) return;
+    const { members, health } = this.#platform;
+    const self = members.self().aid;
+    this.networks.refresh();
+    const all = this.#directory.publications();
+    const isProxy = this.isProxy(all);
+    this.served = isProxy
+      ? all.filter(({ service, backends }) => service !== null || backends.some(({ node }) => node === self))
+      : [];
+    this.#updatePools();
+    this.listeners.set([
+      ...this.served.flatMap((each) => this.#listenersOf(each)),
+      ...(this.servesDns ? this.#dnsListeners() : []),
+    ]);
+    this.#directory.own = isProxy && (all.length > 0 || this.servesDns) ? this.#obstacles() : undefined;
+    const online = this.#directory.online();
+    const choice = (lan: Lan): Map<string, boolean> => {
+      const neighbours = online.filter(
+        ({ node }) => node === self || lan.contains(this.networks.hostOf(node) || '0.0.0.0'),
+      );
+      const isChosen = (each: Publication): boolean =>
+        chooseNode(each, this.#directory.candidates(each, undefined, neighbours)) === self &&
+        !(each.hasHttp && this.listeners.isOpening(HTTP_PORT, 'tcp'));
+      return new Map(this.served.map((each) => [`${each.name}.local`, isChosen(each)]));
+    };
+    void health.loop('answering for names by multicast DNS').run(() => this.names.set(this.networks.lans, choice));
+    this.#placeAddresses(self);
+  }
+
+  /** Tells the other nodes what this one can serve. */
+  async report(): Promise<void> {
+    const { own, proxies } = this.#directory;
+    const key = `${this.#platform.members.self().aid}/proxy`;
+    const record = own && { obstacles: own, addresses: this.networks.lans.slice(0, 4).map(({ address }) => address) };
+    if (isDeepStrictEqual(proxies.local.get(key)?.value, record)) return;
+    await (record === undefined ? proxies.delete(key) : proxies.put(key, record));
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#directory.own = undefined;
+    // The others then take over its names and addresses at once. Without a quorum they do when they find it offline.
+    const withdrawn = Promise.race([
+      this.report().catch(() => undefined),
+      sleep(LIMITS.withdrawMs, undefined, { ref: false }),
+    ]);
+    await Promise.all([
+      withdrawn,
+      this.names.close(),
+      ...[...this.addresses.values()].map((address) => address.want(undefined)),
+    ]);
+    this.listeners.close();
+    this.#http.close();
+  }
+
+  #updatePools(): void {
+    // A suspected node is often only slow, so its connections stay.
+    const alive = new Set(
+      this.#platform.members
+        .list()
+        .flatMap(({ aid, self, liveness }) => (self || liveness === 'up' || liveness === 'suspect' ? [aid] : [])),
+    );
+    this.#byHost = new Map();
+    for (const publication of this.served) {
+      const pool = this.pools.get(publication.name) ?? new Pool(publication, this.networks);
+      this.pools.set(publication.name, pool);
+      pool.update(publication);
+      if (publication.hasHttp)
+        for (const host of [...hostsOf(publication), publication.address ?? []].flat()) this.#byHost.set(host, pool);
+    }
+    for (const [name, pool] of this.pools) {
+      pool.abortWhere((node) => !alive.has(node));
+      if (pool.isIdle && !this.served.some((each) => each.name === name)) this.pools.delete(name);
+    }
+  }
+
+  #webPorts(publication: Publication): readonly Port[] {
+    return [
+      ...(publication.hasHttp ? [HTTP_PORT] : []),
+      ...(this.certificates.isOn(publication) ? [HTTPS_PORT] : []),
+    ].map((port) => ({
+      port,
+      protocol: 'tcp',
+    }));
+  }
+
+  #occupant(port: Port): string | undefined {
+    return this.#directory.occupied.find((each) => isSamePort(each, port))?.service;
+  }
+
+  #listenersOf(publication: Publication): readonly Listener[] {
+    const web = this.#webPorts(publication).map((each): Listener =>
+      each.port === HTTP_PORT
+        ? { ...each, purpose: 'http', onConnection: (socket) => this.#http.accept(socket) }
+        : { ...each, purpose: 'https', onConnection: (socket) => this.certificates.accept(socket) },
+    );
+    const forwarded = publication.ports.flatMap(({ port, protocol }) => {
+      const route = (): readonly [Pool, number] | undefined => this.#routeOf({ port, protocol });
+      const onConnection: Listener['onConnection'] = (socket) => {
+        const found = route();
+        if (found === undefined) socket.destroy();
+        else forwardTcp(...found, socket);
+      };
+      return this.#hostsFor({ port, protocol }).map((host): Listener => ({
+        purpose: 'forward',
+        protocol,
+        host,
+        port,
+        onConnection,
+        onSocket: (socket) => forwardUdp(socket, route),
+      }));
+    });
+    return [...web, ...forwarded].filter((each) => this.#occupant(each) === undefined);
+  }
+
+  #routeOf({ port, protocol }: Port): readonly [Pool, number] | undefined {
+    for (const { name, ports } of this.served) {
+      const [pool, found] = [
+        this.pools.get(name),
+        ports.find((each) => each.port === port && each.protocol === protocol),
+      ];
+      if (pool !== undefined && found !== undefined) return [pool, found.target];
+    }
+    return undefined;
+  }
+
+  /** A UDP reply must leave from the address that was asked. Resolvers have port 53 on loopback and on container bridges. */
+  #hostsFor({ port, protocol }: Port): readonly (string | undefined)[] {
+    if (protocol === 'tcp' && port !== DNS_PORT) return [undefined];
+    const fixed = this.networks.addresses
+      .filter(({ isContainer }) => !isContainer || port !== DNS_PORT)
+      .map(({ address }) => address);
+    return [...fixed, ...[...this.addresses].flatMap(([address, { isHeld }]) => (isHeld ? [address] : []))];
+  }
+
+  #dnsListeners(): readonly Listener[] {
+    if (
+      this.#directory.occupied.some(({ port }) => port === DNS_PORT) ||
+      this.served.some(({ ports }) => ports.some(({ port }) => port === DNS_PORT))
+    )
+      return [];
+    return (['udp', 'tcp'] as const).flatMap((protocol) =>
+      this.#hostsFor({ port: DNS_PORT, protocol }).map((host = ''): Listener => {
+        const zone: Zone = {
+          admits: (client) => this.networks.isLocal(client),
+          resolve: (name) => this.#resolve(name, host),
+        };
+        return {
+          purpose: 'dns',
+          protocol,
+          host,
+          port: DNS_PORT,
+          onConnection: (socket) => serveDnsTcp(socket, zone),
+          onSocket: (socket) => serveDnsUdp(socket, zone),
+        };
+      }),
+    );
+  }
+
+  /** A client on a VPN may reach no other address than the one that it asked. */
+  #resolve(host: string, asked: string): string | null | undefined {
+    const publication = this.#directory.publications().find((each) => hostsOf(each).includes(host));
+    if (publication === undefined) return undefined;
+    const [self, lan] = [this.#platform.members.self().aid, this.networks.lans.find((each) => each.contains(asked))];
+    const isNear = (address = ''): boolean =>
+      /^[\d.]+$/.test(address) &&
+      (lan?.contains(address) ?? !this.networks.lans.some((each) => each.contains(address)));
+    const near = this.#directory
+      .candidates(publication)
+      .filter(({ node }) => node === self || isNear(this.networks.hostOf(node)));
+    const node = chooseNode(publication, near);
+    return node === undefined ? null : node === self ? asked : (this.networks.hostOf(node) ?? null);
+  }
+
+  #obstacles(): Obstacles {
+    const found: [string, string | undefined][] = this.served.flatMap((publication) => {
+      const { name, service, address, ports } = publication;
+      const blocked = [...this.#webPorts(publication), ...ports].map(({ port, protocol }) => {
+        const occupant = this.#occupant({ port, protocol });
+        if (occupant === undefined) return this.listeners.failureOf(port, protocol);
+        return occupant === service ? undefined : `service ${occupant} uses port ${String(port)}`;
+      });
+      const own: [string, string | undefined] = [name, blocked.find(Boolean) ?? this.certificates.failureOf(name)];
+      return address === undefined
+        ? [own]
+        : [own, [address, this.addressObstacle(address) ?? this.addresses.get(address)?.failure]];
+    });
+    return Object.fromEntries(found.flatMap(([key, why]) => (why === undefined ? [] : [[key, why.slice(0, 200)]])));
+  }
+
+  addressObstacle(address: string): string | undefined {
+    if (this.networks.addresses.some((own) => own.address === address)) return `${address} is its own address`;
+    if (this.#platform.members.self().capabilities?.sleeps === true) return 'it sleeps';
+    const lan = this.networks.lans.find((each) => each.contains(address));
+    if (lan === undefined) return `${address} is on none of its networks`;
+    return isReserved(address, lan.cidr) ? `${address} is the network or broadcast address of its LAN` : undefined;
+  }
+
+  /** Moving an address ends its connections, so the holder keeps it unless it drains or another node has the only healthy replica. */
+  #placeAddresses(self: string): void {
+    for (const [address, floating] of this.addresses)
+      if (!this.served.some((each) => each.address === address) && this.addresses.delete(address))
+        void floating.want(undefined);
+    for (const publication of this.served) {
+      const { address, backends } = publication;
+      if (address === undefined) continue;
+      const floating = this.addresses.get(address) ?? new FloatingAddress(this.#platform, address, () => this.sync());
+      this.addresses.set(address, floating);
+      const candidates = this.#directory.candidates(publication, address);
+      const chosen = chooseNode(publication, candidates);
+      const stateOn = (node: string | undefined): string => backends.find((each) => each.node === node)?.state ?? '';
+      const isGoodEnough = ['healthy', 'pending'].includes(stateOn(self)) || stateOn(chosen) !== 'healthy';
+      const stays =
+        floating.isHeld && isGoodEnough && candidates.some(({ node, isDraining }) => node === self && !isDraining);
+      void floating.want(
+        stays || chosen === self ? this.networks.lans.find((lan) => lan.contains(address))?.device : undefined,
+      );
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/** `robonet name`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { seal } from '#agent/features/security/secrets/envelope.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { errors } from './errors.ts';
+import { certificateSecret } from './publication.ts';
+import { bareName } from './publish-options.ts';
+
+const COLUMNS = ['NAME', 'SERVICE', 'NODE', 'LINKS'].map((heading) => ({ heading }));
+const nameOf = (invocation: Invocation): string => bareName(invocation.argument(0) ?? '');
+
+export async function listNames(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const names = await clientFor(invocation).call('ingress.list', {}, { signal });
+  output.document('name-list', { names });
+  const rows = names.map(({ name, service, node, links }) =>
+    [name, service ?? '-', node ?? '(none)', links.join(' ')].map((cell) => printable(cell)),
+  );
+  if (rows.length === 0) output.note('No names. Publish a service with `robonet service update NAME --publish`.');
+  else output.line(...renderTable(COLUMNS, rows, output.palette.dim));
+  for (const { name, problems } of names) for (const problem of problems) output.line(printable(`${name}: ${problem}`));
+}
+
+export async function addName(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const [name, port, dryRun] = [nameOf(invocation), invocation.number('port'), invocation.flag('dryRun')];
+  if (port === undefined) throw new Fault('RN-CLI-001', `give the port: \`robonet name add ${name} --port PORT\``);
+  const input = { name, port, on: invocation.texts('on'), allow: invocation.texts('allowFrom'), dryRun };
+  const { link, nodes } = await clientFor(invocation).call('ingress.add', input, { signal: context.signal });
+  const target = printable(`port ${String(port)} of ${nodes.join(', ')}`);
+  if (dryRun) return sayWould(context, `let ${link} lead to ${target}`);
+  context.output.document('name-add', { name, link, nodes });
+  context.output.line(`${link} leads to ${target}.`);
+  return undefined;
+}
+
+export async function removeName(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const [name, dryRun] = [nameOf(invocation), invocation.flag('dryRun')];
+  await clientFor(invocation).call('ingress.remove', { name, dryRun }, { signal: context.signal });
+  if (dryRun) return sayWould(context, `remove ${name}.local`);
+  context.output.document('name-remove', { name });
+  context.output.line(`Removed ${name}.local.`);
+  return undefined;
+}
+
+export async function showCertificate(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const [client, name] = [clientFor(invocation), nameOf(invocation)];
+  const view = (await client.call('ingress.list', {}, { signal })).find((each) => each.name === name);
+  if (view === undefined) throw new Fault(errors['RN-INGRESS-002'], printable(`nothing is published as ${name}.local`));
+  let certificate = invocation.flag('renew') ? null : await client.call('ingress.certificate', { name }, { signal });
+  if (certificate === null) {
+    const [secret, nodes] = [certificateSecret(name), invocation.texts('on')];
+    const readers = await client.call('secrets.readers', { name: secret, nodes, all: nodes.length === 0 }, { signal });
+    if (invocation.flag('dryRun'))
+      return sayWould(context, `make a certificate for ${view.hosts.join(', ')}, and store it as the secret ${secret}`);
+    const { cert, key } = (await import('#agent/platform/http/certificate.ts')).constrainedAuthority(view.hosts);
+    const { request } = await client.call('secrets.set', { name: secret, envelope: seal(secret, cert + key, readers) });
+    await approved(client, { request, value: null }, context);
+    output.note(
+      `https://${name}.local will be on within seconds. Add this certificate to the trusted ones of each client.`,
+    );
+    certificate = cert;
+  }
+  output.document('name-certificate', { name, certificate });
+  output.line(...certificate.trimEnd().split('\n'));
+  return undefined;
+}

@@ -1,0 +1,385 @@
+/** What the services feature offers to clients and other features. */
+import * as z from 'zod';
+import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
+import { CONTAINER_STATES } from '#agent/platform/containers.ts';
+import { publishSpec } from '#agent/features/deploy/ingress/publish-spec.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import { dependantsMethod } from '#agent/platform/dependants.ts';
+import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';
+import { revertNodeMethod } from '#agent/platform/revert.ts';
+import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import { containerName, containerSpec, containersSchema } from '#agent/platform/container-spec.ts';
+import { terminalSize } from '#agent/platform/workloads/terminal.ts';
+import { HOUR, SECOND } from '#core/time/time.ts';
+import { errors } from './errors.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { volumesSpec } from './volume-spec.ts';
+
+export const serviceName = z
+  .string()
+  .regex(/^[a-z0-9][a-z0-9-]{0,39}$/, { error: 'expected at most 40 lowercase letters, digits and dashes' });
+const variable = z.string().regex(/^[A-Za-z_]\w{0,63}$/, { error: 'expected the name of an environment variable' });
+const text = z.string().refine((value) => !value.includes('\0'), { error: 'contains a zero byte' });
+
+/** A service without its name. A new field must be optional and have no default, or the versions of stored services would change. */
+export const serviceSpec = z.strictObject({
+  command: z.array(text).readonly().default([]).describe('the program and its arguments; empty with `containers`'),
+  containers: containersSchema.optional().describe('by name; they run together on one node and one private network'),
+  replicas: z.int().min(0).max(LIMITS.replicasMax).default(1).describe('at most one runs on each node'),
+  needs: z.string().max(1_000).default('').describe('what a node must have, as for `robonet run --needs`'),
+  on: z.array(nodeReference).readonly().default([]).describe('only these nodes'),
+  env: z.record(variable, text).default({}),
+  secrets: z
+    .record(variable, z.string().min(1).max(128))
+    .default({})
+    .describe('environment variable: name of a secret'),
+  port: z.int().min(1).max(65_535).optional().describe('TCP port that a healthy replica listens on'),
+  health: z
+    .string()
+    .regex(/^\/[!-~]{0,200}$/, { error: 'expected an HTTP path such as /healthz' })
+    .optional()
+    .describe('HTTP path on `port` that must return 2xx or 3xx'),
+  healthCommand: z
+    .array(text)
+    .min(1)
+    .readonly()
+    .optional()
+    .describe('a program and its arguments that must exit with 0'),
+  startPeriodMs: z
+    .int()
+    .min(SECOND, { error: 'expected at least 1s' })
+    .max(HOUR, { error: 'expected at most 1h' })
+    .optional()
+    .describe('time for a new process to pass its first health check'),
+  stopTimeoutMs: z
+    .int()
+    .min(SECOND, { error: 'expected at least 1s' })
+    .max(LIMITS.stopTimeoutMsMax, { error: 'expected at most 10m' })
+    .optional()
+    .describe('time between SIGTERM and SIGKILL'),
+  memoryBytes: z
+    .int()
+    .min(4 * 1024 * 1024, { error: 'expected at least 4M' })
+    .optional(),
+  grant: grantSchema.optional(),
+  volumes: volumesSpec.optional(),
+  publish: publishSpec.optional().describe('its name on the network; changing it restarts nothing'),
+  generation: z.int().min(0).optional().describe('change it to restart the replicas'),
+});
+export type ServiceSpec = Readonly<z.infer<typeof serviceSpec>>;
+
+const replicaStatus = z.object({
+  version: z.string(),
+  runningVersion: z
+    .string()
+    .optional()
+    .describe('the earlier version, while it still runs because `version` has not started'),
+  state: z.enum(['starting', 'healthy', 'failing', 'stopping', 'unreachable']),
+  restarts: z.int(),
+  detail: z.string().nullable().describe('why it is not healthy'),
+  failures: z.int().optional().describe('exits and failed starts since it last stayed up for a minute'),
+  isBlocked: z.boolean().optional().describe('it cannot start, because its volumes are unavailable'),
+  isStable: z.boolean().optional().describe('it has been up for a minute'),
+  isOnTrial: z.boolean().optional().describe('it has not yet been up for 10 s, or has just failed'),
+  earlyFailures: z
+    .int()
+    .optional()
+    .describe('exits and failed checks of this version; absent once it has stayed up for ten minutes'),
+  recoveries: z.int().optional().describe('how often it failed and recovered in the last 24 hours'),
+  cpuPercent: z.number().optional().describe('100 is one core'),
+  memoryBytes: z.number().optional(),
+  containers: z
+    .array(z.object({ name: z.string(), state: z.enum(CONTAINER_STATES) }))
+    .readonly()
+    .optional(),
+});
+export type ReplicaStatus = z.infer<typeof replicaStatus>;
+
+const nodeReport = z.object({
+  refusal: z.string().nullable(),
+  supportsVolumes: z.boolean().optional(),
+  replicas: z.array(replicaStatus.extend({ name: serviceName })),
+});
+export type NodeReport = z.infer<typeof nodeReport>;
+
+export const dataFolder = z.object({ name: serviceName, path: z.string().max(500) });
+export type DataFolder = z.infer<typeof dataFolder>;
+
+export const serviceView = z.strictObject({
+  name: serviceName,
+  spec: serviceSpec,
+  previous: serviceSpec.nullable().describe('what `--rollback` returns to'),
+  revision: z.int(),
+  version: z.string().describe('digest of everything in `spec` but `replicas` and `publish`'),
+  links: z.array(z.string()).optional().describe('where clients reach it, if it is published'),
+  state: z
+    .enum(['healthy', 'starting', 'updating', 'degraded'])
+    .describe('`healthy`: it runs as defined, which includes no replica if `spec.replicas` is 0'),
+  replicas: z.array(replicaStatus.extend({ node: z.string(), aid: z.string() })),
+  unplaced: z.string().nullable().describe('why some replicas have no node'),
+  stalled: z.string().nullable().optional().describe('why the definition is not being rolled out'),
+  author: z.string().nullable().optional().describe('whose rights it runs with'),
+  isProtected: z.boolean().optional().describe("its changes and data need an admin's key or an approval"),
+  leftBehind: z
+    .array(z.object({ node: z.string(), path: z.string() }))
+    .optional()
+    .describe('folders with data on nodes where it no longer runs'),
+});
+export type ServiceView = z.infer<typeof serviceView>;
+
+const applied = z.object({
+  change: z.enum(['created', 'updated', 'unchanged']),
+  /** One line for each changed field, such as "replicas: 1 -> 3". */
+  diff: z.array(z.string()),
+  version: z.string(),
+  needsApproval: z.boolean(),
+  /** Pass it to `approved()`. The service changes when the request is approved. */
+  request: z.string().nullable(),
+});
+export type Applied = z.infer<typeof applied>;
+
+export const changeAction = z.enum(['created', 'updated', 'scaled', 'stopped', 'restored', 'undone']);
+export type ChangeAction = z.infer<typeof changeAction>;
+export const historyEntry = z.object({
+  name: serviceName,
+  at: z.number().nullable().describe('null for a definition that an older agent stored'),
+  action: changeAction,
+  author: z.string().nullable(),
+  spec: serviceSpec.nullable().describe('null after a stop'),
+  version: z.string().nullable(),
+  outcome: z.enum(['healthy', 'failed']).nullable().describe('null if unknown'),
+});
+export type HistoryEntry = z.infer<typeof historyEntry>;
+
+const logLine = z.object({
+  at: z.number(),
+  text: z.string(),
+  version: z.string().optional(),
+  container: z.string().optional(),
+});
+export type LogLine = z.infer<typeof logLine>;
+export const nodeLogLine = logLine.extend({
+  node: z.string(),
+  isError: z.boolean().describe("`text` says why this node's log cannot be read"),
+});
+export type NodeLogLine = z.infer<typeof nodeLogLine>;
+
+const named = z.strictObject({ name: serviceName });
+const inContainer = { name: serviceName, container: containerName.optional().describe('needed if it has several') };
+const replicaNode = nodeReference.optional().describe('default: the first replica');
+const execCommand = z.array(text).min(1).readonly();
+const execOptions = {
+  user: containerSpec.shape.user,
+  terminal: terminalSize
+    .extend({
+      term: z
+        .string()
+        .regex(/^[\w.+-]{1,64}$/)
+        .catch('xterm'),
+    })
+    .optional()
+    .describe('the input is then as for `terminal.open`'),
+};
+const hostPaths = z.array(z.string().startsWith('/').max(500)).max(256).readonly();
+const execOutput = z.union([
+  z.object({ stream: z.enum(['stdout', 'stderr']), data: z.string().describe('base64') }),
+  z.object({ code: z.int() }),
+]);
+export type ExecOutput = z.infer<typeof execOutput>;
+const logQuery = {
+  name: serviceName,
+  container: containerName.optional(),
+  lines: z.int().min(1).max(LIMITS.logLinesMax).default(100),
+};
+
+export const contract = {
+  api: {
+    'services.apply': {
+      summary:
+        "Create a service or replace its definition. A grant or a secret needs approval, and so does any change of a protected service without an admin's key.",
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({
+        name: serviceName,
+        spec: serviceSpec,
+        /** Change it only if it is at this revision; 0 if it must be new. */
+        ifRevision: z.int().min(0).optional(),
+        reason: approvalReason.optional(),
+        dryRun: z.boolean().default(false),
+        /** Accept it even if no node can run it now. */
+        skipPlacement: z.boolean().default(false),
+        /** Become its author, even if nothing else changes. */
+        adopt: z.boolean().default(false),
+      }),
+      output: applied,
+    },
+    'services.restart': {
+      summary: 'Restart the replicas of a service, one at a time.',
+      role: 'admin',
+      risk: 'write',
+      input: named,
+      output: applied,
+    },
+    'services.rollback': {
+      summary: 'Return a service to its last healthy version.',
+      role: 'admin',
+      risk: 'write',
+      input: named,
+      output: applied,
+    },
+    'services.scale': {
+      summary: 'Change the number of replicas.',
+      role: 'admin',
+      risk: 'write',
+      input: named.extend({
+        replicas: z.union([z.int(), z.string().trim().regex(/^\d+$/, { error: 'expected a whole number' })]),
+      }),
+      output: applied,
+    },
+    'services.history': {
+      summary: 'The changes of a service, oldest first; without a name, those of all services, also stopped ones.',
+      role: 'viewer',
+      risk: 'read',
+      input: named.partial(),
+      output: z.array(historyEntry),
+    },
+    'services.dismiss': {
+      summary: 'Stop reporting the data that a service left on a node. Deletes nothing.',
+      role: 'admin',
+      risk: 'write',
+      input: named.extend({ node: nodeReference, dryRun: z.boolean().default(false) }),
+      output: z.object({ path: z.string() }),
+    },
+    'services.exec': {
+      summary: 'Run a command in a container. Its input is `input`, or the request body.',
+      role: 'admin',
+      risk: 'write',
+      upload: true,
+      input: z.strictObject({
+        ...inContainer,
+        node: replicaNode,
+        command: execCommand,
+        ...execOptions,
+        input: z.string().optional(),
+      }),
+      output: execOutput,
+      streams: 'items',
+    },
+    'services.restart-container': {
+      summary: 'Restart one container of each replica.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ ...inContainer, dryRun: z.boolean().default(false) }),
+      output: z.null(),
+    },
+    'services.missing-paths': {
+      summary: 'Which of these paths a node lacks, as far as its agent can see. Another node tells only an admin.',
+      role: 'admin',
+      risk: 'read',
+      input: z.strictObject({ node: nodeReference, paths: hostPaths }),
+      output: hostPaths,
+    },
+    'services.images': imagesInUseMethod,
+    'services.dependants': dependantsMethod,
+    'services.revert-node': revertNodeMethod,
+    'services.list': {
+      summary: 'All services, or one, with the state of each replica. Needs no quorum.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ name: serviceName.optional() }),
+      output: z.array(serviceView),
+    },
+    'services.stop': {
+      summary: 'Stop all replicas and remove the service. Returns the nodes that have not confirmed it.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ name: serviceName }),
+      output: z.object({ unconfirmed: z.array(z.string()) }),
+    },
+    'services.request-stop': {
+      summary: 'Request the approval to stop a protected service.',
+      role: 'admin',
+      risk: 'high',
+      input: named.extend({ dryRun: z.boolean().default(false) }),
+      output: z.object({
+        needsApproval: z.boolean(),
+        request: z.string().nullable(),
+        nodes: z.array(z.string()).describe('identities of those that run it'),
+      }),
+    },
+    'services.await-stop': {
+      summary: 'Wait until these nodes no longer run a stopped service. Returns those that have not confirmed it.',
+      role: 'admin',
+      risk: 'read',
+      input: named.extend({ nodes: z.array(z.string().max(100)).max(LIMITS.replicasMax) }),
+      output: z.object({ unconfirmed: z.array(z.string()) }),
+    },
+    'services.logs': {
+      summary: 'The output of the replicas of a service.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ ...logQuery, node: nodeReference.optional(), follow: z.boolean().default(false) }),
+      output: nodeLogLine,
+      streams: 'items',
+    },
+  },
+  rpc: {
+    'services.report': {
+      summary: 'The replicas on this node, and whether it accepts more.',
+      access: 'read',
+      input: nothing.loose(),
+      output: nodeReport,
+    },
+    'services.folders': {
+      summary: 'The service folders on this node that hold data.',
+      access: 'read',
+      input: nothing.loose(),
+      output: z.array(dataFolder),
+    },
+    'services.missing-here': {
+      summary: 'Which of these paths this node lacks.',
+      access: 'work',
+      input: z.object({ paths: hostPaths }),
+      output: hostPaths,
+    },
+    'services.restart-here': {
+      summary: 'Restart a container on this node.',
+      access: 'work',
+      input: z.object(inContainer),
+      output: z.null(),
+    },
+  },
+  streams: {
+    'services.exec-here': {
+      summary: 'Run a command in a container on this node.',
+      access: 'work',
+      input: z.object({ ...inContainer, command: execCommand, ...execOptions }),
+      upload: 'bytes',
+      output: execOutput,
+    },
+    'services.tail': {
+      summary: "The last lines of a service's log on this node, after a cursor.",
+      access: 'work',
+      input: z.object({ ...logQuery, after: z.string().max(300).optional() }),
+      output: logLine.extend({ cursor: z.string() }),
+    },
+  },
+  errors,
+  events: {
+    SERVICE_PLACED: 'the scheduler changed where a service runs, or which version a replica runs',
+    SERVICE_CHANGED: 'a service was created, updated, scaled, stopped or restored',
+    SERVICE_STALLED:
+      'an update failed and the last healthy version runs instead, or the author or approval of a service is no longer valid',
+    SERVICE_DATA_LEFT: 'a service no longer runs on a node that has data in its folder',
+    SERVICE_UNADOPTED: 'a service with a grant or a secret has no recorded author',
+    SERVICE_FAILING:
+      'a replica on this node cannot start, has exited, fails its health check, or fails again and again',
+    SERVICE_DEGRADED: 'a service has fewer replicas on reachable nodes than it should',
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    services: typeof contract;
+  }
+}

@@ -1,0 +1,165 @@
+/** The replicas on this node. It follows the local copy of the store, so it needs no quorum. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as z from 'zod';
+import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { secretValuesOf } from './containers.ts';
+import type { NodeReport } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { isSelected } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { assignment, type Assignment } from './records.ts';
+import { Replica } from './replica.ts';
+import type { CursorLine, Supervisor } from './supervisor.ts';
+
+const savedState = z.object({ mesh: z.string().nullable(), revision: z.int(), assignments: z.array(assignment) });
+
+export class LocalReplicas {
+  readonly #parts: Parts;
+  readonly #secrets: Secrets;
+  readonly #supervisor: Supervisor;
+  readonly #replicas = new Map<string, Replica>();
+  readonly #file: StateFile;
+  /** Tells the next agent which units may be running, and how recent a copy of the store must be to overrule that. */
+  #saved: z.infer<typeof savedState> = { mesh: null, revision: 0, assignments: [] };
+  #isReady = false;
+
+  constructor(parts: Parts, secrets: Secrets, supervisor: Supervisor) {
+    this.#parts = parts;
+    this.#secrets = secrets;
+    this.#supervisor = supervisor;
+    this.#file = parts.platform.state.file({ name: 'replicas.json', isCache: true });
+    try {
+      this.#saved = this.#file.readJson((json) => savedState.parse(json)).value ?? this.#saved;
+    } catch (error) {
+      parts.platform.log('warning', `${this.#file.path} is unreadable and will be rebuilt: ${messageOf(error)}`);
+    }
+  }
+
+  /** Catches up with the store first, if a quorum responds in time: replicas may have moved while this node was off. */
+  async resume(): Promise<void> {
+    const { store, signal } = this.#parts.platform;
+    const deadline = performance.now() + LIMITS.startupGraceMs;
+    let isCurrent = false;
+    while (!isCurrent && !signal.aborted && performance.now() < deadline) {
+      isCurrent = (await store.list('', { limit: 1 }).catch(() => null)) !== null;
+      if (!isCurrent) await sleep(LIMITS.startingCheckMs);
+    }
+    for (const each of this.#saved.assignments) this.#add(each);
+    this.#isReady = true;
+    this.sync();
+    // Units that the file lacks, because it was lost or could not be written.
+    if (isCurrent && !signal.aborted)
+      for (const name of await this.#supervisor.adopt())
+        if (!this.#replicas.has(name)) await this.#supervisor.stop(name);
+  }
+
+  /** A node that the mesh refuses no longer receives the store, so it stops its replicas by itself. */
+  sync(): void {
+    const { platform, records } = this.#parts;
+    if (!this.#isReady || platform.signal.aborted) return;
+    const { self, mesh, state } = platform.node.ownStatus();
+    const isMember = mesh !== null && state !== 'refused';
+    const { revision, assignments } = isMember ? records.assignedTo(self.aid) : { revision: 0, assignments: [] };
+    if (isMember && mesh.id === this.#saved.mesh && revision < this.#saved.revision) return;
+    for (const each of assignments) if (!this.#replicas.has(each.name)) this.#add(each);
+    for (const [name, replica] of this.#replicas) replica.assign(assignments.find((each) => each.name === name));
+    this.#save(mesh?.id ?? null, revision);
+  }
+
+  report(): NodeReport {
+    const { workloads, redactor } = this.#parts.platform;
+    return {
+      refusal: workloads.refusal(),
+      supportsVolumes: true,
+      replicas: [...this.#replicas].map(([name, { status }]) => ({
+        name,
+        ...status,
+        detail: status.detail === null ? null : redactor.mask(status.detail),
+      })),
+    };
+  }
+
+  async logs(
+    name: string,
+    lines: number,
+    after: string | undefined,
+    container: string | undefined,
+  ): Promise<readonly CursorLine[]> {
+    const current = this.#replicas.get(name)?.assignment;
+    // After an agent restart, the redactor does not know the secrets of an adopted replica yet.
+    if (current !== undefined && after === undefined) await this.#readSecrets(current);
+    return (await this.#supervisor.logs(name, lines, after, container)).map((line) => ({
+      ...line,
+      text: this.#parts.platform.redactor.mask(line.text),
+    }));
+  }
+
+  async restartContainer(name: string, container: string | undefined): Promise<void> {
+    const engine = await this.#parts.platform.workloads.containers();
+    const restart = engine.restart(name, container);
+    await (this.#replicas.get(name)?.expectRestart(restart) ?? restart);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#replicas.values()].map(({ loop }) => loop.ended));
+    await this.#supervisor.close();
+  }
+
+  #add(first: Assignment): void {
+    const replica = new Replica(first, {
+      supervisor: this.#supervisor,
+      signal: this.#parts.platform.signal,
+      admit: (each) => this.#admit(each),
+      readSecrets: (each) => this.#readSecrets(each),
+      attachVolumes: (each) => this.#parts.volumes.attach(each),
+      onFailing: (detail) => {
+        const { node, redactor } = this.#parts.platform;
+        node.record({
+          code: 'SERVICE_FAILING',
+          severity: 'warning',
+          text: `service ${first.name} is failing: ${redactor.mask(detail)}`,
+        });
+      },
+      onStopped: () => {
+        this.#replicas.delete(first.name);
+        this.sync();
+      },
+    });
+    this.#replicas.set(first.name, replica);
+  }
+
+  /** Any trusted member can write a placement, so this node checks it again. */
+  #admit({ name, version, spec, author }: Assignment): void {
+    const { platform, records, permissions } = this.#parts;
+    const refusal = platform.workloads.refusal();
+    if (refusal !== null) throw new Error(`this node runs no services: ${refusal}`);
+    const count = records.placementOf(name).replicas.filter((replica) => replica.version === version).length;
+    const why = isSelected(platform.members.self(), spec)
+      ? permissions.refusal(name, spec, author, count)
+      : 'it is not named by --on';
+    if (why !== null) throw new Error(`this version may not run on this node: ${why}`);
+  }
+
+  async #readSecrets({ name, spec }: Assignment): Promise<Record<string, string>> {
+    const values: Record<string, string> = {};
+    for (const [variable, secret] of Object.entries(spec.secrets))
+      values[variable] = await this.#secrets.read(secret, `service ${name}`, { allowStale: true });
+    // A missing field must fail the start before the running version stops.
+    for (const value of secretValuesOf(spec)) resolverOf(values)(value);
+    return values;
+  }
+
+  #save(mesh: string | null, revision: number): void {
+    const { health } = this.#parts.platform;
+    health.loop("saving the list of this node's services").runUntilDone(() => {
+      const next = { mesh, revision, assignments: [...this.#replicas.values()].map((replica) => replica.assignment) };
+      if (JSON.stringify(next.assignments) === JSON.stringify(this.#saved.assignments)) return;
+      if (next.assignments.length > 0) this.#file.writeJson(next);
+      else this.#file.remove();
+      this.#saved = next;
+    });
+  }
+}

@@ -1,0 +1,180 @@
+/** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
+import { isDeepStrictEqual } from 'node:util';
+import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/support.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Entry } from '#mesh/store/types.ts';
+import type { ServiceSpec } from './contract.ts';
+import { SERVICE_LIMITS as LIMITS } from './limits.ts';
+import { refusalOf, type Reports } from './nodes.ts';
+import type { Parts } from './parts.ts';
+import { conditionOf, type ObservedReplica, plan, type Standing } from './plan.ts';
+import { type Assignment, type Definition, KEYS, type Placement } from './records.ts';
+import { versionOf } from './versions.ts';
+import { hasVolumes } from './volume-link.ts';
+
+export class Scheduler {
+  readonly #parts: Parts;
+  /** When each node was last seen online. */
+  readonly #seenAt = new Map<string, number>();
+  readonly #startedAt = performance.now();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** One service's error does not keep the others from being scheduled. */
+  async round(): Promise<void> {
+    const { platform, records, nodes, volumes } = this.#parts;
+    const entries = records.all();
+    if (entries.length === 0) return;
+    await volumes.connect();
+    const online = platform.members.online();
+    for (const { aid } of online) this.#seenAt.set(aid, performance.now());
+    if (!online.some(({ self, leader }) => self && leader)) return;
+    const reports = nodes.reports();
+    const errors: unknown[] = [];
+    for (const entry of entries) await this.#schedule(entry, reports).catch((error: unknown) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
+  }
+
+  async #schedule(
+    { key: name, value: { spec, author }, revision }: Entry<Definition>,
+    reports: Reports,
+  ): Promise<void> {
+    const { platform, records } = this.#parts;
+    const stored = records.placements.local.get(name);
+    const before = records.placementOf(name);
+    const wanted = versionOf(spec);
+    const known = new Map<string, Assignment>(
+      Object.entries(before.versions).map(([version, earlier]) => [
+        version,
+        { name, version, spec: earlier, author: before.authors[version] },
+      ]),
+    ).set(wanted, { name, version: wanted, spec, author });
+    const observed = await Promise.all(
+      before.replicas.map((replica) => this.#observe(replica, known.get(replica.version), reports)),
+    );
+    const fitting = new Map([...known].map(([version, each]) => [version, this.#fitting(each, spec.replicas)]));
+    const step = (isWilling: (node: string) => boolean): ReturnType<typeof plan> =>
+      plan({
+        ...before,
+        count: spec.replicas,
+        version: wanted,
+        replicas: observed,
+        candidates: (version) => fitting.get(version)?.filter(isWilling) ?? [],
+      });
+
+    // Only the nodes that would get a replica are asked whether they accept one.
+    const unwilling = new Set<string>();
+    let planned = step(() => true);
+    for (;;) {
+      const added = planned.replicas.filter(({ node }) => !before.replicas.some((replica) => replica.node === node));
+      const refusing = (
+        await Promise.all(added.map(async ({ node }) => (refusalOf(await reports(node), spec) === null ? [] : [node])))
+      ).flat();
+      if (refusing.length === 0) break;
+      for (const node of refusing) unwilling.add(node);
+      planned = step((node) => !unwilling.has(node));
+    }
+
+    const kept = [...known.values()].filter(
+      ({ version }) =>
+        planned.proven.slice(0, 2).includes(version) || planned.replicas.some((replica) => replica.version === version),
+    );
+    const next: Placement = {
+      ...before,
+      ...planned,
+      versions: Object.fromEntries(kept.map((each) => [each.version, each.spec])),
+      authors: Object.fromEntries(
+        kept.flatMap((each) => (each.author === undefined ? [] : [[each.version, each.author]])),
+      ),
+      dismissed: before.dismissed.filter((node) => !planned.replicas.some((replica) => replica.node === node)),
+    };
+    if (isDeepStrictEqual(next, before)) return;
+    const { succeeded } = await platform.store.transact({
+      checks: [
+        { kind: 'revision', key: KEYS.definitions + name, equals: revision },
+        { kind: 'revision', key: KEYS.placements + name, equals: stored?.revision ?? 0 },
+      ],
+      writes: [{ kind: 'put', key: KEYS.placements + name, value: next }],
+    });
+    if (succeeded && this.#describe(next) !== this.#describe(before))
+      platform.node.record({
+        code: 'SERVICE_PLACED',
+        severity: 'info',
+        text: `service ${name} is placed on ${this.#describe(next)}`,
+      });
+  }
+
+  #describe({ replicas }: Placement): string {
+    return (
+      replicas.map(({ node, version }) => `${this.#parts.nodes.nameOf(node)} (${version.slice(0, 7)})`).join(', ') ||
+      'no node'
+    );
+  }
+
+  async #observe(
+    replica: Placement['replicas'][number],
+    running: Assignment | undefined,
+    reports: Reports,
+  ): Promise<ObservedReplica> {
+    if (running === undefined) return { ...replica, standing: 'forbidden', condition: 'unknown', hasData: false };
+    const status = (await reports(replica.node))?.replicas.find(
+      ({ name, version }) => name === running.name && version === running.version,
+    );
+    const standing = this.#standing(replica.node, running);
+    return {
+      ...replica,
+      standing,
+      condition: conditionOf(status),
+      earlyFailures: status?.earlyFailures,
+      hasData: this.#hasData(replica.node, running.name),
+    };
+  }
+
+  #hasData(node: string, name: string): boolean {
+    return this.#parts.records.foldersOn(node).some((folder) => folder.name === name);
+  }
+
+  #standing(id: string, { name, spec, author }: Assignment): Standing {
+    const { platform, nodes, permissions, volumes } = this.#parts;
+    const node = nodes.find(id);
+    if ((volumes.holderOf(name, spec)?.node ?? id) !== id) return 'forbidden';
+    if (node === undefined || permissions.revocation(name, spec, author) !== null) return 'forbidden';
+    if (nodes.isOnline(id)) {
+      if (node.capabilities === null) return 'away';
+      return nodes.prohibitions(node, spec).length > 0 ? 'forbidden' : 'up';
+    }
+    const seenAt = this.#seenAt.get(id);
+    const unseenMs = this.#hasData(id, name) ? LIMITS.bootGraceMs : LIMITS.startupGraceMs;
+    const graceMs = Math.max(
+      node.liveness === 'stopped' ? LIMITS.stoppedGraceMs : 0,
+      seenAt === undefined ? unseenMs : 0,
+    );
+    const isUncertain = node.liveness === 'suspect' || (node.liveness === 'down' && !platform.members.hasFailed(id));
+    return isUncertain || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
+  }
+
+  /**
+   * Only the holder of its volumes, if it has any. Prefers nodes that have the service's data, then those that can replicate its
+   * volumes and never sleep, then those with fewer replicas and more memory.
+   */
+  #fitting({ name, spec, author }: Assignment, count: ServiceSpec['replicas']): readonly string[] {
+    const { platform, records, nodes, permissions, volumes } = this.#parts;
+    const holder = volumes.holderOf(name, spec)?.node;
+    if (permissions.refusal(name, spec, author, Math.min(count, spec.replicas)) !== null) return [];
+    const placed = records.placements.local.list('').entries.flatMap(({ value }) => value.replicas);
+    const cost = ({ aid, capabilities }: NodeView): number =>
+      (4 * Number(!this.#hasData(aid, name)) +
+        Number(hasVolumes(spec) && capabilities?.skills.includes(REPLICATION_SKILL) !== true) +
+        2 * Number(capabilities?.sleeps === true)) *
+        LIMITS.servicesMax +
+      placed.filter(({ node }) => node === aid).length;
+    return platform.members
+      .online()
+      .filter((node) => (holder ?? node.aid) === node.aid && nodes.obstacles(node, name, spec).length === 0)
+      .map((node) => ({ aid: node.aid, cost: cost(node), memoryBytes: node.capabilities?.memoryBytes ?? 0 }))
+      .sort((a, b) => a.cost - b.cost || b.memoryBytes - a.memoryBytes)
+      .map(({ aid }) => aid);
+  }
+}

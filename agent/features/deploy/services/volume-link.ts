@@ -1,0 +1,50 @@
+/** Connects services to the volumes feature, which starts only once a service has volumes. A service runs where that feature puts them. */
+import type { Demand, Volumes } from '#agent/features/deploy/volumes/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { AttachedVolumes } from '#agent/platform/workloads.ts';
+import type { ServiceSpec } from './contract.ts';
+import type { Assignment, Records } from './records.ts';
+
+export const hasVolumes = ({ volumes = {} }: ServiceSpec): boolean => Object.keys(volumes).length > 0;
+
+export class VolumeLink {
+  readonly #platform: Platform;
+  readonly #records: Records;
+  #volumes: Volumes | undefined;
+  #client: Parameters<Volumes['serve']> | undefined;
+
+  constructor(platform: Platform, records: Records) {
+    this.#platform = platform;
+    this.#records = records;
+  }
+
+  serve(demandOf: (service: string) => Demand | undefined, onChange: () => void): void {
+    this.#client = [demandOf, onChange];
+  }
+
+  /** `holderOf` knows nothing until this has resolved. */
+  async connect(): Promise<void> {
+    if (this.#records.all().some(({ value }) => hasVolumes(value.spec))) await this.#use();
+  }
+
+  holderOf(name: string, spec: ServiceSpec): ReturnType<Volumes['holderOf']> {
+    return hasVolumes(this.#withCurrentVolumes(name, spec)) ? this.#volumes?.holderOf(name) : undefined;
+  }
+
+  /** A string says what the replica waits for. */
+  async attach({ name, spec }: Assignment): Promise<AttachedVolumes | string | undefined> {
+    const current = this.#withCurrentVolumes(name, spec);
+    return hasVolumes(current) ? (await this.#use()).attach(name, current.volumes ?? {}) : undefined;
+  }
+
+  /** An update may have turned a folder into a volume. The version that replaces a failed update still needs that data. */
+  #withCurrentVolumes(name: string, spec: ServiceSpec): ServiceSpec {
+    return { ...spec, volumes: { ...spec.volumes, ...this.#records.definitions.local.get(name)?.value.spec.volumes } };
+  }
+
+  async #use(): Promise<Volumes> {
+    const volumes = await this.#platform.use('volumes');
+    if (volumes !== this.#volumes && this.#client !== undefined) volumes.serve(...this.#client);
+    return (this.#volumes = volumes);
+  }
+}

@@ -1,0 +1,156 @@
+/** The volume commands, except `import` and `export`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import { describeCopies, describeLoss, describeState, lossesOf } from './describe.ts';
+
+type Exit = Promise<number | undefined>;
+
+const NOTES = {
+  undo: 'before a restore or an import',
+  unreplicated: 'unreplicated changes of a former holder',
+} as const;
+
+const inputOf = (invocation: Invocation): { volume: string; dryRun: boolean } => ({
+  volume: invocation.argument(0) ?? '',
+  dryRun: invocation.flag('dryRun'),
+});
+
+function printTable({ output }: VerbContext, headings: readonly string[], rows: readonly (readonly string[])[]): void {
+  const columns = headings.map((heading) => ({ heading }));
+  const cells = rows.map((row) => row.map((cell) => printable(cell)));
+  output.line(...renderTable(columns, cells, output.palette.dim));
+}
+
+export async function listVolumes(invocation: Invocation, context: VerbContext): Exit {
+  const { output, signal } = context;
+  const volumes = await clientFor(invocation).call('volumes.list', {}, { signal });
+  output.document('volume-list', { volumes });
+  const rows = volumes.map((each) => [
+    `${each.service}/${each.name}`,
+    each.holder,
+    describeCopies(each),
+    describeState(each),
+  ]);
+  if (rows.length === 0)
+    output.note('No volumes. Give a service one with `robonet service run NAME --volume data -- COMMAND`.');
+  else printTable(context, ['VOLUME', 'HOLDER', 'COPIES', 'STATE'], rows);
+  output.line(
+    ...new Set(
+      volumes.flatMap((each) => lossesOf(each).map((loss) => printable(`${each.service} ${describeLoss(loss)}`))),
+    ),
+  );
+  return undefined;
+}
+
+export async function showVolume(invocation: Invocation, { output, signal }: VerbContext): Exit {
+  const volumes = await clientFor(invocation).call(
+    'volumes.list',
+    { volume: invocation.argument(0) ?? '' },
+    { signal },
+  );
+  output.document('volume-list', { volumes });
+  for (const each of volumes) {
+    const pairs: [string, string][] = [
+      ['kind', each.kind],
+      ['holder', each.holder],
+      ['state', describeState(each)],
+      ['copies', describeCopies(each)],
+    ];
+    for (const loss of lossesOf(each)) pairs.push(['failover', describeLoss(loss)]);
+    output.line(`${each.service}/${each.name}`, ...renderPairs(pairs, '  ').map((line) => printable(line)));
+  }
+  return undefined;
+}
+
+export async function listSnapshots(invocation: Invocation, context: VerbContext): Exit {
+  const snapshots = await clientFor(invocation).call(
+    'volumes.snapshots',
+    { volume: invocation.argument(0) ?? '' },
+    { signal: context.signal },
+  );
+  context.output.document('volume-snapshots', { snapshots });
+  const rows = snapshots.map(({ id, at, nodes, label }) => [
+    id,
+    formatTimestamp(at),
+    nodes.join(', '),
+    label === null ? '' : NOTES[label],
+  ]);
+  if (rows.length === 0) context.output.note('No reachable node has a snapshot. A local volume has none.');
+  else printTable(context, ['SNAPSHOT', 'TAKEN', 'NODES', 'NOTE'], rows);
+  return undefined;
+}
+
+export async function restoreVolume(invocation: Invocation, context: VerbContext): Exit {
+  const { output, signal } = context;
+  const input = { ...inputOf(invocation), at: invocation.number('at'), snapshot: invocation.text('snapshot') };
+  const result = await clientFor(invocation).call('volumes.restore', input, { signal, timeoutMs: 0 });
+  const what = `the volumes of ${result.service} to snapshot ${result.snapshot} of ${formatTimestamp(result.at)}`;
+  const { service, closer } = result;
+  if (closer !== undefined)
+    output.note(
+      printable(
+        `Only ${closer.node} has a snapshot nearer to that time, of ${formatTimestamp(closer.at)}. To use it, run \`robonet volume move ${service} --to ${closer.node}\`, then \`robonet volume restore ${service} --snapshot ${closer.snapshot}\`.`,
+      ),
+    );
+  if (input.dryRun) return sayWould(context, `stop ${result.service}, and restore ${what}`);
+  output.document('volume-restore', result);
+  output.line(`Restored ${what}.`);
+  if (result.undo !== null)
+    output.line(`To undo it, run \`robonet volume restore ${result.service} --snapshot ${result.undo}\`.`);
+  return undefined;
+}
+
+export async function moveVolume(invocation: Invocation, context: VerbContext): Exit {
+  const { output, signal } = context;
+  const to = invocation.text('to') ?? invocation.argument(1);
+  if (to === undefined) throw new Fault('RN-CLI-001', 'name the new holder: `robonet volume move VOLUME --to NODE`');
+  const input = { ...inputOf(invocation), to, acceptLoss: invocation.flag('acceptLoss') };
+  const progress = setTimeout(
+    () => output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`)),
+    SECOND,
+  );
+  const result = await clientFor(invocation)
+    .call('volumes.move', input, { signal, timeoutMs: 0 })
+    .finally(() => clearTimeout(progress));
+  const loss = result.lostSince === null ? '' : `, without the changes after ${formatTimestamp(result.lostSince)}`;
+  const what = printable(`${result.service} and its volumes from ${result.from} to ${result.to}${loss}`);
+  const isThere = result.from === result.to;
+  if (input.dryRun)
+    return sayWould(context, isThere ? printable(`leave ${result.service} on ${result.to}`) : `move ${what}`);
+  output.document('volume-move', result);
+  output.line(isThere ? printable(`The volumes of ${result.service} are already on ${result.to}.`) : `Moved ${what}.`);
+  return undefined;
+}
+
+export async function removeVolume(invocation: Invocation, context: VerbContext): Exit {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const input = { ...inputOf(invocation), reason: invocation.text('reason') };
+  const { service, volumes } = await client.call('volumes.remove', { ...input, dryRun: true }, { signal });
+  const what = `the volumes of ${service} (${volumes.join(', ')}) with all copies and snapshots`;
+  if (input.dryRun) return sayWould(context, `delete ${what}, after approval`);
+  output.note(`About to delete ${what}. This cannot be undone.`);
+  if (!invocation.flag('yes')) await confirm(signal);
+  const { request } = await client.call('volumes.remove', input, { signal });
+  await approved(client, { request, value: null }, context);
+  output.document('volume-remove', { service, volumes });
+  output.line(`Removed ${what}. A node that is offline deletes its copy when it is back.`);
+  return undefined;
+}
+
+export async function dismissLoss(invocation: Invocation, context: VerbContext): Exit {
+  const input = inputOf(invocation);
+  const { service } = await clientFor(invocation).call('volumes.dismiss', input, { signal: context.signal });
+  if (input.dryRun) return sayWould(context, `stop reporting the changes that ${service} lost`);
+  context.output.document('volume-dismiss', { service });
+  context.output.line(`The changes that ${service} lost are no longer reported.`);
+  return undefined;
+}

@@ -1,0 +1,126 @@
+/** What nodes answered to one query, as clauses of a sentence. Pure. */
+import { rankRows } from '#agent/features/work/plans/findings.ts';
+import { named } from '#agent/features/work/plans/verbs.ts';
+import type { Question, Row } from '#agent/features/work/queries/declarations/question.ts';
+import { cell } from '#agent/features/work/queries/values.ts';
+import { counted, listOf } from '#agent/platform/answers.ts';
+import { measureWords } from './wording.ts';
+
+interface NodeRows {
+  readonly name: string;
+  readonly rows: readonly Row[];
+}
+
+/** With more nodes than this, a measure is given as a range. */
+const EACH_MAX = 2;
+
+type Describer = (rows: readonly Row[], value: (row: Row | undefined, column: string) => string) => string;
+
+const column = (rows: readonly Row[], name: string): readonly string[] => [
+  ...new Set(rows.map((row) => String(row[name]))),
+];
+
+/** Each completes a sentence that begins with the node's name. */
+const DESCRIBERS: Readonly<Record<string, Describer>> = {
+  inventory: ([row], value) =>
+    `is a ${value(row, 'model')} with ${value(row, 'cores')} cores and ${value(row, 'memory')} of memory, running ${value(row, 'os')} with kernel ${value(row, 'kernel')} and agent ${value(row, 'agent')}`,
+  temperature: ([row], value) => `is at ${value(row, 'temperature')}`,
+  disk: (rows, value) => {
+    const [row] = rankRows(rows, { column: 'used', order: 'top', count: 1 });
+    return `has ${value(row, 'free')} of disk space free${rows.length > 1 ? ` on ${value(row, 'mount')}` : ''} (${value(row, 'used')} used)`;
+  },
+  memory: ([row], value) =>
+    `has ${value(row, 'free')} of ${value(row, 'size')} memory free (${value(row, 'used')} used)`,
+  load: ([row], value) =>
+    `has been up for ${value(row, 'uptime')}, with ${row?.['busy'] == null ? 'an unknown load' : `a load of ${value(row, 'busy')}`}${row?.['cpu'] == null ? '' : ` and CPU use of ${value(row, 'cpu')}`}`,
+  processes: (rows, value) =>
+    `gives the most memory to ${listOf(rows.slice(0, 3).map((row) => `${value(row, 'program')} (${value(row, 'memory')})`))}`,
+  ping: (rows, value) =>
+    `reaches ${
+      listOf(
+        rows.map((row) =>
+          row['time'] === null ? `not ${value(row, 'to')}` : `${value(row, 'to')} in ${value(row, 'time')}`,
+        ),
+        3,
+      ) || 'no other node'
+    }`,
+  security: (rows) => `has ${counted(rows.length, 'security finding')}`,
+  ports: (rows) =>
+    `has ${
+      listOf(
+        column(
+          rows.filter(({ state }) => String(state).startsWith('open')),
+          'port',
+        ),
+        6,
+      ) || 'no port'
+    } open`,
+  logs: (rows) => `has logged ${counted(rows.length, 'different warning')} in the last hour`,
+  services: (rows) => {
+    const failed = column(
+      rows.filter(({ state }) => state === 'failed'),
+      'service',
+    );
+    return `runs ${counted(rows.length - failed.length, 'service')}, and ${listOf(failed, 3) || 'none'} ${failed.length > 1 ? 'have' : 'has'} failed`;
+  },
+  addresses: (rows) => (rows.length === 0 ? 'has no address' : `has the address ${String(rows[0]?.['address'])}`),
+};
+
+/** `isAll`: these are all the nodes that were asked. */
+export function describeNodes(question: Question, nodes: readonly NodeRows[], isAll: boolean): readonly string[] {
+  if (question.name === 'health') return describeHealth(nodes, isAll);
+  const numeric = question.columns.filter(({ unit }) => unit !== 'text');
+  const measure = named(numeric, question.speech === undefined ? numeric[0]?.name : question.speech.measure);
+  const isUnknown = ({ rows }: NodeRows): boolean =>
+    rows.length > 0
+      ? rows.every((row) => Object.values(row).every((one) => one === null))
+      : measure !== undefined && question.name !== 'ping';
+  const [known, unknown] = [nodes.filter((node) => !isUnknown(node)), nodes.filter(isUnknown)];
+  const value = (row: Row | undefined, name: string): string =>
+    row?.[name] == null ? 'unknown' : cell(named(question.columns, name) ?? { unit: 'text' }, row[name]);
+  const describe =
+    DESCRIBERS[question.name] ??
+    (([row]): string => `reports ${listOf(question.columns.map(({ name }) => `${name} ${value(row, name)}`))}`);
+  const missing =
+    unknown.length === 0
+      ? []
+      : [
+          `the ${question.name} of ${listOf(unknown.map(({ name }) => name))} ${question.name.endsWith('s') ? 'are' : 'is'} unknown`,
+        ];
+  if (known.length <= (measure === undefined && question.name !== 'inventory' ? 2 * EACH_MAX : EACH_MAX))
+    return [...known.map(({ name, rows }) => `${name} ${describe(rows, value)}`), ...missing];
+  const values = known.flatMap(({ name, rows }) =>
+    rankRows(rows, { column: measure?.name ?? '', order: 'top', count: 1 }).map((row) => ({ ...row, node: name })),
+  );
+  const ranked = rankRows(values, { column: measure?.name ?? '', order: 'bottom', count: Infinity });
+  const [low, high] = [ranked[0], ranked.at(-1)];
+  if (measure === undefined || low === undefined)
+    return [`${counted(known.length, 'node')} reported their ${question.name}`, ...missing];
+  const range = (name: string, from: Row | undefined, to: Row | undefined): string => {
+    const words = measureWords({ question: question.name, column: name });
+    return value(from, name) === value(to, name)
+      ? `${words} is ${value(from, name)} on ${counted(known.length, 'node')}`
+      : `${words} ranges from ${value(from, name)} on ${String(from?.['node'])} to ${value(to, name)} on ${String(to?.['node'])}`;
+  };
+  const uptimes = rankRows(values, { column: 'uptime', order: 'bottom', count: Infinity });
+  return [
+    range(measure.name, low, high),
+    ...(uptimes.length === 0 ? [] : [range('uptime', uptimes[0], uptimes.at(-1))]),
+    ...missing,
+  ];
+}
+
+function describeHealth(nodes: readonly NodeRows[], isAll: boolean): readonly string[] {
+  const [well, unwell] = [nodes.filter(({ rows }) => rows.length === 0), nodes.filter(({ rows }) => rows.length > 0)];
+  const problems = listOf(unwell.map(({ name, rows }) => `${name} (${column(rows, 'condition').join(', ')})`));
+  return [
+    ...(unwell.length === 0 ? [] : [`${problems} ${unwell.length === 1 ? 'has a problem' : 'have problems'}`]),
+    ...(well.length === 0
+      ? []
+      : [
+          well.length === 1
+            ? `${well[0]?.name ?? ''} is healthy`
+            : `${isAll && unwell.length === 0 ? 'all ' : ''}${counted(well.length, 'node')} are healthy`,
+        ]),
+  ];
+}

@@ -1,0 +1,141 @@
+/** Prints answers for `robonet do`: one sentence, then tables. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { confirmed } from '#agent/cli/confirm.ts';
+import { reportMissing } from '#agent/cli/gathered.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { nameOfCaller } from '#agent/features/security/approvals/signing.ts';
+import type { Conclusion } from '#agent/features/work/plans/conclusion.ts';
+import { callWords, type Graph, stepOf, stepWords } from '#agent/features/work/plans/graph.ts';
+import { conclusionDocument } from '#agent/features/work/plans/print-conclusion.ts';
+import { anomalyLines, answerLines } from '#agent/features/work/queries/ask-command.ts';
+import { COMPARED_MIN } from '#agent/features/work/queries/compare.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { assert } from '#core/errors/assert.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { answerOf, detailsOf } from './answer.ts';
+import type { Mesh } from './planner.ts';
+import { problemsFor } from './problems.ts';
+import type { PlanReading } from './reading.ts';
+import { answerFor, awaitChange, bound, callByName, requestIn } from './stage.ts';
+
+export interface Plan {
+  readonly sentence: string;
+  readonly id: string;
+  readonly steps: Graph;
+}
+
+/** One stage of a plan, after its nodes have answered. */
+export interface StageRun {
+  readonly client: AgentClient;
+  readonly plan: Plan;
+  readonly stage: Graph;
+  readonly mesh: Mesh;
+  readonly conclusion: Conclusion;
+}
+
+export async function printAnswer(
+  { client, plan, stage, mesh, conclusion }: StageRun,
+  { output, signal }: VerbContext,
+  isAboutPast = false,
+): Promise<ExitCode> {
+  const { verbs } = mesh.lexicon;
+  const { answered, anomalies, failed, silent } = conclusion;
+  const answer = answerOf(stage, conclusion, verbs, await problemsFor(stage, bound(client, { signal })), isAboutPast);
+  const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
+  output.document('sentence', { ...plan, answer, ...conclusionDocument(conclusion, verbs) });
+  output.line(printable(answer));
+  if (anomalies !== null && anomalies.length > 0) output.line(...anomalyLines(anomalies, count, output.palette.warn));
+  else if (anomalies === null || count < COMPARED_MIN)
+    for (const { question, answers } of detailsOf(stage, conclusion, verbs)) {
+      const withValues = answers.filter(({ rows }) =>
+        rows.some((row) => Object.values(row).some((value) => value !== null)),
+      );
+      const isRanked = stepOf(stage, 'rank') !== undefined;
+      if (withValues.length > 0) output.line(...answerLines(question, withValues, output.palette.dim, isRanked));
+    }
+  return reportMissing(output, count, failed, silent);
+}
+
+/** `part`: the call is one part of a plan that is confirmed as a whole. */
+export async function callIntent(
+  client: AgentClient,
+  plan: Plan,
+  intent: NonNullable<PlanReading['intent']>,
+  mesh: Mesh,
+  features: readonly Feature[],
+  invocation: Invocation,
+  context: VerbContext,
+  part?: { readonly isLast: boolean },
+): Promise<number> {
+  const { output, signal } = context;
+  const call = stepOf(plan.steps, 'call');
+  assert(call !== undefined, "an intent's plan is one call");
+  const commandLine = intent.command === undefined ? undefined : `robonet ${intent.command.join(' ')}`;
+  const lines = [
+    `plan ${plan.id}: ${intent.isReadOnly ? 'reads only, changes nothing' : 'changes something'}`,
+    `  ${commandLine ?? stepWords(call)}`,
+  ].map(printable);
+  if (invocation.flag('plan')) {
+    output.document('sentence', {
+      ...plan,
+      outlook: {
+        targets: [],
+        questionCount: 0,
+        tookMsMax: 0,
+        turnCountMax: 0,
+        risk: intent.isReadOnly ? 'none' : 'change',
+      },
+    });
+    output.line(...lines);
+    return EXIT.ok;
+  }
+  if (!intent.isReadOnly && invocation.flag('dryRun')) {
+    sayWould(context, printable(commandLine === undefined ? `call ${callWords(call)}` : `run ${commandLine}`));
+    return EXIT.ok;
+  }
+  if (!intent.isReadOnly && part === undefined) {
+    output.note(...lines.map(output.notePalette.dim));
+    await confirmed(call.method.split('.').at(-1) ?? call.method, plan.id, invocation, context);
+  }
+  if (intent.command !== undefined)
+    return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
+  const startedAt = Date.now();
+  const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent, () =>
+    nameOfCaller(client, context),
+  );
+  if (!intent.isReadOnly) await approved(client, { request: requestIn(result), value: null }, context);
+  const { text, rows = [] } = await answerFor(intent, result, mesh, bound(client, { signal }), features);
+  output.document('sentence', { ...plan, answer: text, rows });
+  const keys = [...new Set(rows.flatMap((row) => Object.keys(row)))];
+  const table = renderTable(
+    keys.map((key) => ({ heading: printable(key.toUpperCase()) })),
+    rows.map((row) => keys.map((key) => printable(String(row[key] ?? '-')))),
+    output.palette.dim,
+  );
+  output.line(printable(text), ...(rows.length === 0 ? [] : table));
+  if (intent.isReadOnly && part === undefined)
+    output.note(output.notePalette.dim(printable(`plan ${plan.id}: reads only, changes nothing (${intent.phrase})`)));
+  if (intent.progress === undefined) return EXIT.ok;
+  if (part === undefined) {
+    output.note(
+      output.notePalette.dim('this continues in the background and may still fail; `robonet status` reports that'),
+    );
+    return EXIT.ok;
+  }
+  output.note(
+    output.notePalette.dim(
+      `waiting until that is done; Ctrl-C ${part.isLast ? 'ends only the wait' : 'cancels the later steps'}`,
+    ),
+  );
+  await awaitChange(
+    intent,
+    { input: call.input, output: result, startedAt, isLast: part.isLast },
+    bound(client, { signal }),
+    signal,
+  );
+  return EXIT.ok;
+}

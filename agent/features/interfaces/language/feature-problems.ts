@@ -1,0 +1,44 @@
+/** An answer about a feature includes what `robonet status` reports about that feature, and about the things that the sentence names. */
+import { readCheckedStatus } from '#agent/features/cluster/status/read-status.ts';
+import { mentions } from '#agent/platform/answers.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { Answer } from '#agent/platform/vocabulary.ts';
+
+const NAMED_MAX = 3;
+const DATA = /^(?:OBJECT|BACKUP|VOLUME)_/;
+const WORKFLOWS = /^(?:WORKFLOW|SCHEDULE)S?_/;
+/** The codes of the problems, by the first part of the method's name. */
+const CODES: Readonly<Record<string, RegExp>> = {
+  objects: DATA,
+  backups: DATA,
+  volumes: /^(?:BACKUP|VOLUME)_/,
+  services: /^(?:SERVICE|VOLUME)_/,
+  pools: /^POOL_/,
+  plugins: /^PLUGIN_/,
+  workflows: WORKFLOWS,
+  schedules: WORKFLOWS,
+  ingress: /^(?:NAME|BACKEND|PROXY|CERTIFICATE)_/,
+  config: /^CONFIG_/,
+  secrets: /^SECRET_/,
+};
+
+export async function withProblems(
+  answer: Answer,
+  method: string,
+  names: readonly string[],
+  api: ApiCaller,
+): Promise<Answer> {
+  const codes = CODES[method.split('.')[0] ?? ''];
+  if (codes === undefined && names.length === 0) return answer;
+  const { problems } = await readCheckedStatus(api);
+  const ofNames = problems.filter(({ text }) => names.some((name) => mentions(text, name)));
+  const untold = [...new Set([...ofNames, ...problems.filter(({ code }) => codes?.test(code) === true)])].filter(
+    ({ code, severity, text }) =>
+      (severity !== 'notice' || code === 'BACKUP_UNFINISHED') && !answer.text.includes(text),
+  );
+  const sentences = untold
+    .slice(0, NAMED_MAX)
+    .map(({ severity, text }) => `${severity === 'critical' ? 'Critical' : 'Warning'}: ${text.replace(/\.$/, '')}.`);
+  const more = untold.length > NAMED_MAX ? ['`robonet status` lists more problems.'] : [];
+  return { ...answer, text: [answer.text, ...sentences, ...more].join(' ') };
+}

@@ -1,0 +1,67 @@
+/** Loads the names of services, workflows and the like, without starting a feature that the mesh does not use. */
+import { once } from 'node:events';
+import { STRIKER_SKILL } from '#agent/features/work/forge/names.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { NameType } from '#agent/platform/vocabulary.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { Names } from './frame-words.ts';
+import type { Lexicon } from './lexicon.ts';
+import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+
+const UNUSED = new Error('the feature is not in use');
+
+/** A type that the caller may not read, or that cannot be read now, is left out. */
+export async function loadNames(
+  types: readonly NameType[],
+  api: ApiCaller,
+  { skills }: Pick<Lexicon, 'skills'>,
+): Promise<Names> {
+  if (types.length === 0) return new Map();
+  const signal = AbortSignal.timeout(LIMITS.namesMsMax);
+  // A handler inside the agent may ignore the signal.
+  const timedOut = once(signal, 'abort').then(() => undefined);
+  const lister = listerOf(api, skills, signal);
+  const entries = types.map(async (type): Promise<readonly (readonly [NameType, readonly string[]])[]> => {
+    try {
+      const names = await Promise.race([type.list(lister), timedOut]);
+      return names === undefined ? [] : [[type, names]];
+    } catch (error) {
+      if (error === UNUSED) return [[type, []]];
+      if (isFault(error) || signal.aborted) return [];
+      throw error;
+    }
+  });
+  return new Map((await Promise.all(entries)).flat());
+}
+
+/** Makes each call once, and none to an unused feature. */
+function listerOf(api: ApiCaller, skills: readonly string[], signal: AbortSignal): ApiCaller {
+  const calls = new Map<string, Promise<unknown>>();
+  let inUse: Promise<readonly string[] | undefined> | undefined;
+  const callIfUsed = async (method: string, input: unknown): Promise<unknown> => {
+    const used = await (inUse ??= featuresInUse(api, signal));
+    const [feature = ''] = method.split('.');
+    // Only the nodes that serve models run that feature.
+    if (used?.includes(feature) === false && !(feature === 'forge' && skills.includes(STRIKER_SKILL))) throw UNUSED;
+    return (api.call as (method: string, input: unknown, options: unknown) => Promise<unknown>)(method, input, {
+      signal,
+    });
+  };
+  const call = (method: string, input: unknown): Promise<unknown> => {
+    const key = JSON.stringify([method, input]);
+    const result = calls.get(key) ?? callIfUsed(method, input);
+    calls.set(key, result);
+    return result;
+  };
+  return { call: call as ApiCaller['call'], stream: (method, input) => api.stream(method, input, { signal }) };
+}
+
+/** Undefined from an older agent. */
+async function featuresInUse(api: ApiCaller, signal: AbortSignal): Promise<readonly string[] | undefined> {
+  try {
+    return await api.call('status.features', {}, { signal });
+  } catch (error) {
+    if (isFault(error)) return undefined;
+    throw error;
+  }
+}

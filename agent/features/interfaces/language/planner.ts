@@ -1,0 +1,274 @@
+/** Reads a sentence with the words of this mesh: its members, its installed queries and its features' vocabularies. Runs in the agent and in the command. */
+import { conditionsOf, stepOf } from '#agent/features/work/plans/graph.ts';
+import { BUILT_IN } from '#agent/features/work/plans/verbs.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { membersOf } from '#agent/platform/peers/selection.ts';
+import type { AnyProgress, NameType } from '#agent/platform/vocabulary.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { correctionIn } from './correction.ts';
+import { explained } from './explain.ts';
+import { saidOf } from './fill-frame.ts';
+import { compileFrame, type Names } from './frame-words.ts';
+import { type LoadedIntent, loadIntent, needsLists } from './intents.ts';
+import { Lexicon } from './lexicon.ts';
+import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
+import { loadNames } from './live-names.ts';
+import { commandsOf, nearestCommand } from './nearest.ts';
+import { withNodeNames } from './node-set.ts';
+import { paraphrase } from './paraphrase.ts';
+import { hasUnknownWord, readSentence, utteranceOf } from './read-sentence.ts';
+import {
+  applyEdits,
+  changesSomething,
+  type Edit,
+  partsOfPlan,
+  type PlanReading,
+  type Reading,
+  type Rejection,
+} from './reading.ts';
+import { mayHaveRemark, requestsIn } from './remark.ts';
+import { coversPast, IMPLIED_PERIOD, isAboutPast } from './tense.ts';
+import { type Declared, Loading, NamesNeeded, nameTypesOf } from './vocabularies.ts';
+
+export interface Mesh {
+  readonly status: StatusAnswer;
+  readonly lexicon: Lexicon;
+  /** Time ranges count back from here. */
+  readonly now: number;
+}
+
+export async function loadMesh(api: ApiCaller, now: number): Promise<Mesh> {
+  const status = await api.call('status', {});
+  const members = membersOf(status);
+  const skills = members.flatMap(({ capabilities }) => capabilities?.skills ?? []);
+  const installed = skills.some((skill) => skill.startsWith('query=')) ? await api.call('queries.installed', {}) : [];
+  const pis = members
+    .filter(({ capabilities }) => capabilities?.model?.startsWith('Raspberry Pi') === true)
+    .map(({ name }) => name);
+  const verbs = installed.length === 0 ? BUILT_IN : { ...BUILT_IN, questions: [...BUILT_IN.questions, ...installed] };
+  return { status, now, lexicon: new Lexicon({ names: members.map(({ name }) => name), skills, pis }, verbs) };
+}
+
+type Declarations = Pick<Declared, 'frames' | 'intents'>;
+
+const vocabularies = new WeakMap<readonly Feature[], Promise<Declarations>>();
+
+/** `previous` is the sentence that this one may correct. */
+export async function interpret(
+  sentence: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous?: string,
+): Promise<Reading> {
+  const reading = await inItsTense(
+    await readInAnyWording(sentence, mesh, features, api, previous),
+    sentence,
+    mesh,
+    features,
+    api,
+  );
+  return reading.kind === 'graph'
+    ? readRestated(reading, sentence, mesh, features, api)
+    : explained(reading, sentence, mesh.lexicon);
+}
+
+/** A question in a past tense whose source knows only the present goes to a history if one fits, and is marked otherwise. */
+async function inItsTense(
+  reading: Reading,
+  typed: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<Reading> {
+  const isPlan = reading.kind === 'graph';
+  if (isPlan && (changesSomething(reading) || !isOnlyPresent(reading))) return reading;
+  const sentence = (isPlan ? reading.sentence : undefined) ?? typed;
+  if (!isAboutPast(utteranceOf(sentence, mesh.lexicon)?.words ?? [])) return reading;
+  const dated = `${sentence.replace(/[\s.?!]+$/, '')} in the ${IMPLIED_PERIOD}`;
+  const history = await readWithNames(dated, mesh, features, api, undefined);
+  const isHistory =
+    history.kind === 'graph' &&
+    history.corrections === undefined &&
+    history.timeless !== undefined &&
+    !changesSomething(history);
+  if (isHistory) return { ...history, sentence: dated };
+  return isPlan ? { ...reading, isAboutPast: true } : reading;
+}
+
+/** The uptime, the system log and the security scan look back by themselves. */
+function isOnlyPresent({ graph, intent, parts }: PlanReading): boolean {
+  // Each part says so itself.
+  if (parts !== undefined) return false;
+  if (intent !== undefined) return intent.frame !== undefined && !coversPast(intent.frame);
+  const questions = stepOf(graph, 'scatter')?.questions ?? [];
+  const looksBack =
+    questions.every((question) => /^(logs|load|security)$/.test(question)) &&
+    conditionsOf(graph).every(({ question, column }) => question !== 'load' || column === 'uptime');
+  return !looksBack && (stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) === undefined;
+}
+
+/** Replaces each clause whose meaning depends on the present state. */
+async function readRestated(
+  reading: PlanReading,
+  typed: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+): Promise<Reading> {
+  const clauses = partsOfPlan(reading).flatMap(({ intent: { restatement, span } = {} }) =>
+    restatement && span ? [{ restatement, span }] : [],
+  );
+  if (clauses.length === 0) return reading;
+  const said = (reading.corrections ?? []).reduce(
+    (text, [typo, read]) => text.replace(typo, read),
+    reading.sentence ?? typed,
+  );
+  const edits = new Map<number, Edit>();
+  for (const { restatement, span } of clauses) {
+    const type: NameType = { nouns: '', list: (lister) => restatement.sentences(lister) };
+    const texts = (await loadNames([type], api, mesh.lexicon)).get(type);
+    if (texts === undefined)
+      return {
+        kind: 'unclear',
+        message: 'this depends on the state of the mesh, which cannot be read now',
+        choices: [],
+      };
+    const [text] = texts;
+    if (text === undefined) return { kind: 'unclear', message: restatement.ifNone, choices: [] };
+    const choices = texts.slice(0, LIMITS.choicesMax).map((one) => applyEdits(said, [{ ...span, text: one }]));
+    if (texts.length > 1) return { kind: 'unclear', message: 'this can mean several things.', choices };
+    edits.set(span.start, { ...span, text: [edits.get(span.start)?.text, text].filter(Boolean).join(', then ') });
+  }
+  const sentence = applyEdits(said, [...edits.values()]);
+  const restated = await readWithNames(sentence, mesh, features, api, undefined);
+  if (restated.kind !== 'graph') return restated;
+  const again = partsOfPlan(restated).find(({ intent }) => intent?.restatement !== undefined)?.intent?.restatement;
+  return again === undefined ? { ...restated, sentence } : { kind: 'unclear', message: again.ifNone, choices: [] };
+}
+
+async function readInAnyWording(
+  sentence: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous: string | undefined,
+): Promise<Reading> {
+  const reading = await readWithNames(sentence, mesh, features, api, previous);
+  if (reading.kind === 'graph' || sentence.length > LIMITS.correctedCharactersMax) return reading;
+  const plain = paraphrase(sentence);
+  const { frames } = await loadVocabularies(features);
+  const names = await loadNames(mayHaveRemark(plain ?? sentence) ? nameTypesOf(frames) : [], api, mesh.lexicon);
+  const requests = [
+    ...(plain === undefined ? [] : [{ sentence: plain, mayChange: true }]),
+    ...requestsIn(plain ?? sentence, { ...mesh, frames, names }),
+  ];
+  for (const request of requests) {
+    const plan = await readWithNames(request.sentence, mesh, features, api, undefined);
+    if (plan.kind === 'graph' && (request.mayChange || !changesSomething(plan)))
+      return { ...plan, sentence: plan.sentence ?? request.sentence };
+  }
+  return reading;
+}
+
+/** Loads only the names that could change the reading, and puts the names of nodes in place of a node set. */
+async function readWithNames(
+  sentence: string,
+  mesh: Pick<Mesh, 'lexicon' | 'now'>,
+  features: readonly Feature[],
+  api: ApiCaller,
+  previous: string | undefined,
+): Promise<Reading> {
+  const { lexicon, now } = mesh;
+  const { frames, intents: unloaded } = await loadVocabularies(features);
+  const intents = await Promise.all(
+    unloaded.map(async (intent) => {
+      const utterance = utteranceOf(sentence, lexicon);
+      return utterance !== undefined && needsLists(intent, utterance, sentence, lexicon)
+        ? withLists(intent, api)
+        : intent;
+    }),
+  );
+  const loading = new Loading();
+  let names: Names = new Map();
+  const read = async (types: readonly NameType[]): Promise<Reading> => {
+    const missing = types.filter((type) => !loading.requested.has(type));
+    for (const type of missing) loading.requested.add(type);
+    names = new Map([...names, ...(await loadNames(missing, api, lexicon))]);
+    try {
+      return readSentence(sentence, lexicon, { frames, intents, names, now, loading }, previous);
+    } catch (error) {
+      if (error instanceof NamesNeeded) return read(error.types);
+      throw error;
+    }
+  };
+  let reading = await read(correctionIn(sentence, previous) === undefined ? [] : nameTypesOf(frames));
+  if (reading.kind === 'graph' && reading.corrections === undefined) return reading;
+  // An unknown word may be a name, which must not be corrected or blamed, or a typo that hides which names are needed.
+  const hidden = hasUnknownWord(sentence, lexicon, { frames, intents, names, now }) ? nameTypesOf(frames) : [];
+  if (hidden.some((type) => !loading.requested.has(type))) reading = await read(hidden);
+  if (reading.kind === 'graph') return reading;
+  if (reading.nodeSet !== undefined) {
+    const named = await withNodeNames(sentence, reading.nodeSet, lexicon, api);
+    if (typeof named !== 'string') return named;
+    const plan = await readWithNames(named, mesh, features, api, undefined);
+    return plan.kind === 'graph' ? { ...plan, sentence: plan.sentence ?? named } : plan;
+  }
+  const utterance = utteranceOf(sentence, lexicon);
+  const said = utterance && saidOf(sentence, { start: 0, end: sentence.length }, utterance, lexicon, now);
+  return { ...reading, command: said && nearestCommand(said, frames, names, commandsOf(features)) };
+}
+
+export function loadVocabularies(features: readonly Feature[]): Promise<Declarations> {
+  const load = async (): Promise<Declarations> => {
+    const loaded = await Promise.all(
+      features.map(async ({ name, vocabulary, contract }): Promise<Declarations> => {
+        const { topic = name, frames = [], intents = [], progress = {} } = (await vocabulary?.())?.vocabulary ?? {};
+        const methods = intents.length === 0 ? undefined : (await contract?.())?.contract.api;
+        // The method of another feature has no known risk, so it is confirmed.
+        return {
+          frames: frames.map((one) =>
+            compileFrame(one, topic, (progress as Readonly<Record<string, AnyProgress>>)[one.method]),
+          ),
+          intents: intents.map((one) => loadIntent(one, methods?.[one.method]?.risk === 'read')),
+        };
+      }),
+    );
+    return { frames: loaded.flatMap(({ frames }) => frames), intents: loaded.flatMap(({ intents }) => intents) };
+  };
+  const loading = vocabularies.get(features) ?? load();
+  vocabularies.set(features, loading);
+  return loading;
+}
+
+/** A list that the caller may not read, or that cannot be read now, is empty. */
+export async function withLists(loaded: LoadedIntent, api: ApiCaller): Promise<LoadedIntent> {
+  const lists = Object.entries(loaded.intent.slots ?? {}).map(
+    async ([name, slot]): Promise<readonly (readonly [string, readonly string[]])[]> => {
+      try {
+        return typeof slot === 'function' ? [[name, await slot(api)]] : [];
+      } catch (error) {
+        if (isFault(error)) return [[name, []]];
+        throw error;
+      }
+    },
+  );
+  return { ...loaded, lists: Object.fromEntries((await Promise.all(lists)).flat()) };
+}
+
+/** With the nearest command, unless there are choices. */
+export function messageOf({ message, choices, command }: Rejection): string {
+  return command === undefined || choices.length > 0
+    ? message
+    : `${message}${/[.?]$/.test(message) ? '' : '.'} The nearest command is \`robonet ${command}\``;
+}
+
+export function faultOf(rejection: Rejection): Fault {
+  const [{ kind, choices }, message] = [rejection, messageOf(rejection)];
+  const offered = choices.map((choice, at) => `${String(at + 1)}. "${choice}"`).join('  ');
+  const text =
+    choices.length === 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} Did you mean: ${offered}`;
+  return new Fault(kind === 'refused' ? 'RN-TASK-008' : 'RN-TASK-007', text);
+}

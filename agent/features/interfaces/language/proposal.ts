@@ -1,0 +1,70 @@
+/** What a language model is told, and what is taken of its answer: a graph that passes the type check, or nothing. Pure. */
+import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
+import { checkedGraph } from '#agent/features/work/plans/graph-schema.ts';
+import { describeIssue } from '#core/node/validation.ts';
+import { Lexicon, type Surroundings } from './lexicon.ts';
+import { readSentence } from './read-sentence.ts';
+import { tokenize } from './tokenize.ts';
+import { BUILT_IN, signaturesOf } from '#agent/features/work/plans/verbs.ts';
+
+/** What came of asking it. */
+export type Proposal =
+  | { readonly kind: 'graph'; readonly graph: Graph }
+  | { readonly kind: 'none'; readonly why: string };
+
+/** Together they have every kind of step. */
+const EXAMPLES = [
+  'which nodes are hot and low on disk?',
+  'the 3 busiest nodes',
+  'run a security scan on all nodes with a gpu and report anomalies',
+  'restart nginx on attic',
+  'run the skill backup on all nodes',
+  'every hour tell me if any node is hotter than 60 degrees',
+];
+
+/** The verbs as they are declared, the words of this mesh, and graphs that the grammar has made. */
+export function briefingOf({ names, skills }: Surroundings): string {
+  const lexicon = new Lexicon({ names: ['attic'], skills: [] });
+  return [
+    "Turn the user's sentence about a group of computers into a plan. Answer with one JSON list of steps only; with [] where you are not sure.",
+    ...signaturesOf(BUILT_IN).map(({ kind, name, summary, input, output }) =>
+      kind === 'question'
+        ? `question ${name}: ${summary}; columns: ${output}`
+        : `action ${name}: ${summary}; words: ${input ?? 'none'}`,
+    ),
+    `nodes for "on": ${names.toSorted().join(', ')}`,
+    `terms for "needs": ${[...new Set(skills)].sort().join(', ')}`,
+    ...EXAMPLES.flatMap((sentence) => {
+      const reading = readSentence(sentence, lexicon);
+      return reading.kind === 'graph' ? [`${sentence} => ${JSON.stringify(reading.graph)}`] : [];
+    }),
+  ].join('\n');
+}
+
+/** The graph in an answer, written as the grammar would: the same plan has the same number. */
+export function proposalOf(answer: string, sentence: string): Proposal {
+  const steps = jsonOf(answer.trim().replaceAll(/^```(?:json)?|```$/g, ''));
+  if (!Array.isArray(steps) || steps.length === 0) return { kind: 'none', why: 'its answer is not a plan' };
+  const read = checkedGraph.safeParse(steps, { error: describeIssue });
+  if (!read.success)
+    return { kind: 'none', why: `its plan fails the type check: ${read.error.issues[0]?.message ?? ''}` };
+  const said = tokenize(sentence, () => false).map(({ raw }) => raw);
+  const invented = stepOf(read.data, 'act')?.words.find((word) => !said.includes(word));
+  if (invented !== undefined)
+    return { kind: 'none', why: `its plan names "${invented}", which is not in the sentence` };
+  return {
+    kind: 'graph',
+    graph: read.data.map((step) =>
+      step.kind === 'query' ? { ...step, needs: step.needs.toSorted(), on: step.on.toSorted() } : step,
+    ),
+  };
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,154 @@
+/** The possible results of parsing a sentence. */
+import { type Graph, graphId, stepOf } from '#agent/features/work/plans/graph.ts';
+import type { Answer, AnswerContext, AnyFrame, AnyProgress, Restatement } from '#agent/platform/vocabulary.ts';
+
+export interface PlanReading {
+  readonly kind: 'graph';
+  readonly graph: Graph;
+  /** Typos that were corrected, as typed and as read. */
+  readonly corrections?: readonly (readonly [typed: string, read: string])[];
+  /** The sentence that was read instead, after a correction or without a remark. */
+  readonly sentence?: string;
+  /** A query of the machines, which know only the present, was asked in a past tense. */
+  readonly isAboutPast?: true;
+  /** What the id is made of, if the graph depends on the present time. */
+  readonly timeless?: Graph;
+  /** Present if the graph has a call and more: its consecutive parts without the time. Each is one call, or stages on machines. */
+  readonly parts?: readonly PlanReading[];
+  /** Present if the graph is one call. */
+  readonly intent?: {
+    readonly phrase: string;
+    readonly isReadOnly: boolean;
+    readonly isStream?: boolean;
+    /** The command line that carries it out, without `robonet`. */
+    readonly command?: readonly string[] | undefined;
+    /** `interpret` replaces such a plan, so it is never run. */
+    readonly restatement?: Restatement | undefined;
+    readonly frame?: AnyFrame;
+    /** The clause that it was read from. */
+    readonly span?: Span;
+    /** Present if the change continues after the call has returned. */
+    readonly progress?: AnyProgress | undefined;
+    /** The words of the sentence that fill the frame's slots. */
+    readonly filled?: readonly { readonly slot: string; readonly typed: string; readonly start?: number | undefined }[];
+    answer(output: unknown, context: AnswerContext): Answer | Promise<Answer>;
+  };
+}
+
+export function planId({ graph, timeless }: PlanReading): string {
+  return graphId(timeless ?? graph);
+}
+
+export function changesSomething({ graph, intent, parts = [] }: PlanReading): boolean {
+  return stepOf(graph, 'act') !== undefined || intent?.isReadOnly === false || parts.some(changesSomething);
+}
+
+export function partsOfPlan(reading: PlanReading): readonly PlanReading[] {
+  return reading.parts ?? [reading];
+}
+
+/** Why the plan cannot become a workflow, if so. */
+export function storageFault(reading: PlanReading): string | undefined {
+  const intents = partsOfPlan(reading).map(({ intent }) => intent);
+  const command = intents.find((intent) => intent?.command !== undefined)?.command;
+  if (command !== undefined)
+    return `\`robonet ${command.join(' ')}\` needs a terminal, so it cannot be scheduled or saved.`;
+  // The items of a list do not depend on each other.
+  const unfinished = intents.find(
+    (intent) => intent?.progress !== undefined && intent.span?.start !== intents.at(-1)?.span?.start,
+  );
+  return (
+    unfinished &&
+    `"${unfinished.phrase}" continues in the background, so it must be the last step of a sentence that is scheduled or saved.`
+  );
+}
+
+/** One plan that runs these in turn. */
+export function sequenceOf(parts: readonly PlanReading[]): PlanReading {
+  const [only] = parts;
+  if (only !== undefined && parts.length === 1) return only;
+  const timeless = parts.some((part) => part.timeless !== undefined)
+    ? parts.flatMap((part) => part.timeless ?? part.graph)
+    : undefined;
+  return { kind: 'graph', graph: parts.flatMap(({ graph }) => graph), parts, ...(timeless && { timeless }) };
+}
+
+/** Words that select nodes for a call. `steps` finds them, and their names then take the place of the words. */
+export interface NodeSet extends Span {
+  readonly steps: Graph;
+}
+
+export interface Rejection {
+  /** `refused`: the sentence is about a change, and is not an order that sentences can give. */
+  readonly kind: 'unknown' | 'unclear' | 'refused';
+  readonly message: string;
+  /** Whole sentences that the user may have meant. */
+  readonly choices: readonly string[];
+  /** A prohibition, or a question about a change. */
+  readonly isNotAnOrder?: boolean;
+  readonly nodeSet?: NodeSet | undefined;
+  /** The nearest command, without `robonet`. */
+  readonly command?: string | undefined;
+}
+
+export type Reading = PlanReading | Rejection;
+
+/** A part of the sentence, by character offsets. */
+export interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+export interface Edit extends Span {
+  readonly text: string;
+}
+
+/** Ends the parse. Each edit turns the sentence into one that the user may have meant. */
+export class ParseError extends Error {
+  readonly kind: Rejection['kind'];
+  readonly edits: readonly Edit[];
+  readonly isNotAnOrder: boolean;
+  readonly nodeSet: NodeSet | undefined;
+
+  constructor(
+    kind: Rejection['kind'],
+    message: string,
+    edits: readonly Edit[] = [],
+    isNotAnOrder = false,
+    nodeSet?: NodeSet,
+  ) {
+    super(message);
+    this.kind = kind;
+    this.edits = edits;
+    this.isNotAnOrder = isNotAnOrder;
+    this.nodeSet = nodeSet;
+  }
+}
+
+export function attempt<Result>(parse: () => Result): Result | ParseError {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof ParseError) return error;
+    throw error;
+  }
+}
+
+/** Asks the user, offering each text in place of the span. */
+export function ask(question: string, span?: Span, ...texts: readonly string[]): never {
+  throw new ParseError(
+    'unclear',
+    question,
+    span === undefined ? [] : texts.map((text) => ({ start: span.start, end: span.end, text })),
+  );
+}
+
+export function spanOf(parts: readonly Span[]): Span {
+  return { start: Math.min(...parts.map(({ start }) => start)), end: Math.max(...parts.map(({ end }) => end)) };
+}
+
+export function applyEdits(sentence: string, edits: readonly Edit[]): string {
+  return edits
+    .toSorted((a, b) => b.start - a.start)
+    .reduce((text, edit) => text.slice(0, edit.start) + edit.text + text.slice(edit.end), sentence);
+}

@@ -1,0 +1,109 @@
+/** Sentences for clients that have no terminal, such as voice and the web console. Every inner call has the caller's role. */
+import { ERRANDS } from '#agent/features/work/actions/errands.ts';
+import { type Graph, stagesOf, stepOf, stepsOf } from '#agent/features/work/plans/graph.ts';
+import { named } from '#agent/features/work/plans/verbs.ts';
+import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Interpretation, SentencePlan } from './contract.ts';
+import { loadNames } from './live-names.ts';
+import { outlookOf, targetsOf } from './outlook.ts';
+import { faultOf, interpret, loadMesh, loadVocabularies, type Mesh, messageOf, withLists } from './planner.ts';
+import { changesSomething, partsOfPlan, planId, type PlanReading, type Reading, type Rejection } from './reading.ts';
+import { runPlan } from './run-plan.ts';
+import { speechGrammar } from './speech-grammar.ts';
+import { bound } from './stage.ts';
+import { nameTypesOf } from './vocabularies.ts';
+import { summaryOf, summaryOfParts } from './wording.ts';
+
+export function start(platform: Platform): Service<'language'> {
+  const apiOf = ({ principal, signal }: ApiContext): ApiCaller => bound(platform.as(principal).api, { signal });
+  const read = async (
+    sentence: string,
+    context: ApiContext,
+    previous?: string,
+  ): Promise<{ readonly mesh: Mesh; readonly reading: Reading }> => {
+    const mesh = await loadMesh(apiOf(context), platform.clock.now().wall);
+    const reading = await interpret(sentence, mesh, platform.features, apiOf(context), previous);
+    const errand =
+      reading.kind === 'graph'
+        ? stepsOf(reading.graph, 'act').find(({ action }) => named(ERRANDS, action) !== undefined)
+        : undefined;
+    const command =
+      reading.kind === 'graph'
+        ? partsOfPlan(reading).find(({ intent }) => intent?.command !== undefined)?.intent?.command
+        : undefined;
+    if (errand === undefined && command === undefined) return { mesh, reading };
+    const message = `${errand?.action ?? 'this'} needs a terminal: use \`robonet ${command?.join(' ') ?? 'do'}\``;
+    return { mesh, reading: { kind: 'refused', message, choices: [] } };
+  };
+  return {
+    api: {
+      'language.plan': async ({ sentence, previous }, context) => {
+        const { mesh, reading } = await read(sentence, context, previous);
+        return reading.kind === 'graph' ? planOf(reading, mesh) : rejectionOf(reading);
+      },
+      'language.run': async ({ sentence, confirm }, context) => {
+        const { mesh, reading } = await read(sentence, context);
+        if (reading.kind !== 'graph') throw faultOf(reading);
+        const { id, needsConfirmation } = planOf(reading, mesh);
+        if (confirm !== undefined && confirm !== id)
+          throw new Fault('RN-ACT-005', `the plan ID is ${id}, not ${confirm}`);
+        if (needsConfirmation && confirm === undefined)
+          throw new Fault('RN-ACT-005', `plan ${id} changes something and needs confirmation`);
+        return { id, ...(await runPlan({ sentence, reading, mesh, platform, context })) };
+      },
+      'language.grammar': async (_, context) => {
+        const api = apiOf(context);
+        const { frames, intents } = await loadVocabularies(platform.features);
+        const { lexicon } = await loadMesh(api, platform.clock.now().wall);
+        const [names, loaded] = await Promise.all([
+          loadNames(nameTypesOf(frames.filter(({ frame }) => frame.command === undefined)), api, lexicon),
+          Promise.all(intents.map((intent) => withLists(intent, api))),
+        ]);
+        return speechGrammar(lexicon, { frames, names, intents: loaded });
+      },
+    },
+  };
+}
+
+function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
+  const { graph } = reading;
+  const namesOf = (stage: Graph): readonly string[] => {
+    try {
+      return targetsOf(stage, status).map(({ name }) => name);
+    } catch (error) {
+      if (isFault(error, 'RN-TASK-001')) return [];
+      throw error;
+    }
+  };
+  const names = stagesOf(graph).map(namesOf);
+  const phrases = partsOfPlan(reading).map(
+    (part) => part.intent?.phrase ?? summaryOf(part.graph, stagesOf(part.graph).map(namesOf), lexicon.verbs),
+  );
+  const { targets, risk } = outlookOf(graph, names, lexicon.verbs);
+  return {
+    kind: 'plan',
+    id: planId(reading),
+    steps: graph,
+    ...(reading.sentence !== undefined && { sentence: reading.sentence }),
+    summary: stepOf(graph, 'call') === undefined ? phrases.join() : summaryOfParts(graph, phrases),
+    targets,
+    risk: risk === 'none' && stepOf(graph, 'call') !== undefined && changesSomething(reading) ? 'change' : risk,
+    needsConfirmation: changesSomething(reading) || (stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined,
+  };
+}
+
+function rejectionOf(rejection: Rejection): Interpretation {
+  const [{ kind, choices, isNotAnOrder }, message] = [rejection, messageOf(rejection)];
+  if (choices.length > 0) return { kind: 'choices', message, choices };
+  const reason =
+    kind === 'refused'
+      ? isNotAnOrder === true
+        ? 'not-an-order'
+        : 'unsupported'
+      : kind === 'unknown'
+        ? 'unknown-word'
+        : 'incomplete';
+  return { kind: 'refusal', reason, message };
+}

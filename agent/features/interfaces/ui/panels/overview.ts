@@ -1,0 +1,99 @@
+/** The first page: problems, the map and all nodes. */
+import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
+import { quorumWords } from '#agent/features/cluster/status/quorum-text.ts';
+import { uncheckedText } from '#agent/features/cluster/status/health/verdict.ts';
+import type { Cell, Figures, Unit } from '#agent/platform/panel.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { waitingCount } from './approvals.ts';
+import { nodePage } from './node.ts';
+import { type CorePanel, nodeLink, roleOf, SEVERITY_TONES, type Snapshot, stateOf } from './shared.ts';
+
+const SHOWN_UNDER_APPROVALS = ['COMMAND_PENDING', 'REQUESTS_WAITING'];
+
+export const overviewPanel: CorePanel = {
+  id: 'nodes',
+  title: 'Overview',
+  async load(request) {
+    if (request.item !== undefined) return nodePage(request, request.item);
+    const { status } = request;
+    const metrics = new Map(
+      (await request.metrics()).flatMap(({ aid, stale, values }) => (stale ? [] : [[aid, values] as const])),
+    );
+    const nodes = (status.nodes.length === 0 ? [status.self] : status.nodes).toSorted((a, b) => byName(a.name, b.name));
+    const problems = status.problems.filter(({ code }) => !SHOWN_UNDER_APPROVALS.includes(code));
+    const unknown = uncheckedText((status.unchecked ?? []).filter(({ reason }) => reason !== 'offline'));
+    const unchecked = unknown === null ? [] : [{ tone: 'active' as const, text: `Health ${unknown}`, next: '' }];
+    const hasSensor = [...metrics.values()].some((values) => 'temperature' in values);
+    return [
+      {
+        kind: 'notices',
+        notices: [
+          ...problems.map(({ severity, text, next }) => ({ tone: SEVERITY_TONES[severity], text, next })),
+          ...unchecked,
+        ],
+      },
+      figures(request, nodes, await request.tiles()),
+      {
+        kind: 'map',
+        nodes: nodes.map((node) => {
+          const { text, tone } = stateOf(node);
+          return {
+            name: node.name,
+            state: text,
+            tone,
+            role: roleOf(node),
+            link: node.self ? 'self' : node.link,
+            rttMs: node.rttMs,
+          };
+        }),
+      },
+      {
+        kind: 'table',
+        title: 'Nodes',
+        columns: ['Node', 'State', 'Role', 'CPU', 'Memory', 'Disk', 'Network', ...(hasSensor ? ['Temperature'] : [])],
+        rows: nodes.map((node) => ({ cells: row(node, metrics.get(node.aid) ?? {}, hasSensor) })),
+        empty: '',
+      },
+    ];
+  },
+};
+
+const byName = new Intl.Collator('en', { numeric: true }).compare;
+
+function row(node: NodeView, values: NodeMetrics['values'], hasSensor: boolean): readonly Cell[] {
+  const cell = (name: string, unit: Unit): Cell => ({ value: values[name] ?? null, unit });
+  const [received, sent = 0] = [values['network_in'], values['network_out']];
+  return [
+    nodeLink(node.name),
+    stateOf(node),
+    node.voter ? roleOf(node) : node.role,
+    ...['cpu', 'memory', 'disk'].map((name) => cell(name, 'percent')),
+    { value: received === undefined ? null : received + sent, unit: 'bytes/s' },
+    ...(hasSensor ? [cell('temperature', 'celsius')] : []),
+  ];
+}
+
+function figures(snapshot: Snapshot, nodes: readonly NodeView[], tiles: Figures['figures']): Figures {
+  const { status, alerts } = snapshot;
+  const online = nodes.filter(({ self, liveness }) => self || liveness === 'up');
+  const cores = online.reduce((sum, { capabilities }) => sum + (capabilities?.cpu.cores ?? 0), 0);
+  const waiting = waitingCount(snapshot);
+  return {
+    kind: 'figures',
+    figures: [
+      { label: 'Nodes online', value: `${online.length} of ${nodes.length}`, note: `${cores} cores available` },
+      { label: 'Leader', value: status.mesh?.leader ?? 'none', note: quorumWords(status) },
+      {
+        label: 'Alerts',
+        value: { text: String(alerts?.length ?? '?'), link: { panel: 'alerts' } },
+        note: alerts === undefined ? 'Not available' : (alerts[0]?.summary ?? 'None firing'),
+      },
+      {
+        label: 'Approvals',
+        value: { text: String(waiting), link: { panel: 'approvals' } },
+        note: waiting === 0 ? 'Nothing is waiting' : 'Waiting for a decision',
+      },
+      ...tiles,
+    ],
+  };
+}

@@ -1,0 +1,113 @@
+/** Trust scores and Sentinel's findings, as the answering node sees them. */
+import { trustWords } from '#agent/cli/node-text.ts';
+import type { PeerView } from '#agent/features/security/sentinel/contract.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import type { Action, Cell, Table } from '#agent/platform/panel.ts';
+import { type Blocks, type CorePanel, time } from './shared.ts';
+
+const STAGE_TONES = { normal: 'good', alert: 'warning', quarantine: 'critical', disconnect: 'critical' } as const;
+
+export const trustPanel: CorePanel = {
+  id: 'trust',
+  title: 'Trust',
+  async load({ api, item, status }) {
+    const { peers, mode, doubt } = await api.call('sentinel.status', {});
+    if (item !== undefined) return peerPage(api, item, peers);
+    const byAid = new Map(peers.map((peer) => [peer.aid, peer]));
+    const rows = status.nodes
+      .filter(({ self }) => !self)
+      .map((node) => ({
+        cells: [
+          { text: node.name, link: { panel: 'trust', item: node.name } },
+          trustWords(node),
+          node.access?.admission ?? null,
+          stageOf(byAid.get(node.aid)),
+        ],
+        actions: actionsOf(byAid.get(node.aid)),
+      }));
+    const observing = {
+      text: 'Sentinel only observes: it raises alerts but quarantines nobody.',
+      next: 'Run `robonet sentinel mode enforce`.',
+    };
+    const notices = [
+      ...(mode === 'observe' ? [observing] : []),
+      ...(doubt === null ? [] : [{ text: doubt, next: '' }]),
+    ];
+    return [
+      { kind: 'notices', notices: notices.map((notice) => ({ ...notice, tone: 'active' })) },
+      {
+        kind: 'table',
+        title: `Peers of ${status.self.name}`,
+        columns: ['Node', 'Trust', 'Admission', 'Sentinel'],
+        rows,
+        empty: 'This node has no peers yet. Add some with `provision --scan`.',
+      },
+      sentinelHistory(peers),
+    ];
+  },
+};
+
+async function peerPage(api: ApiCaller, name: string, peers: readonly PeerView[]): Promise<Blocks> {
+  const { peer: node, steps, result } = await api.call('trust', { node: name });
+  const peer = peers.find(({ aid }) => aid === node.aid);
+  return [
+    {
+      kind: 'details',
+      title: 'Standing',
+      entries: [
+        ['Trust', trustWords(node)],
+        ['Admission', node.access?.admission ?? null],
+        ['Sentinel', stageOf(peer)],
+        ['Next step', node.access?.remedy ?? (peer === undefined || peer.stage === 'normal' ? null : peer.next)],
+      ],
+      actions: actionsOf(peer),
+    },
+    {
+      kind: 'table',
+      title: 'Trust history',
+      columns: ['Event', 'After first contact', 'Score before', 'Score after', 'Level'],
+      rows: steps.toReversed().map(({ text, next, fromMs, before, after, levelAfter }) => ({
+        cells: [
+          next === null ? text : `${text}. ${next}`,
+          { value: fromMs, unit: 'ms' },
+          before.toFixed(2),
+          after.toFixed(2),
+          `T${levelAfter}`,
+        ],
+      })),
+      empty: 'Nothing has changed its score yet.',
+    },
+    { kind: 'text', title: 'How the score is computed', text: result.join('\n') },
+    sentinelHistory(peer === undefined ? [] : [peer]),
+  ];
+}
+
+function sentinelHistory(peers: readonly PeerView[]): Table {
+  const entries = peers
+    .flatMap(({ name, history }) => history.map((entry) => ({ name, ...entry })))
+    .sort((a, b) => b.at - a.at);
+  const rows = entries.map(({ name, at, text }) => ({ cells: [name, time(at), text] }));
+  return {
+    kind: 'table',
+    title: 'Sentinel history',
+    columns: ['Node', 'When', 'Finding'],
+    rows,
+    empty: 'Sentinel has seen nothing unusual.',
+  };
+}
+
+function stageOf(peer: PeerView | undefined): Cell {
+  return peer === undefined ? null : { text: peer.stage, tone: STAGE_TONES[peer.stage] };
+}
+
+function actionsOf(peer: PeerView | undefined): readonly Action[] {
+  if (peer === undefined || peer.stage === 'normal') return [];
+  return [
+    {
+      label: 'Release',
+      method: 'sentinel.release',
+      input: { node: peer.aid },
+      confirm: `Lift Sentinel's restrictions on ${peer.name}, on all nodes?`,
+    },
+  ];
+}

@@ -1,0 +1,56 @@
+/** The sentence box: a plan first, and then a run of exactly that plan. */
+import { stepsOf, stepWords } from '#agent/features/work/plans/graph.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { printable } from '#core/terminal/table.ts';
+import { signAndWait } from './actions.ts';
+import { errors } from './errors.ts';
+import type { Outcome, Plan } from './panels/protocol.ts';
+import type { Session } from './session.ts';
+
+/** Each page's last sentence, as it was typed and after a correction was applied. */
+const latest = new WeakMap<Session['client'], { readonly typed: string; readonly meant: string }>();
+
+export async function planSentence({ client }: Session, sentence: string): Promise<Plan> {
+  const plan = await client.call('language.plan', { sentence, previous: latest.get(client)?.meant });
+  latest.set(client, { typed: sentence, meant: (plan.kind === 'plan' ? plan.sentence : undefined) ?? sentence });
+  if (plan.kind !== 'plan')
+    return { kind: 'unclear', message: plan.message, choices: plan.kind === 'choices' ? plan.choices : [] };
+  const steps = plan.steps.map((step, index) => {
+    const [, label = step.kind, detail] = /^(\S+)\s*(.*)$/s.exec(stepWords(step)) ?? [];
+    return { id: String(index), label, detail, needs: index === 0 ? [] : [String(index - 1)] };
+  });
+  return {
+    kind: 'plan',
+    id: plan.id,
+    summary: plan.summary,
+    changes: plan.needsConfirmation,
+    graph: { kind: 'graph', title: 'Plan', steps },
+  };
+}
+
+export async function runSentence({ client, context }: Session, typed: string, confirm: string): Promise<Outcome> {
+  const last = latest.get(client);
+  const sentence = last?.typed === typed ? last.meant : typed;
+  const plan = await client.call('language.plan', { sentence });
+  if (plan.kind !== 'plan' || plan.id !== confirm)
+    throw new Fault(errors['RN-UI-002'], 'the plan has changed', { next: 'Plan the sentence again.' });
+  if (plan.needsConfirmation) context.output.note(printable(`From the page: ${plan.summary}`));
+  const { answer, rows, request } = await client.call('language.run', { sentence, confirm }, { timeoutMs: 0 });
+  const columns = [...new Set(rows.flatMap((row) => Object.keys(row)))];
+  const cells = rows.map((row) => ({ cells: columns.map((column) => row[column] ?? null) }));
+  const table =
+    rows.length === 0 ? undefined : ({ kind: 'table', title: 'Result', columns, rows: cells, empty: '' } as const);
+  if (request === null) return { message: answer, table };
+  // The request is signed only if it matches the plan's own step and targets.
+  const [act, ...later] = stepsOf(plan.steps, 'act');
+  const first = plan.steps.find(({ kind }) => kind === 'call' || kind === 'act');
+  const origin =
+    first?.kind === 'call'
+      ? first
+      : { method: 'act', input: { action: act?.action, words: act?.words, on: plan.targets } };
+  const progress = await signAndWait({ ...client, originOf: () => origin }, request, context);
+  return {
+    message: `${answer} ${progress}${later.length === 0 ? '' : ' Later steps will ask under Approvals.'}`,
+    table,
+  };
+}

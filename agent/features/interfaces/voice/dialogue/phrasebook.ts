@@ -1,0 +1,272 @@
+/** What one user can say on one mesh: builds the recogniser's grammars, and turns a transcript into requests. */
+import type { SpeechGrammar } from '#agent/features/interfaces/language/contract.ts';
+import { accepts, type Grammar, listsIn, nextWords, plainWords, wordsOf } from '../common/grammar.ts';
+import type { UserSettings } from '../common/settings.ts';
+import {
+  ALL_NODES,
+  COMMAND_NAMES,
+  type CommandName,
+  COMMANDS,
+  type Group,
+  phrasesOf,
+  type Request,
+  WORDS,
+} from './command-table.ts';
+import { DECOYS } from './decoys.ts';
+import { spokenForms, withNamesBySound } from './node-names.ts';
+
+export type Reaction = 'yes' | 'no' | 1 | 2 | 3;
+
+const HESITATIONS = /\b(?:u+[mh]+|erm?|e+h+m*|please|por favor)\b/g;
+const INTERRUPTIONS: readonly CommandName[] = ['stop', 'repeat', 'slower', 'faster'];
+const POLITE = 'please | (can | could | would) you [please]';
+
+export class Phrasebook {
+  readonly #settings: UserSettings;
+  readonly #words: (typeof WORDS)['en'];
+  readonly #forms: ReadonlyMap<string, readonly string[]>;
+  /** The sentences of `robonet do`, which are English. */
+  readonly sentences: Grammar;
+  readonly menu: NonNullable<SpeechGrammar['menu']>;
+  /** The templates of `sentences` that change something. */
+  readonly #orders: readonly string[];
+  /** For decoding in free word order. Undefined in languages without sentences. */
+  readonly #freeWords: readonly string[] | undefined;
+
+  constructor(settings: UserSettings, nodes: readonly string[], sentences: SpeechGrammar) {
+    this.#settings = settings;
+    this.#words = WORDS[settings.language];
+    const { all, yes, no, numbers, articles } = this.#words;
+    const reserved = [...this.#phrases(COMMAND_NAMES), ...all, ...yes, ...no, ...numbers, ...articles, 'node'];
+    this.#forms = spokenForms(nodes, new Set(reserved.join(' ').split(' ')));
+    const entries = Object.entries({ ...sentences.lists, node: [...this.#forms.keys()] });
+    const lists = Object.fromEntries(
+      entries
+        .map(
+          ([name, phrases]) => [name, [...new Set(phrases.map(plainWords))].filter((phrase) => phrase !== '')] as const,
+        )
+        .filter(([name, phrases]) => /^[a-z0-9]+$/.test(name) && phrases.length > 0),
+    );
+    const templates = (settings.language === 'en' ? sentences.templates : [])
+      .map(({ template, changes }) => ({ template: template.replaceAll(/[^a-z0-9' ()[\]{}|]/g, ' '), changes }))
+      .filter(({ template }) => listsIn(template).every((name) => name in lists));
+    this.sentences = { templates: templates.map(({ template }) => template), lists };
+    this.#orders = templates.filter(({ changes }) => changes).map(({ template }) => template);
+    const { words } = DECOYS[settings.language];
+    this.#freeWords =
+      templates.length === 0 ? undefined : [...new Set([...(sentences.words ?? []), ...words.split(/\s+/)])];
+    this.menu = settings.language === 'en' ? (sentences.menu ?? []) : [];
+  }
+
+  /** Every request. A node may come before or after its command, and the small words may be left out. */
+  #requestGrammar(): Grammar {
+    const { show, articles, prepositions, all, allExplicitly } = this.#words;
+    const either = (phrases: readonly string[]): string => phrases.join(' | ');
+    const inGroup = (...groups: readonly Group[]): string =>
+      either(this.#phrases(COMMAND_NAMES.filter((name) => groups.includes(COMMANDS[name].group))));
+    const node = this.#forms.size > 0 ? ['{node}'] : [];
+    const target = either([...node, ...all]);
+    const changed = `[${either(prepositions)}] [${either(articles)}] (${either([...node, ...allExplicitly])})`;
+    const { negations, strays, talk } = DECOYS[this.#settings.language];
+    const lead = `[${either(show)}] [${either(articles)}]`;
+    return {
+      lists: this.sentences.lists,
+      templates: [
+        `${lead} (${inGroup('query', 'mesh')}) [[${either(prepositions)}] (${target})]`,
+        `(${target}) [${inGroup('query')} | ${this.#phrases(['status'])[0]}]`,
+        `(${inGroup('change')}) [${changed}]`,
+        ...node.map((name) => `${name} (${inGroup('change')})`),
+        `(${negations}) (${either([inGroup('change'), ...(this.#orders.length > 0 ? ['restart', 'stop', 'update', 'run'] : [])])}) [${changed} | it | anything]`,
+        ...(this.#orders.length > 0
+          ? [`(${negations} | ${strays} | ${POLITE}) (${either(this.#orders)}) [please]`]
+          : []),
+        ...talk,
+        inGroup('approval', 'setting', 'control'),
+        ...this.#settings.phrases.flatMap(({ phrase }) => plainWords(phrase) || []),
+        ...this.sentences.templates,
+      ],
+    };
+  }
+
+  /** After push-to-talk, the wake phrase is optional. */
+  directGrammar(): Grammar {
+    const { templates, lists } = this.#requestGrammar();
+    return { templates: [`[${this.#words.wake}] (${templates.join(' | ')})`], lists, words: this.#freeWords };
+  }
+
+  /** `followUps` need no wake phrase. */
+  wakeGrammar(followUps: readonly CommandName[] = []): Grammar {
+    return {
+      ...this.#requestGrammar(),
+      prefix: this.#words.wake,
+      unprefixed: this.#phrases(followUps),
+      words: this.#freeWords,
+    };
+  }
+
+  choiceGrammar(): Grammar {
+    const { templates, lists } = this.#requestGrammar();
+    return { templates: [...templates, ...this.#reactions()], lists };
+  }
+
+  interruptionGrammar(isChoosing: boolean, hasMore: boolean): Grammar {
+    return {
+      templates: [
+        ...this.#phrases(hasMore ? [...INTERRUPTIONS, 'more'] : INTERRUPTIONS),
+        ...(isChoosing ? this.#reactions() : this.#words.no),
+      ],
+      lists: {},
+    };
+  }
+
+  /** Has every challenge word, so that a recording of another challenge is heard as what it is. */
+  challengeGrammar(): Grammar {
+    const { challenge, yes, no } = this.#words;
+    return {
+      templates: ['{word} [{word}] [{word}] [{word}]', ...yes, ...no, ...this.#phrases(['stop', 'repeat', 'slower'])],
+      lists: { word: challenge },
+    };
+  }
+
+  /** The rest of a transcript that begins with the wake phrase. */
+  afterWakePhrase(text: string): string | undefined {
+    return this.#words.wakePattern.test(text) ? text.replace(this.#words.wakePattern, '') : undefined;
+  }
+
+  reactionIn(text: string): Reaction | undefined {
+    const said = cleaned(text);
+    const { yes, no, numbers } = this.#words;
+    if (yes.includes(said)) return 'yes';
+    return no.includes(said)
+      ? 'no'
+      : ([1, 2, 3] as const).find((number) => said === numbers[number - 1] || said === String(number));
+  }
+
+  /** The nodes meant, if the text is only a node's name. */
+  nodesIn(text: string): readonly string[] {
+    const { nodes, rest, form } = this.#splitNode(cleaned(this.#bySound(text)));
+    return rest === '' && this.#isExplicit(form, nodes) ? nodes : [];
+  }
+
+  /** "Everything" and "all" are too short, and too common, to stand for every node in a change. */
+  #isExplicit(form: string | undefined, nodes: readonly string[]): boolean {
+    return !nodes.includes(ALL_NODES) || this.#words.allExplicitly.includes(form ?? '');
+  }
+
+  /** Whether the text is in the grammar only to give other speech somewhere to go. */
+  isDecoy(text: string): boolean {
+    const { strays, talk } = DECOYS[this.#settings.language];
+    const templates = [...talk, ...(this.#orders.length > 0 ? [`(${strays}) (${this.#orders.join(' | ')})`] : [])];
+    // "Who shut down the nas" is a question of its own.
+    return (
+      accepts({ templates, lists: this.sentences.lists }, cleaned(text)) && !accepts(this.sentences, cleaned(text))
+    );
+  }
+
+  isPersonalPhrase(text: string): boolean {
+    return this.#settings.phrases.some(({ phrase }) => cleaned(phrase) === cleaned(text));
+  }
+
+  isOrder(request: Request): boolean {
+    if (request.command !== 'sentence')
+      return (
+        COMMANDS[request.command].group === 'change' || ['acknowledge', 'approve', 'deny'].includes(request.command)
+      );
+    const said = cleaned(request.text).replace(/^(can|could|would) you /, '');
+    const orders = { templates: this.#orders, lists: this.sentences.lists };
+    const verbs = [
+      ...nextWords(orders, []),
+      ...this.#phrases(COMMAND_NAMES.filter((name) => COMMANDS[name].group === 'change')),
+    ];
+    return (
+      accepts(orders, said) ||
+      (!accepts(this.sentences, said) &&
+        verbs.some((verb) => !this.#forms.has(verb) && `${said} `.startsWith(`${verb} `)))
+    );
+  }
+
+  #bySound(text: string): string {
+    const { lists } = this.sentences;
+    const known = new Set([
+      ...wordsOf({ templates: this.#requestGrammar().templates, lists: {} }),
+      ...(this.#freeWords ?? []),
+    ]);
+    return withNamesBySound(text, wordsOf({ templates: [], lists }), (word) => known.has(word));
+  }
+
+  /** One request for each node that the text may mean. */
+  requestsIn(transcript: string): Request[] {
+    const text =
+      this.#settings.phrases.find(({ phrase }) => cleaned(phrase) === cleaned(transcript))?.meaning ??
+      this.#bySound(transcript);
+    const said = cleaned(text);
+    if (said === '' || this.isDecoy(said)) return [];
+    const whole = this.#commandOf(said);
+    if (whole !== undefined) return [{ command: whole }];
+    const { nodes, rest, form } = this.#splitNode(said);
+    const command = rest === '' ? 'status' : this.#commandOf(rest);
+    if (command === 'status' || command === 'alerts')
+      return nodes.map((node) => (node === ALL_NODES ? { command } : { command: 'health', node }));
+    if (command !== undefined && COMMANDS[command].group === 'change' && !this.#isExplicit(form, nodes))
+      return [{ command }];
+    if (command !== undefined && COMMANDS[command].sentence !== undefined)
+      return nodes.map((node) => ({ command, node }));
+    // Only text from the grammar is rewritten. Free text keeps its punctuation and goes to the sentence parser as it is.
+    return (
+      this.#sentencesFor(form === undefined || text !== said ? undefined : said) ?? [{ command: 'sentence', text }]
+    );
+  }
+
+  /** Replaces each spoken form by its node's name. The first ambiguous one gives the alternatives. */
+  #sentencesFor(said: string | undefined): Request[] | undefined {
+    if (said === undefined) return undefined;
+    const pattern = anyOf([...this.#forms.keys()]);
+    const ambiguous = said.match(pattern)?.find((form) => (this.#forms.get(form)?.length ?? 0) > 1);
+    return (this.#forms.get(ambiguous ?? '') ?? ['']).map((choice) => ({
+      command: 'sentence',
+      text: said.replaceAll(pattern, (form) => (form === ambiguous ? choice : (this.#forms.get(form)?.[0] ?? form))),
+    }));
+  }
+
+  #splitNode(said: string): { readonly nodes: readonly string[]; readonly rest: string; readonly form?: string } {
+    const [form] = said.match(anyOf([...this.#forms.keys(), ...this.#words.all])) ?? [];
+    if (form === undefined) return { nodes: [], rest: said };
+    const rest = said.replace(
+      new RegExp(
+        `(?:\\b(?:${this.#words.prepositions.join('|')}) )?(?:\\b(?:${this.#words.articles.join('|')}) )?\\b${form}\\b`,
+      ),
+      '',
+    );
+    return { nodes: this.#forms.get(form) ?? [ALL_NODES], rest: cleaned(rest), form };
+  }
+
+  #commandOf(said: string): CommandName | undefined {
+    const { show, articles } = this.#words;
+    const bare = said.replace(
+      new RegExp(`^(?:(?:${show.toReversed().join('|')}) )?(?:(?:${articles.join('|')}) )?`),
+      '',
+    );
+    return COMMAND_NAMES.find((name) => {
+      const phrases = this.#phrases([name]);
+      return phrases.includes(said) || (['query', 'mesh'].includes(COMMANDS[name].group) && phrases.includes(bare));
+    });
+  }
+
+  #phrases(names: readonly CommandName[]): string[] {
+    return names.flatMap((name) => phrasesOf(name, this.#settings.language).map(plainWords));
+  }
+
+  #reactions(): string[] {
+    return [...this.#words.yes, ...this.#words.no, ...this.#words.numbers];
+  }
+}
+
+/** Without hesitations, courtesy and repeated words. */
+export function cleaned(text: string): string {
+  return plainWords(plainWords(text).replaceAll(HESITATIONS, '')).replaceAll(/\b([a-z]+)(?: \1\b)+/g, '$1');
+}
+
+/** Prefers the longest phrase. */
+function anyOf(phrases: readonly string[]): RegExp {
+  return new RegExp(`\\b(?:${phrases.toSorted((a, b) => b.length - a.length).join('|') || '(?!)'})\\b`, 'g');
+}

@@ -1,0 +1,235 @@
+/** Checks the whole file and shows the difference, then applies the settings, packages, files, services, apps, workflows and removals, in this order. */
+import { dirname, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { type Deployment, planApp } from '#agent/features/deploy/apps/deployment.ts';
+import { deployable, readApp } from '#agent/features/deploy/apps/load.ts';
+import { invalid, loadCatalog } from '#agent/features/cluster/config/catalog.ts';
+import { previewChange, resultLines, submitChange } from '#agent/features/cluster/config/submit-change.ts';
+import { pullImages } from '#agent/features/deploy/images/pull-progress.ts';
+import { readEnvFiles } from '#agent/features/deploy/services/env-file.ts';
+import { awaitRollout, reportRollout, viewOf } from '#agent/features/deploy/services/rollout-progress.ts';
+import { stopAndWait } from '#agent/features/deploy/services/stop-service.ts';
+import type { Feature } from '#agent/platform/feature.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { formatProblems } from '#core/node/user-files/problem.ts';
+import { printable } from '#core/terminal/table.ts';
+import { errors } from '#agent/features/cluster/config/errors.ts';
+import { APPLY_LIMITS as LIMITS } from './limits.ts';
+import { planMachines, provideMachines } from './machines.ts';
+import { type MeshFile, readMeshFile } from './mesh-file.ts';
+import { planWorkflows, readWorkflows } from './workflows.ts';
+
+const GOSSIP_POLL_MS = 300;
+const WORKFLOW_VERBS = { created: 'save', updated: 'save a new version', removed: 'remove' };
+
+export async function apply(
+  invocation: Invocation,
+  context: VerbContext,
+  features: readonly Feature[],
+): Promise<number | undefined> {
+  const { output, signal } = context;
+  const path = invocation.argument(0) ?? '';
+  const [file, folder, reason] = [await load(path, features), resolve(dirname(path)), invocation.text('reason')];
+  const apps = [...file.apps].map(([name, { file: files, profiles, env_file: envFiles }]) =>
+    deployable(
+      readApp({ workingDirectory: folder, files, environment: context.env, name, profiles, envFiles }),
+      context,
+    ),
+  );
+  const workflowFiles = readWorkflows(file.workflows?.map((each) => resolve(folder, each)) ?? [], context);
+  const client = clientFor(invocation);
+  const prune = invocation.flag('prune');
+  // First, because an offline node may also fail the later checks.
+  const machines = await planMachines(client, file, folder, context);
+  for (const line of machines.unchecked) output.complain(`Packages and files are left as they are on ${line}`);
+  const settings = await previewChange(invocation, context, { edits: file.edits, prune });
+  const changesSettings = settings.version !== undefined;
+  const installs = machines.plans.some(({ packages }) => packages.length > 0);
+  /** Labels and packages decide which nodes can run what. */
+  const changesNodes = changesSettings || installs;
+  const running = await client.call('services.list', {}, { signal });
+  const removed = prune ? running.filter(({ name }) => !file.services.has(name) && !file.apps.has(name)) : [];
+  const removals = removed.map(({ name }) => name);
+  const deployments = [];
+  const unchanged: string[] = [];
+  for (const [name, { spec, envFiles }] of file.services) {
+    const containers =
+      spec.containers && (await pullImages(client, spec.containers, context, { dryRun: invocation.flag('dryRun') }));
+    const wanted = {
+      ...spec,
+      containers,
+      env: { ...readEnvFiles(envFiles.map((each) => resolve(folder, each))), ...spec.env },
+    };
+    const current = running.find((service) => service.name === name);
+    const request = {
+      name,
+      spec: { ...wanted, generation: current?.spec.generation },
+      ifRevision: current?.revision ?? 0,
+      reason,
+    };
+    // A removal may free its port.
+    const displaced = removed
+      .filter((other) => spec.port !== undefined && other.spec.port === spec.port)
+      .map((other) => other.name);
+    const skipPlacement = changesNodes || displaced.length > 0;
+    const { change, diff } = await client.call(
+      'services.apply',
+      { ...request, dryRun: true, skipPlacement },
+      { signal },
+    );
+    if (change === 'unchanged') unchanged.push(name);
+    else deployments.push({ request, change, diff, displaced });
+  }
+  const appPlans = new Map<string, Deployment | undefined>();
+  for (const app of apps) {
+    const plan = await planApp(client, app, { reason }, context).catch((error: unknown) => {
+      if (!changesNodes || !isFault(error, 'RN-TASK-001')) throw error;
+      return undefined;
+    });
+    appPlans.set(app.name, plan);
+  }
+  const workflows =
+    file.workflows === undefined
+      ? []
+      : await planWorkflows(client, workflowFiles, { prune, checksLater: changesNodes }, context);
+  const changes = [
+    ...settings.lines,
+    ...machines.plans.flatMap(({ node, lines }) => lines.map((line) => printable(`node ${node.name}: ${line}`))),
+    ...deployments.flatMap(({ request, diff }) => diff.map((line) => printable(`service ${request.name}: ${line}`))),
+    ...[...appPlans].flatMap(([name, plan]) =>
+      plan === undefined ? [`app ${name}: deploy if a node can run it after these changes`] : linesOf(plan),
+    ),
+    ...workflows.map(({ name, change }) => printable(`workflow ${name}: ${WORKFLOW_VERBS[change]}`)),
+    ...removals.map((name) => `service ${name}: stop and remove`),
+  ];
+  if (invocation.flag('dryRun'))
+    return sayWould(context, ...(changes.length === 0 ? ['change nothing'] : changes.map((line) => `apply ${line}`)));
+  output.line(
+    ...(changes.length === 0
+      ? [machines.unchecked.length === 0 ? 'The mesh matches the file.' : 'The rest of the mesh matches the file.']
+      : changes),
+  );
+  if (changes.length > 0 && !invocation.flag('yes')) await confirm(signal);
+
+  if (changesSettings)
+    output.line(
+      ...resultLines(
+        await submitChange(invocation, context, { edits: file.edits, prune, ifVersion: settings.version }),
+      ),
+    );
+  await provideMachines(client, machines.plans, reason, context);
+  const patiently = <Result>(what: string, work: () => Promise<Result>): Promise<Result> =>
+    untilNodesFit(what, work, changesNodes ? LIMITS.gossipMsMax : 0, signal);
+  let exit: number = machines.unchecked.length === 0 ? EXIT.ok : EXIT.partlyFailed;
+  const pending = new Set(removals);
+  const remove = async (name: string): Promise<void> => {
+    if (!pending.delete(name)) return;
+    const unconfirmed = await stopAndWait(client, name, context);
+    output.line(
+      printable(
+        `Removed ${name}.${unconfirmed.length === 0 ? '' : ` It stops on ${unconfirmed.join(', ')} after a reconnection.`}`,
+      ),
+    );
+  };
+  for (const { request, displaced } of deployments) {
+    for (const name of displaced) await remove(name);
+    const { request: approval, version } = await patiently(`service ${request.name}`, () =>
+      client.call('services.apply', request, { signal }),
+    );
+    await approved(client, { request: approval, value: null }, context);
+    exit = Math.max(exit, reportRollout(await awaitRollout(client, request.name, version, context), version, context));
+  }
+  const deployedApps: string[] = [];
+  for (const app of apps) {
+    // A node that got Podman must also get the app's private values.
+    const plan =
+      (installs ? undefined : appPlans.get(app.name)) ??
+      (await patiently(`app ${app.name}`, () => planApp(client, app, { reason }, context)));
+    const unseen = linesOf(plan).filter((line) => !changes.includes(line));
+    changes.push(...unseen);
+    if (unseen.length > 0) output.line(...unseen);
+    if (unseen.length > 0 && !invocation.flag('yes')) await confirm(signal);
+    (linesOf(plan).length === 0 ? unchanged : deployedApps).push(app.name);
+    if (linesOf(plan).length === 0) continue;
+    const version = await plan.submit();
+    exit = Math.max(exit, reportRollout(await awaitRollout(client, app.name, version, context), version, context));
+  }
+  for (const { name, submit } of workflows) await patiently(`workflow ${name}`, submit);
+  for (const name of unchanged) {
+    const view = await viewOf(client, name, context);
+    if (view.state === 'degraded') exit = Math.max(exit, reportRollout(view, view.version, context));
+  }
+  for (const name of removals) await remove(name);
+  output.document('apply', {
+    changes,
+    configVersion: settings.version ?? null,
+    services: [
+      ...deployments.map(({ request, change }) => ({ name: request.name, change })),
+      ...deployedApps.map((name) => ({
+        name,
+        change: running.some((each) => each.name === name) ? 'updated' : 'created',
+      })),
+      ...removals.map((name) => ({ name, change: 'removed' })),
+    ],
+    workflows: workflows.map(({ name, change }) => ({ name, change })),
+    unchecked: machines.unchecked,
+  });
+  return exit;
+}
+
+async function load(path: string, features: readonly Feature[]): Promise<MeshFile> {
+  const source = readTextFile(path, LIMITS.fileBytesMax);
+  if (source.kind === 'problem') throw invalid(`cannot read ${path}: ${source.why}`, 'Check the path.');
+  const file = readMeshFile(source.text, await loadCatalog(features));
+  if ('problems' in file)
+    throw new Fault(errors['RN-CONFIG-001'], formatProblems(path, file.problems), {
+      next: 'Correct the file and apply it again.',
+    });
+  const twice = [...file.apps.keys()].find((name) => file.services.has(name));
+  if (twice !== undefined) throw invalid(`${twice} is both a service and an app in ${path}`, 'Rename one of them.');
+  if (
+    file.edits.length +
+      file.services.size +
+      file.apps.size +
+      file.packages.length +
+      file.files.length +
+      (file.workflows?.length ?? 0) ===
+    0
+  )
+    throw invalid(`${path} has no settings or services`, 'See `robonet apply --help` for its sections.');
+  return file;
+}
+
+function linesOf({ name, changes, privileges }: Deployment): readonly string[] {
+  return [...changes, ...(privileges === null ? [] : [printable(`approve ${privileges}`)])].map(
+    (line) => `app ${name}: ${line}`,
+  );
+}
+
+async function untilNodesFit<Result>(
+  what: string,
+  work: () => Promise<Result>,
+  patienceMs: number,
+  signal: AbortSignal,
+): Promise<Result> {
+  for (const deadline = performance.now() + patienceMs; ; await sleep(GOSSIP_POLL_MS, undefined, { signal })) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!isFault(error) || !['RN-TASK-001', 'RN-WORKFLOW-001'].includes(error.code)) throw error;
+      if (performance.now() < deadline) continue;
+      if (error.code !== 'RN-TASK-001') throw error;
+      throw new Fault('RN-TASK-001', error.message, {
+        effect: `The changes before ${what} were applied; it and the later ones were not.`,
+      });
+    }
+  }
+}

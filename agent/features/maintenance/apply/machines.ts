@@ -1,0 +1,199 @@
+/** Plans and provides the packages and files of an apply file, node by node. */
+import { hash, randomBytes } from 'node:crypto';
+import { readFile, stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AgentClient } from '#agent/api/client.ts';
+import { modeText } from '#agent/features/work/actions/bundle.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { invalid } from '#agent/features/cluster/config/catalog.ts';
+import { unusable } from '#agent/features/work/files/command-support.ts';
+import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/support.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { findMember, membersOf, select } from '#agent/platform/peers/selection.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { APPLY_LIMITS as LIMITS } from './limits.ts';
+import type { MachineSections, Selection } from './machine-sections.ts';
+import type { Manifest } from './machine-state.ts';
+import type { MeshFile } from './mesh-file.ts';
+
+const SKILLS: Readonly<Record<string, string>> = { podman: CONTAINERS_SKILL, 'btrfs-progs': REPLICATION_SKILL };
+
+type Wanted = Omit<Manifest, 'salt'>;
+
+export interface MachinePlan extends Wanted {
+  readonly node: NodeView;
+  readonly lines: readonly string[];
+}
+
+export interface MachinePlans {
+  /** Only nodes that differ. */
+  readonly plans: readonly MachinePlan[];
+  /** Nodes that could not be compared, with the reason. */
+  readonly unchecked: readonly string[];
+}
+
+const verbOf = (exists: boolean | undefined): string =>
+  exists === undefined ? 'write' : exists ? 'replace' : 'create';
+
+/** `folder` is that of the apply file. Changes nothing. */
+export async function planMachines(
+  client: AgentClient,
+  file: MeshFile,
+  folder: string,
+  { signal }: VerbContext,
+): Promise<MachinePlans> {
+  if (file.packages.length + file.files.length === 0) return { plans: [], unchecked: [] };
+  const status = await client.call('status', {}, { signal });
+  const nodes = withLabels(membersOf(status), file.edits);
+  const selected = ({ on, needs }: Selection): readonly NodeView[] =>
+    select({ ...status, nodes }, { on, needs: [needs].flat().join(',') }).filter(
+      ({ capabilities, access }) => on.length > 0 || (capabilities?.sleeps !== true && access?.rights.host !== false),
+    );
+  const packages = file.packages.map((entry) => ({
+    nodes: selected(entry),
+    names: entry.install.flatMap((name) => (name === 'podman' ? PODMAN_PACKAGES : name)),
+  }));
+  const files = await Promise.all(
+    file.files.map(async (entry) => ({ nodes: selected(entry), file: await load(entry, folder) })),
+  );
+  const unchecked: string[] = [];
+  const plan = async (node: NodeView): Promise<MachinePlan[]> => {
+    const wanted: Wanted = {
+      packages: [...new Set(packages.flatMap((entry) => (entry.nodes.includes(node) ? entry.names : [])))],
+      files: files.flatMap((entry) => (entry.nodes.includes(node) ? [entry.file] : [])),
+    };
+    if (wanted.packages.length + wanted.files.length === 0) return [];
+    checkWanted(node, wanted);
+    if (!node.self && node.liveness !== 'up') return (unchecked.push(`${node.name}: ${offlineText(node, nodes)}`), []);
+    const input = {
+      node: node.aid,
+      packages: wanted.packages,
+      files: wanted.files.map(({ path, digest, mode, owner }) => ({ path, digest, mode, owner })),
+    };
+    const difference = await client
+      .call('apply.compare', input, { signal, timeoutMs: LIMITS.compareMsMax + 5 * SECOND })
+      .catch((error: unknown) => {
+        if (!isFault(error) || signal.aborted) throw error;
+        unchecked.push(`${node.name}: ${error.message}`);
+        return undefined;
+      });
+    if (difference === undefined) return [];
+    if (difference.obstacles.length > 0)
+      throw invalid(printable(`${node.name}: ${difference.obstacles.join('; ')}`), 'Correct the path under `files`.');
+    const missing = wanted.packages.filter((name) => difference.missing.includes(name));
+    const changed = wanted.files.filter(({ path }) => difference.files.some((each) => each.path === path));
+    const lines = [
+      ...(missing.length === 0 ? [] : [`install ${missing.join(', ')}`]),
+      ...changed.map(({ path }) => `${verbOf(difference.files.find((each) => each.path === path)?.exists)} ${path}`),
+      ...new Set(changed.flatMap(({ restart }) => restart.map((unit) => `restart ${unit}`))),
+    ];
+    return lines.length === 0 ? [] : [{ node, packages: missing, files: changed, lines }];
+  };
+  const plans = (await Promise.all(nodes.map(plan))).flat();
+  return {
+    plans: plans.sort((a, b) => a.node.name.localeCompare(b.node.name)),
+    unchecked: unchecked.sort().map((line) => printable(line)),
+  };
+}
+
+/** One approval for each node, which receives only its own files. Throws at the first failure. */
+export async function provideMachines(
+  client: AgentClient,
+  plans: readonly MachinePlan[],
+  reason: string | undefined,
+  context: VerbContext,
+): Promise<void> {
+  const { output, signal } = context;
+  for (const { node, packages, files, lines } of plans) {
+    const bytes = Buffer.from(
+      JSON.stringify({ salt: randomBytes(16).toString('hex'), packages, files } satisfies Manifest),
+    );
+    const digest = hash('sha256', bytes);
+    await client.call(
+      'files.upload',
+      { node: node.aid, digest, size: bytes.length, offset: 0 },
+      { signal, body: Readable.from([bytes]) },
+    );
+    const input = { what: lines.join('; ').replace(/(?<=^.{400}).+/s, '…'), manifest: digest };
+    const { request } = await client.call('approvals.request', {
+      name: 'apply.provide',
+      input,
+      nodes: [node.aid],
+      reason,
+    });
+    await approved(client, { request, value: null }, context);
+    output.line(printable(`Packages and files of ${node.name} are in place.`));
+  }
+  const lacksSkill = (nodes: readonly NodeView[]): boolean =>
+    plans.some(({ node, packages }) => {
+      const skills = nodes.find(({ aid }) => aid === node.aid)?.capabilities?.skills ?? [];
+      return Object.entries(SKILLS).some(([name, skill]) => packages.includes(name) && !skills.includes(skill));
+    });
+  if (!lacksSkill([])) return;
+  output.note('Waiting for the nodes to announce Podman and btrfs; this takes up to a minute.');
+  const deadline = performance.now() + LIMITS.skillsMsMax;
+  while (lacksSkill(membersOf(await client.call('status', {}, { signal }))) && performance.now() < deadline)
+    await sleep(SECOND, undefined, { signal });
+}
+
+async function load(
+  { path, source, content = '', mode, owner, restart }: MachineSections['files'][number],
+  folder: string,
+): Promise<Manifest['files'][number]> {
+  let [bytes, newMode] = [Buffer.from(content), '0644'];
+  if (source !== undefined) {
+    const stats = await stat(resolve(folder, source)).catch(unusable);
+    if (!stats.isFile() || stats.size > LIMITS.contentBytesMax)
+      throw invalid(
+        printable(`${source} is not a file of at most ${formatBytes(LIMITS.contentBytesMax)}`),
+        'Copy it with `robonet file put`.',
+      );
+    [bytes, newMode] = [await readFile(resolve(folder, source)).catch(unusable), modeText(stats.mode)];
+  }
+  return { path, digest: hash('sha256', bytes), mode, owner, restart, newMode, content: bytes.toString('base64') };
+}
+
+function checkWanted({ name }: NodeView, { packages, files }: Wanted): void {
+  const twice = files.find(({ path }, index) => files.findIndex((other) => other.path === path) < index);
+  if (twice !== undefined)
+    throw invalid(printable(`two entries of ${twice.path} apply to ${name}`), 'Narrow one with `on` or `needs`.');
+  const bytes = files.reduce((sum, { content }) => sum + Buffer.byteLength(content, 'base64'), 0);
+  if (packages.length <= LIMITS.packagesMax && files.length <= LIMITS.filesMax && bytes <= LIMITS.contentBytesMax)
+    return;
+  const limits = `${String(LIMITS.packagesMax)} packages, or ${String(LIMITS.filesMax)} files of ${formatBytes(LIMITS.contentBytesMax)} together`;
+  throw invalid(printable(`${name} would get more than ${limits}`), 'Split the apply file, or use `robonet file put`.');
+}
+
+/** The members as they will be once the file's labels are set. */
+function withLabels(nodes: readonly NodeView[], edits: MeshFile['edits']): readonly NodeView[] {
+  return nodes.map((node) => {
+    if (node.capabilities === null) return node;
+    let { skills } = node.capabilities;
+    for (const { key, value, node: name } of edits) {
+      if (name === undefined || !key.startsWith('labels.') || findMember(nodes, name) !== node) continue;
+      const prefix = `${key.slice('labels.'.length)}=`;
+      skills = [
+        ...skills.filter((skill) => !skill.startsWith(prefix)),
+        ...(typeof value === 'object' ? [] : [prefix + String(value as string)]),
+      ];
+    }
+    return { ...node, capabilities: { ...node.capabilities, skills } };
+  });
+}
+
+/** A machine that joins under the name of a member gets a suffix. */
+function offlineText({ name, joinedAt }: NodeView, nodes: readonly NodeView[]): string {
+  const namesake = nodes.find(
+    (other) => other.name.startsWith(`${name}-`) && other.liveness === 'up' && (other.joinedAt ?? 0) > (joinedAt ?? 0),
+  );
+  if (namesake === undefined) return 'it is offline';
+  return `it is offline; if ${namesake.name} replaces it, run \`robonet node close ${name} --replaced-by ${namesake.name}\``;
+}

@@ -1,0 +1,168 @@
+/** Compares this node's packages and files with an apply file's, and provides them after approval. */
+import { hash, randomBytes } from 'node:crypto';
+import { readFile, stat } from 'node:fs/promises';
+import { text } from 'node:stream/consumers';
+import * as z from 'zod';
+import { PLACING_FUNCTIONS } from '#agent/features/work/actions/placing.ts';
+import type { Platform, Service } from '#agent/platform/feature.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { APPLY_LIMITS as LIMITS } from './limits.ts';
+import {
+  type MachineDifference,
+  type MachineState,
+  type Manifest,
+  manifestSchema,
+  type WantedFile,
+} from './machine-state.ts';
+
+const MEMORY_BYTES = 1024 * 1024 * 1024;
+
+/** Prints the installed packages and those that they provide. */
+const LIST_PACKAGES = `command -v apt-get >/dev/null || { echo 'it has no apt' >&2; exit 1; }
+dpkg-query -W -f '\${db:Status-Status} \${Package}, \${Provides}\\n' | sed -n 's/^installed //p'`;
+
+/** dpkg first finishes an installation that was interrupted. A package list that cannot be refreshed may still do. needrestart would restart the agent. */
+const INSTALL = `export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C.UTF-8; exec >/dev/null </dev/null
+dpkg --force-confdef --force-confold --configure -a
+apt-get -q update 2>&1
+apt-get -q -y -o DPkg::Lock::Timeout=600 -o APT::Cmd::Pattern-Only=true -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold install --no-remove -- "$@"`;
+
+/** Prints one line for each path: `absent`, `is DIGEST MODE USER UID GROUP GID`, or why it cannot be written. */
+const DESCRIBE = `${PLACING_FUNCTIONS}
+for each; do (
+  test -e "\${each%/*}/" || { echo absent; exit; }
+  enter "$each"; expect_file
+  test -e "$place" || { echo absent; exit; }
+  echo "is $(sha256sum <"$place" | cut -c1-64) $(stat -c '%04a %U %u %G %g' -- "$place")"
+) || test $? = 3 || echo "$each cannot be read"; done`;
+
+/** PATH DIGEST NEW_MODE MODE OWNER, and the content as input. */
+const WRITE = `${PLACING_FUNCTIONS}
+umask 022; mkdir -p -- "\${1%/*}/" || exit 4
+enter "$1"; expect_file
+forced_rights=$4 forced_owner=$5
+install_file "$2" "$3" replace cat`;
+
+/** A written file may be a unit. */
+const RESTART =
+  'systemctl daemon-reload && systemctl restart -- "$@" 2>/dev/null || { echo "it failed; see robonet logs --unit $1"; exit 1; }';
+
+export function start(platform: Platform): Service<'apply'> {
+  const { authority, workloads, state } = platform;
+  /**
+   * The paths that were written, and whose units were restarted. Any other counts as different, so an interrupted run is repeated,
+   * and no member can test guesses about the content of other files.
+   */
+  const record = state.file({ name: 'written.json', isCache: true });
+  const written = new Set(record.readJson((json) => z.array(z.string()).parse(json)).value);
+
+  const asRoot = async (
+    name: string,
+    script: string,
+    words: readonly string[],
+    timeoutMs: number,
+    input?: Uint8Array,
+  ): Promise<string> => {
+    const run = (await workloads.launcher())({
+      kind: 'action',
+      name,
+      id: randomBytes(16).toString('hex'),
+      command: ['/bin/sh', '-c', script, 'sh', ...words],
+      environment: {},
+      timeoutMs,
+      memoryBytes: MEMORY_BYTES,
+      grant: { user: 'root' },
+      hasInput: input !== undefined,
+    });
+    run.stdin?.end(input);
+    const [code, output, errors] = await Promise.all([run.exited, text(run.stdout), text(run.stderr)]);
+    if (code === 0) return output;
+    const lines = `${output}${errors}`.trim().split('\n');
+    throw new Fault(
+      'RN-ACT-003',
+      `${name}: ${(lines.find((line) => line.startsWith('E:')) ?? lines.at(-1)) || run.describeExit()}`,
+    );
+  };
+
+  const missingOf = async (packages: readonly string[]): Promise<string[]> => {
+    if (packages.length === 0) return [];
+    const listing = await asRoot('list of packages', LIST_PACKAGES, [], LIMITS.compareMsMax);
+    const installed = new Set(listing.split(/[,\n]/).map((entry) => entry.trim().split(' ')[0]));
+    return packages.filter((name) => !installed.has(name));
+  };
+
+  /** It looks as root, so only an admin learns anything about a path that no apply file has written. */
+  const compare = async ({ packages, files: wanted }: MachineState, isAdmin: boolean): Promise<MachineDifference> => {
+    const files = wanted.filter(({ path }) => isAdmin || written.has(path));
+    const paths = files.map(({ path }) => path);
+    const [missing, listing] = await Promise.all([
+      missingOf(packages),
+      paths.length === 0 ? '' : asRoot('check of files', DESCRIBE, paths, LIMITS.compareMsMax),
+    ]);
+    const lines = listing.split('\n');
+    const difference: MachineDifference = {
+      missing,
+      files: wanted.filter((file) => !files.includes(file)).map(({ path }) => ({ path })),
+      obstacles: [],
+    };
+    for (const [index, file] of files.entries()) {
+      const line = lines[index] ?? '';
+      if (line !== 'absent' && !line.startsWith('is ')) difference.obstacles.push(line);
+      else if (!written.has(file.path) || !matches(file, line))
+        difference.files.push({ path: file.path, exists: line !== 'absent' });
+    }
+    return difference;
+  };
+
+  const provide = async ({ packages, files }: Manifest): Promise<void> => {
+    if (packages.length > 0) await asRoot('installation of packages', INSTALL, packages, LIMITS.installMsMax);
+    const missing = await missingOf(packages);
+    if (missing.length > 0) throw new Fault('RN-ACT-003', `apt did not install ${missing.join(', ')}`);
+    if (files.length === 0) return;
+    for (const { path } of files) written.delete(path);
+    record.writeJson([...written]);
+    for (const { path, digest, newMode, mode = '', owner = '', content } of files)
+      await asRoot(
+        `writing ${path}`,
+        WRITE,
+        [path, digest, newMode, mode, owner],
+        MINUTE,
+        Buffer.from(content, 'base64'),
+      );
+    const units = [...new Set(files.flatMap(({ restart }) => restart))];
+    if (units.length > 0) await asRoot(`restart of ${units.join(', ')}`, RESTART, units, 5 * MINUTE);
+    for (const { path } of files) written.add(path);
+    record.writeJson([...written]);
+  };
+
+  return {
+    api: {
+      'apply.compare': ({ node, ...wanted }, { principal, signal }) =>
+        platform.as(principal).rpc.call(node, 'apply.compare', wanted, { signal, timeoutMs: LIMITS.compareMsMax }),
+    },
+    rpc: { 'apply.compare': (wanted, { principal }) => compare(wanted, authority.actsAsAdmin(principal)) },
+    operations: {
+      'apply.provide': async ({ manifest }, { from }) => {
+        const { staging } = await platform.use('files');
+        const path = staging.pathOf(manifest, from);
+        try {
+          const bytes = (await stat(path)).size > 2 * LIMITS.contentBytesMax ? undefined : await readFile(path);
+          if (bytes === undefined || hash('sha256', bytes) !== manifest)
+            throw new Fault('RN-ACT-003', 'the upload is not the one that was approved');
+          const wanted = manifestSchema.parse(JSON.parse(bytes.toString()));
+          await provide(wanted);
+          return `installed ${String(wanted.packages.length)} packages and wrote ${String(wanted.files.length)} files`;
+        } finally {
+          staging.remove(manifest, from);
+        }
+      },
+    },
+  };
+}
+
+function matches({ digest, mode, owner }: WantedFile, line: string): boolean {
+  const [, found, rights, ...ids] = line.split(' ');
+  const isOwned = (owner?.split(':') ?? []).every((part, index) => ids.slice(2 * index, 2 * index + 2).includes(part));
+  return found === digest && (mode ?? rights) === rights && isOwned;
+}

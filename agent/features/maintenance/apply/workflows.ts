@@ -1,0 +1,60 @@
+/** Plans and saves the workflows of an apply file. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { invalid } from '#agent/features/cluster/config/catalog.ts';
+import { isScheduleName } from '#agent/features/work/workflows/schedule.ts';
+import { readWorkflowFile, type WorkflowFile } from '#agent/features/work/workflows/workflow-file.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+
+export interface WorkflowChange {
+  readonly name: string;
+  readonly change: 'created' | 'updated' | 'removed';
+  readonly submit: () => Promise<unknown>;
+}
+
+export function readWorkflows(paths: readonly string[], { output }: VerbContext): readonly WorkflowFile[] {
+  const files = paths.map(readWorkflowFile);
+  const twice = files.find(
+    ({ workflow }, index) => files.findIndex((other) => other.workflow.name === workflow.name) < index,
+  );
+  if (twice !== undefined) throw invalid(`two workflows are called ${twice.workflow.name}`, 'Rename one of them.');
+  output.note(...files.flatMap(({ warnings }) => warnings));
+  return files;
+}
+
+interface Options {
+  readonly prune: boolean;
+  /** The same run may add labels and skills that a workflow needs, so the mesh checks it only when it is saved. */
+  readonly checksLater: boolean;
+}
+
+/** Changes nothing until `submit`. */
+export async function planWorkflows(
+  client: AgentClient,
+  files: readonly WorkflowFile[],
+  { prune, checksLater }: Options,
+  { signal }: VerbContext,
+): Promise<readonly WorkflowChange[]> {
+  const { workflows: saved } = await client.call('workflows.list', {}, { signal });
+  const changes: WorkflowChange[] = [];
+  for (const { workflow: definition, refuse } of files) {
+    const { name } = definition;
+    const problems = await client.call('workflows.check', { definition, inputs: {} }, { signal });
+    if (!checksLater) refuse(problems);
+    const version =
+      problems.length > 0
+        ? null
+        : (await client.call('workflows.apply', { definition, dryRun: true }, { signal })).version;
+    const before = saved.find((each) => each.name === name);
+    const submit = (): Promise<unknown> => client.call('workflows.apply', { definition, dryRun: false }, { signal });
+    if (before?.version !== version)
+      changes.push({ name, change: before === undefined ? 'created' : 'updated', submit });
+  }
+  for (const { name } of prune ? saved : [])
+    if (!isScheduleName(name) && !files.some(({ workflow }) => workflow.name === name))
+      changes.push({
+        name,
+        change: 'removed',
+        submit: () => client.call('workflows.remove', { name, dryRun: false }, { signal }),
+      });
+  return changes;
+}

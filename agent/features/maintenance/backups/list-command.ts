@@ -1,0 +1,108 @@
+/** `store backups`. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { formatLocal } from '#agent/cli/moment.ts';
+import { rethrowLocal } from '#agent/features/storage/objects/transfer.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import type { GenerationView } from './documents.ts';
+import { totalBytes } from './generations.ts';
+import { openBackup } from './open-backup.ts';
+import { lastGoodText, problemOf } from './report.ts';
+
+export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output } = context;
+  const table = (headings: readonly string[], rows: readonly string[][]): void =>
+    output.line(
+      ...renderTable(
+        headings.map((heading) => ({ heading })),
+        rows.map((row) => row.map(printable)),
+        output.palette.dim,
+      ),
+    );
+  const path = invocation.argument(0);
+  if (path !== undefined) {
+    const folder = await openBackup(path, invocation, context);
+    const generations = (await generationsOf(folder).catch(rethrowLocal)).map(({ view }) => view);
+    const volumeGenerations = (await generationsOf(folder.volumes(), true).catch(rethrowLocal)).map(
+      ({ view: { number, time, state, bytes }, names }) => ({
+        number,
+        time,
+        state,
+        bytes,
+        volumes: names,
+      }),
+    );
+    output.document('store-generations', { generations, volumeGenerations });
+    const rows = generations.map(({ number, time, state, objects, missing, bytes }) => [
+      String(number),
+      time === null ? '-' : formatLocal(time).slice(0, 19),
+      String(objects),
+      formatBytes(bytes),
+      missing === 0 ? state : `${missing} not copied`,
+    ]);
+    table(['GENERATION', 'STARTED', 'OBJECTS', 'SIZE', 'STATE'], rows);
+    if (volumeGenerations.length === 0) return undefined;
+    output.line('');
+    table(
+      ['GENERATION', 'STARTED', 'SIZE', 'STATE', 'VOLUMES'],
+      volumeGenerations.map(({ number, time, bytes, state, volumes }) => [
+        String(number),
+        time === null ? '-' : formatLocal(time).slice(0, 19),
+        formatBytes(bytes),
+        state,
+        volumes.join(', '),
+      ]),
+    );
+    return undefined;
+  }
+  const [backups, now] = [await clientFor(invocation).call('backups.list', {}), Date.now()];
+  output.document('store-backups', { backups });
+  if (backups.length === 0) {
+    output.note('no backup is known; make one with `robonet store backup FOLDER`');
+    return undefined;
+  }
+  const rows = backups.map((backup) => [
+    backup.host,
+    backup.path,
+    backup.schedule === null
+      ? 'by hand'
+      : backup.schedule.ended === null
+        ? `every ${formatLimit(backup.schedule.everyMs)}, by ${backup.schedule.author}`
+        : 'suspended',
+    lastGoodText(backup, now),
+    backup.lastGood === null ? '-' : formatBytes(backup.lastGood.bytes),
+  ]);
+  table(['ON', 'FOLDER', 'RUNS', 'LAST GOOD', 'SIZE'], rows);
+  for (const { text, next } of backups.flatMap((backup) => problemOf(backup, now) ?? []))
+    output.line('', printable(text), printable(`  ${next}`));
+}
+
+async function generationsOf(
+  folder: BackupFolder,
+  hasNames = false,
+): Promise<{ view: GenerationView; names: string[] }[]> {
+  const views = [];
+  const present = new Set<string>();
+  for (const number of [...(await folder.numbers()), ...(await folder.vanished())].sort((a, b) => a - b)) {
+    const { generation } = await folder.readGeneration(number);
+    const entries = generation?.entries ?? [];
+    for (const version of await folder.present(entries.filter((entry) => !present.has(entry.version))))
+      present.add(version);
+    const missing = entries.filter(({ version }) => !present.has(version)).length;
+    const state = generation === undefined ? 'damaged' : missing > 0 ? 'incomplete' : 'complete';
+    const view = {
+      number,
+      time: generation?.time ?? null,
+      state,
+      objects: entries.length,
+      missing,
+      bytes: totalBytes(entries),
+    } as const;
+    views.push({ view, names: hasNames ? [...new Set(entries.map(({ name }) => name))] : [] });
+  }
+  return views;
+}

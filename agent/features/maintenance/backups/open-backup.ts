@@ -1,0 +1,85 @@
+/** Opens a backup for reading, with this mesh's key or a recovery key. */
+import { clientFor } from '#agent/cli/connection.ts';
+import { errors } from '#agent/features/storage/objects/engine/errors.ts';
+import { StoreKey } from '#agent/features/storage/objects/engine/store-key.ts';
+import { isInFuture } from '#agent/features/storage/objects/history.ts';
+import { readKey } from '#agent/features/storage/objects/key-command.ts';
+import { patient, rethrowLocal } from '#agent/features/storage/objects/transfer.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { BackupFolder } from './backup-folder.ts';
+import type { Generation } from './generations.ts';
+
+export async function openBackup(path: string, invocation: Invocation, context: VerbContext): Promise<BackupFolder> {
+  const keyFile = invocation.text('keyFile');
+  const secret =
+    keyFile === undefined ? await clientFor(invocation).call('objects.key', {}, patient(context)) : readKey(keyFile);
+  const folder = new BackupFolder(path, new StoreKey(Buffer.from(secret, 'hex')));
+  const found = await folder.identify().catch(rethrowLocal);
+  if (found === 'other-key')
+    throw new Fault(
+      errors['RN-OBJECT-008'],
+      keyFile === undefined ? 'the backup is from another mesh' : `${keyFile} is not the key of this backup`,
+      {
+        next: 'Add --key-file FILE with what `robonet store key` printed on the mesh that made it.',
+      },
+    );
+  if (found !== 'ours')
+    throw new Fault(errors['RN-OBJECT-008'], `${path} holds no backup`, {
+      next: 'Check the path, and that its disk is mounted.',
+    });
+  return folder;
+}
+
+interface Skipped {
+  readonly number: number;
+  readonly why: 'damaged' | 'missing' | 'dated in the future' | 'dated after a later generation, so a clock was wrong';
+}
+
+/** The newest generation that fits, and the others that might have fitted too. */
+export async function chooseGeneration(
+  folder: BackupFolder,
+  wanted: number | undefined,
+  asOf = Infinity,
+): Promise<{ generation: Generation; skipped: Skipped[] }> {
+  const [numbers, vanished, skipped] = [await folder.numbers(), await folder.vanished(), [] as Skipped[]];
+  for (const number of [...numbers, ...vanished]
+    .sort((a, b) => b - a)
+    .filter((each) => wanted === undefined || each === wanted)) {
+    const { generation } = await folder.readGeneration(number);
+    if (generation === undefined) skipped.push({ number, why: vanished.includes(number) ? 'missing' : 'damaged' });
+    else if ((generation.time ?? 0) <= asOf)
+      return { generation, skipped: skipped.concat(await datedLater(folder, number, asOf)) };
+    else if (isInFuture(generation.time ?? 0, Date.now())) skipped.push({ number, why: 'dated in the future' });
+    else skipped.length = 0; // those after this one are too late as well
+  }
+  // A run writes its generation before any content.
+  if (numbers.length === 0 && (vanished.length > 0 || (await folder.versions()).length > 0))
+    throw new Fault(
+      errors['RN-OBJECT-008'],
+      `the generations of ${folder.path} are missing, and its data cannot be restored without them`,
+      {
+        next: 'Put its folder `generations` back, or use another backup. If the store is intact, run `robonet store backup` again.',
+      },
+    );
+  if (numbers.length === 0)
+    throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no generation: its first run did not finish`, {
+      next: 'Run `robonet store backup` again on the mesh that made it.',
+    });
+  const what =
+    wanted === undefined ? (asOf === Infinity ? 'generation' : 'generation from that time') : `generation ${wanted}`;
+  throw new Fault(errors['RN-OBJECT-008'], `${folder.path} has no intact ${what}`, {
+    next: `List them with \`robonet store backups ${folder.path}\`.`,
+  });
+}
+
+/** The last generation before the chosen one whose date has passed and is after the time. Nothing tells which of the two dates is right. */
+async function datedLater(folder: BackupFolder, chosen: number, asOf: number): Promise<Skipped[]> {
+  const now = Date.now();
+  for (const number of asOf >= now ? [] : (await folder.numbers()).filter((each) => each < chosen).toReversed()) {
+    const time = (await folder.readGeneration(number)).generation?.time ?? 0;
+    if (time > asOf && time <= now) return [{ number, why: 'dated after a later generation, so a clock was wrong' }];
+  }
+  return [];
+}

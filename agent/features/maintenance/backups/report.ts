@@ -1,0 +1,126 @@
+/** What `status` says about the backups. Pure. */
+import { counted } from '#agent/features/storage/objects/wording.ts';
+import type { OverviewItem } from '#agent/platform/feature.ts';
+import type { Problem } from '#agent/platform/health.ts';
+import { formatDuration, formatLimit } from '#core/terminal/duration.ts';
+import { HOUR, MINUTE, type Millis } from '#core/time/time.ts';
+import type { Destination } from './contract.ts';
+
+/** A time that is further ahead was read from a wrong clock, and says nothing about the age. */
+const CLOCK_TOLERANCE_MS = HOUR;
+
+export function ageOf(at: Millis | undefined, now: Millis): Millis {
+  return at === undefined || at > now + CLOCK_TOLERANCE_MS ? Infinity : Math.max(0, now - at);
+}
+
+export function lastGoodText({ lastGood }: Destination, now: Millis): string {
+  const age = ageOf(lastGood?.at, now);
+  return lastGood === null ? 'never' : age === Infinity ? 'dated in the future' : `${formatDuration(age)} ago`;
+}
+
+export function shellWord(text: string): string {
+  return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+export function isOverdue({ schedule, lastGood }: Destination, now: Millis): boolean {
+  return schedule !== null && ageOf(lastGood?.at ?? schedule.since, now) > 2 * schedule.everyMs + MINUTE;
+}
+
+/** What runs have found since the last one that a person started. It completes "the backup …". */
+export function findingOf({ schedule, lastGood }: Destination): string | undefined {
+  const { repaired = 0, vanished = 0, wasEmptied = false } = lastGood ?? {};
+  const findings = [
+    ...(wasEmptied ? ['found its folder empty and began again, without the earlier generations'] : []),
+    ...(vanished > 0 ? [`found that ${counted(vanished, 'generation')} had vanished`] : []),
+    // A run by hand has printed its repairs, and they have lost nothing.
+    ...(repaired > 0 && schedule !== null ? [`copied ${counted(repaired, 'damaged or missing object')} again`] : []),
+  ];
+  return findings.length === 0 ? undefined : findings.join(', and ');
+}
+
+export function problemOf(backup: Destination, now: Millis): Problem | undefined {
+  const { host, path, schedule, lastGood, lastFailure } = backup;
+  const [what, last] = [`the backup to ${path} on ${host}`, `last good run: ${lastGoodText(backup, now)}`];
+  const command = `robonet store backup ${shellWord(path)} --on ${host}`;
+  const base = {
+    scope: 'mesh',
+    subject: `${host}:${path}`,
+    severity: schedule === null ? 'warning' : 'critical',
+  } as const;
+  if (schedule?.ended != null) {
+    const next = `Become its author with \`${command} --every ${formatLimit(schedule.everyMs)}\`.`;
+    return { ...base, code: 'BACKUP_FAILED', text: `${what} no longer runs: ${schedule.ended} (${last})`, next };
+  }
+  if (lastFailure !== null) {
+    const more =
+      schedule === null
+        ? `If that backup is no longer used, run \`${command} --off\`.`
+        : `It is retried within an hour, or at once with \`${command}\`.`;
+    return {
+      ...base,
+      code: 'BACKUP_FAILED',
+      text: `${what} failed: ${lastFailure.cause} (${last})`,
+      next: `On ${host}: ${lastFailure.next} ${more}`,
+    };
+  }
+  if (isOverdue(backup, now))
+    return {
+      ...base,
+      code: 'BACKUP_OVERDUE',
+      trustsClock: true,
+      text: `${what} is overdue (${last})`,
+      next: `Check that ${host} is on and its clock is right, then run \`${command}\`.`,
+    };
+  if (schedule === null && lastGood === null) {
+    const next = `If it was interrupted, run it again on ${host}; it resumes. If that backup is not wanted, run \`${command} --off\`.`;
+    return {
+      ...base,
+      code: 'BACKUP_UNFINISHED',
+      severity: 'notice',
+      text: `the first run to ${path} on ${host} has not finished`,
+      next,
+    };
+  }
+  const { lostGenerations = 0, lostVersions = 0, wasEmptied = false } = lastGood ?? {};
+  const found = findingOf(backup);
+  if (lostGenerations + lostVersions === 0) {
+    if (found === undefined) return undefined;
+    const check = wasEmptied ? 'Unless you have put in a new disk, check' : 'Check';
+    const again = schedule === null ? `\`robonet store backup ${shellWord(path)}\` there` : `\`${command}\``;
+    const next = `${check} the disk on ${host}, and replace it if it is failing. To clear this, run ${again}.`;
+    return {
+      ...base,
+      code: 'BACKUP_DAMAGED',
+      severity: 'warning',
+      text: `${what} ${found}; its newest generation is complete`,
+      next,
+    };
+  }
+  const [lost, cure] =
+    lostGenerations > 0
+      ? [
+          counted(lostGenerations, 'generation'),
+          `delete ${shellWord(path)}/generations/*.damaged-* and run the backup again`,
+        ]
+      : [
+          counted(lostVersions, 'older version'),
+          'wait until those generations expire, or drop them with a lower --keep',
+        ];
+  const text = `${what} has lost ${lost}${found === undefined ? '' : `, and ${found}`}; its newest generation is complete`;
+  return {
+    ...base,
+    code: 'BACKUP_DAMAGED',
+    severity: 'warning',
+    text,
+    next: `Check the disk on ${host}, and replace it if it is failing. Otherwise ${cure}.`,
+  };
+}
+
+/** The value is the age in seconds of the newest good backup, or -1 without one. */
+export function overviewOf(backups: readonly Destination[], now: Millis): OverviewItem[] {
+  const [newest] = backups.toSorted((a, b) => ageOf(a.lastGood?.at, now) - ageOf(b.lastGood?.at, now) || 0);
+  if (newest === undefined) return [];
+  const age = ageOf(newest.lastGood?.at, now);
+  const text = `last good backup: ${lastGoodText(newest, now)}${newest.lastGood === null ? '' : ` (${newest.path} on ${newest.host})`}`;
+  return [{ name: 'backupAgeSeconds', value: age === Infinity ? -1 : Math.round(age / 1_000), text }];
+}

@@ -1,0 +1,283 @@
+/** One run of a backup: plan a generation, verify and repair, copy, finish the generation, prune. */
+import { isDeepStrictEqual } from 'node:util';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { ObjectInfo } from '#agent/features/storage/objects/contract.ts';
+import { errors as objectErrors } from '#agent/features/storage/objects/engine/errors.ts';
+import { writtenAt } from '#agent/features/storage/objects/history.ts';
+import { latestUnder, objectsUnder } from '#agent/features/storage/objects/names.ts';
+import { type Advance, counting, transfer, type TransferReport } from '#agent/features/storage/objects/transfer.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import type { BackupFolder } from './backup-folder.ts';
+import { diskFault } from './disk.ts';
+import {
+  displaced,
+  dueForVerification,
+  type Entry,
+  entryList,
+  type Generation,
+  hasSameVersions,
+  plan,
+  resolve,
+  totalBytes,
+} from './generations.ts';
+import { Inventory } from './inventory.ts';
+import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { retentionOf } from './retention.ts';
+import { attributesOf, bucketsOf } from './s3-state.ts';
+import { unknownVersions } from './unknown-versions.ts';
+
+export interface RunOptions {
+  /** Default: as in the last run. */
+  readonly keep: number | undefined;
+  readonly verifiesAll: boolean;
+  readonly allowsShrink: boolean;
+}
+
+export interface RunResult {
+  readonly report: TransferReport;
+  readonly generation: Generation;
+  readonly generations: number;
+  readonly pruned: readonly number[];
+  readonly verifiedBytes: number;
+  /** Names whose damaged or missing file was copied again. */
+  readonly repaired: readonly string[];
+  /** Names that are kept although the store has no record of them. */
+  readonly carried: readonly string[];
+  /** Names with a version in an older generation that neither the backup nor the store has intact. */
+  readonly lost: readonly string[];
+  readonly damagedGenerations: readonly number[];
+}
+
+export class BackupRun {
+  readonly #client: AgentClient;
+  readonly #context: VerbContext;
+  readonly #folder: BackupFolder;
+  readonly #options: RunOptions;
+
+  constructor(client: AgentClient, context: VerbContext, folder: BackupFolder, options: RunOptions) {
+    this.#client = client;
+    this.#context = context;
+    this.#folder = folder;
+    this.#options = options;
+  }
+
+  /** Writes nothing. */
+  async preview(): Promise<{
+    readonly toCopy: number;
+    readonly objects: number;
+    readonly carried: number;
+    readonly expired: readonly number[];
+  }> {
+    const { inventory, present, objects, carried, next } = await this.#plan();
+    const toCopy = objects.filter(({ version }) => !present.has(version)).length;
+    return {
+      toCopy,
+      objects: objects.length,
+      carried: carried.length,
+      expired: inventory.expired(next.keep, [{ ...next, isFinished: true }]),
+    };
+  }
+
+  async run(): Promise<RunResult> {
+    const folder = this.#folder;
+    await folder.prepare();
+    this.#client.noteChange();
+    const { inventory, present, objects, carried, next } = await this.#plan();
+    // Pruning comes first too, so that a lower --keep makes room on a full disk.
+    const pruned = await inventory.prune(next.keep, (version) => present.delete(version));
+    await inventory.repair();
+    const promised = inventory.files().filter(({ version }) => inventory.isPromised(version));
+    // A file that no generation lists has never been read back, and its length alone proves nothing.
+    const known = new Set(inventory.files().map(({ version }) => version));
+    const adopted = objects.filter(({ version }) => present.has(version) && !known.has(version));
+    let verifiedBytes = (await this.#verify(inventory.files(), present)) + (await this.#readBack(adopted, present));
+    const broken = [...promised, ...adopted].filter(({ version }) => !present.has(version));
+    const before = new Set(present);
+    if (next.number !== inventory.newest?.number) await inventory.write(next);
+
+    const { report, purged } = await this.#copyNew(objects, present);
+    const listed = new Set(objects.map(({ version }) => version));
+    const older = broken.filter(({ version }) => !listed.has(version));
+    await transfer(this.#context, older, false, (entry, advance) =>
+      this.#copy(entry, present, advance).then(() => undefined),
+    );
+    if (this.#options.verifiesAll) {
+      const written = [...objects, ...older].filter(({ version }) => present.has(version) && !before.has(version));
+      verifiedBytes += await this.#readBack(written, present);
+      for (const { name, version } of written)
+        if (!present.has(version)) report.failed.push({ name, error: 'the disk damaged it as it was written' });
+    }
+    for (const { name } of carried)
+      report.failed.push({ name, error: 'the store has no record of it, so the backup keeps it' });
+
+    const entries = next.entries.filter(({ name }) => !purged.has(name));
+    // An object that could not be read keeps its fallback.
+    const missing = new Set(entries.flatMap(({ name, version }) => (present.has(version) ? [] : [name])));
+    const uncopied = entries.flatMap(({ version }) =>
+      present.has(version) || inventory.isPromised(version) ? [] : [version],
+    );
+    const generation = {
+      ...next,
+      isFinished: true,
+      entries,
+      uncopied,
+      fallbacks: next.fallbacks.filter(({ name }) => missing.has(name)),
+    };
+    const hasNewSettings =
+      next.keep !== inventory.newest?.keep || !isDeepStrictEqual(next.retention, inventory.newest.retention);
+    if (!next.isFinished || purged.size > 0 || hasNewSettings || !isDeepStrictEqual(uncopied, next.uncopied ?? []))
+      await inventory.write(generation);
+    pruned.push(...(await inventory.prune(next.keep)));
+    const namesOf = (entries: readonly Entry[]): string[] => entries.map(({ name }) => name);
+    const isLost = ({ version }: Entry): boolean => !present.has(version) && inventory.isPromised(version);
+    return {
+      report,
+      generation,
+      generations: inventory.count,
+      pruned,
+      verifiedBytes,
+      repaired: namesOf(broken.filter(({ version }) => present.has(version))),
+      carried: namesOf(carried),
+      lost: namesOf(older.filter(isLost)),
+      damagedGenerations: inventory.damaged,
+    };
+  }
+
+  /** A run that finds no change continues the newest generation, so repeated runs push no history out. */
+  async #plan(): Promise<{
+    inventory: Inventory;
+    present: Set<string>;
+    objects: ObjectInfo[];
+    carried: Entry[];
+    next: Generation;
+  }> {
+    const objects = await Array.fromAsync(objectsUnder(this.#client, '', this.#context.signal));
+    const attributes = await attributesOf(this.#client, objects, this.#context);
+    const listed = entryList.parse(
+      objects.map((object) =>
+        attributes.has(object.version) ? { ...object, attributes: attributes.get(object.version) } : object,
+      ),
+    );
+    const inventory = await Inventory.read(this.#folder);
+    const { newest } = inventory;
+    const present = await this.#folder.present(
+      new Map([...inventory.files(), ...listed].map((entry) => [entry.version, entry])).values(),
+    );
+    const hasContent = ({ version }: Entry): boolean => present.has(version);
+    const earlier = newest === undefined ? [] : resolve(newest, hasContent).filter(hasContent);
+    const carried = this.#options.allowsShrink ? [] : await this.#unknownToStore(displaced(earlier, listed));
+    // A store that has lost objects has lost buckets too.
+    const allBuckets = [
+      ...(carried.length > 0 ? (newest?.buckets ?? []) : []),
+      ...(await bucketsOf(this.#client, this.#context)),
+    ];
+    const buckets = [...new Map(allBuckets.map((bucket) => [bucket.name, bucket])).values()];
+    const planned = { ...plan(earlier, listed, carried), buckets };
+    const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
+    const retention = await retentionOf(this.#client, this.#context);
+    // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
+    const now = Date.now();
+    const time = objects.reduce(
+      (latest, object) => (present.has(object.version) ? latest : Math.max(latest, writtenAt(object, now))),
+      now,
+    );
+    const next =
+      newest !== undefined &&
+      hasSameVersions(newest.entries, planned.entries) &&
+      isDeepStrictEqual(newest.buckets ?? [], buckets)
+        ? { ...newest, keep, retention }
+        : { number: await this.#folder.nextNumber(), time, keep, retention, isFinished: false, ...planned };
+    return { inventory, present, objects, carried, next };
+  }
+
+  /** An entry leaves the backup only if the store has a record of that version, or of its purge. */
+  async #unknownToStore(entries: readonly Entry[]): Promise<Entry[]> {
+    const unknown = await unknownVersions(this.#client, entries, this.#context);
+    if (unknown !== undefined) return entries.filter(({ version }) => unknown.has(version));
+    // An older agent can only show deletions.
+    const deleted = new Set(
+      (await latestUnder(this.#client, '', this.#context.signal)).flatMap(({ name, deleted: isDeleted }) =>
+        isDeleted ? [name] : [],
+      ),
+    );
+    return entries.filter(({ name }) => !deleted.has(name));
+  }
+
+  /** Reads back this run's share of the files. */
+  async #verify(files: readonly Entry[], present: Set<string>): Promise<number> {
+    const folder = this.#folder;
+    const stored = files.filter(({ version }) => present.has(version));
+    const budget = this.#options.verifiesAll
+      ? Infinity
+      : Math.max(LIMITS.verifyBytesMin, totalBytes(stored) / LIMITS.verifyRuns);
+    const due = dueForVerification(stored, await folder.readCursor(), budget);
+    const bytes = await this.#readBack(due, present);
+    // Written in every run, so that a read-only disk is noticed although nothing has changed.
+    await folder.writeCursor(due.at(-1)?.version ?? '0');
+    return bytes;
+  }
+
+  /** Takes damaged versions out of `present`, and returns the bytes read. */
+  async #readBack(files: readonly Entry[], present: Set<string>): Promise<number> {
+    const folder = this.#folder;
+    if (files.length === 0) return 0;
+    await transfer(this.#context, files, false, async (entry, advance) => {
+      try {
+        for await (const piece of folder.read(entry)) {
+          this.#context.signal.throwIfAborted();
+          advance(piece.length);
+        }
+      } catch (error) {
+        if (!isFault(error, 'RN-OBJECT-008')) this.#rethrow(error);
+        await folder.setAside(entry.version).catch((cause: unknown) => this.#rethrow(cause));
+        present.delete(entry.version);
+      }
+      return undefined;
+    });
+    return totalBytes(files);
+  }
+
+  /** An object that is purged during the run, as by `restic prune`, is no failure. */
+  async #copyNew(
+    objects: readonly ObjectInfo[],
+    present: Set<string>,
+  ): Promise<{ report: TransferReport; purged: Set<string> }> {
+    const purged = new Set<string>();
+    const report = await transfer(this.#context, objects, false, async (object, advance) => {
+      if (present.has(object.version)) return undefined;
+      try {
+        await this.#copy(object, present, advance);
+        return object;
+      } catch (error) {
+        if (!isFault(error, 'RN-OBJECT-001') || (await this.#unknownToStore([object])).length > 0) throw error;
+        purged.add(object.name);
+        return undefined;
+      }
+    });
+    return { report: { ...report, unchanged: report.unchanged.filter((name) => !purged.has(name)) }, purged };
+  }
+
+  async #copy(entry: Entry, present: Set<string>, advance: Advance): Promise<void> {
+    const content = this.#client.stream(
+      'objects.get',
+      { name: entry.name, version: entry.version },
+      { signal: this.#context.signal },
+    );
+    await this.#folder.write(entry, counting(content, advance)).catch((error: NodeJS.ErrnoException) => {
+      // The other objects may fit.
+      if (error.code === 'EFBIG')
+        throw new Fault(
+          objectErrors['RN-OBJECT-006'],
+          "it is too large for the disk's file system; FAT32 takes 4 GiB",
+          { cause: error },
+        );
+      this.#rethrow(error);
+    });
+    present.add(entry.version);
+  }
+
+  #rethrow(error: unknown): never {
+    throw diskFault(error, this.#folder.path);
+  }
+}

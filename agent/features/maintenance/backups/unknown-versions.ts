@@ -1,0 +1,29 @@
+import type { AgentClient } from '#agent/api/client.ts';
+import { batchesOf } from '#agent/features/storage/objects/engine/concurrency.ts';
+import { patient } from '#agent/features/storage/objects/transfer.ts';
+import { isFault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { VERSIONS_PER_CALL } from './contract.ts';
+import type { Entry } from './generations.ts';
+
+/** The versions that the store has no record of, not even of their purge. Undefined if the agent is too old to tell. */
+export async function unknownVersions(
+  client: AgentClient,
+  entries: readonly Entry[],
+  context: VerbContext,
+): Promise<Set<string> | undefined> {
+  const unknown = new Set<string>();
+  try {
+    for (const batch of batchesOf(entries, VERSIONS_PER_CALL))
+      for (const version of await client.call(
+        'backups.unknown-versions',
+        { versions: batch.map((entry) => entry.version) },
+        patient(context),
+      ))
+        unknown.add(version);
+  } catch (error) {
+    if (isFault(error, 'RN-AGENT-008')) return undefined;
+    throw error;
+  }
+  return unknown;
+}

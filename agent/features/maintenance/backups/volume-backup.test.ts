@@ -1,0 +1,73 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { StoreKey } from '#agent/features/storage/objects/engine/store-key.ts';
+import { BackupFolder } from './backup-folder.ts';
+import { chooseGeneration } from './open-backup.ts';
+import { VolumeBackup } from './volume-backup.ts';
+
+let folder, contents, removed;
+beforeEach(() => {
+  folder = new BackupFolder(mkdtempSync(join(tmpdir(), 'volume-backup-')), new StoreKey(randomBytes(32)));
+  [contents, removed] = [{ data: 'one', files: 'two' }, []];
+});
+afterEach(() => rmSync(folder.path, { recursive: true }));
+
+/** The agent's side. A volume whose content is null fails while it is read. */
+const client = {
+  call: async (method) =>
+    method === 'volumes.checkpoint'
+      ? JSON.stringify(contents)
+      : { volumes: Object.keys(contents).map((name) => ({ service: 'db', name, kind: 'replicated' })), removed },
+  async *stream(_, { volume }) {
+    yield Buffer.from(contents[volume.slice('db/'.length)]);
+  },
+};
+const run = (options = {}) =>
+  new VolumeBackup(client, { signal: new AbortController().signal }, folder).run({ keep: 2, time: 0, ...options });
+const files = () => readdirSync(join(folder.volumes().path, 'data'));
+
+async function newest() {
+  const { generation } = await chooseGeneration(folder.volumes(), undefined);
+  return (await Promise.all(generation.entries.map((entry) => Array.fromAsync(folder.volumes().read(entry))))).join(
+    ' ',
+  );
+}
+
+test("a service's volumes stay together as they were if one cannot be read, and pruning leaves only listed chunks", async () => {
+  await run();
+  contents = { data: 'three', files: null };
+  expect((await run()).failed).toMatchObject([{ name: 'db' }]);
+  expect([await newest(), files().length]).toEqual(['one two', 2]);
+  for (const data of ['four', 'five', 'five']) {
+    contents = { data, files: 'two' };
+    expect((await run()).failed).toEqual([]);
+  }
+  expect([await newest(), await folder.volumes().numbers(), files().length]).toEqual(['five two', [2, 3], 3]);
+});
+
+test('damaged chunks are copied again although the volume is unchanged, and those that cannot be are counted', async () => {
+  await run();
+  const [first, second] = files().map((name) => join(folder.volumes().path, 'data', name));
+  writeFileSync(first, Buffer.alloc(31));
+  truncateSync(second);
+  expect(await run()).toMatchObject({ copiedBytes: 6, lostChunks: 0 });
+  expect(await newest()).toBe('one two');
+  rmSync(first);
+  contents = { data: 'three', files: 'four' };
+  expect(await run()).toMatchObject({ lostChunks: 1 });
+});
+
+test('a volume leaves the backup only with a record of its removal, or by choice', async () => {
+  await run();
+  contents = {};
+  expect(await run()).toMatchObject({
+    names: ['db/data', 'db/files'],
+    failed: [{ name: 'db/data' }, { name: 'db/files' }],
+  });
+  removed = [{ service: 'db', name: 'data' }];
+  expect(await run()).toMatchObject({ names: ['db/files'] });
+  expect(await run({ allowsShrink: true })).toMatchObject({ names: [], failed: [] });
+});

@@ -1,0 +1,36 @@
+/** `robonet agent place` (hidden): installs a release that the mesh ordered and the agent downloaded. Runs with full privileges before the agent starts. */
+import { rm } from 'node:fs/promises';
+import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { selfCommand } from '#agent/platform/self-command.ts';
+import { incomingPath, releaseInUse } from './kept.ts';
+import { refuseOlder, signedAt } from './offer.ts';
+import { freshPath, placeRelease } from './place.ts';
+import { takePushed } from './pushed.ts';
+import { unpackRelease } from './release.ts';
+import { RELEASE_KEY_PATH } from './trusted-keys.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import { replaceFile } from '#core/node/disk.ts';
+
+/** If verification fails, nothing changes and the current agent starts. */
+export async function placePushed(): Promise<undefined> {
+  const pushed = takePushed(STATE_DIRECTORY);
+  const [executable = '', ...words] = selfCommand();
+  if (pushed === undefined || words.length > 0) return undefined;
+  const { offer, expected } = pushed;
+  const file = incomingPath(STATE_DIRECTORY, offer);
+  const signatureFile = `${file}.minisig`;
+  const fresh = freshPath(executable);
+  try {
+    replaceFile(signatureFile, utf8(offer.signature));
+    const { release } = await unpackRelease({ file, signatureFile, keyFile: RELEASE_KEY_PATH }, fresh);
+    if (release.build !== offer.build)
+      throw new Fault('RN-AGENT-024', `${file} is release ${release.version} (${release.build}), not the approved one`);
+    refuseOlder({ ...release, signedAt: signedAt(offer.signature) }, releaseInUse(STATE_DIRECTORY));
+    placeRelease({ executable, stateDirectory: STATE_DIRECTORY, from: buildIdentity, to: release, expected });
+  } finally {
+    for (const path of [fresh, signatureFile]) await rm(path, { force: true });
+  }
+  return undefined;
+}

@@ -1,0 +1,218 @@
+/** `robonet update`: installs or rolls back a release on this machine. */
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { createClient, SOCKET_PATH } from '#agent/api/client.ts';
+import { CONFIG_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
+import { REPORT_CHARACTERS_MAX } from '#agent/features/cluster/onboarding/reports/limits.ts';
+import { isThisProgram } from '#agent/service/executable.ts';
+import { fetchFirst } from './fetch.ts';
+import { bringRelease, keptRelease, releaseInUse } from './kept.ts';
+import { type Candidate, type Offer, refuseOlder, signedAt, worthFetching } from './offer.ts';
+import { freshPath, takePrevious } from './place.ts';
+import { keepPlaced, notePlaced } from './pushed.ts';
+import { askRelease, type Release, type ReleaseSource, unpackRelease } from './release.ts';
+import { RELEASE_KEY_PATH, trustedKeys } from './trusted-keys.ts';
+import { installRelease, refuseIncompatible } from './update.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { buildIdentity } from '#core/node/build-identity.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { ensureDirectory, removeFile, replaceFile } from '#core/node/disk.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import { replaceableExecutable, upgradeAgent } from './upgrade-command.ts';
+
+/** An unpacked and verified release, next to the current executable. */
+interface Found {
+  readonly release: Release;
+  readonly comment: string | null;
+  readonly neighbours: readonly string[];
+  /** The file to offer to peers after the trial; null for a rollback. */
+  readonly source: { readonly file: string; readonly offer: Offer } | null;
+}
+
+export async function updateAgent(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  if (invocation.flag('self')) return upgradeAgent(invocation, context);
+  const file = invocation.text('file');
+  if (invocation.flag('finalize')) return (await import('./finalize-command.ts')).finalizeUpgrade(invocation, context);
+  if (invocation.flag('everywhere'))
+    return (await import('./update-everywhere-command.ts')).updateEverywhere(invocation, context);
+  if (file !== undefined && invocation.flag('rollback'))
+    throw new Fault('RN-CLI-001', '--file and --rollback cannot be used together');
+  const executable = ownExecutable();
+  const fresh = freshPath(executable);
+  try {
+    const found = invocation.flag('rollback')
+      ? await previous(executable)
+      : file === undefined
+        ? await fromNeighbours(fresh, invocation, context)
+        : await checked({ file, signatureFile: invocation.text('signature') ?? `${file}.minisig` }, fresh, invocation);
+    if (found === undefined) return undefined;
+    const { release, comment, neighbours } = found;
+    await refuseIncompatible(fresh, createClient(SOCKET_PATH), context.signal);
+    const changed = release.build !== buildIdentity.build;
+    if (invocation.flag('dryRun'))
+      return sayWould(
+        context,
+        changed
+          ? `replace ${named(buildIdentity)} with ${named(release)}, and roll back if it fails its health check`
+          : `do nothing: ${named(release)} is in use`,
+      );
+    await bring(found, context);
+    if (!changed) keepPlaced(STATE_DIRECTORY);
+    else {
+      context.output.note(`checking ${named(release)}: it has two minutes to start and reconnect`);
+      await installRelease({
+        executable,
+        to: release,
+        client: createClient(SOCKET_PATH),
+        signal: context.signal,
+        note: context.output.note.bind(context.output),
+      });
+    }
+    const { version, build } = buildIdentity;
+    context.output.document('update', { from: { version, build }, to: release, changed, signed: comment, neighbours });
+    context.output.line(
+      changed
+        ? `${named(release)} is in use; \`sudo robonet update --rollback\` returns to ${named(buildIdentity)}.`
+        : `nothing to do: ${named(release)} is in use.`,
+    );
+    return undefined;
+  } catch (error) {
+    if (isFault(error) && ['RN-AGENT-023', 'RN-AGENT-024'].includes(error.code) && !invocation.flag('dryRun'))
+      await tellMesh(error, context);
+    throw error;
+  } finally {
+    await rm(fresh, { force: true });
+  }
+}
+
+/** Updates are often run by scripts, whose output nobody reads. */
+async function tellMesh({ message }: Fault, { output, signal }: VerbContext): Promise<void> {
+  try {
+    await createClient(SOCKET_PATH).call(
+      'report',
+      { about: 'update', text: `a release was refused: ${message}`.slice(0, REPORT_CHARACTERS_MAX) },
+      { signal },
+    );
+  } catch (error) {
+    if (!isFault(error)) throw error;
+    output.detail(`the mesh was not notified: ${error.message}`);
+  }
+}
+
+async function checked(
+  { file, signatureFile }: Pick<ReleaseSource, 'file' | 'signatureFile'>,
+  fresh: string,
+  invocation: Invocation,
+): Promise<Found> {
+  const key = invocation.text('key');
+  const keyFile = key ?? RELEASE_KEY_PATH;
+  const { release, comment, digest, keys } = await unpackRelease({ file, signatureFile, keyFile }, fresh);
+  const signature = readFileSync(signatureFile, 'utf8');
+  if (!invocation.flag('downgrade'))
+    refuseOlder({ ...release, signedAt: signedAt(signature) }, releaseInUse(STATE_DIRECTORY));
+  const offer = { ...release, arch: process.arch, bytes: statSync(file).size, digest, signature };
+  if (key !== undefined && !existsSync(RELEASE_KEY_PATH) && !invocation.flag('dryRun')) {
+    ensureDirectory(CONFIG_DIRECTORY, 0o755);
+    // Stores the keys that were used for verification; the file may have changed since.
+    replaceFile(RELEASE_KEY_PATH, utf8(keys), 0o644);
+  }
+  return { release, comment: printable(comment), neighbours: [], source: { file, offer } };
+}
+
+/** A full disk only stops this node from offering the release; the update continues. */
+async function bring({ source }: Found, { output }: VerbContext): Promise<void> {
+  if (source === null || keptRelease(STATE_DIRECTORY)?.digest === source.offer.digest) return;
+  const { file, offer } = source;
+  try {
+    await bringRelease(STATE_DIRECTORY, file, offer);
+    notePlaced(STATE_DIRECTORY, offer, 'nothing');
+  } catch (error) {
+    output.note(`peers cannot download the release from this node: ${messageOf(error)}`);
+  }
+}
+
+/** The newest release from a peer; undefined if there is nothing left to do. */
+async function fromNeighbours(fresh: string, invocation: Invocation, context: VerbContext): Promise<Found | undefined> {
+  const { output, signal } = context;
+  const keys = trustedKeys(invocation.text('key'));
+  const client = createClient(SOCKET_PATH);
+  const candidates = worthFetching(
+    releaseInUse(STATE_DIRECTORY),
+    await client.call('releases', { arch: process.arch }, { signal }),
+    keys,
+  );
+  const [best] = candidates;
+  if (best === undefined) {
+    const { version, build } = buildIdentity;
+    output.document('update', {
+      from: { version, build },
+      to: { version, build },
+      changed: false,
+      signed: null,
+      neighbours: [],
+    });
+    output.line(`nothing to do: no peer has a newer release than ${named(buildIdentity)}.`);
+    return undefined;
+  }
+  const wordsFor = ({ offer, holders }: Candidate): string =>
+    `${named(offer)}, ${formatBytes(offer.bytes)}, from ${namesOf(holders).join(', ')}`;
+  if (invocation.flag('dryRun'))
+    return sayWould(
+      context,
+      `fetch ${wordsFor(best)}`,
+      `replace ${named(buildIdentity)} with it, and roll back if it fails its health check`,
+    );
+  output.note(`fetching ${wordsFor(best)}`);
+  const read = (node: string, digest: string, offset: number): AsyncIterable<Uint8Array> =>
+    client.stream('update.download', { node, digest, offset }, { signal });
+  const source = { read, stateDirectory: STATE_DIRECTORY, note: output.note.bind(output), signal };
+  return fetchFirst(candidates, source, async ({ offer, holders }, file) => {
+    const signatureFile = `${file}.minisig`;
+    replaceFile(signatureFile, utf8(offer.signature));
+    try {
+      return { ...(await checked({ file, signatureFile }, fresh, invocation)), neighbours: namesOf(holders) };
+    } catch (error) {
+      // It was signed but does not match its offer, so it is deleted.
+      removeFile(file);
+      throw error;
+    } finally {
+      removeFile(signatureFile);
+    }
+  });
+}
+
+function namesOf(holders: Candidate['holders']): readonly string[] {
+  return holders.map(({ name }) => printable(name));
+}
+
+async function previous(executable: string): Promise<Found> {
+  if (!takePrevious(executable))
+    throw new Fault('RN-AGENT-027', 'there is no previous release on this machine', {
+      next: 'Install the release that you want with `sudo robonet update --file FILE`; add --downgrade if it is older.',
+    });
+  return {
+    release: await askRelease(freshPath(executable), 'the previous release'),
+    comment: null,
+    neighbours: [],
+    source: null,
+  };
+}
+
+/** The executable that the service runs, which is this one, if it may be replaced. */
+function ownExecutable(): string {
+  const executable = replaceableExecutable();
+  if (!isThisProgram(executable))
+    throw new Fault('RN-AGENT-027', `this program is not the installed agent, ${executable}`, {
+      next: `Run the same command with ${executable}, or install this program: \`sudo robonet update --self\`.`,
+    });
+  return executable;
+}
+
+function named({ version, build }: Release): string {
+  return `release ${version} (${build})`;
+}

@@ -1,0 +1,76 @@
+/** Recognises, after the nodes are back, that the whole mesh was down. Pure. */
+import { clockProblems } from '#agent/features/cluster/status/health/clocks.ts';
+import type { Check } from '#agent/features/cluster/status/health/verdict.ts';
+import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { HOUR, MINUTE, SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+
+export const BLACKOUT_RULE = 'blackout';
+/** A member that has not reported by then counts as having been down. */
+const STRAGGLER_MS = 3 * MINUTE;
+/** An orderly stop of all nodes that is shorter than this was a restart. */
+const RESTART_MS = 10 * MINUTE;
+const SLACK_MS = 5 * SECOND;
+
+/** `keys` has one for the previous run of each node. Any of them identifies the blackout, whichever nodes have reported. */
+export function findBlackout(
+  members: readonly NodeView[],
+  checks: ReadonlyMap<string, Check>,
+): { readonly keys: readonly string[]; readonly summary: string } | undefined {
+  const alwaysOn = members.filter(
+    ({ capabilities }) => capabilities?.sleeps !== true && capabilities?.drain !== 'done',
+  );
+  const reports = alwaysOn.flatMap((node) => {
+    const { aid, name } = node;
+    const check = checks.get(aid);
+    return check !== undefined && 'report' in check ? [{ node, aid, name, ...check.report }] : [];
+  });
+  const [first] = reports.toSorted((a, b) => b.uptimeMs - a.uptimeMs);
+  if (
+    first?.previousRun == null ||
+    first.uptimeMs > HOUR ||
+    reports.some(({ meshUptimeMs }) => meshUptimeMs > first.uptimeMs + SLACK_MS)
+  )
+    return undefined;
+  const missing = alwaysOn.filter(({ aid }) => !reports.some((report) => report.aid === aid));
+  if (missing.some(({ liveness }) => liveness === 'up' || first.uptimeMs < STRAGGLER_MS)) return undefined;
+  const misdated = new Set(
+    clockProblems(reports.flatMap(({ node, wall }) => (wall === null ? [] : [{ node, wall }]))).map(([{ aid }]) => aid),
+  );
+  const runs = reports.flatMap(({ previousRun, ...report }) =>
+    previousRun === null ? [] : [{ ...report, ...previousRun }],
+  );
+  const dated = runs.filter(({ aid }) => !misdated.has(aid));
+  const lastAt = Math.max(...dated.map(({ at }) => at));
+  const now = reports.find(({ aid }) => !misdated.has(aid))?.wall ?? null;
+  // A power cut ends most runs. One node that crashed, or was killed because it stopped too slowly, does not make one.
+  const crashed = runs.filter(({ isClean }) => !isClean);
+  const isOrderly = 2 * crashed.length <= runs.length;
+  // Each by its own clock, so an offset has no effect.
+  const downtimes = (dated.length > 0 ? dated : runs).map(({ wall, uptimeMs, at }) =>
+    wall === null ? 0 : wall - uptimeMs - at,
+  );
+  if (isOrderly && Math.min(...downtimes) < RESTART_MS) return undefined;
+  const cause = !isOrderly
+    ? 'the nodes lost power or crashed'
+    : crashed.length === 0
+      ? 'all nodes were shut down'
+      : 'the nodes were shut down or crashed';
+  const absent =
+    missing.length === 0
+      ? ''
+      : ` Still offline: ${missing
+          .slice(0, 10)
+          .map(({ name }) => name)
+          .join(', ')}.`;
+  const back = now === null ? `${formatDuration(first.uptimeMs)} ago` : `at ${formatTimestamp(now - first.uptimeMs)}`;
+  const after = dated.length === 0 ? '' : ` after ${formatTimestamp(lastAt)}`;
+  return {
+    // This node's is last: if it restarts, the next leader no longer sees that key.
+    keys: runs
+      .toSorted((a, b) => Number(a.node.self) - Number(b.node.self))
+      .map(({ aid, at }) => `${aid} ${String(at)}`),
+    summary: `The whole mesh was down (blackout): ${cause}${after}, and ${first.name} came back ${back}.${absent}`,
+  };
+}

@@ -1,0 +1,87 @@
+/** Which node coordinates alerts, and what it observes: the membership as it sees it, and the other nodes' reports. */
+import { quorumMargin } from '#agent/features/cluster/status/health/problems.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { hasFailedFeature } from '#agent/platform/health.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Observation } from './engine.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import type { ProblemWatch } from './problem-watch.ts';
+import type { Breach, Rule } from './records.ts';
+import { membershipConditions } from './rules.ts';
+
+export class MeshWatch {
+  /** The leader; without a quorum, or if its alerts feature has failed, the first reachable voter. Undefined during an election and outside a mesh. */
+  coordinator: NodeView | undefined;
+  hasLeader = false;
+  readonly problems: ProblemWatch;
+  readonly #platform: Platform;
+  readonly #reports = new Map<string, { readonly at: number; readonly breaches: readonly Breach[] }>();
+  /** By rule and node. Every node keeps these timers, so a new leader does not start them again. */
+  #conditions = new Map<string, ReadonlyMap<string, { readonly name: string; readonly since: number }>>();
+  #ledAt: number;
+
+  constructor(platform: Platform, problems: ProblemWatch) {
+    this.problems = problems;
+    this.#platform = platform;
+    this.#ledAt = platform.clock.now().mono;
+  }
+
+  refresh(): void {
+    const status = { ...this.#platform.node.ownStatus(), nodes: this.#platform.members.list() };
+    const { mono } = this.#platform.clock.now();
+    const margin = quorumMargin(status) ?? -1;
+    const nodes = status.state === 'member' ? status.nodes : [];
+    const online = nodes.filter(({ self, liveness }) => self || liveness === 'up');
+    const leader = margin >= 0 ? online.find((node) => node.leader) : undefined;
+    this.hasLeader = leader !== undefined;
+    if (this.hasLeader || nodes.length === 0) this.#ledAt = mono;
+    // A laptop that was carried out of the house must not report the mesh as down.
+    const staysOn = ({ capabilities }: NodeView): boolean => capabilities?.sleeps !== true;
+    const candidates = online.filter(
+      (node) => (staysOn(node) || !nodes.some(staysOn)) && !hasFailedFeature(node, 'alerts'),
+    );
+    const [deputy] = candidates.sort((a, b) => Number(b.voter) - Number(a.voter) || (a.aid < b.aid ? -1 : 1));
+    if (leader === undefined) this.coordinator = mono - this.#ledAt >= LIMITS.leaderlessMs ? deputy : undefined;
+    else this.coordinator = hasFailedFeature(leader, 'alerts') ? deputy : leader;
+    this.#conditions = new Map(
+      [...membershipConditions(nodes, margin, this.hasLeader)].map(([rule, affected]) => [
+        rule,
+        new Map(
+          affected.map(({ aid, name }) => [aid, { name, since: this.#conditions.get(rule)?.get(aid)?.since ?? mono }]),
+        ),
+      ]),
+    );
+  }
+
+  report(from: string, breaches: readonly Breach[]): void {
+    this.#reports.set(from, { at: this.#platform.clock.now().mono, breaches });
+  }
+
+  /** A rule that `isCustom` matches its problem at any severity. */
+  observe(rule: Rule, isCustom: boolean): readonly Observation[] {
+    if (rule.problem !== undefined)
+      return this.problems.observe(rule.problem, !isCustom).filter(({ aid }) => rule.on?.includes(aid) ?? true);
+    const { mono } = this.#platform.clock.now();
+    if (rule.when === undefined)
+      return [...(this.#conditions.get(rule.name) ?? [])]
+        .filter(([aid]) => rule.on?.includes(aid) ?? true)
+        .map(([aid, { name, since }]) => ({ aid, name, detail: '', forMs: mono - since, ageMs: 0 }));
+    return [...this.#reports].flatMap(([aid, { at, breaches }]) => {
+      const breach = mono - at <= LIMITS.reportValidMs ? breaches.find((each) => each.rule === rule.name) : undefined;
+      const name = breach && this.#member(aid)?.name;
+      if (breach === undefined || name === undefined) return [];
+      const { detail, forMs, subjects } = breach;
+      return [{ aid, name, detail, forMs, ageMs: mono - at, ...(subjects && { subjects }) }];
+    });
+  }
+
+  isUnknown(rule: Rule, aid: string): boolean {
+    if (rule.problem !== undefined) return this.problems.isUnknown(aid);
+    const ageMs = this.#platform.clock.now().mono - (this.#reports.get(aid)?.at ?? Number.NEGATIVE_INFINITY);
+    return rule.when !== undefined && ageMs > LIMITS.reportValidMs && this.#member(aid) !== undefined;
+  }
+
+  #member(aid: string): NodeView | undefined {
+    return this.#platform.members.list().find((node) => node.aid === aid);
+  }
+}

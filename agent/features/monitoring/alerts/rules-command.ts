@@ -1,0 +1,124 @@
+/** `robonet alerts rules`, `apply` and `test`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { isPluginMetric } from '#agent/features/monitoring/metrics/catalog.ts';
+import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { Output } from '#core/node/command-line/output.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { readTextFile } from '#core/node/read-text-file.ts';
+import { formatProblems } from '#core/node/user-files/problem.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { errors } from './errors.ts';
+import { ALERT_LIMITS as LIMITS } from './limits.ts';
+import { readRulesFile } from './rules-file.ts';
+import { conditionText } from './rules.ts';
+
+const POLL_MS = 200;
+
+export async function showRules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const client = clientFor(invocation);
+  if (!invocation.flag('source')) return print(await client.call('alerts.rules', {}, { signal }), output);
+  const { source } = await client.call('alerts.source', {}, { signal });
+  output.document('alert-source', { source });
+  output.line(
+    ...source
+      .trimEnd()
+      .split(/\r?\n/)
+      .map((line) => line.split('\t').map(printable).join('\t')),
+  );
+  return undefined;
+}
+
+export async function applyRules(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const [client, path, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const file = readTextFile(path, LIMITS.fileBytesMax);
+  if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
+  const pluginMetrics = file.text.includes('robonet_plugin')
+    ? (await client.call('plugins.metrics', {}, { signal })).filter(isPluginMetric)
+    : [];
+  const reading = readRulesFile(file.text, (await client.call('status', {}, { signal })).nodes, pluginMetrics);
+  if ('problems' in reading) throw new Fault(errors['RN-ALERT-001'], formatProblems(path, reading.problems));
+  const { request = null, ...value } = await client.call(
+    'alerts.apply',
+    { settings: reading.settings, dryRun },
+    { signal },
+  );
+  print(await approved(client, { request, value }, context), output);
+  output.note(
+    dryRun
+      ? 'The file is valid. Nothing was changed.'
+      : `Applied.${reading.settings.receivers.length > 0 ? ' Try the receivers with `robonet alerts test`.' : ''}`,
+  );
+  return undefined;
+}
+
+export async function takeOver(
+  how: 'adopt' | 'restore',
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<undefined> {
+  const [client, dryRun] = [clientFor(invocation), invocation.flag('dryRun')];
+  const { request = null, ...value } = await client.call(`alerts.${how}`, { dryRun }, { signal: context.signal });
+  print(await approved(client, { request, value }, context), context.output);
+  context.output.note(
+    dryRun ? `Would ${how} these. Nothing was changed.` : 'These are in effect, with you as their author.',
+  );
+  return undefined;
+}
+
+export async function testReceivers(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
+  const client = clientFor(invocation);
+  const { id, receivers } = await client.call(
+    'alerts.notify',
+    { source: 'test', summary: 'This is a test notification.', severity: 'critical' },
+    { signal },
+  );
+  const deadline = performance.now() + 3 * LIMITS.deliveryTimeoutMs;
+  let pending: OutputOf<Api['alerts.deliveries']>['pending'];
+  do {
+    await sleep(POLL_MS, undefined, { signal });
+    ({ pending } = await client.call('alerts.deliveries', { id }, { signal }));
+  } while (pending.some(({ error }) => error === null) && performance.now() < deadline);
+  output.document('alert-test', { id, receivers, pending });
+  if (receivers.length === 0)
+    output.line('There is no receiver, or all alerts are silenced. See `robonet alerts apply --help`.');
+  else
+    output.line(`Delivered to ${String(receivers.length - pending.length)} of ${String(receivers.length)} receivers.`);
+  output.line(
+    ...pending.map(({ receiver, error }) => printable(`${receiver}: ${error ?? 'no answer yet'}; it will be retried`)),
+  );
+  return receivers.length > 0 && pending.length === 0 ? EXIT.ok : EXIT.failed;
+}
+
+function print(inEffect: OutputOf<Api['alerts.rules']>, output: Output): undefined {
+  output.document('alert-rules', inEffect);
+  const rows = inEffect.rules.map((rule) => [
+    printable(rule.name),
+    conditionText(rule),
+    formatDuration(rule.forMs),
+    rule.severity,
+    rule.on === undefined ? 'all' : String(rule.on.length),
+  ]);
+  const columns = ['RULE', 'WHEN', 'FOR', 'SEVERITY', 'NODES'].map((heading) => ({ heading }));
+  output.line(...renderTable(columns, rows, output.palette.dim), '');
+  output.line(
+    `Receivers: ${printable(inEffect.receivers.join(', ')) || 'none'}. Alerts repeat every ${formatDuration(inEffect.repeatMs)}.`,
+  );
+  if (inEffect.heartbeat !== undefined)
+    output.line(`Heartbeat: ${printable(inEffect.heartbeat)}, every ${formatDuration(LIMITS.heartbeatMs)}.`);
+  if (inEffect.suspended !== undefined)
+    output.line(printable(`Nothing is sent: ${inEffect.suspended}. Take them over with \`robonet alerts adopt\`.`));
+  for (const name of output.json ? [] : (inEffect.unsetSecrets ?? []))
+    output.complain(
+      printable(
+        `warning: the secret ${name} is not set, so its receivers get no alerts. Run \`robonet secret set ${name} --on NODE\` for the voters.`,
+      ),
+    );
+  return undefined;
+}

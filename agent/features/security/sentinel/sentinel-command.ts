@@ -1,0 +1,140 @@
+import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { clientOfOtherMember } from '#agent/cli/other-member.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { requireQuorum } from '#agent/features/security/approvals/quorum.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatRelative } from '#core/terminal/duration.ts';
+import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
+import { MINUTE } from '#core/time/time.ts';
+import { versionRefusal } from '#mesh/ledger/entry-versions.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import type { PeerView } from './contract.ts';
+import { ACTIVITIES, describeFinding, PER_NODE } from './wording.ts';
+
+export async function status(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const view = await clientFor(invocation).call('sentinel.status', {}, { signal });
+  output.document('sentinel-status', view);
+  output.line(
+    view.mode === 'enforce'
+      ? 'Sentinel is enforcing.'
+      : 'Sentinel only observes: it raises alerts, but restricts nobody.',
+  );
+  if (view.doubt !== null) output.line(view.doubt);
+  const columns = ['NODE', 'STAGE', 'SEEN', 'REPORTED BY'].map((heading) => ({ heading }));
+  const rows = view.peers.map((peer) =>
+    [peer.name, peer.stage, seen(peer), peer.reports.map(({ observer }) => observer).join(', ')].map(printable),
+  );
+  for (const line of rows.length === 0 ? ['This node has no peers yet.'] : renderTable(columns, rows))
+    output.line(line);
+  for (const notice of view.peers.flatMap(({ notices }) => notices)) output.line(printable(notice));
+  for (const { name, next, undo } of view.peers)
+    if (undo !== null) output.line(printable(`${name}: ${next}. Undo: ${undo}`));
+  return undefined;
+}
+
+export async function explain(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const client = await clientOfOtherMember(invocation, signal);
+  const peer = await client.call('sentinel.explain', { node: invocation.argument(0) ?? '' }, { signal });
+  output.document('sentinel-peer', peer);
+  const { needed, observers } = peer.quorum;
+  const sections: Record<string, readonly string[]> = {
+    Node: [peer.name],
+    Stage: [peer.stage],
+    Seen: [seen(peer)],
+    Notices: peer.notices,
+    Did: [
+      ...peer.activity.map(describeActivity),
+      ...(peer.unanswered ?? []).map((name) => `unknown on ${name}, which did not answer`),
+    ],
+    Reports: peer.reports.map(
+      ({ observer, stage, finding }) =>
+        `${observer}: ${stage}${finding === null ? '' : `, ${describeFinding(finding)}`}`,
+    ),
+    Quorum: [
+      observers.length < needed ? 'the mesh is too small to disconnect it' : `${needed} of ${observers.join(', ')}`,
+    ],
+    Weight: [`${peer.weight.toFixed(2)} for its reports about others`],
+    Next: [peer.next],
+    Undo: peer.undo === null ? [] : [peer.undo],
+    Revert: revertCommand(peer),
+    Evict: peer.stage === 'disconnect' ? [`robonet node bar ${peer.name} --reason TEXT`] : [],
+    History: peer.history.map(({ at, text }) => `${formatRelative(at, Date.now())}: ${text}`),
+  };
+  const pairs = Object.entries(sections).flatMap(([label, lines]) =>
+    lines.map((line, at) => [at === 0 ? label : '', printable(line)] as const),
+  );
+  for (const line of renderPairs(pairs)) output.line(line);
+  return undefined;
+}
+
+export async function release(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const local = invocation.flag('local');
+  const client = await clientOfOtherMember(invocation, signal);
+  const view = await client.call('status', {}, { signal });
+  if (!local) requireStore(view, 'a release without --local');
+  const node = invocation.argument(0) ?? '';
+  const { aid, name } = local ? await client.call('sentinel.explain', { node }, { signal }) : findNode(view, node);
+  if (!local)
+    requireQuorum(
+      view,
+      printable(`Bring a voter online, or run \`robonet sentinel release ${name} --local\` on each other node.`),
+    );
+  const what = `${printable(name)} on ${local ? 'this node' : 'all nodes'}`;
+  if (invocation.flag('dryRun')) return sayWould(context, `${local ? '' : 'ask for approval to '}release ${what}`);
+  await approved(
+    client,
+    await client.call(local ? 'sentinel.release-local' : 'sentinel.release', { node: aid }, { signal }),
+    context,
+  );
+  output.document('sentinel-released', { aid, name, local });
+  output.line(`Released ${what}. Its history is kept, and fixed limits still apply.`);
+  return undefined;
+}
+
+export async function setMode(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const { output, signal } = context;
+  const mode = invocation.argument(0) ?? '';
+  if (mode !== 'enforce' && mode !== 'observe')
+    throw new Fault('RN-CLI-001', `'${printable(mode)}' is not one of enforce, observe`);
+  const client = clientFor(invocation);
+  requireStore(await client.call('status', {}, { signal }), "changing Sentinel's mode");
+  if (invocation.flag('dryRun')) return sayWould(context, `ask for approval to set Sentinel's mode to ${mode}`);
+  await approved(client, await client.call('sentinel.mode', { mode }, { signal }), context);
+  output.document('sentinel-mode', { mode });
+  output.line(
+    mode === 'enforce'
+      ? 'Sentinel now enforces restrictions.'
+      : 'Sentinel now only observes. All its restrictions are lifted.',
+  );
+  return undefined;
+}
+
+function describeActivity({ kind, count, operator, from, on }: PeerView['activity'][number]): string {
+  return `${formatRelative(from, Date.now())}: ${ACTIVITIES[kind].unit}: ${count}${operator === null ? '' : `, for operator ${operator}`} (seen by ${on.join(', ')})`;
+}
+
+/** The span reaches back to the latest changes, which may not be the first. */
+function revertCommand({ name, activity }: PeerView): readonly string[] {
+  const latest = activity.findLast(({ kind, operator }) => operator === null && !PER_NODE.has(kind));
+  if (latest === undefined) return [];
+  const since = `${Math.max(0, Math.ceil((Date.now() - latest.from) / MINUTE)) + 1}m`;
+  return [`robonet sentinel undo ${name} --since ${since} --dry-run`];
+}
+
+function seen({ finding, messages }: PeerView): string {
+  if (finding !== null) return describeFinding(finding);
+  if (messages.learningMinutesLeft > 0)
+    return `fixed limits only; learning its baseline for ${messages.learningMinutesLeft} more min`;
+  return describeFinding({ measure: 'messages', rule: 'statistical', ...messages });
+}
+
+function requireStore({ mesh }: Pick<StatusView, 'mesh'>, action: string): void {
+  if (mesh === null) throw new Fault('RN-MESH-005', 'this node belongs to no mesh');
+  const refusal = versionRefusal(mesh.version ?? 1, 2, action);
+  if (refusal !== undefined) throw new Fault(refusal.code, refusal.text);
+}

@@ -1,0 +1,59 @@
+/** What S3 knows about a version besides its metadata. Versions are immutable, so a later change of tags or ACL is a record of its own. */
+import * as z from 'zod';
+import type { ObjectInfo } from '#agent/features/storage/objects/contract.ts';
+import { AMENDMENTS, type ObjectStore } from '#agent/features/storage/objects/object-store.ts';
+import { tagList } from './settings-schema.ts';
+
+export type Tags = z.infer<typeof tagList>;
+
+const checksum = z.object({ algorithm: z.string(), isComposite: z.boolean(), value: z.string() });
+export type StoredChecksum = z.infer<typeof checksum>;
+
+const schema = z.object({
+  tags: tagList.optional(),
+  isPublic: z.boolean().optional(),
+  /** It was written while versioning was suspended. */
+  isNull: z.boolean().optional(),
+  /** An unfinished upload has the value ''. */
+  checksum: checksum.optional(),
+  /** The upload that it completed. */
+  upload: z.string().optional(),
+  /** Runs of parts of one size. */
+  partSizes: z.array(z.tuple([z.int(), z.int()])).optional(),
+  partChecksums: z.array(z.string()).optional(),
+});
+export type Attributes = z.infer<typeof schema>;
+
+/** As written, without amendments. */
+export function attributesOf(store: ObjectStore, { version }: Pick<ObjectInfo, 'version'>): Attributes {
+  return schema.safeParse(store.detailsOf(version)?.attributes ?? {}).data ?? {};
+}
+
+export function amended<Field extends 'tags' | 'isPublic'>(
+  store: ObjectStore,
+  object: ObjectInfo,
+  field: Field,
+): Attributes[Field] {
+  const version = store.currentVersion(`${AMENDMENTS}${object.version}/${field}`) ?? object.version;
+  return attributesOf(store, { version })[field];
+}
+
+export async function amend<Field extends 'tags' | 'isPublic'>(
+  store: ObjectStore,
+  object: ObjectInfo,
+  field: Field,
+  value: Attributes[Field],
+): Promise<void> {
+  await store.put(`${AMENDMENTS}${object.version}/${field}`, [], { attributes: () => ({ [field]: value }) });
+}
+
+/** An object without a recorded layout is one part. */
+export function partsOf(
+  { partSizes, partChecksums }: Attributes,
+  size: number,
+): { readonly offset: number; readonly length: number; readonly checksum: string | undefined }[] {
+  let end = 0;
+  return (partSizes ?? [[size, 1]])
+    .flatMap(([length, count]) => Array.from({ length: count }, () => length))
+    .map((length, index) => ({ offset: (end += length) - length, length, checksum: partChecksums?.[index] }));
+}

@@ -1,0 +1,135 @@
+/** Keys for single programs. No secret is stored: it derives from the store's key and from the key's limits, so changing the record gives another secret. */
+import { randomBytes } from 'node:crypto';
+import * as z from 'zod';
+import type { Objects } from '#agent/features/storage/objects/service.ts';
+import { authorSchema } from '#agent/platform/author.ts';
+import { type Dependant, dependsOn, type Holder } from '#agent/platform/dependants.ts';
+import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { endOfHolders } from '#agent/platform/key-holders.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import type { FeatureStore } from '#agent/platform/store.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { errors, type KeyView } from './contract.ts';
+import type { Key } from './credentials.ts';
+import { S3_LIMITS as LIMITS } from './limits.ts';
+import { S3Error } from './s3-error.ts';
+
+const record = z.object({
+  id: z.string(),
+  buckets: z.array(z.string()),
+  readOnly: z.boolean(),
+  source: z.string(),
+  author: authorSchema,
+});
+type KeyRecord = z.infer<typeof record>;
+type Wanted = Pick<KeyView, 'name' | 'readOnly'> & { readonly buckets: readonly string[] };
+
+const subjectOf = (name: string, { id, buckets, readOnly, source }: Omit<KeyRecord, 'author'>): string =>
+  `s3 key ${JSON.stringify([name, id, buckets, readOnly, source])}`;
+const nextFor = (name: string): string => `robonet store s3-key remove ${name}`;
+
+export class NamedKeys {
+  readonly #platform: Platform;
+  readonly #objects: Objects;
+  readonly #records: FeatureStore<KeyRecord>;
+
+  constructor(platform: Platform, objects: Objects) {
+    this.#platform = platform;
+    this.#objects = objects;
+    this.#records = platform.store.at('trusted/named-keys/', record);
+  }
+
+  list(): KeyView[] {
+    return this.#all().map(({ key, value }) => this.#view(key, value));
+  }
+
+  async add(
+    { name, buckets, readOnly }: Wanted,
+    principal: Principal,
+    isDryRun: boolean,
+  ): Promise<(KeyView & { readonly secretAccessKey: string }) | null> {
+    const { authority } = this.#platform;
+    const taken = new Fault(errors['RN-S3-001'], `there is already an S3 key '${name}'`, {
+      next: `Choose another name, or run \`${nextFor(name)}\`.`,
+    });
+    if ((await this.#records.get(name)) !== undefined) throw taken;
+    if (this.#all().length >= LIMITS.keysMax)
+      throw new Fault(errors['RN-S3-001'], `a mesh has at most ${LIMITS.keysMax} S3 keys`);
+    if (isDryRun) return null;
+    const limits = {
+      id: `RK${randomBytes(9).toString('hex').toUpperCase()}`,
+      buckets: [...buckets],
+      readOnly,
+      source: await this.#objects.activeKey(),
+    };
+    const value = { ...limits, author: authority.sign(authority.forAdminWork(principal), subjectOf(name, limits)) };
+    if (!(await this.#records.put(name, value, { ifRevision: 0 })).succeeded) throw taken;
+    authority.record(principal, { code: 'S3_KEY_CHANGED', text: `the S3 key ${name} was added` });
+    return { ...this.#view(name, value), secretAccessKey: await this.#secretOf(name, value) };
+  }
+
+  async remove(name: string, principal: Principal, isDryRun: boolean): Promise<KeyView> {
+    const entry = await this.#records.get(name);
+    if (entry === undefined) throw new Fault(errors['RN-S3-001'], `there is no S3 key '${name}'`);
+    if (!isDryRun) {
+      await this.#records.delete(name);
+      this.#platform.authority.record(principal, { code: 'S3_KEY_CHANGED', text: `the S3 key ${name} was removed` });
+    }
+    return this.#view(name, entry.value);
+  }
+
+  /** Undefined if the id is not that of a named key. */
+  async find(accessKeyId: string): Promise<Key | undefined> {
+    const entry = accessKeyId.startsWith('RK') ? this.#all().find(({ value }) => value.id === accessKeyId) : undefined;
+    if (entry === undefined) return undefined;
+    const { name, buckets, readOnly, ended } = this.#view(entry.key, entry.value);
+    if (ended !== null) throw new S3Error('AccessDenied', 'The key has ended. See `robonet status`.');
+    return {
+      name,
+      accessKeyId,
+      secretAccessKey: await this.#secretOf(name, entry.value),
+      buckets: buckets.length === 0 ? undefined : buckets,
+      readOnly,
+    };
+  }
+
+  dependants(holder: Holder): Dependant[] {
+    return this.#all().flatMap(({ key, value }) =>
+      dependsOn(value.author, holder) ? { what: `the S3 key ${key}`, ends: true, next: nextFor(key) } : [],
+    );
+  }
+
+  problems(): Problem[] {
+    return this.#all().flatMap(({ key: name, value }): Problem[] => {
+      const { ended } = this.#view(name, value);
+      const common = {
+        severity: 'warning',
+        scope: 'mesh',
+        subject: name,
+        next: `Run \`${nextFor(name)}\`, and add it again.`,
+      } as const;
+      if (ended !== null)
+        return [{ ...common, code: 'S3_CREDENTIALS_ENDED', text: `the S3 key ${name} is refused: ${ended}` }];
+      return this.#objects.isExposed(value.source)
+        ? [{ ...common, code: 'S3_CREDENTIALS', text: `a node that was removed knows the S3 key ${name}` }]
+        : [];
+    });
+  }
+
+  #all(): readonly { readonly key: string; readonly value: KeyRecord }[] {
+    return this.#records.local.list('').entries;
+  }
+
+  #view(name: string, value: KeyRecord): KeyView {
+    const { id: accessKeyId, buckets, readOnly, author } = value;
+    const ended = endOfHolders(this.#platform.authority, [author], subjectOf(name, value));
+    return { name, accessKeyId, buckets, readOnly, author: author.name, createdAt: author.at, ended };
+  }
+
+  /** It covers the author too, so that nobody can revive an ended key by signing its record. */
+  async #secretOf(name: string, value: KeyRecord): Promise<string> {
+    return Buffer.from(
+      await this.#objects.deriveSecret(`${subjectOf(name, value)} ${value.author.signature}`, value.source),
+    ).toString('hex', 0, 20);
+  }
+}

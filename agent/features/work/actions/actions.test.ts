@@ -1,0 +1,225 @@
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { StagingArea } from '#agent/features/work/files/staging-area.ts';
+import { Transfers } from '#agent/features/work/files/transfers.ts';
+import { textOf } from '#core/bytes/bytes.ts';
+import { writeWords } from '#mesh/approvals/word-args.ts';
+import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import { NO_STREAMS } from '#test/kit/streams.ts';
+import { Actions } from './actions.ts';
+import type { Machine, ProcessResult } from './machine.ts';
+import { thisMachine } from './machine.ts';
+import { quorumFault } from './power.ts';
+import { ACTIONS } from './registry.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'actions-'));
+afterAll(() => {
+  rmSync(folder, { recursive: true, force: true });
+});
+
+const voter = (name: string, liveness = 'up', self = false) => ({ name, voter: true, liveness, self });
+const statusOf = (...nodes: readonly object[]) =>
+  ({
+    mesh: { quorum: Math.floor(nodes.length / 2) + 1 },
+    nodes,
+    approvals: [],
+    self: { aid: 'rn1a' },
+  }) as unknown as StatusView;
+const alone = statusOf(voter('attic', 'up', true));
+
+/** A machine that answers by the program that is run. */
+function machineOf(
+  answers: (command: readonly string[]) => ProcessResult,
+  more: Partial<Machine> = {},
+): { readonly actions: Actions; readonly ran: string[] } {
+  const ran: string[] = [];
+  const machine: Machine = {
+    hasSystemd: true,
+    boot: 'boot-1',
+    run: async (command) => (ran.push(command.join(' ')), answers(command)),
+    ...more,
+  };
+  return {
+    actions: new Actions({
+      mesh: { status: () => alone, record: () => undefined },
+      stateDirectory: folder,
+      runDirectory: folder,
+      staging: new StagingArea(folder),
+      transfers: new Transfers(
+        { status: () => alone, request: () => Promise.reject(new Error('nobody is there')) },
+        NO_STREAMS,
+        new StagingArea(folder),
+      ),
+      folders: {},
+      machine,
+    }),
+    ran,
+  };
+}
+const act = async (actions: Actions, operation: string, words: readonly string[] = [], isAfter = false) =>
+  textOf(await actions.act(operation, writeWords(words), isAfter, 'rn1a'));
+
+describe('the registry', () => {
+  it('takes every class of risk from what the mesh approves', () => {
+    // A copy replaces nothing, and goes only where the owner of the machine has said.
+    for (const { operation } of ACTIONS)
+      expect(OPERATIONS.find(({ name }) => name === operation)).toMatchObject({
+        risk: operation === 'folder-copy' ? 'none' : 'service',
+        runs: 'in-turn',
+      });
+  });
+
+  it('removes no package under the name of an update', async () => {
+    const { actions, ran } = machineOf(() => ({ code: 0, text: '' }));
+    for (const word of ['openssh-server-', 'g++-'])
+      await expect(act(actions, 'package-update', [word])).rejects.toThrow(/is not/);
+    expect(ran).toEqual([]);
+    expect(await actions.look('update-packages', ['g++', 'libstdc++-12-dev'])).toMatchObject({ can: true });
+    expect(ran[0]).toContain('--no-remove');
+  });
+
+  it('lets no word be an option, a path or a shell', async () => {
+    const { actions, ran } = machineOf(() => ({ code: 0, text: '' }));
+    for (const word of ['--now', '/etc/x', 'a b', 'a;reboot', '$(id)', '', 'ä'])
+      for (const operation of ['service-restart', 'package-update'])
+        await expect(act(actions, operation, [word])).rejects.toThrow(/is not/);
+    await expect(act(actions, 'service-restart')).rejects.toThrow('takes <service>');
+    await expect(act(actions, 'service-restart', ['nginx', 'ssh'])).rejects.toThrow(
+      'takes one <service>, not 2 arguments',
+    );
+    await expect(act(actions, 'reboot', ['now'])).rejects.toThrow('takes no arguments');
+    await expect(act(actions, 'wipe')).rejects.toThrow('this agent does not support wipe');
+    expect(ran).toEqual([]);
+  });
+});
+
+describe('Q-25: a voter goes only while enough others are there', () => {
+  it.each([
+    [[voter('a', 'up', true), voter('b'), voter('c')], undefined],
+    [
+      [voter('a', 'up', true), voter('b'), voter('c', 'down')],
+      'without this node only 1 of 3 voters would be online, and quorum needs 2',
+    ],
+    [[voter('a', 'up', true), voter('b', 'stopped'), voter('c'), voter('d'), voter('e')], undefined],
+    [[voter('a', 'up', true), voter('b', 'down')], undefined],
+    [[{ ...voter('a', 'up', true), voter: false }, voter('b'), voter('c', 'down'), voter('d', 'down')], undefined],
+  ])('%#', (nodes, why) => {
+    expect(quorumFault(statusOf(...nodes))).toBe(why);
+  });
+});
+
+describe('Q-24: a reboot', () => {
+  it('is done when the machine is back with a new boot, and not when only the agent is', async () => {
+    writeFileSync(join(folder, 'reboot'), 'boot-0');
+    expect(await act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).toBe('rebooted');
+    writeFileSync(join(folder, 'reboot'), 'boot-1');
+    await expect(act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).rejects.toThrow(
+      'the machine did not',
+    );
+    await expect(act(machineOf(() => ({ code: 0, text: '' })).actions, 'reboot', [], true)).rejects.toThrow(
+      'before it could request the reboot',
+    );
+  });
+
+  it('that the machine refuses has failed, with its words', async () => {
+    const { actions, ran } = machineOf(() => ({ code: 1, text: 'Failed to reboot:\nAccess denied' }));
+    await expect(act(actions, 'reboot')).rejects.toThrow('Access denied');
+    expect(ran).toEqual(['systemctl reboot']);
+    expect(existsSync(join(folder, 'reboot'))).toBe(false);
+  });
+});
+
+it('Q-24: a reboot that ends the command which ordered it has not failed', async () => {
+  const { actions } = machineOf(() => ({ code: null, text: 'Command failed: systemctl reboot' }));
+  const ended = act(actions, 'reboot').then(
+    () => 'done',
+    () => 'failed',
+  );
+  expect(
+    await Promise.race([ended, new Promise((resolve) => setTimeout(() => resolve('the machine goes down'), 100))]),
+  ).toBe('the machine goes down');
+  expect(existsSync(join(folder, 'reboot'))).toBe(true);
+});
+
+describe('Q-24: restarting a service', () => {
+  const state = (load: string, active: string, result = 'success', restarts = 0): ProcessResult => ({
+    code: 0,
+    text: `LoadState=${load}\nActiveState=${active}\nSubState=running\nResult=${result}\nNRestarts=${String(restarts)}`,
+  });
+
+  it('is for what runs: others are not started by it, and the agent not at all', async () => {
+    const { actions, ran } = machineOf(([, , , , unit]) =>
+      unit === 'nginx.service'
+        ? state('loaded', 'active')
+        : unit === 'none.service'
+          ? state('not-found', 'inactive')
+          : state('loaded', 'inactive'),
+    );
+    expect(await actions.look('restart-service', ['nginx'])).toEqual({
+      can: true,
+      text: 'nginx.service is active (running)',
+    });
+    expect(await actions.look('restart-service', ['none'])).toEqual({
+      can: false,
+      text: 'none.service is not installed',
+    });
+    expect(await actions.look('restart-service', ['systemd-poweroff'])).toMatchObject({ can: false });
+    expect(await actions.look('restart-service', ['robonet.service'])).toMatchObject({ can: false });
+    await expect(act(actions, 'service-restart', ['systemd-poweroff'])).rejects.toThrow('is not running');
+    expect(ran.filter((words) => words.startsWith('systemctl restart'))).toEqual([]);
+  });
+
+  it('is not done where it begins and ends again', async () => {
+    let looks = 0;
+    const { actions } = machineOf(([, verb]) =>
+      verb === 'restart'
+        ? { code: 0, text: '' }
+        : state('loaded', (looks += 1) > 2 ? 'activating' : 'active', 'exit-code'),
+    );
+    await expect(act(actions, 'service-restart', ['nginx'])).rejects.toThrow(
+      'nginx.service started and then stopped: running, exit-code',
+    );
+  });
+});
+
+describe('installing updates', () => {
+  /** A real shell does the work, and a script stands in for apt. */
+  const withApt = (script: string): Actions => {
+    const bin = mkdtempSync(join(folder, 'bin-'));
+    writeFileSync(join(bin, 'apt-get'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const real = thisMachine();
+    const run: Machine['run'] = (command, timeoutMs) =>
+      real.run(['env', `PATH=${bin}:/usr/bin:/bin`, ...command], timeoutMs);
+    return machineOf(() => ({ code: 0, text: '' }), { hasSystemd: false, run }).actions;
+  };
+
+  it('is done when the package manager has ended well, with how many there were', async () => {
+    const actions = withApt('[ "$2" = update ] || { echo "$@" >&2; echo "2 upgraded, 0 newly installed"; }');
+    expect(await act(actions, 'package-update', ['openssl'])).toMatch(/^2 packages updated/);
+    // Another run of the agent finds the same.
+    expect(await act(actions, 'package-update', ['openssl'], true)).toMatch(/^2 packages updated/);
+  });
+
+  it('fails when the package lists cannot be fetched, and names what is kept back', async () => {
+    await expect(
+      act(withApt('case "$*" in *Error-Mode=any) echo "E: Failed to fetch"; exit 100;; esac'), 'package-update', []),
+    ).rejects.toThrow('Failed to fetch');
+    const holding = withApt(
+      'case "$*" in *--with-new-pkgs) printf "The following packages have been kept back:\\n  a b\\n  c\\n0 upgraded\\n";; esac',
+    );
+    expect(await act(holding, 'package-update', [])).toMatch(/^0 packages updated; 3 kept back: a, b, c/);
+  });
+
+  it('fails with the words of the package manager, or when it was ended', async () => {
+    await expect(
+      act(withApt('echo "E: Unable to locate package x"; echo more; exit 100'), 'package-update', ['x']),
+    ).rejects.toThrow('apt exited with code 100: E: Unable to locate package x');
+    rmSync(join(folder, 'packages'), { recursive: true });
+    mkdirSync(join(folder, 'packages'));
+    writeFileSync(join(folder, 'packages', 'pid'), '4194300');
+    await expect(act(withApt(''), 'package-update', [], true)).rejects.toThrow('the package update was interrupted');
+  });
+});

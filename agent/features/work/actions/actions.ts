@@ -1,0 +1,100 @@
+/** Performs and previews actions on this machine. Loaded on first use. */
+import { join } from 'node:path';
+import * as z from 'zod';
+import type { StagingArea } from '#agent/features/work/files/staging-area.ts';
+import type { Transfers } from '#agent/features/work/files/transfers.ts';
+import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { utf8 } from '#core/bytes/bytes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import { stopsMesh } from '#mesh/approvals/rollout.ts';
+import { readWords } from '#mesh/approvals/word-args.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { copyFolder } from './copying.ts';
+import { type Machine, thisMachine } from './machine.ts';
+import { placeFile } from './placing.ts';
+import { updatePackages } from './packages.ts';
+import type { Performer, Ready } from './performer.ts';
+import { reboot, shutdown, shutDownWithMesh } from './power.ts';
+import { wordsFault } from './orderable.ts';
+import { type ActionName, actionOf, ACTIONS } from './registry.ts';
+import { restartService } from './services.ts';
+
+/** Asks for an action's preview. Requires T2, because a preview reveals weak points. */
+export const LOOK_VERB = 'action.look';
+
+const asked = z.strictObject({ name: z.string().max(32), words: z.array(z.string().max(300)).max(64) });
+const ready = z.strictObject({ can: z.boolean(), text: z.string().max(500) });
+
+export interface ActionsOptions {
+  readonly mesh: Pick<MeshNode, 'status' | 'record' | 'highRiskRequest'>;
+  readonly stateDirectory: string;
+  readonly runDirectory: string;
+  readonly staging: StagingArea;
+  readonly transfers: Transfers;
+  /** The node's named folders and their paths. */
+  readonly folders: Readonly<Record<string, string>>;
+  readonly machine?: Machine;
+}
+
+export class Actions {
+  readonly #performers: Readonly<Record<ActionName, Performer>>;
+  readonly #shutDownWithMesh: () => string;
+
+  constructor({
+    mesh,
+    stateDirectory,
+    runDirectory,
+    staging,
+    transfers,
+    folders,
+    machine = thisMachine(),
+  }: ActionsOptions) {
+    const placer = placeFile(machine, staging);
+    this.#shutDownWithMesh = () => shutDownWithMesh(machine, mesh);
+    this.#performers = {
+      reboot: reboot(machine, mesh, join(stateDirectory, 'reboot')),
+      shutdown: shutdown(machine, mesh),
+      'restart-service': restartService(machine),
+      'update-packages': updatePackages(machine, join(runDirectory, 'packages')),
+      'put-file': placer,
+      'copy-folder': copyFolder({ mesh, folders, transfers, staging, placer }),
+    };
+  }
+
+  /** Runs this node's step, after the node has verified the approval. */
+  async act(operation: string, args: Uint8Array, isAfter: boolean, from: string): Promise<Uint8Array> {
+    const action = ACTIONS.find((one) => one.operation === operation);
+    if (operation === 'shutdown' && stopsMesh({ operation, args })) return utf8(this.#shutDownWithMesh());
+    const words = readWords(args);
+    const fault =
+      action === undefined
+        ? `this agent does not support ${operation}`
+        : words === undefined
+          ? 'its arguments cannot be decoded'
+          : wordsFault(action, words);
+    if (action === undefined || words === undefined || fault !== undefined) throw new Fault('RN-ACT-003', fault ?? '');
+    const performer = this.#performers[action.name];
+    return utf8(isAfter && performer.after !== undefined ? await performer.after() : await performer.act(words, from));
+  }
+
+  /** Previews an action on this node, before approval is requested. */
+  async look(name: string, words: readonly string[]): Promise<Ready> {
+    const action = actionOf(name);
+    const fault = action === undefined ? `its agent does not support ${name}` : wordsFault(action, words);
+    if (action === undefined || fault !== undefined) return { can: false, text: fault ?? '' };
+    return this.#performers[action.name].look(words);
+  }
+
+  /** Previews an action for another member. */
+  async answer(body: Uint8Array): Promise<Uint8Array> {
+    const { name, words } = decodeMessage(asked, body);
+    const { can, text } = await this.look(name, words);
+    return encodeMessage({ can, text: text.slice(0, 500) });
+  }
+}
+
+/** The encoding of a preview request and its response. */
+export const lookMessage = {
+  question: (name: string, words: readonly string[]): Uint8Array => encodeMessage({ name, words }),
+  answer: (bytes: Uint8Array): Ready => decodeMessage(ready, bytes),
+};

@@ -1,0 +1,88 @@
+/** What the federation feature offers to clients and other features. */
+import * as z from 'zod';
+import { TASK_LIMITS } from '#agent/features/work/tasks/limits.ts';
+import type { Contract } from '#agent/platform/contract.ts';
+import { address, nothing, requestNumber } from '#agent/platform/inputs.ts';
+import type { AskedView, FederationView, SiteView } from '#mesh/driver/federation.ts';
+import { JOB_NAME } from '#mesh/federation/message.ts';
+import { FEDERATION_LIMITS } from '#mesh/federation/limits.ts';
+import type { Ordered } from '#mesh/node/state/views.ts';
+
+/** A request to another mesh, with its result as text. */
+export type AskedAnswer = Omit<AskedView, 'result'> & {
+  readonly result: string | null;
+  /** Set for a finished command, whose output is the result. */
+  readonly command: { readonly exitCode: number; readonly stderr: string; readonly moreBytes: number } | null;
+};
+
+/** The federation status that the API returns. */
+export type FederationAnswer = Omit<FederationView, 'asked'> & { readonly asked: readonly AskedAnswer[] };
+
+export const contract = {
+  api: {
+    federation: {
+      summary: 'List federated meshes and requests to them.',
+      role: 'viewer',
+      risk: 'read',
+      input: nothing,
+      output: z.custom<FederationAnswer>(),
+    },
+    'federation-card': {
+      summary: 'Create the card that identifies this mesh to another.',
+      role: 'admin',
+      risk: 'write',
+      input: z.strictObject({ doors: z.array(address).max(FEDERATION_LIMITS.endpointsMax) }),
+      output: z.custom<{ readonly card: string; readonly fingerprint: string }>(),
+    },
+    'federation-read': {
+      summary: 'Decode the card or fingerprint of another mesh.',
+      role: 'viewer',
+      risk: 'read',
+      input: z.strictObject({ site: z.string().min(1).max(1_024) }),
+      output: z.custom<Pick<SiteView, 'aid' | 'fingerprint' | 'name' | 'doors'>>(),
+    },
+    'federation-add': {
+      summary: 'Federate with a mesh, or change its rights.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({
+        aid: z.string().length(55),
+        name: z.string().min(1).max(FEDERATION_LIMITS.nameBytesMax),
+        doors: z.array(address).max(FEDERATION_LIMITS.endpointsMax),
+        exports: z.array(z.string().regex(JOB_NAME)).max(FEDERATION_LIMITS.exportsMax),
+      }),
+      output: z.custom<Ordered<null>>(),
+    },
+    'federation-remove': {
+      summary: 'End a federation.',
+      role: 'admin',
+      risk: 'high',
+      input: z.strictObject({ site: z.string().min(1).max(64) }),
+      output: z.custom<Ordered<null>>(),
+    },
+    'federation-run': {
+      summary: 'Send a job to another mesh.',
+      role: 'user',
+      risk: 'write',
+      input: z.strictObject({
+        site: z.string().min(1).max(64),
+        job: z.string().regex(JOB_NAME),
+        command: z.array(z.string()).max(TASK_LIMITS.wordsMax).default([]),
+      }),
+      output: z.custom<{ readonly id: string }>(),
+    },
+    'federation-result': {
+      summary: 'The result of a job sent to another mesh.',
+      role: 'user',
+      risk: 'read',
+      input: z.strictObject({ request: requestNumber }),
+      output: z.custom<AskedAnswer>(),
+    },
+  },
+} as const satisfies Contract;
+
+declare module '#agent/platform/contract.ts' {
+  interface Contracts {
+    federation: typeof contract;
+  }
+}

@@ -1,0 +1,205 @@
+/** `robonet plugin install`, `upgrade`, `rollback`, `resume` and `remove`. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { approved } from '#agent/features/security/approvals/approval.ts';
+import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { membersOf } from '#agent/platform/peers/selection.ts';
+import { EXIT } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable, renderPairs } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { Plan, PluginView, Release } from '../model/schemas.ts';
+import { describeSigner } from '../model/describe.ts';
+import { errors } from '../model/errors.ts';
+import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
+import { listPermissions, MANIFEST_FILE, pluginName } from '../model/manifest.ts';
+import { prohibitionOf } from '../model/placement.ts';
+import { encodePackage, type Package, packageOf, readFiles } from '../package/package.ts';
+import { describeTier } from '../model/tiers.ts';
+import { withSignature } from './author-command.ts';
+import { viewOf } from './show-command.ts';
+
+const POLL_MS = 100;
+const QUIET_MS = 3 * SECOND;
+const WAIT_MS_MAX = LIMITS.fetchMsMax + LIMITS.startMsMax;
+
+export async function installPlugin(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const source = invocation.argument(0) ?? '';
+  const isName = pluginName.safeParse(source).success && !existsSync(join(source, MANIFEST_FILE));
+  const found = isName ? source : packageOf(readFiles(source));
+  const signed = typeof found !== 'string' && invocation.flag('sign') ? await withSignature(found, context) : found;
+  const status = invocation.flag('all')
+    ? await clientFor(invocation).call('status', {}, { signal: context.signal })
+    : undefined;
+  if (status === undefined) return install(signed, invocation.texts('on'), invocation, context);
+  const eligible = membersOf(status).flatMap((node) => {
+    const why = prohibitionOf(node);
+    if (why !== undefined) context.output.note(printable(`Skipped: ${node.name} ${why}`));
+    return why === undefined ? [node.aid] : [];
+  });
+  return install(signed, eligible, invocation, context);
+}
+
+/** `source` is a package, or the name of an installed plugin. */
+export async function install(
+  source: Package | string,
+  on: readonly string[],
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const dryRun = invocation.flag('dryRun');
+  const options = { signal, timeoutMs: WAIT_MS_MAX };
+  const plan = await (typeof source === 'string'
+    ? client.call('plugins.stage', { name: source, on, dryRun }, options)
+    : client.call('plugins.stage', { on, dryRun }, { ...options, body: Readable.from([encodePackage(source)]) }));
+  const { release, installed, needsApproval } = plan;
+  const { name, version } = release.manifest;
+  output.note(...describePlan(plan));
+  if (dryRun)
+    return sayWould(
+      context,
+      printable(`install ${name} ${version} on ${plan.nodes.join(', ')}${needsApproval ? ', after approval' : ''}`),
+    );
+  if (needsApproval && !invocation.flag('yes')) await confirm(signal);
+  const change = { digest: release.digest, on, ifRevision: plan.revision, reason: invocation.text('reason') };
+  await approved(client, { ...(await client.call('plugins.install', change, options)), value: null }, context);
+  return awaitNodes(client, release, context, async () => {
+    if (installed?.digest === release.digest) return 'It stays installed.';
+    if (installed === null) return client.call('plugins.remove', { name, on: [] }).then(() => 'It was removed again.');
+    return client
+      .call('plugins.rollback', { name })
+      .then(() => `${name} stays at version ${installed.manifest.version}.`);
+  });
+}
+
+export async function changePlugin(
+  verb: 'resume' | 'rollback',
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const [client, name, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const release = await client.call(`plugins.${verb}`, { name, dryRun }, { signal: context.signal });
+  if (dryRun) return sayWould(context, `run ${name} ${release.manifest.version}`);
+  return awaitNodes(client, release, context, () => Promise.resolve('It stays installed.'));
+}
+
+export async function removePlugin(invocation: Invocation, context: VerbContext): Promise<undefined> {
+  const [name, dryRun] = [invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const { nodes } = await clientFor(invocation).call(
+    'plugins.remove',
+    { name, on: invocation.texts('on'), dryRun },
+    { signal: context.signal },
+  );
+  const what = printable(`${name} and its data from ${nodes.join(', ') || 'the mesh'}`);
+  if (dryRun) return sayWould(context, `remove ${what}`);
+  context.output.document('plugin-remove', { name, nodes });
+  context.output.line(`Removed ${what}.`);
+  return undefined;
+}
+
+function describePlan({ release, installed }: Plan): readonly string[] {
+  const changed = (describe: (each: Release) => string): string =>
+    installed === null || describe(installed) === describe(release)
+      ? describe(release)
+      : `${describe(installed)} -> ${describe(release)}`;
+  const [before, after] = [listPermissions((installed ?? release).manifest), listPermissions(release.manifest)];
+  const permissions = [
+    ...after.map((each) => (before.includes(each) ? each : `+ ${each} (new)`)),
+    ...before.filter((each) => !after.includes(each)).map((each) => `- ${each} (dropped)`),
+  ];
+  const pairs: [string, string][] = [
+    ['Plugin', `${release.manifest.name} ${changed(({ manifest }) => manifest.version)}`],
+    ['Publisher', changed(describeSigner)],
+    ['Tier', changed(({ manifest }) => describeTier(manifest.tier))],
+    ...(permissions.length === 0 ? ['none'] : permissions).map((each, index): [string, string] => [
+      index === 0 ? 'Permissions' : '',
+      each,
+    ]),
+  ];
+  return renderPairs(pairs).map(printable);
+}
+
+/** Waits until every reachable node runs the release, and calls can be routed to it. `undo` says what it did about a failure. */
+async function awaitNodes(
+  client: AgentClient,
+  release: Release,
+  context: VerbContext,
+  undo: () => Promise<string>,
+): Promise<number> {
+  const { output, signal } = context;
+  const { name, version } = release.manifest;
+  const startedAt = performance.now();
+  for (let noteAt = QUIET_MS; ; await sleep(POLL_MS, undefined, { signal })) {
+    const view = await viewOf(client, name, signal);
+    if (view.digest !== release.digest)
+      throw new Fault(errors['RN-PLUGIN-002'], `another command changed ${name}`, {
+        next: `Run \`robonet plugin show ${name}\`.`,
+      });
+    const failed = view.nodes.find(({ state, isCurrent }) => isCurrent && state !== 'running' && state !== 'starting');
+    if (failed !== undefined) {
+      const text = printable(`${name} ${version} is not running on ${failed.node}: ${failed.detail ?? failed.state}`);
+      if (failed.detail?.includes('exited with code') === true)
+        for await (const line of client.stream(
+          'plugins.logs',
+          { name, on: [failed.node], lines: 10, follow: false },
+          { signal },
+        ))
+          output.note(printable(line.text));
+      throw new Fault(errors['RN-PLUGIN-005'], text, {
+        effect: await undo(),
+        next: 'Correct the cause, and try again.',
+      });
+    }
+    const routable = await routableNodes(client, view, signal);
+    const waiting = view.nodes.filter(
+      ({ node, state, isCurrent }) =>
+        state !== 'unreachable' && !(isCurrent && state === 'running' && routable.includes(node)),
+    );
+    const [names, waitedMs] = [printable(waiting.map(({ node }) => node).join(', ')), performance.now() - startedAt];
+    if (waiting.length === 0) return report(view, context);
+    if (waitedMs > WAIT_MS_MAX)
+      throw new Fault(errors['RN-PLUGIN-005'], `${name} is not available on ${names} yet`, {
+        effect: 'It stays installed.',
+        next: 'Run `robonet status` there.',
+      });
+    if (waitedMs > noteAt) {
+      output.note(`Waiting for ${names}.`);
+      noteAt *= 4;
+    }
+  }
+}
+
+async function routableNodes(
+  client: AgentClient,
+  { manifest }: PluginView,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const wanted = [
+    ...Object.keys(manifest.skills).map((name) => `skill=${name}`),
+    ...Object.keys(manifest.queries).map((name) => `query=${name}`),
+  ];
+  const members = membersOf(await client.call('status', {}, { signal }));
+  return members
+    .filter(({ capabilities }) => wanted.every((each) => capabilities?.skills.includes(each) === true))
+    .map(({ name }) => name);
+}
+
+function report(view: PluginView, { output }: VerbContext): number {
+  const { name, version } = view.manifest;
+  const namesOf = (wanted: string): string =>
+    printable(view.nodes.flatMap(({ node, state }) => (state === wanted ? node : [])).join(', '));
+  output.document('plugin', view);
+  if (namesOf('running') !== '') output.line(`${name} ${version} is running on ${namesOf('running')}.`);
+  if (namesOf('unreachable') === '') return EXIT.ok;
+  output.complain(`Offline: ${namesOf('unreachable')}. ${name} ${version} starts there when the node is back.`);
+  return EXIT.tryAgain;
+}

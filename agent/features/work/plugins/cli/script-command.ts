@@ -1,0 +1,100 @@
+/** `robonet plugin script`: a raw script at tier 4, run as a task on each node. */
+import { createReadStream } from 'node:fs';
+import { clientFor } from '#agent/cli/connection.ts';
+import { runOperation } from '#agent/features/security/approvals/run-operation.ts';
+import { careOf, runEverywhere } from '#agent/features/work/tasks/run-all-command.ts';
+import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { fileTrouble } from '#core/node/read-text-file.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
+import { errors } from '../model/errors.ts';
+import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
+import { sha256 } from '../package/package.ts';
+import { SCRIPT_SKILL } from '../model/tiers.ts';
+
+/** An operation's input is limited to 2 KB. */
+const EXCERPT_CHARACTERS = 200;
+
+export async function runScript(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { signal } = context;
+  const client = clientFor(invocation);
+  const nodes = targetsOf(await client.call('status', {}, { signal }), invocation);
+  const text = await readScript(invocation.argument(0) ?? '-');
+  const [names, ids] = [nodes.map(({ name }) => name).join(', '), nodes.map(({ aid }) => aid)];
+  const script = {
+    digest: sha256(text),
+    nodes: names.slice(0, 2 * EXCERPT_CHARACTERS),
+    start: text.slice(0, EXCERPT_CHARACTERS),
+  };
+  const what = `run script ${script.digest.slice(0, 12)} on ${names}`;
+  if (nodes.length > 1) {
+    if (
+      (await runOperation(invocation, context, { name: 'plugins.run-script', input: script, nodes: ids, what })) ===
+      null
+    )
+      return undefined;
+  } else if (invocation.flag('dryRun')) return sayWould(context, printable(what));
+  else await client.call('plugins.allow-script', { node: ids[0] ?? '', script }, { signal });
+  const order = {
+    command: [SCRIPT_SKILL, text],
+    isSkill: true,
+    environment: {},
+    timeoutMs: 2 * LIMITS.scriptMsMax,
+    memoryBytes: null,
+    input: false,
+  };
+  return runEverywhere(client, { ...order, needs: '', on: ids, among: null }, context, {
+    care: careOf(invocation),
+    files: [],
+    dryRun: false,
+    live: false,
+  });
+}
+
+function targetsOf(status: StatusView, invocation: Invocation): readonly NodeView[] {
+  const [members, on] = [membersOf(status), invocation.texts('on')];
+  if (on.length === 0 && !invocation.flag('all'))
+    throw new Fault('RN-CLI-001', 'say where to run it', { next: 'Add --on NODE or --all.' });
+  const isReady = ({ self, liveness, capabilities }: NodeView): boolean =>
+    (self || liveness === 'up') && capabilities?.skills.includes(`skill=${SCRIPT_SKILL}`) === true;
+  const nodes = on.length === 0 ? members.filter(isReady) : [...new Set(on.map((name) => findMember(members, name)))];
+  const offline = nodes.find(({ self, liveness }) => !self && liveness !== 'up')?.name;
+  if (offline !== undefined)
+    throw new Fault(errors['RN-PLUGIN-004'], `${offline} is offline`, {
+      next: 'Bring it online, or name another node with --on.',
+    });
+  const closed = nodes.find((node) => !isReady(node))?.name;
+  if (nodes.length > 0 && closed === undefined) return nodes;
+  throw new Fault(
+    errors['RN-PLUGIN-004'],
+    closed === undefined ? 'no online node has opted in to raw scripts' : `${closed} has not opted in to raw scripts`,
+    {
+      next: `Run \`robonet config set plugins.scripts true --node ${closed ?? 'NODE'}\`.`,
+    },
+  );
+}
+
+async function readScript(path: string): Promise<string> {
+  const invalid = (text: string): Fault =>
+    new Fault(errors['RN-PLUGIN-002'], text, {
+      effect: 'Nothing has run.',
+      changedNothing: true,
+      next: 'Give a text file, or pipe the script in.',
+    });
+  let bytes = Buffer.alloc(0);
+  try {
+    for await (const chunk of (path === '-' ? process.stdin : createReadStream(path)) as AsyncIterable<Buffer>)
+      if ((bytes = Buffer.concat([bytes, chunk])).length > LIMITS.scriptBytesMax)
+        throw invalid(`the script is larger than ${formatBytes(LIMITS.scriptBytesMax)}`);
+  } catch (error) {
+    throw isFault(error) ? error : invalid(`${path}: ${fileTrouble(error)}`);
+  }
+  const text = new TextDecoder().decode(bytes).replaceAll('\r\n', '\n');
+  if (text.trim() === '' || text.includes('\0')) throw invalid('the script is empty or not UTF-8 text');
+  return text;
+}

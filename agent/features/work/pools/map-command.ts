@@ -1,0 +1,183 @@
+/** `robonet map`. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { TASK_LIMITS } from '#agent/features/work/tasks/limits.ts';
+import { filesAt } from '#agent/features/work/tasks/task-input.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { checkReplacements, checkTemplate, commandFor, expand, hasNumber, withoutPositions } from './arguments.ts';
+import { CALL_MS_MAX, deploymentOf, inputLines, requirePipedInput } from './command-input.ts';
+import type { Deployment, JobView } from './contract.ts';
+import { errors } from './errors.ts';
+import { type FileItem, type FileJob, pathsOf, remoteCommand, stampOf } from './file-job.ts';
+import { mapFiles, type Slots } from './file-map.ts';
+import { countOf, exitCodeOf } from './job-text.ts';
+import { POOL_LIMITS as LIMITS } from './limits.ts';
+import { type Item, runInOrder } from './ordered-run.ts';
+import { ResumeFile } from './resume-file.ts';
+
+const PREVIEWS_MAX = 5;
+
+export async function map(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const command = invocation.arguments.map(withoutPositions);
+  const words = [
+    ...command,
+    ...(['transferfile', 'return', 'trc'] as const).flatMap((option) => invocation.texts(option).map(withoutPositions)),
+  ];
+  output.note(...checkReplacements(words));
+  checkTemplate(command);
+  requirePipedInput('seq 10 | robonet map -- factor {}');
+  const workers = {
+    ...(await deploymentOf(invocation, command, invocation.number('jobs'))),
+    ...(command.some(hasNumber) && { isNumbered: true }),
+  };
+  const path = invocation.text('resume');
+  const job = await fileJobOf(invocation, workers);
+  const fileWords = [
+    ...(job?.transfers ?? []).flatMap((file) => ['--transferfile', file]),
+    ...(job?.returns ?? []).flatMap((file) => ['--return', file]),
+  ];
+  const resume = path === undefined ? undefined : new ResumeFile(path, [...fileWords, ...command], workers);
+  /** What a saved result depends on, besides the item. */
+  const circumstances = (item: FileItem): string | undefined =>
+    words.some(hasNumber) ? `#${item.id} ${job === undefined ? '' : stampOf(job, item)}` : job && stampOf(job, item);
+  /** By id, from before an item's files are sent: a file that changes later must run again. */
+  const sentAs = new Map<string, string | undefined>();
+  const savedResult = (item: FileItem): JobView | undefined => {
+    if (resume === undefined) return undefined;
+    const now = circumstances(item);
+    const saved = pathsOf(job?.returns ?? [], item).every((file) => existsSync(file))
+      ? resume.take(item.input, now)
+      : undefined;
+    if (saved === undefined && job !== undefined && !replacesInput(job, item)) sentAs.set(item.id, now);
+    return saved;
+  };
+  const recordsOf = ({ id, input, result }: Item): Parameters<ResumeFile['append']>[0] => {
+    const files = sentAs.get(id) ?? circumstances({ id, input: input as string });
+    sentAs.delete(id);
+    return result?.state === 'succeeded'
+      ? [{ input: input as string, output: result.output, worker: result.worker, files }]
+      : [];
+  };
+  const claim = resultClaims(job?.returns ?? []);
+  async function* items(): AsyncGenerator<readonly Item[]> {
+    for await (const lines of inputLines(invocation.flag('null') ? '\0' : undefined))
+      yield lines.map(({ number, text }) => {
+        const item = { id: String(number), input: text };
+        claim(item);
+        return { ...item, result: savedResult(item) };
+      });
+  }
+
+  const warnOfOutdated = (): void => {
+    if (resume !== undefined && resume.outdated > 0)
+      output.note(
+        `${countOf(resume.outdated, 'item')} ran before --file or --env changed, and did not run again; to redo them, name a new file for --resume`,
+      );
+  };
+
+  if (invocation.flag('dryRun')) {
+    const { nodes } = await client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX });
+    const left: FileItem[] = [];
+    for await (const batch of items())
+      for (const { id, input, result } of batch) if (result === undefined) left.push({ id, input: input as string });
+    const previews = left.slice(0, PREVIEWS_MAX).map((item) => {
+      const files = (verb: string, paths: readonly string[] = []): string[] =>
+        pathsOf(paths, item).map((file) => `${verb} ${quote(file)}`);
+      const run = job === undefined ? commandFor(command, item.input, item.id) : remoteCommand(job, item);
+      return [
+        ...files('send', job?.transfers),
+        `run ${run.map(quote).join(' ')}`,
+        ...files('return', job?.returns),
+      ].join(', ');
+    });
+    warnOfOutdated();
+    return sayWould(context, `spread ${countOf(left.length, 'item')} over ${nodes.join(', ')}`, ...previews);
+  }
+
+  resume?.append([]);
+  const request = { workers, retries: invocation.number('retries'), timeoutMs: invocation.number('timeout') };
+  const slots = job === undefined ? [] : await slotsOf(client, workers, signal);
+  const { total, failed, skipped } = await runInOrder(
+    {
+      items: items(),
+      window: LIMITS.mapWindow,
+      isLine: false,
+      open: (body) =>
+        job === undefined
+          ? client.stream('pools.map', request, { body, signal })
+          : mapFiles(client, { ...job, retries: request.retries ?? 0 }, slots, body, signal),
+      onResults: (done) => resume?.append(done.flatMap(recordsOf)),
+    },
+    context,
+  );
+  if (skipped > 0) output.note(`${String(skipped)} of ${countOf(total, 'item')} came from ${path ?? ''}`);
+  warnOfOutdated();
+  if (failed > 0)
+    output.note(
+      `${String(failed)} of ${countOf(total, 'item')} failed${path === undefined ? '' : '; the same command runs only those again'}`,
+    );
+  return exitCodeOf(failed, total);
+}
+
+/** Undefined if no file goes with the items. */
+async function fileJobOf(invocation: Invocation, { command, env }: Deployment): Promise<FileJob | undefined> {
+  const both = invocation.texts('trc');
+  const transfers = [...invocation.texts('transferfile'), ...(both.length > 0 ? ['{}'] : [])].map(withoutPositions);
+  const returns = [...invocation.texts('return'), ...both].map(withoutPositions);
+  if (transfers.length + returns.length === 0) return undefined;
+  const fixed = returns.find((file) => expand(file, 'a/a.a', '1') === expand(file, 'b/b.b', '2'));
+  if (fixed !== undefined)
+    throw new Fault(errors['RN-POOL-002'], `every item would overwrite ${fixed}`, {
+      next: 'Name the result after its item, as in --return {.}.out.',
+    });
+  const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
+  if (timeoutMs > TASK_LIMITS.timeoutMsMax) throw new Fault('RN-CLI-001', 'with files, --timeout is at most 24h');
+  return { command, env, transfers, returns, timeoutMs, files: await filesAt(invocation.texts('file')) };
+}
+
+/** Whether the item's results include one of the files that it was sent. */
+function replacesInput({ transfers, returns }: FileJob, item: FileItem): boolean {
+  return pathsOf(transfers, item).some((sent) =>
+    pathsOf(returns, item).some((path) => `${resolve(sent)}/`.startsWith(`${resolve(path)}/`)),
+  );
+}
+
+/** The returned function throws for an item whose result would replace another's. */
+function resultClaims(returns: readonly string[]): (item: FileItem) => void {
+  const owners = new Map<string, string>();
+  // Items may share a folder, such as {//}.
+  const own = returns.filter((file) => expand(file, 'a/a.a') !== expand(file, 'a/b.b'));
+  return ({ id, input: item }) => {
+    for (const path of pathsOf(own, { id, input: item })) {
+      const other = owners.get(resolve(path)) ?? item;
+      if (other !== item)
+        throw new Fault(errors['RN-POOL-002'], `${quote(other)} and ${quote(item)} would both return ${quote(path)}`, {
+          effect: 'The second item and those after it were not run.',
+          next: 'Keep the whole name in the result, as in --return {}.png.',
+        });
+      owners.set(resolve(path), item);
+    }
+  };
+}
+
+async function slotsOf(client: AgentClient, workers: Deployment, signal: AbortSignal): Promise<readonly Slots[]> {
+  const [placed, { nodes }] = await Promise.all([
+    client.call('pools.place', workers, { signal, timeoutMs: CALL_MS_MAX }),
+    client.call('status', {}, { signal }),
+  ]);
+  return placed.nodes.map((node) => {
+    const cores = nodes.find(({ name }) => name === node)?.capabilities?.cpu.cores ?? 1;
+    return { node, free: Math.min(workers.concurrency ?? cores, cores * TASK_LIMITS.tasksPerCore), lostAt: -Infinity };
+  });
+}
+
+function quote(word: string): string {
+  return /^[\w%+,./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+}

@@ -1,0 +1,18 @@
+/** The inputs that a node uses to answer a question about itself. */
+import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import type { Row } from '../declarations/question.ts';
+
+export type HealthSource = Pick<HealthInterface, 'refresh' | 'current'>;
+
+export interface QuerySources {
+  readonly health: HealthSource;
+  readonly facts: FactsRoot;
+  readonly mesh: Pick<MeshNode, 'status' | 'ownStatus' | 'ping'>;
+  /** One of the question's `subjects`: only rows about it are wanted. */
+  readonly subject?: string | undefined;
+}
+
+/** Answers one question. */
+export type Answerer = (around: QuerySources) => Promise<readonly Row[]> | readonly Row[];

@@ -1,0 +1,29 @@
+/** A node's rows in the mesh-wide list of problems. */
+import type { Row } from '../declarations/question.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { Answerer, HealthSource } from './answer.ts';
+
+/** For agents of earlier versions, which ask each node. */
+export const health: Answerer = ({ mesh, health: source }) => healthOf(mesh.ownStatus().self, source.current());
+
+/** Notices count only if they are about the hardware. Throws for a node that seems healthy but did not report. */
+export function healthOf(
+  { aid, name, conditions }: NodeView,
+  { checks, problems }: ReturnType<HealthSource['current']>,
+): readonly Row[] {
+  const rows = problems.flatMap(({ node, problem: { code, severity, text } }) => {
+    const condition = code.toLowerCase().replaceAll('_', '-');
+    if (
+      node?.aid !== aid ||
+      code === 'HEALTH_UNKNOWN' ||
+      (severity === 'notice' && !conditions.some(({ kind }) => kind === condition))
+    )
+      return [];
+    return [{ condition, severity, cause: text.startsWith(`${name}: `) ? text.slice(name.length + 2) : text }];
+  });
+  const check = checks.get(aid) ?? { failure: 'silent', detail: 'it was not asked' };
+  if (rows.length > 0 || 'report' in check) return rows;
+  if (check.failure === 'older-version') throw new Fault('RN-TASK-003', 'its agent is too old to report its problems');
+  throw new Fault(check.failure === 'silent' ? 'RN-MESH-023' : 'RN-TASK-003', check.detail);
+}

@@ -1,0 +1,195 @@
+/** `robonet node drain`: takes a node out of service and waits until it is safe to unplug. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { findNode } from '#agent/cli/find-node.ts';
+import { approved, dryRun, shortId } from '#agent/features/security/approvals/approval.ts';
+import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/cluster/members/holdings.ts';
+import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { Holding } from '#agent/platform/workloads.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import type { DrainView } from './contract.ts';
+import { storedWords } from './drain-account.ts';
+
+const POLL_MS = 300;
+/** How long a node may take to start draining. */
+const BEGIN_MS_MAX = 10 * SECOND;
+
+export async function drainNode(invocation: Invocation, context: VerbContext): Promise<ExitCode | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const node = findNode(await client.call('status', {}, { signal }), invocation.argument(0) ?? '');
+  const isOver = invocation.flag('undo');
+  const name = printable(node.name);
+  if (invocation.flag('dryRun')) {
+    const would = isOver
+      ? [`return ${name} to service`]
+      : [
+          `stop scheduling on ${name}, wait for its running tasks, copy results that only it has, move its stored data, and hand over its vote`,
+          ...wouldDo(await holdingsOn(client, node, signal), name),
+        ];
+    const isInService = node.capabilities?.drain === undefined;
+    if (node.self || isInService === isOver) return sayWould(context, ...would);
+    if (!isOver) checkReachable(node);
+    return dryRun(
+      client,
+      { kind: 'act', operation: isOver ? 'undrain' : 'drain', targets: [node.aid] },
+      context,
+      ...would,
+    );
+  }
+  const before = await client.call('drain-view', { node: node.aid }, { signal });
+  if (isOver) return undrain(client, node, before, context);
+  if (before.stage === 'in-service') await begin(client, node, context);
+  const view = invocation.flag('wait')
+    ? await settled(client, node, context)
+    : await client.call('drain-view', { node: node.aid }, { signal });
+  output.document('drain', view);
+  if (view.stage === 'done') {
+    const held = view.account === null ? await holdingsOn(client, node, signal) : (view.account.held ?? []);
+    // What would block a drain has left the node by now, and is still starting elsewhere.
+    const [leaving, staying] = [held.filter(({ blocks }) => blocks), held.filter(({ blocks }) => !blocks)];
+    output.line(
+      `${name} is safe to unplug.`,
+      ...leaving.map(holdingLine),
+      ...(staying.length === 0 ? [] : ['This has not moved to another node:', ...staying.map(holdingLine)]),
+    );
+    output.note(
+      `To replace it: \`robonet approve FINGERPRINT --replaces ${name}\`. To remove it: \`robonet node forget ${name}\`. To return it to service: \`robonet node drain ${name} --undo\`.`,
+    );
+    return EXIT.ok;
+  }
+  if (view.stage !== 'cut-short') {
+    output.line(`${name} is draining: do not unplug it yet.`, ...(await remainingLines(client, node, view, signal)));
+    return EXIT.ok;
+  }
+  output.line(`${name} went offline before it was safe to unplug. Affected:`, ...heldLines(view));
+  output.note('Power it on again to resume the drain. Tasks that were running on it have ended.');
+  return EXIT.failed;
+}
+
+function wouldDo(holdings: readonly Holding[], node: string): readonly string[] {
+  const running = holdings.filter(({ kind, folder }) => kind !== 'task' && folder === undefined);
+  return [
+    ...running.map(({ kind, name, blocks }) => `${blocks ? 'wait for' : 'not move'} ${kind} ${name}`),
+    ...wouldLeave(holdings, node),
+  ];
+}
+
+function checkReachable(node: NodeView): void {
+  if (!node.self && node.liveness !== 'up')
+    throw new Fault('RN-MESH-023', `${node.name} cannot be reached: only an online node can be drained`, {
+      next: `If it is permanently gone, run \`robonet node forget ${node.name}\`.`,
+    });
+}
+
+async function begin(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
+  checkReachable(node);
+  await approved(client, await client.call('drain', { node: node.aid, isOver: false }), context);
+  const deadline = performance.now() + BEGIN_MS_MAX;
+  while ((await client.call('drain-view', { node: node.aid }, { signal: context.signal })).stage === 'in-service') {
+    if (performance.now() > deadline)
+      throw new Fault('RN-MESH-023', `${node.name} received the request but has not started draining`);
+    await pause();
+  }
+}
+
+async function undrain(
+  client: AgentClient,
+  node: NodeView,
+  { stage }: DrainView,
+  context: VerbContext,
+): Promise<undefined> {
+  const { output } = context;
+  if (stage !== 'in-service')
+    await approved(client, await client.call('drain', { node: node.aid, isOver: true }), context);
+  output.document('drain', {
+    aid: node.aid,
+    name: node.name,
+    fingerprint: node.fingerprint,
+    stage: 'in-service',
+    account: null,
+  });
+  output.line(
+    stage === 'in-service'
+      ? `nothing to do: ${printable(node.name)} is in service.`
+      : `${printable(node.name)} is back in service.`,
+  );
+  return undefined;
+}
+
+/** Waits until the node is drained or gone, printing what remains whenever that changes. */
+async function settled(client: AgentClient, node: NodeView, { output, signal }: VerbContext): Promise<DrainView> {
+  let told = '';
+  for (;;) {
+    const view = await client.call('drain-view', { node: node.aid }, { signal });
+    if (view.stage === 'done' || view.stage === 'cut-short') return view;
+    if (view.stage === 'in-service')
+      throw new Fault('RN-MESH-072', `${node.name} was returned to service during the drain`);
+    const lines = [
+      ...(await remainingLines(client, node, view, signal)),
+      ...waitingFor(await client.call('status', {}, { signal }), view),
+    ];
+    const text = lines.join('\n');
+    if (text !== told) output.note(`do not unplug ${printable(node.name)} yet:`, ...lines);
+    told = text;
+    await pause();
+  }
+}
+
+/** A node that joined by invitation may not send its account, but can be asked for its workloads. */
+async function remainingLines(
+  client: AgentClient,
+  node: NodeView,
+  view: DrainView,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const blocking = view.account === null ? (await holdingsOn(client, node, signal)).filter(({ blocks }) => blocks) : [];
+  return blocking.length > 0 ? blocking.map(holdingLine) : heldLines(view);
+}
+
+function heldLines({ stage, account }: DrainView): readonly string[] {
+  if (account === null) return ['  it has not reported its remaining work'];
+  const { running, results, more, vote, stored, held = [] } = account;
+  const isGone = stage === 'cut-short';
+  return [
+    ...running.map(({ id, command, by }) =>
+      printable(`  task ${id} ${isGone ? 'was running' : 'is running'}, submitted on ${by}: ${command}`),
+    ),
+    ...results.map(({ id, command, by }) =>
+      printable(`  the result of task ${id} has no other copy, submitted on ${by}: ${command}`),
+    ),
+    ...(more === 0 ? [] : [`  ${String(more)} more tasks`]),
+    ...storedWords(stored).map((text) => `  ${text}`),
+    ...held.map(holdingLine),
+    ...(vote === 'none' ? [] : [vote === 'only' ? '  it is the only voter' : '  it is a voter']),
+    ...(running.length + results.length + more + held.length === 0 && vote === 'none' && stored === undefined
+      ? [isGone ? '  no tasks or results' : '  no work is left, but it has not yet confirmed the drain']
+      : []),
+  ];
+}
+
+/** The steps that need a person. */
+function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainView): readonly string[] {
+  const request = approvals.find(
+    ({ operation, phase, targets }) =>
+      operation === 'voter-remove' && phase === 'open' && targets.some((each) => each.aid === aid),
+  );
+  if (request !== undefined)
+    return [
+      `  to remove its vote, run \`robonet approve ${shortId(request)}\` on a voter other than ${printable(name)}`,
+    ];
+  return account?.vote === 'only'
+    ? ['  the vote moves once another node has proved reliable; to move it now, run `robonet voters add NODE`']
+    : [];
+}
+
+async function pause(): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+}

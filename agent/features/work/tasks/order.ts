@@ -1,0 +1,79 @@
+/** The schema of a task order. It is checked on submission and again by the node that runs it. */
+import * as z from 'zod';
+import { grantSchema } from '#agent/platform/sandbox/grant.ts';
+import { imageReference } from '#agent/platform/container-spec.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+
+const plainText = z.string().refine((text) => !text.includes('\0'), { error: 'contains a zero byte' });
+
+/** The program and its arguments. */
+export const commandWords = z
+  .array(plainText)
+  .min(1)
+  .max(LIMITS.wordsMax)
+  .refine((words) => words.reduce((length, word) => length + word.length, 0) <= LIMITS.commandBytesMax, {
+    error: `is longer than ${String(LIMITS.commandBytesMax)} characters; send a script on standard input`,
+  })
+  .readonly();
+
+/** An order without its ID. */
+export const orderFields = {
+  command: commandWords,
+  isSkill: z.boolean().optional(),
+  image: imageReference.optional(),
+  environment: z
+    .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), plainText.max(LIMITS.variableCharactersMax))
+    .refine((variables) => Object.keys(variables).length <= LIMITS.variablesMax, { error: 'has too many variables' }),
+  timeoutMs: z.int().min(1).max(LIMITS.timeoutMsMax),
+  memoryBytes: z.int().min(LIMITS.memoryBytesMin).nullable(),
+  input: z.boolean(),
+  files: z
+    .array(
+      z.strictObject({
+        name: plainText.regex(/^(?!\.\.?$)[^/]{1,200}$/),
+        bytes: z.int().min(0).max(LIMITS.filesBytesMax),
+        isExecutable: z.boolean(),
+      }),
+    )
+    .max(LIMITS.filesMax)
+    .readonly()
+    .optional(),
+  outputs: z
+    .array(
+      z.string().regex(/^(?!\/|(?:.*\/)?\.\.(?:\/|$))\P{Cc}{1,200}$/u, {
+        error: 'expected a path inside the working directory, such as out/result.csv',
+      }),
+    )
+    .max(LIMITS.filesMax)
+    .readonly()
+    .optional(),
+  fromStore: z
+    .array(
+      z.strictObject({
+        name: plainText
+          .max(1_100)
+          .regex(/(?:^|\/)(?!\.\.?$)[^/]{1,200}$/, { error: 'expected the name of one object' }),
+        version: z.string().max(32).optional(),
+      }),
+    )
+    .max(LIMITS.filesMax)
+    .readonly()
+    .optional(),
+  toStore: z
+    .string()
+    .regex(/^\P{Cc}{1,800}\/$/u, { error: 'expected a folder of the store, such as results/' })
+    .optional(),
+  storedBytesMax: z.int().min(LIMITS.storedBytesMin).max(LIMITS.outputBytesMax).optional(),
+  grantToken: z.string().max(64).optional(),
+};
+
+/** `secrets` maps an environment variable to the name of a secret. */
+export const privileges = z.strictObject({
+  grant: grantSchema,
+  secrets: z.record(z.string().regex(/^[A-Za-z_]\w{0,63}$/), z.string().min(1).max(128)),
+});
+export type Privileges = z.infer<typeof privileges>;
+
+/** A grant holds for the command that the skill had when it was given. */
+export const skillGrant = z.object({ skill: z.string().max(64), command: commandWords, ...privileges.shape });
+export type SkillGrant = z.infer<typeof skillGrant>;

@@ -1,0 +1,299 @@
+/** `robonet run`, `task` and `tasks`. */
+import { userInfo } from 'node:os';
+import type { AgentClient } from '#agent/api/client.ts';
+import type { RunAnswer, RunRequest } from './tasks.ts';
+import type { PlacementView } from './placement.ts';
+import { isInterrupted, isOver, type TaskView } from './task.ts';
+import { TASK_LIMITS as LIMITS } from './limits.ts';
+import type { Share } from './waves.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { endNow, exitOf, replay, waitWords } from './replay.ts';
+import { filesAt, given, interpreterOf, isNullDevice, sendInput } from './task-input.ts';
+import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
+import { printable, renderTable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import { PRIORITIES } from '#mesh/queue/job.ts';
+import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
+import type { ResultFiles } from './result-files.ts';
+
+const START_MS_MAX = 30 * SECOND;
+
+export async function runCommand(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
+  const { output, signal } = context;
+  const client = clientFor(invocation);
+  const repeatable = invocation.flag('repeatable');
+  const size = invocation.value('nodes') as Share | undefined; // made by parseShare
+  const spread = invocation.text('spread') ?? null;
+  if (spread !== null && size === undefined) throw new Fault('RN-TASK-003', '--spread needs --nodes');
+  const isMany = invocation.flag('all') || size !== undefined;
+  // A terminal is not shared: commands on many nodes would all wait for typing.
+  const reads =
+    invocation.flag('input') &&
+    !invocation.flag('detach') &&
+    !repeatable &&
+    !(isMany && process.stdin.isTTY) &&
+    !isNullDevice(process.stdin);
+  const script = invocation.text('script');
+  const skill = invocation.text('skill');
+  if (script === undefined && skill === undefined && invocation.arguments.length === 0)
+    throw new Fault('RN-CLI-001', 'no command given: use `robonet run -- COMMAND` or --script FILE');
+  const files = await filesAt([...invocation.texts('file'), ...(script === undefined ? [] : [script])]);
+  const { needs: imageNeeds = [], ...inImage } = await imageFields(client, invocation, context);
+  const order = {
+    ...inImage,
+    command: [...(script === undefined ? [] : interpreterOf(script)), ...invocation.arguments],
+    ...(skill === undefined ? {} : { command: [skill, ...invocation.arguments], isSkill: true }),
+    environment: variablesOf(invocation, 'env'),
+    timeoutMs: timeoutOf(invocation),
+    memoryBytes: invocation.number('memory') ?? null,
+    input: reads || files.length > 0,
+    ...given(files),
+    ...(invocation.texts('output').length === 0 ? {} : { outputs: invocation.texts('output') }),
+    ...(invocation.texts('fromStore').length === 0
+      ? {}
+      : { fromStore: invocation.texts('fromStore').map((name) => ({ name })) }),
+    ...(invocation.text('toStore') === undefined ? {} : { toStore: invocation.text('toStore')?.replace(/\/?$/, '/') }),
+    needs: [...invocation.texts('needs'), ...imageNeeds, ...(skill === undefined ? [] : [`skill=${skill}`])].join(','),
+  };
+  const on = invocation.texts('on');
+  const prefers = invocation.texts('prefer').join(',');
+  const granting =
+    grantOf(invocation) === undefined && invocation.texts('secret').length === 0
+      ? undefined
+      : await import('./grant-command.ts');
+  if (isMany) {
+    const wish = { command: order.command, needs: order.needs, prefers, spread };
+    const set =
+      size === undefined
+        ? null
+        : await client.call('place-set', { ...wish, size }, { signal, timeoutMs: START_MS_MAX });
+    if (set !== null && invocation.flag('why'))
+      output.note(...whyLines(set, output.notePalette.dim, set.candidates.length));
+    const options = {
+      files,
+      stdin: reads ? process.stdin : undefined,
+      dryRun: invocation.flag('dryRun'),
+      live: invocation.flag('follow'),
+    };
+    const { careOf, runEverywhere } = await import('./run-all-command.ts');
+    const nodes = set?.candidates.map(({ aid }) => aid) ?? on;
+    const grantToken = await granting?.grantRun(invocation, context, order, nodes);
+    if (grantToken === null) return EXIT.ok;
+    return runEverywhere(
+      client,
+      { ...order, ...(grantToken === undefined ? {} : { grantToken }), on: nodes, among: null },
+      context,
+      {
+        ...options,
+        outputFolder: invocation.text('outputDir'),
+        care: careOf(invocation),
+      },
+    );
+  }
+  const [careful] = Object.entries({
+    '--canary': 'canary',
+    '--batch': 'batch',
+    '--max-failed': 'maxFailed',
+  } as const).filter(([, name]) => invocation.value(name) !== undefined);
+  if (careful !== undefined) throw new Fault('RN-TASK-003', `${careful[0]} needs --all`);
+  if (on.length > 1)
+    throw new Fault('RN-TASK-003', `${String(on.length)} nodes are named; add --all to run it on each of them`);
+  let request: RunRequest = {
+    ...order,
+    prefers,
+    on: on[0] ?? null,
+    owner: process.env['SUDO_USER'] ?? userInfo().username,
+    priority: PRIORITIES.find((priority) => priority === invocation.text('priority')) ?? 'normal',
+    repeatable,
+    dryRun: invocation.flag('dryRun'),
+  };
+  if (granting !== undefined) {
+    const { placement } = await client.call('run', { ...request, dryRun: true }, { signal, timeoutMs: START_MS_MAX });
+    const node = await granting.chooseNode(invocation, context, placement, order.needs);
+    const grantToken = await granting.grantRun(invocation, context, order, [node]);
+    if (grantToken === null) return EXIT.ok;
+    request = { ...request, on: node, grantToken };
+  }
+  const answer = await client.call('run', request, { signal, timeoutMs: START_MS_MAX });
+  if (invocation.flag('why')) output.note(...whyLines(answer.placement, output.notePalette.dim));
+  const { task } = answer;
+  if (task === null)
+    return sayWould(
+      context,
+      `run ${printable(request.command.join(' '))} on ${printable(answer.placement.candidates[0]?.name ?? '-')}: ${answer.placement.deciding}`,
+    );
+  const sending = order.input
+    ? sendInput(client, task.id, files, reads ? process.stdin : null, (text) => output.complain(text))
+    : Promise.resolve();
+  if (invocation.flag('detach')) {
+    await sending;
+    output.document('task', { ...task, placement: answer.placement });
+    output.line(task.id);
+    if (task.position !== null) output.note(output.notePalette.dim(waitWords(task)));
+    return EXIT.ok;
+  }
+  return watched(client, answer, task, context, invocation);
+}
+
+async function imageFields(
+  client: AgentClient,
+  invocation: Invocation,
+  context: VerbContext,
+): Promise<{ image?: string; needs?: readonly string[] }> {
+  const image = invocation.text('image');
+  if (image === undefined) return {};
+  const { pullImage } = await import('#agent/features/deploy/images/pull-progress.ts');
+  const { digest, architectures } = await pullImage(client, image, context, { dryRun: invocation.flag('dryRun') });
+  return {
+    image: `${image.replace(/@.*/, '')}@${digest}`,
+    needs: [CONTAINERS_SKILL, ...(architectures.length === 1 ? [`arch=${architectures.join()}`] : [])],
+  };
+}
+
+async function watched(
+  client: AgentClient,
+  { placement }: RunAnswer,
+  task: TaskView,
+  context: VerbContext,
+  invocation: Invocation,
+): Promise<number> {
+  const files =
+    invocation.texts('output').length === 0 || invocation.text('toStore') !== undefined
+      ? undefined
+      : await resultFilesOf(task, invocation);
+  try {
+    return await replay(client, task, context, { live: invocation.flag('follow'), extra: { placement }, files });
+  } catch (error) {
+    if (!context.signal.aborted) throw isFault(error, 'RN-AGENT-001') ? agentLost(task, error) : error;
+    const ended = await endNow(client, task);
+    if (!isOver(ended))
+      context.output.note(
+        `${printable(task.node.name)} has not confirmed that the command stopped; check with \`robonet task ${task.id}\``,
+      );
+    return exitOf(ended);
+  }
+}
+
+function agentLost({ id }: TaskView, cause: Fault): Fault {
+  return new Fault('RN-AGENT-001', cause.message, {
+    effect: 'The task was submitted, and may still be running.',
+    next: `When the agent is back, run \`robonet task ${id}\`.`,
+    cause,
+  });
+}
+
+function timeoutOf(invocation: Invocation): number {
+  const timeoutMs = invocation.number('timeout') ?? LIMITS.timeoutMsDefault;
+  if (timeoutMs > LIMITS.timeoutMsMax)
+    throw new Fault('RN-AGENT-008', '--timeout is at most 24h', {
+      next: 'For longer work, use `robonet service run`.',
+    });
+  return timeoutMs;
+}
+
+async function resultFilesOf({ id }: TaskView, invocation: Invocation): Promise<ResultFiles> {
+  const { ResultFiles } = await import('./result-files.ts');
+  return new ResultFiles(id, invocation.texts('output'), invocation.text('outputDir') ?? '.');
+}
+
+/** The candidates with their scores, the best first. */
+export function whyLines(
+  { candidates, fitting, deciding }: PlacementView,
+  dim: (text: string) => string,
+  chosenCount = 1,
+): readonly string[] {
+  const chosen = chosenCount === 1 ? `${printable(candidates[0]?.name ?? '-')} is` : `these ${String(chosenCount)} are`;
+  const merits = Object.keys(candidates[0]?.merits ?? {});
+  const rows = candidates.map(({ name, score, merits: points, busyPercent }) => [
+    printable(name),
+    String(score),
+    ...merits.map((merit) => String(points[merit] ?? 0)),
+    busyPercent === null ? '-' : `${String(busyPercent)} %`,
+  ]);
+  const headings = ['NODE', 'SCORE', ...merits.map((merit) => merit.toUpperCase()), 'BUSY'].map((heading) => ({
+    heading,
+  }));
+  return [
+    ...renderTable(headings, rows, dim),
+    `${String(fitting)} node${fitting === 1 ? ' matches' : 's match'}; ${chosen} chosen: ${printable(deciding)}`,
+  ];
+}
+
+export async function showTask(invocation: Invocation, context: VerbContext): Promise<number> {
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0) ?? '';
+  const { task } = await client
+    .call('task-read', { task: typed, offset: 0, waitMs: 0 }, { signal: context.signal })
+    .catch((error: unknown) => {
+      if (!isFault(error, 'RN-AGENT-008')) throw error;
+      throw new Fault('RN-AGENT-008', `'${typed}' is not a task ID`, {
+        cause: error,
+        next: '`robonet tasks` lists the tasks.',
+      });
+    });
+  return replay(client, task, context, {
+    live: invocation.flag('follow'),
+    extra: {},
+    files: await resultFilesOf(task, invocation),
+  });
+}
+
+export async function cancelTask(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
+  const client = clientFor(invocation);
+  const id = invocation.argument(0) ?? '';
+  const { task: before } = await client.call(
+    'task-read',
+    { task: id, offset: 0, waitMs: 0 },
+    { signal: context.signal },
+  );
+  const what = `${printable(before.command.join(' '))} on ${printable(before.node.name)}`;
+  if (invocation.flag('dryRun')) {
+    sayWould(context, `stop ${what} and its child processes`);
+    return EXIT.ok;
+  }
+  const { task, unreached } = await client.call('task-cancel', { task: before.id }, { signal: context.signal });
+  context.output.document('task', { ...task, unreached });
+  context.output.line(task.state === 'cancelled' ? `cancelled: ${what}` : `already ended (${task.state}): ${what}`);
+  if (unreached.length === 0) return EXIT.ok;
+  const names = unreached.map(({ name }) => printable(name)).join(', ');
+  context.output.complain(
+    `unreachable: ${names}; a task still running there is stopped on reconnect, and its result is discarded`,
+  );
+  return EXIT.tryAgain;
+}
+
+export async function listTasks(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
+  const tasks = await clientFor(invocation).call('tasks', {}, { signal });
+  output.document('tasks', { tasks });
+  const now = Date.now();
+  const rows = tasks.map(({ id, state, reason, exitCode, position, node, by, startedAt, tookMs, command }) => [
+    id,
+    isInterrupted({ state, reason })
+      ? 'interrupted'
+      : state === 'done'
+        ? `exit ${String(exitCode ?? '?')}`
+        : position === null
+          ? state
+          : `queued, position ${String(position)}`,
+    position === null ? printable(node.name) : '-',
+    printable(by.name),
+    position === null ? formatRelative(startedAt, now) : '-',
+    tookMs === null ? '-' : formatDuration(tookMs),
+    printable(command.join(' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 60),
+  ]);
+  output.line(
+    ...renderTable(
+      ['TASK', 'STATE', 'NODE', 'SUBMITTED ON', 'STARTED', 'TOOK', 'COMMAND'].map((heading) => ({ heading })),
+      rows,
+      output.palette.dim,
+    ),
+  );
+  if (rows.length === 0) output.note('No tasks were submitted or run on this node in the last day.');
+  return undefined;
+}

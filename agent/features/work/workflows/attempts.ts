@@ -1,0 +1,233 @@
+/** The attempts that run on this node. Each is on disk before it starts, so asking for it again never starts it twice. */
+import type { DatabaseSync } from 'node:sqlite';
+import type { Listing } from '#agent/features/storage/objects/contract.ts';
+import { isFolderMarker } from '#agent/features/storage/objects/file-attributes.ts';
+import type { CallOptions } from '#agent/platform/contract.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import type { Principal } from '#agent/platform/principal.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { Authorizations } from './authorizations.ts';
+import type { AttemptId, AttemptReport, AttemptRequest, Outcome } from './contract.ts';
+import { isGranted, kindOf } from './definition.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import { callable, needsAdmin } from './methods.ts';
+import { type Repository, subjectOf } from './repository.ts';
+import { followRequest, requestApproval } from './run-request.ts';
+import { type ClaimGrant, finishTask, startTask } from './run-task.ts';
+import { outcomeOf } from './stored-values.ts';
+import { Wakeup } from './timers.ts';
+
+/** Kept even if their runs seem to have ended, because this node's copy of the store can lag. */
+const NEWEST_KEPT = 256;
+const STOP_MS_MAX = 4_000;
+
+/** The API for a method whose name is known only at run time. */
+interface UntypedApi {
+  call(method: string, input: unknown, options: CallOptions): Promise<unknown>;
+  stream(method: string, input: unknown, options: CallOptions): AsyncIterable<unknown>;
+}
+
+interface Running {
+  readonly stop: AbortController;
+  readonly ended: Promise<void>;
+}
+
+const keyOf = ({ run, key, number }: AttemptId): string => `${run}/${key}/${String(number)}`;
+
+export class Attempts {
+  readonly #platform: Platform;
+  readonly #database: DatabaseSync;
+  readonly #authorizations: Authorizations;
+  readonly #repositories: readonly Repository[];
+  readonly #claimGrant: ClaimGrant;
+  readonly #running = new Map<string, Running>();
+  #started = 0;
+
+  constructor(
+    platform: Platform,
+    database: DatabaseSync,
+    authorizations: Authorizations,
+    repositories: readonly Repository[],
+    claimGrant: ClaimGrant,
+  ) {
+    this.#claimGrant = claimGrant;
+    this.#platform = platform;
+    this.#database = database;
+    this.#authorizations = authorizations;
+    this.#repositories = repositories;
+  }
+
+  async attempt(request: AttemptRequest, from: string, waitMs: Millis): Promise<AttemptReport> {
+    const id = keyOf(request);
+    const known = this.#read(id);
+    if (known?.outcome != null) return known;
+    if (!this.#running.has(id)) {
+      if (known === undefined) this.#insert(request, null);
+      const stop = new AbortController();
+      const work = (): Promise<Outcome> =>
+        known === undefined
+          ? this.#start(request, from, stop.signal)
+          : this.#resume(request, known.handle, stop.signal);
+      this.#running.set(id, { stop, ended: this.#supervise(request, stop, work) });
+    }
+    return this.#report(id, waitMs);
+  }
+
+  stop(attempt: AttemptId): Promise<AttemptReport> {
+    const id = keyOf(attempt);
+    const known = this.#read(id);
+    if (known === undefined) this.#insert(attempt, { error: 'it never started' });
+    else if (known.outcome === null && !this.#running.has(id)) this.#end(id, this.#interrupted());
+    this.#running.get(id)?.stop.abort();
+    return this.#report(id, STOP_MS_MAX);
+  }
+
+  async #supervise(request: AttemptRequest, stop: AbortController, work: () => Promise<Outcome>): Promise<void> {
+    const { run, key, number } = request;
+    const { signal, log } = this.#platform;
+    // The coordinator may have given this attempt up while this node was unreachable.
+    const subscriptions = this.#repositories.map(({ steps }) =>
+      steps.onChange(`${run}/${key}`, () => {
+        if (steps.get(`${run}/${key}`)?.attempts[number - 1]?.endedAt != null) stop.abort();
+      }),
+    );
+    const outcome = await work().catch((error: unknown): Outcome => ({ error: messageOf(error) }));
+    for (const unsubscribe of subscriptions) unsubscribe();
+    this.#running.delete(keyOf(request));
+    try {
+      if (!signal.aborted) this.#end(keyOf(request), outcome);
+    } catch (error) {
+      log('error', `the outcome of ${keyOf(request)} cannot be saved: ${messageOf(error)}`);
+    }
+  }
+
+  async #start(request: AttemptRequest, from: string, stop: AbortSignal): Promise<Outcome> {
+    const platform = this.#platform;
+    const { features, members, settings, authority } = platform;
+    const { aid, name } = members.self();
+    const kind = kindOf(request.activity);
+    const admin = (await needsAdmin(features, request.activity))
+      ? await this.#authorizations.adminOf(request)
+      : undefined;
+    const isAuthorized = admin !== undefined;
+    const principal =
+      admin ??
+      authority.ofAuthor(request.author, subjectOf(request.version), `workflow ${request.workflow ?? request.run}`);
+    if (!isAuthorized && from !== aid && !settings.tasks)
+      return { error: `${name} does not run tasks for others (\`tasks: false\` in its configuration)` };
+    stop.throwIfAborted();
+    if (kind === 'run' || kind === 'skill') {
+      if (isGranted(request.activity) && !isAuthorized)
+        return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
+      const { id, input } = await startTask(platform.as(principal), request, stop, this.#claimGrant);
+      this.#setHandle(request, id);
+      const outcome = await finishTask(platform.as(principal), id, request, stop);
+      const problem = outcome.error === undefined ? null : await input;
+      return problem === null ? outcome : { error: problem };
+    }
+    if (kind === 'call') return this.#call(request, principal, stop);
+    if (!isAuthorized && (kind !== 'action' || from !== aid))
+      return { error: `no admin submitted this step to ${name}; run or apply the file again as an admin` };
+    const requested = await requestApproval(platform, request, isAuthorized);
+    this.#setHandle(request, requested.request);
+    return followRequest(platform, requested, stop);
+  }
+
+  async #resume(request: AttemptRequest, handle: string | null, stop: AbortSignal): Promise<Outcome> {
+    if (handle === null) return this.#interrupted();
+    if ((request.activity.run ?? request.activity.skill) === undefined)
+      return followRequest(this.#platform, { request: handle, skipped: [] }, stop);
+    return finishTask(this.#platform, handle, request, stop).catch((error: unknown) => {
+      if (isFault(error, 'RN-TASK-006')) return this.#interrupted();
+      throw error;
+    });
+  }
+
+  /** The output of a streaming method is its last item. */
+  async #call({ activity, isOutputUsed }: AttemptRequest, principal: Principal, stop: AbortSignal): Promise<Outcome> {
+    const { call = '', with: input = {} } = activity;
+    const api = this.#platform.as(principal).api as UntypedApi;
+    const options: CallOptions = {
+      signal: AbortSignal.any([stop, this.#platform.signal]),
+    };
+    let output: unknown;
+    if (call === 'objects.list' && !Object.hasOwn(input ?? {}, 'limit'))
+      output = await listAll(api, input ?? {}, options);
+    else if ((await callable(this.#platform.features, call)).streams === undefined)
+      output = await api.call(call, input, options);
+    else {
+      for await (const item of api.stream(call, input, options)) output = item;
+      stop.throwIfAborted();
+    }
+    // Such a change, as that of a service with a grant, is made only once it is approved.
+    const request = call.startsWith('services.')
+      ? (output as { readonly request?: unknown } | null | undefined)?.request
+      : undefined;
+    const { error } =
+      typeof request === 'string'
+        ? await followRequest(this.#platform, { request, skipped: [] }, stop)
+        : { error: undefined };
+    return error === undefined ? outcomeOf(this.#platform.api, output, isOutputUsed) : { error };
+  }
+
+  #interrupted(): Outcome {
+    return { error: `${this.#platform.members.self().name} restarted while the step ran`, interrupted: true };
+  }
+
+  async #report(id: string, waitMs: Millis): Promise<AttemptReport> {
+    const { signal } = this.#platform;
+    const wakeup = new Wakeup();
+    void (this.#running.get(id)?.ended ?? Promise.resolve()).then(wakeup.wake);
+    await wakeup.sleep(waitMs, signal);
+    signal.throwIfAborted();
+    return this.#read(id) ?? { handle: null, outcome: null };
+  }
+
+  #read(id: string): AttemptReport | undefined {
+    const row = this.#database.prepare('SELECT handle, outcome FROM attempts WHERE id = ?').get(id);
+    return (
+      row && { handle: row['handle'] as string | null, outcome: JSON.parse(String(row['outcome'])) as Outcome | null }
+    );
+  }
+
+  #insert(attempt: AttemptId, outcome: Outcome | null): void {
+    if (this.#started % NEWEST_KEPT === 0) {
+      const active = JSON.stringify(this.#repositories.flatMap((repository) => repository.active.keys()));
+      this.#database
+        .prepare(
+          'DELETE FROM attempts WHERE rowid <= (SELECT max(rowid) FROM attempts) - ? AND run NOT IN (SELECT value FROM json_each(?))',
+        )
+        .run(NEWEST_KEPT, active);
+    }
+    this.#started += 1;
+    this.#database
+      .prepare('INSERT INTO attempts VALUES (?, ?, NULL, ?)')
+      .run(keyOf(attempt), attempt.run, JSON.stringify(outcome));
+  }
+
+  #setHandle(attempt: AttemptId, handle: string): void {
+    this.#database.prepare('UPDATE attempts SET handle = ? WHERE id = ?').run(handle, keyOf(attempt));
+  }
+
+  #end(id: string, outcome: Outcome): void {
+    this.#database.prepare('UPDATE attempts SET outcome = ? WHERE id = ?').run(JSON.stringify(outcome), id);
+  }
+}
+
+/** A step cannot loop over pages, and one page would silently leave files out. The markers of empty folders are not files. */
+async function listAll(api: UntypedApi, input: object, options: CallOptions): Promise<Listing> {
+  const all = (await api.call('objects.list', input, options)) as Listing;
+  while (all.next !== null) {
+    if (all.objects.length + all.folders.length > LIMITS.batchedItemsMax)
+      throw new Error(`the folder has more than ${String(LIMITS.batchedItemsMax)} files; give a longer prefix`);
+    const { objects, folders, next } = (await api.call(
+      'objects.list',
+      { ...input, after: all.next },
+      options,
+    )) as Listing;
+    Object.assign(all, { objects: [...all.objects, ...objects], folders: [...all.folders, ...folders], next });
+  }
+  return { ...all, objects: all.objects.filter((object) => !isFolderMarker(object)) };
+}

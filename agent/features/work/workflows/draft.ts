@@ -1,0 +1,43 @@
+/** The preview of a schedule, from what this node knows now. It throws for one that could never run. */
+import { wordsFault } from '#agent/features/work/actions/orderable.ts';
+import { actionOf } from '#agent/features/work/actions/registry.ts';
+import { selectNodes } from '#agent/features/work/plans/select.ts';
+import { COMPARED_MIN } from '#agent/features/work/queries/compare.ts';
+import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Millis } from '#core/time/time.ts';
+import { operationOf } from '#mesh/approvals/catalogue.ts';
+import type { MeshNode } from '#mesh/driver/mesh-node.ts';
+import { type Draft, timingOf } from './schedule.ts';
+import { triggerOf } from './from-plan.ts';
+import { nextAfter } from './timing.ts';
+import { systemTimeZone } from '#core/node/time-zone.ts';
+
+export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>, now: Millis): Draft {
+  const status = mesh.status();
+  const act = stepOf(steps, 'act');
+  const nextAt = nextAfter(triggerOf(timingOf(steps)), now, systemTimeZone());
+  if (nextAt === Infinity) throw new Fault('RN-TASK-007', 'that time has passed');
+  const targets = selectNodes(status, stepOf(steps, 'query') ?? { kind: 'query', needs: [], on: [] }).map(
+    ({ name }) => name,
+  );
+  if (stepOf(steps, 'synthesize')?.as === 'anomalies' && targets.length < COMPARED_MIN)
+    throw new Fault(
+      'RN-TASK-007',
+      `${targets.join(' and ')} cannot be compared: finding anomalies needs at least ${String(COMPARED_MIN)} nodes`,
+    );
+  if (act === undefined) return { nextAt, targets, risk: 'none', needed: null, voters: 0, asksOthers: false };
+  const action = actionOf(act.action);
+  const fault = action === undefined ? `unknown action ${act.action}` : wordsFault(action, act.words);
+  if (action === undefined || fault !== undefined) throw new Fault('RN-TASK-003', fault ?? '');
+  const { commands, voters } = mesh.policy();
+  const { needed = null } = commands.find(({ name }) => name === action.operation) ?? {};
+  return {
+    nextAt,
+    targets,
+    risk: operationOf(action.operation)?.risk ?? 'none',
+    needed,
+    voters,
+    asksOthers: needed !== 1 || !status.self.voter,
+  };
+}

@@ -1,0 +1,92 @@
+/** Summarizes the answers to a query in one line, and decides whether its alert condition is met. Pure. */
+import { concludeFrom, reasonWords } from '#agent/features/work/plans/conclusion.ts';
+import { COMPARED_MIN } from '#agent/features/work/queries/compare.ts';
+import { findingsOf, type Found, type Gathered } from '#agent/features/work/plans/findings.ts';
+import { type Graph, type Step, stepOf } from '#agent/features/work/plans/graph.ts';
+import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/work/plans/limits.ts';
+import { BUILT_IN, type Verbs } from '#agent/features/work/plans/verbs.ts';
+import type { RunEnd } from './schedule.ts';
+
+/** The output of a `query` step. */
+export interface QueryOutput {
+  /** The nodes that answered and match. */
+  readonly nodes: readonly string[];
+  readonly unreachable: readonly { readonly name: string; readonly why: string }[];
+  readonly summary: string;
+  readonly alert: boolean;
+  /** The nodes that `summary` is about. */
+  readonly concerns: readonly string[];
+}
+
+export function judge(steps: Graph, gathered: Gathered, verbs = BUILT_IN): RunEnd {
+  const { answered, found, anomalies, failed, silent } = concludeFrom(steps, gathered, verbs);
+  const tell = stepOf(steps, 'tell');
+  const absent = [...failed, ...silent];
+  const count = Math.max(0, ...answered.map(({ answers }) => answers.length));
+  if (tell?.if === 'failed' && absent.length > 0) return ended('told', absentWords(absent), absent);
+  // Nobody knows whether there is anything to tell.
+  if (count === 0) return ended('failed', `no node responded: ${absentWords(absent)}`, absent);
+  const more = absent.length === 0 ? '' : `; no answer from ${absentWords(absent)}`;
+  if (anomalies !== null && count < COMPARED_MIN)
+    return ended(
+      'failed',
+      `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes${more}`,
+      absent,
+    );
+  if (anomalies !== null && anomalies.length > 0)
+    return ended(
+      tell?.if === 'odd' ? 'told' : 'well',
+      `${anomalies.map(({ name, text }) => `${name}: ${text}`).join('; ')}${more}`,
+      anomalies,
+    );
+  if (tell?.if === 'any') {
+    const held = findingsOf(withConditions(steps, tell), gathered);
+    if (held.length > 0) return ended('told', `${foundWords(held, verbs)}${more}`, held);
+  }
+  if (found !== null)
+    return ended(
+      'well',
+      `${String(found.length)} of ${String(count)} nodes${found.length === 0 ? '' : `: ${foundWords(found, verbs)}`}${more}`,
+      found,
+    );
+  return ended(
+    'well',
+    `${String(count)} node${count === 1 ? '' : 's'} answered${anomalies === null ? '' : ', no anomalies'}${more}`,
+    absent,
+  );
+}
+
+/** What is to be told about holds of the nodes that are left, and of nobody else. */
+function withConditions(steps: Graph, { conditions }: Extract<Step, { readonly kind: 'tell' }>): Graph {
+  if (conditions.length === 0) return steps;
+  const filter: Step = {
+    ...stepOf(steps, 'filter'),
+    kind: 'filter',
+    conditions: [...(stepOf(steps, 'filter')?.conditions ?? []), ...conditions],
+  };
+  return [...steps.filter(({ kind }) => kind !== 'filter'), filter];
+}
+
+function foundWords(found: readonly Found[], verbs: Verbs): string {
+  return found
+    .map(
+      ({ name, reasons }) =>
+        `${name}${reasons.length === 0 ? '' : ` (${reasons.map((reason) => reasonWords(reason, verbs)).join('; ')})`}`,
+    )
+    .join(', ');
+}
+
+/** "shed (offline), attic (no answer within 5 s)". */
+export function absentWords(absent: readonly { readonly name: string; readonly why: string }[]): string {
+  return absent.map(({ name, why }) => `${name} (${why})`).join(', ');
+}
+
+/** An end whose words are not longer than what is kept. */
+export function ended(state: RunEnd['state'], text: string, about: readonly { readonly name: string }[] = []): RunEnd {
+  const nodes = [...new Set(about.map(({ name }) => name))].sort();
+  return {
+    state,
+    text: text.length > LIMITS.textCharactersMax ? `${text.slice(0, LIMITS.textCharactersMax - 1)}…` : text,
+    nodes,
+  };
+}

@@ -1,0 +1,47 @@
+/** Names can pass to other machines. A schedule runs only on the machines that had its names when it was added, or on their approved replacements. Pure. */
+import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
+import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+
+type Surroundings = Pick<StatusView, 'mesh' | 'nodes' | 'self' | 'closed'>;
+
+/** The mesh, and the machines that the steps name. */
+export interface Meant {
+  readonly mesh: string | null;
+  readonly nodes: readonly { readonly name: string; readonly aid: string }[];
+}
+
+/** Throws the fault of a name that nobody has. */
+export function meantBy(steps: Graph, status: Surroundings): Meant {
+  const act = stepOf(steps, 'act');
+  const from = act?.action === 'copy-folder' ? act.words.slice(1) : [];
+  const { on = [], except = [], anyOf = [] } = stepOf(steps, 'query') ?? {};
+  const names = [
+    ...on,
+    ...except,
+    ...[...anyOf, ...(stepOf(steps, 'filter')?.anyOf ?? [])].flatMap((one) => one.on),
+    ...from,
+  ];
+  return {
+    mesh: status.mesh?.id ?? null,
+    nodes: names.map((name) => ({ name, aid: findMember(membersOf(status), name).aid })),
+  };
+}
+
+/** Why the steps do not mean the same any more; `undefined` where they do. */
+export function meaningLost({ mesh, nodes }: Meant, status: Surroundings): string | undefined {
+  if (mesh !== null && status.mesh?.id !== mesh)
+    return 'this schedule was added in another mesh; add it again, or remove it';
+  const other = nodes.find(({ name, aid }) => findMember(membersOf(status), name).aid !== heirOf(aid, status));
+  return other === undefined
+    ? undefined
+    : `another machine is now called ${other.name}; to use that one, remove the schedule and add it again`;
+}
+
+/** Who has taken the place of an identity that was closed, as often as that has happened. */
+function heirOf(aid: string, { closed }: Surroundings): string {
+  let heir = aid;
+  for (let steps = 0; steps <= closed.length; steps += 1)
+    heir = closed.find((one) => one.aid === heir)?.successor?.aid ?? heir;
+  return heir;
+}

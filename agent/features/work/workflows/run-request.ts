@@ -1,0 +1,86 @@
+/** Runs an `action` or `operation` step: asks the voters, and follows the request to its end. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { failureWords } from '#agent/features/security/approvals/command-words.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
+import { isPending } from '#mesh/approvals/state.ts';
+import type { AttemptRequest, Outcome } from './contract.ts';
+import { listOf } from './definition.ts';
+import { absentWords } from './judge.ts';
+import { selectorOf } from './selection.ts';
+
+const POLL_MS = 200;
+
+interface Requested {
+  readonly request: string;
+  /** Selected nodes that cannot do it. */
+  readonly skipped: readonly { readonly name: string; readonly why: string }[];
+}
+
+/** Without `isAuthorized`, the request does not count as a person's approval at this node. */
+export async function requestApproval(
+  { api, approvals, node }: Platform,
+  { activity, reason }: AttemptRequest,
+  isAuthorized: boolean,
+): Promise<Requested> {
+  const { action, operation = '', args = [], on } = activity;
+  if (action === undefined) {
+    const nodes = on === undefined ? undefined : listOf(on);
+    return {
+      request: await approvals.request({ name: operation, input: activity.with ?? {}, nodes, reason }),
+      skipped: [],
+    };
+  }
+  const status = node.status();
+  const selector = selectorOf(status, activity);
+  // `act` refuses a listed node that is offline, but only those that the step names are indispensable.
+  const named = [activity, ...(activity.any_of ?? [])].flatMap((one) => listOf(one.on));
+  const offline = status.nodes.filter(
+    ({ aid, name, self, liveness }) => selector.on.includes(aid) && !self && liveness !== 'up' && !named.includes(name),
+  );
+  const online = selector.on.filter((aid) => !offline.some((member) => member.aid === aid));
+  // An empty list would mean every node.
+  const targets = online.length === 0 ? selector : { ...selector, on: online };
+  const { request, left } = await api.call('act', {
+    action,
+    words: args,
+    ...targets,
+    reason,
+    dryRun: false,
+    unattended: !isAuthorized,
+  });
+  return { request: request ?? '', skipped: [...offline.map(({ name }) => ({ name, why: 'offline' })), ...left] };
+}
+
+/** Aborting `stop` cancels the request; a node whose turn has begun finishes it. */
+export async function followRequest(
+  { node, signal }: Platform,
+  { request, skipped }: Requested,
+  stop: AbortSignal,
+): Promise<Outcome> {
+  let isCancelled = false;
+  for (let waitedMs = 0; ; waitedMs += POLL_MS) {
+    try {
+      const view = node.highRiskRequest(request);
+      const nodes = view.targets.map(({ name }) => name);
+      if (view.phase === 'done') {
+        const done = view.outcomes.map(({ name, why }) => `${name}: ${why === '' ? 'done' : why}`).join('; ');
+        return {
+          output: {
+            nodes,
+            skipped,
+            summary: skipped.length === 0 ? done : `${done}; skipped: ${absentWords(skipped)}`,
+          },
+        };
+      }
+      if (!isPending(view)) return { error: failureWords(view), output: { nodes, skipped } };
+      if (stop.aborted && !isCancelled) await node.approvals.cancel(request);
+      isCancelled = stop.aborted;
+    } catch (error) {
+      // After a restart, the request is unknown until the log has loaded.
+      if (!isFault(error) || waitedMs > APPROVAL_LIMITS.validityMs) throw error;
+    }
+    await sleep(POLL_MS, undefined, { signal });
+  }
+}

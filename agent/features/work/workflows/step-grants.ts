@@ -1,0 +1,154 @@
+/**
+ * The workflows whose grants and secrets the voters approved for this node: a saved one until it is replaced or removed, or one run. The origin
+ * of a run can then have those steps run here as they are written, and nothing else, without a person at each attempt.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import * as z from 'zod';
+import { identifyRun } from '#agent/features/work/tasks/grants.ts';
+import type { Platform } from '#agent/platform/feature.ts';
+import { describeGrant } from '#agent/platform/sandbox/grant.ts';
+import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { isFault } from '#core/errors/fault.ts';
+import { DAY } from '#core/time/time.ts';
+import { isAsWritten, isOpen } from './authorizations.ts';
+import { activitiesOf, checkInputs, defaultsOf } from './check.ts';
+import {
+  type AttemptRequest,
+  type GrantClaim,
+  type GrantRequest,
+  type WorkflowGrant,
+  workflowGrant,
+} from './contract.ts';
+import { activityOf, isGranted, listOf, type Workflow } from './definition.ts';
+import { renderActivity, withoutScript } from './render.ts';
+import { type Repository, versionOf } from './repository.ts';
+import { commandOf } from './run-task.ts';
+
+/** A run may wait for a person before its first step with a grant. */
+const UNUSED_MS_MAX = 7 * DAY;
+const SUMMARY_CHARACTERS_MAX = 600;
+
+/** `usedBy` is the run that took it, or the workflow's name once this node has seen it saved. */
+const held = workflowGrant.extend({ at: z.number(), usedBy: z.string().optional() });
+type Held = z.output<typeof held>;
+type Inputs = Readonly<Record<string, string>>;
+
+function digestOf(workflow: Workflow, inputs: Inputs): string {
+  const values = Object.entries({ ...defaultsOf(workflow), ...inputs }).sort(([a], [b]) => (a < b ? -1 : 1));
+  return createHash('sha256')
+    .update(JSON.stringify([workflow, values]))
+    .digest('hex');
+}
+
+export class StepGrants {
+  readonly #platform: Platform;
+  readonly #repository: Repository;
+  readonly #file: StateFile;
+
+  constructor(platform: Platform, repository: Repository) {
+    this.#platform = platform;
+    this.#repository = repository;
+    this.#file = platform.state.file({ name: 'step-grants.json' });
+    platform.node.onEvent(({ code }) => {
+      if (code.startsWith('LEFT') && this.#file.isInUse) this.#file.remove();
+    });
+  }
+
+  /** What the voters must approve. Null if no step has a grant, or if it cannot run with these inputs. */
+  requestFor(workflow: Workflow, given: Inputs, isSaved: boolean): GrantRequest | null {
+    const { members } = this.#platform;
+    const granted = activitiesOf(workflow).filter(([, activity]) => isGranted(activity));
+    if (granted.length === 0 || checkInputs(workflow, given).length > 0) return null;
+    const inputs = { ...defaultsOf(workflow), ...given };
+    const nodes = granted.flatMap(([, { on }]) =>
+      isOpen(on)
+        ? members.online().flatMap(({ name, access }) => (access?.rights.host === false ? [] : name))
+        : listOf(renderActivity({ on }, { inputs, rules: 2 }).on).map((name) => members.find(name).name),
+    );
+    const steps = granted
+      .map(([path, { grant, secrets }]) => `${path.slice(1).join('.')} with ${describeGrant(grant, secrets)}`)
+      .join('; ');
+    // An admin's run of a saved workflow can have the origin of that workflow.
+    const origins = [
+      ...new Set([members.self().aid, ...(isSaved ? [] : listOf(this.#repository.saved.get(workflow.name)?.origin))]),
+    ];
+    const identity = { workflow: workflow.name, version: versionOf(workflow), digest: digestOf(workflow, inputs) };
+    return {
+      nodes: [...new Set(nodes)],
+      input: { ...identity, steps: steps.slice(0, SUMMARY_CHARACTERS_MAX), origins, isSaved },
+    };
+  }
+
+  offer(grant: WorkflowGrant): string {
+    const others = this.#list().filter(({ isSaved, digest }) => !(isSaved && grant.isSaved && digest === grant.digest));
+    this.#file.writeJson([...others, { ...grant, at: this.#platform.clock.now().wall }]);
+    this.reconcile();
+    return `granted to ${grant.isSaved ? 'the saved workflow' : 'one run of'} ${grant.workflow}`;
+  }
+
+  /** Ends the grants of workflows that were replaced or removed, so that saving an old version again does not bring its grant back. */
+  reconcile(): void {
+    if (!this.#file.isInUse) return;
+    const { saved, active, runs } = this.#repository;
+    const cutoff = this.#platform.state.retention.cutoff(UNUSED_MS_MAX);
+    const before = this.#list();
+    const after = before.flatMap((grant): Held[] => {
+      const { workflow, version, isSaved, usedBy, at } = grant;
+      if (isSaved && saved.get(workflow)?.version === version) return [{ ...grant, usedBy: workflow }];
+      if (usedBy === undefined) return at >= cutoff ? [grant] : [];
+      if (!isSaved)
+        return (runs.get(usedBy)?.endedAt ?? null) === null && (active.get(usedBy) !== undefined || at >= cutoff)
+          ? [grant]
+          : [];
+      // Its unfinished runs keep it.
+      return active
+        .keys()
+        .flatMap((run) => (runs.get(run)?.version === version ? [{ ...grant, isSaved: false, usedBy: run }] : []));
+    });
+    if (JSON.stringify(after) !== JSON.stringify(before)) this.#file.writeJson(after);
+  }
+
+  /** On the origin: the token for one task on `node`, or null if that node holds no approval for the step. */
+  async claimAt(node: string, request: AttemptRequest, files: GrantClaim['files']): Promise<string | null> {
+    const workflow = this.#repository.definitions.get(request.version);
+    const inputs = this.#repository.runs.get(request.run)?.inputs;
+    if (workflow === undefined || inputs === undefined) return null;
+    return this.#platform.rpc
+      .call(node, 'workflows.claim-grant', { workflow, inputs, request, files })
+      .catch((error: unknown) => {
+        // An older agent.
+        if (!isFault(error, 'RN-AGENT-008')) throw error;
+        return null;
+      });
+  }
+
+  /** The other end of `claimAt`. */
+  async claim(
+    { workflow: definition, inputs: given, request, files }: GrantClaim,
+    from: string,
+  ): Promise<string | null> {
+    const workflow = definition as Workflow;
+    const { run, step, role, activity } = request;
+    const [digest, inputs] = [digestOf(workflow, given), { ...defaultsOf(workflow), ...given }];
+    const written = withoutScript(activityOf(workflow.steps[step] ?? {}, role) ?? {});
+    const isAsApproved =
+      isGranted(written) && ([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }));
+    if (!isAsApproved || files.some(({ name }) => !Object.hasOwn(written.download ?? {}, name))) return null;
+    const all = this.#list();
+    const matching = all.filter((grant) => grant.digest === digest && grant.origins.includes(from));
+    const unused = matching.find(({ isSaved, usedBy }) => !isSaved && usedBy === undefined);
+    if (!matching.some(({ isSaved, usedBy }) => !isSaved && usedBy === run) && unused !== undefined)
+      this.#file.writeJson(all.map((grant) => (grant === unused ? { ...grant, usedBy: run } : grant)));
+    else if (!matching.some(({ isSaved, usedBy }) => isSaved || usedBy === run)) return null;
+    const grantToken = randomBytes(16).toString('hex');
+    const order = { ...commandOf(request), files, grantToken, timeoutMs: 1, memoryBytes: null, input: false };
+    await (
+      await this.#platform.use('tasks')
+    ).grantRun({ grant: written.grant ?? {}, secrets: written.secrets ?? {}, ...identifyRun(order) }, from);
+    return grantToken;
+  }
+
+  #list(): Held[] {
+    return this.#file.readJson((json) => z.array(held).parse(json)).value ?? [];
+  }
+}

@@ -1,0 +1,93 @@
+/** Values that are too large for the replicated store or a message. They pass through the object store, named by their content. */
+import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import { Readable } from 'node:stream';
+import { text as readText } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ObjectInfo } from '#agent/features/storage/objects/contract.ts';
+import { isLink } from '#agent/features/storage/objects/file-attributes.ts';
+import type { ApiCaller } from '#agent/platform/contract.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import type { Millis } from '#core/time/time.ts';
+import type { Outcome } from './contract.ts';
+import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import type { StepRecord, StoredValue } from './records.ts';
+
+const PREFIX = '.workflow-values/';
+const [UNKNOWN_FILE_MS, KNOWN_FILE_MS, POLL_MS] = [2_000, 30_000, 100];
+const [LINKS_MAX, LINK_BYTES_MAX] = [8, 4_096];
+
+export async function storeText(api: ApiCaller, text: string): Promise<StoredValue> {
+  const bytes = Buffer.from(text);
+  const name = PREFIX + createHash('sha256').update(bytes).digest('hex').slice(0, 32);
+  const { version } = await api.call('objects.put', { name }, { body: Readable.from([bytes]) });
+  return { name, version, bytes: bytes.length };
+}
+
+/** The name gives the content, so any version will do. */
+export async function loadJson(api: ApiCaller, { name }: StoredValue): Promise<unknown> {
+  const { version } = await findObject(api, name, undefined, KNOWN_FILE_MS);
+  return JSON.parse(await readText(api.stream('objects.get', { name, version })));
+}
+
+/** A large output is kept only if another step uses it. */
+export async function outcomeOf(api: ApiCaller, output: unknown, isUsed = false): Promise<Outcome> {
+  const json = JSON.stringify(output ?? null);
+  const bytes = Buffer.byteLength(typeof output === 'string' ? output : json);
+  if (bytes <= LIMITS.outputBytesMax) return { output: JSON.parse(json) };
+  if (!isUsed || bytes > LIMITS.storedOutputBytesMax) return { outputDropped: true };
+  try {
+    return { outputDropped: true, outputObject: await storeText(api, json) };
+  } catch (error) {
+    return { error: `its output cannot be stored for the next step: ${messageOf(error)}` };
+  }
+}
+
+/** Follows links, whose stored content is only a path. */
+export async function findFile(api: ApiCaller, name: string, version: string | undefined): Promise<ObjectInfo> {
+  let object: ObjectInfo | null = await findObject(api, name, version);
+  for (let links = 0; object !== null && links <= LINKS_MAX; links += 1) {
+    if (!isLink(object)) return object;
+    if (object.size > LINK_BYTES_MAX) break;
+    const target: string = await readText(api.stream('objects.get', { name: object.name, version: object.version }));
+    const path: string = posix.join(posix.dirname(object.name), target);
+    object =
+      posix.isAbsolute(target) || /^\.\.?(\/|$)/.test(path) ? null : await api.call('objects.stat', { name: path });
+  }
+  throw new Error(`${name} is a link that leads to no stored file`);
+}
+
+/** A file that was just stored on another node takes a moment to be known here. */
+async function findObject(
+  api: ApiCaller,
+  name: string,
+  version: string | undefined,
+  waitMs = version === undefined ? UNKNOWN_FILE_MS : KNOWN_FILE_MS,
+): Promise<ObjectInfo> {
+  const deadline = performance.now() + waitMs;
+  for (;;) {
+    const object = await api.call('objects.stat', { name, version });
+    if (object !== null) return object;
+    if (performance.now() > deadline)
+      throw new Error(`there is no stored file ${name}${version === undefined ? '' : ` in version ${version}`}`);
+    await sleep(POLL_MS);
+  }
+}
+
+/** Removes the values that no record names and that were stored before `cutoff`. */
+export async function removeUnused(api: ApiCaller, records: readonly StepRecord[], cutoff: Millis): Promise<void> {
+  const used = new Set(
+    records.flatMap(({ outputObject, batches }) =>
+      [outputObject, ...(batches?.done ?? [])].map((value) => value?.name),
+    ),
+  );
+  for (let after: string | null = ''; after !== null;) {
+    const page: { objects: ObjectInfo[]; next: string | null } = await api.call('objects.list', {
+      prefix: PREFIX,
+      after,
+    });
+    for (const { name, storedAt } of page.objects)
+      if (storedAt < cutoff && !used.has(name)) await api.call('objects.remove', { name });
+    after = page.next;
+  }
+}
