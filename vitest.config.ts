@@ -6,7 +6,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const alone = ['first-minute', 'hostile-load', 'lab/lab', 'mesh-11', 'phys-02', 'phys-04', 'start'].map(
+const alone = ['first-minute', 'hostile-load', 'lab/lab', 'malformed-connections', 'scanning', 'bulk-provisioning', 'start'].map(
   (name) => `test/lan/${name}.test.ts`,
 );
 const journeys = 'test/lan/journeys/*.test.ts';

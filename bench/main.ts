@@ -4,7 +4,7 @@
  *   npm run bench                       all suites
  *   npm run bench -- wire --rounds 7    one suite
  *   npm run bench -- membership --agents 5,10,30
- *   npm run bench -- use-cases --files mesh-04,queue
+ *   npm run bench -- use-cases --files leader-failure,queue
  *   npm run bench -- soak --minutes 30
  */
 import { mkdirSync, writeFileSync } from 'node:fs';

@@ -4,15 +4,15 @@
  * prove no host was changed or logged into.
  */
 import { expect, test } from 'vitest';
-import { announcingServices } from './lab/host/alterations.ts';
-import type { Snapshot } from './lab/host/snapshot.ts';
-import { record } from './lab/report.ts';
-import { Terminal, keys } from './lab/terminal.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, expectHealthy, found, waitForMembers } from './stage/mesh.ts';
-import { laptopPrograms, robonetProgram } from './stage/programs.ts';
-import { changesSince } from './stage/provisioning.ts';
-import { type ScannedHost, scan } from './stage/scanning.ts';
+import { announcingServices } from '#test/lan/lab/host/alterations.ts';
+import type { Snapshot } from '#test/lan/lab/host/snapshot.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { Terminal, keys } from '#test/lan/lab/terminal.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { laptopPrograms, robonetProgram } from '#test/lan/stage/programs.ts';
+import { changesSince } from '#test/lan/stage/provisioning.ts';
+import { type ScannedHost, scan } from '#test/lan/stage/scanning.ts';
 
 const ROWS_WITHIN_MS = 2_000;
 const COMPLETE_WITHIN_MS = 10_000;

@@ -5,12 +5,12 @@
  */
 import { expect, test } from 'vitest';
 import type { TrustView } from '#mesh/node/state/views.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { nodesOf, robonetRefused } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, expectHealthy, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { nodesOf, robonetRefused } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 /** The lab profile: Λ = 64 frames, Θ = 24 min; slots of 60 s, at most 8 frames and 1.5 slots credited. */
 const LENGTH_SCALE = 64;

@@ -6,15 +6,15 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { labPasswords } from './lab/base-tree.ts';
-import { record } from './lab/report.ts';
-import { Terminal, keys } from './lab/terminal.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { nodesOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { expectHealthy, fingerprintOf, found, waitForMembers } from './stage/mesh.ts';
-import { laptopPrograms, robonetProgram } from './stage/programs.ts';
-import { asPi, changesSince, passwordFile, provision } from './stage/provisioning.ts';
+import { labPasswords } from '#test/lan/lab/base-tree.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { Terminal, keys } from '#test/lan/lab/terminal.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { nodesOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { expectHealthy, fingerprintOf, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { laptopPrograms, robonetProgram } from '#test/lan/stage/programs.ts';
+import { asPi, changesSince, passwordFile, provision } from '#test/lan/stage/provisioning.ts';
 
 const MEMBER_WITHIN_MS = 60_000;
 

@@ -3,12 +3,12 @@
  * with a laptop as witness the same costs nothing. Where the other one is only cut off, two never lead.
  */
 import { expect, test } from 'vitest';
-import { waitFor } from './lab/wait-for.ts';
-import { nodesOf, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { apiOf, expectOneLeaderDuring } from './stage/leaders.ts';
-import { adopt, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { nodesOf, robonetOk, robonetRefused, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { apiOf, expectOneLeaderDuring } from '#test/lan/stage/leaders.ts';
+import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const lan = useLan(
   () => ['one', 'two', 'laptop'].map((name) => ({ name, programs: { robonet: robonetProgram() } })),

@@ -4,12 +4,12 @@
  * is left.
  */
 import { expect, test } from 'vitest';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { nodesOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, expectHealthy, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { nodesOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 

@@ -4,13 +4,13 @@
  * instead of hanging.
  */
 import { expect, test } from 'vitest';
-import type { Fault } from './lab/faults.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf, robonet, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, expectHealthy, found, invite, joinByToken, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import type { Fault } from '#test/lan/lab/faults.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, nodesOf, robonet, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, expectHealthy, found, invite, joinByToken, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 const PORT = 7411;

@@ -6,12 +6,12 @@
 import { expect, test } from 'vitest';
 import { stageBoard } from '#test/kit/stage-facts.ts';
 import type { AdmissionRequest, NodeView } from '#mesh/node/state/views.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf, robonetOk, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, fingerprintOf, found, waitForMembers, withApproval } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, nodesOf, robonetOk, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, fingerprintOf, found, waitForMembers, withApproval } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const FACTS = '/srv/facts';
 const members = ['laptop', 'pi', 'bystander'];

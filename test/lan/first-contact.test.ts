@@ -5,13 +5,13 @@
  */
 import { expect, test } from 'vitest';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
-import { Capture } from './lab/capture.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf, robonet, robonetOk, robonetRefused, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { expectHealthy, fingerprintOf, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { Capture } from '#test/lan/lab/capture.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, nodesOf, robonet, robonetOk, robonetRefused, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { expectHealthy, fingerprintOf, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const programs = (): { readonly robonet: string } => ({ robonet: robonetProgram() });
 const WRONG_PHRASE = 'AAAA-BBBB-CCCC-DDDD';

@@ -5,12 +5,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { StatusView } from '#mesh/node/state/views.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, type Problem, robonet, robonetOk, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, expectHealthy, fingerprintOf, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, type Problem, robonet, robonetOk, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, expectHealthy, fingerprintOf, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const SCRIPTS = join(import.meta.dirname, 'stage/stranger');
 const PORT = 7411;

@@ -6,16 +6,16 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { EventRecord, NodeView } from '#mesh/node/state/views.ts';
-import { Capture } from './lab/capture.ts';
-import { tcpDirections } from './lab/pcap.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, robonet, robonetOk, statusOf } from './stage/documents.ts';
-import { record } from './lab/report.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, agentPid, expectHealthy, found, invite, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
-import { frame, frameTypes, hello, helloAnswer } from './stage/stranger/frames.ts';
-import type { Reception, Visit } from './stage/stranger/raw-client.ts';
+import { Capture } from '#test/lan/lab/capture.ts';
+import { tcpDirections } from '#test/lan/lab/pcap.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, robonet, robonetOk, statusOf } from '#test/lan/stage/documents.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, agentPid, expectHealthy, found, invite, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
+import { frame, frameTypes, hello, helloAnswer } from '#test/lan/stage/stranger/frames.ts';
+import type { Reception, Visit } from '#test/lan/stage/stranger/raw-client.ts';
 
 const PORT = 7411;
 const STRANGER_SCRIPTS = join(import.meta.dirname, 'stage/stranger');

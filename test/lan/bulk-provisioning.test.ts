@@ -4,17 +4,17 @@
  * a no-op once all are in.
  */
 import { expect, test } from 'vitest';
-import { labPasswords } from './lab/base-tree.ts';
-import { pretendMachine } from './lab/host/alterations.ts';
-import type { Host } from './lab/host/host.ts';
-import type { Snapshot } from './lab/host/snapshot.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { useLan } from './stage/lan.ts';
-import { agentPid, expectHealthy, found, waitForMembers } from './stage/mesh.ts';
-import { laptopPrograms } from './stage/programs.ts';
-import { type ProvisionRun, asPi, changesSince, passwordFile, readRun, waitForNoTrace } from './stage/provisioning.ts';
-import { bytesArriving } from './stage/transfer.ts';
+import { labPasswords } from '#test/lan/lab/base-tree.ts';
+import { pretendMachine } from '#test/lan/lab/host/alterations.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import type { Snapshot } from '#test/lan/lab/host/snapshot.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { agentPid, expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { laptopPrograms } from '#test/lan/stage/programs.ts';
+import { type ProvisionRun, asPi, changesSince, passwordFile, readRun, waitForNoTrace } from '#test/lan/stage/provisioning.ts';
+import { bytesArriving } from '#test/lan/stage/transfer.ts';
 
 const JOINED_WITHIN_MS = 120_000;
 const good = ['good-1', 'good-2', 'good-3', 'good-4', 'good-5', 'good-6', 'good-7'];

@@ -5,17 +5,17 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { EventRecord } from '#mesh/node/state/views.ts';
-import { Capture } from './lab/capture.ts';
-import type { RunningCommand } from './lab/command.ts';
-import type { Host } from './lab/host/host.ts';
-import { tcpDirections } from './lab/pcap.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, robonetOk, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, expectHealthy, found, invite, joinByToken, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
-import type { Reception, Visit } from './stage/stranger/raw-client.ts';
-import { handshakesIn, type RecordedHandshake } from './stage/stranger/recorded.ts';
+import { Capture } from '#test/lan/lab/capture.ts';
+import type { RunningCommand } from '#test/lan/lab/command.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import { tcpDirections } from '#test/lan/lab/pcap.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, robonetOk, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, expectHealthy, found, invite, joinByToken, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
+import type { Reception, Visit } from '#test/lan/stage/stranger/raw-client.ts';
+import { handshakesIn, type RecordedHandshake } from '#test/lan/stage/stranger/recorded.ts';
 
 const PORT = 7411;
 const SCRIPTS = join(import.meta.dirname, 'stage/stranger');

@@ -1,16 +1,16 @@
 /**
  * SECU-04: a power cut rolls a node back by its last entries: both sides return to the last common entry automatically,
  * marked *benign rollback* with a small penalty; two different signed continuations from one identity are never reconciled
- * and are escalated as a clone: secu-04-fork.test.ts has that half.
+ * and are escalated as a clone: chain-fork.test.ts has that half.
  */
 import { expect, test } from 'vitest';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, nodesOf, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const STATE = '/var/lib/robonet';
 const EARLIER = '/srv/earlier';

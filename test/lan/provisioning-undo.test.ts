@@ -3,15 +3,15 @@
  * before, the mesh shows an orderly departure, and the same host can be adopted again under the same name.
  */
 import { expect, test } from 'vitest';
-import type { Host } from './lab/host/host.ts';
-import type { Snapshot } from './lab/host/snapshot.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { expectHealthy, fingerprintOf, found, waitForMembers } from './stage/mesh.ts';
-import { laptopPrograms } from './stage/programs.ts';
-import { asAdmin, changesSince, provision } from './stage/provisioning.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import type { Snapshot } from '#test/lan/lab/host/snapshot.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, nodesOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { expectHealthy, fingerprintOf, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { laptopPrograms } from '#test/lan/stage/programs.ts';
+import { asAdmin, changesSince, provision } from '#test/lan/stage/provisioning.ts';
 
 interface Before {
   readonly files: Snapshot;

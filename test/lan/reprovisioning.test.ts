@@ -3,16 +3,16 @@
  * cleanly, never leaves a half-enabled service, and the host ends either working or with no trace.
  */
 import { describe, expect, test } from 'vitest';
-import type { Host } from './lab/host/host.ts';
-import type { Snapshot } from './lab/host/snapshot.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { nodesOf, statusOf } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { expectHealthy, found, waitForMembers } from './stage/mesh.ts';
-import { laptopPrograms } from './stage/programs.ts';
-import { asAdmin, changesSince, provision, readRun, waitForNoTrace } from './stage/provisioning.ts';
-import { bytesArriving } from './stage/transfer.ts';
+import type { Host } from '#test/lan/lab/host/host.ts';
+import type { Snapshot } from '#test/lan/lab/host/snapshot.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { nodesOf, statusOf } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { laptopPrograms } from '#test/lan/stage/programs.ts';
+import { asAdmin, changesSince, provision, readRun, waitForNoTrace } from '#test/lan/stage/provisioning.ts';
+import { bytesArriving } from '#test/lan/stage/transfer.ts';
 
 /** The catalogue of faults promises "within half a minute"; noticing a dead connection comes on top. */
 const SETTLED_WITHIN_MS = 90_000;

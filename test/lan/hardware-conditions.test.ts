@@ -8,12 +8,12 @@ import { type FactChanges, stageBoard, stageFacts, stagings } from '#test/kit/st
 import type { PlacementView } from '#agent/features/work/tasks/placement.ts';
 import type { TaskView } from '#agent/features/work/tasks/task.ts';
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
-import { record } from './lab/report.ts';
-import { waitFor } from './lab/wait-for.ts';
-import { eventsOf, nodesOf, robonetOk } from './stage/documents.ts';
-import { useLan } from './stage/lan.ts';
-import { adopt, expectHealthy, found, waitForMembers } from './stage/mesh.ts';
-import { robonetProgram } from './stage/programs.ts';
+import { record } from '#test/lan/lab/report.ts';
+import { waitFor } from '#test/lan/lab/wait-for.ts';
+import { eventsOf, nodesOf, robonetOk } from '#test/lan/stage/documents.ts';
+import { useLan } from '#test/lan/stage/lan.ts';
+import { adopt, expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
+import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const FACTS = '/srv/facts';
 const PROMISED_MS = 10_000;
