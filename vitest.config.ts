@@ -6,9 +6,15 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const alone = ['first-minute', 'hostile-load', 'lab/lab', 'malformed-connections', 'scanning', 'bulk-provisioning', 'start'].map(
-  (name) => `test/lan/${name}.test.ts`,
-);
+const alone = [
+  'first-minute',
+  'hostile-load',
+  'lab/lab',
+  'malformed-connections',
+  'scanning',
+  'bulk-provisioning',
+  'start',
+].map((name) => `test/lan/${name}.test.ts`);
 const journeys = 'test/lan/journeys/*.test.ts';
 const lan = { globalSetup: ['test/lan/global-setup.ts'], testTimeout: 180_000, hookTimeout: 180_000 };
 

@@ -9,6 +9,7 @@ import { isTest, readTree, typescriptOf } from '#scripts/tidy/source-tree.ts';
 
 const tree = [...typescriptOf(readTree(resolve(import.meta.dirname, '..')))];
 const sources = tree.filter(([path]) => path.startsWith('agent/features/') && !isTest(path));
+const libraries = tree.filter(([path]) => path.startsWith('agent/lib/') && !isTest(path));
 const contracts = await Promise.all(features.map(contractOf));
 const names = features.map(({ name }) => name);
 const methodsOf = ({ api, rpc }) => Object.keys({ ...api, ...rpc });
@@ -17,7 +18,7 @@ const owners = new Map(
 );
 
 test('every folder is in the list, after the features it requires', () => {
-  expect(new Set(sources.map(([path]) => path.split('/')[2]))).toEqual(new Set(names));
+  expect(new Set(sources.map(([path]) => path.split('/')[3]))).toEqual(new Set(names));
   for (const [index, { name, requires }] of features.entries())
     expect(
       requires.filter((other) => !names.slice(0, index).includes(other)),
@@ -28,12 +29,12 @@ test('every folder is in the list, after the features it requires', () => {
 test('a feature uses only required features, through their contracts and exported modules', () => {
   const problems = new Set();
   for (const [path, text] of sources) {
-    const { name, requires } = features[names.indexOf(path.split('/')[2])];
+    const { name, requires } = features[names.indexOf(path.split('/')[3])];
     const used = [...text.matchAll(/\.(?:call|stream)\(\s*(?:[\w.]+, )?'([\w.-]+)'|\buse\('(\w+)'/g)].map(
       ([, method, feature]) => feature ?? owners.get(method),
     );
     for (const { target = '' } of importsOf(path, text)) {
-      const [, other = name, module] = /^agent\/features\/([^/]+)\/(.+)/.exec(target) ?? [];
+      const [, other = name, module] = /^agent\/features\/[^/]+\/([^/]+)\/(.+)/.exec(target) ?? [];
       used.push(other);
       if (other !== name && module !== 'contract.ts' && !features[names.indexOf(other)].exports?.includes(module))
         problems.add(`${other} does not export ${module}`);
@@ -72,7 +73,7 @@ test('only the platform starts workloads', () => {
   // Commands that run in the user's terminal, and short calls of the machine's own tools.
   const allowed = [
     'hardware/binding/otp-binding.ts',
-    'hardware/facts/background-report.ts',
+    'lib/facts/background-report.ts',
     'images/push-command.ts',
     'onboarding/colonize/appliance.ts',
     'onboarding/seed/apply.ts',
@@ -88,7 +89,9 @@ test('only the platform starts workloads', () => {
     'volumes/archive-command.ts',
   ];
   const matching = (pattern) =>
-    sources.filter(([, text]) => pattern.test(text)).map(([path]) => path.slice('agent/features/'.length));
+    [...sources, ...libraries]
+      .filter(([, text]) => pattern.test(text))
+      .map(([path]) => path.replace(/^agent\/(features\/[^/]+\/)?/, ''));
   expect(
     matching(/child_process'|\b(?:spawnConfined|openSandbox|openStrictSandbox)\b/).filter(
       (path) => !allowed.includes(path),
@@ -101,6 +104,8 @@ test('features open databases and saved JSON through platform.state', () => {
   const ownWay =
     /new DatabaseSync\(|JSON\.parse\((?:textOf\(|Buffer\.from\()?read(?:FileSync|WholeFile)\(|replaceFile\([^\n]*JSON\.stringify/;
   // The update files are shared with the start script and with other releases. A torn behaviour record only starts anew.
-  const allowed = /-command\.ts$|^agent\/features\/(update\/|plugins\/runtime\/activity\.ts)/;
-  expect(sources.filter(([path, text]) => ownWay.test(text) && !allowed.test(path)).map(([path]) => path)).toEqual([]);
+  const allowed = /-command\.ts$|^agent\/features\/(maintenance\/update\/|work\/plugins\/runtime\/activity\.ts)/;
+  expect(
+    [...sources, ...libraries].filter(([path, text]) => ownWay.test(text) && !allowed.test(path)).map(([path]) => path),
+  ).toEqual([]);
 });

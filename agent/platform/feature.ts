@@ -1,4 +1,4 @@
-/** A feature is one folder under agent/features and one line in agent/features.ts (docs/internals/adding-a-feature.md). */
+/** A feature is the folder agent/features/GROUP/NAME and one line in agent/features.ts (docs/internals/adding-a-feature.md). */
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import type { Log } from '#core/log/log.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';

@@ -15,7 +15,7 @@ test('every feature that writes to the store has a reserve, and the reserves fit
   );
   const writers = sources
     .filter(([, text]) => /\bstore\.(at|transact|requestApproval)\(/.test(text))
-    .map(([path]) => path.split('/')[2]);
+    .map(([path]) => path.split('/')[3]);
   expect(writers.filter((name) => !names.includes(name))).toEqual([]);
   expect(
     Object.values(STORE_QUOTAS).reduce((sum, { reservedBytes }) => sum + reservedBytes, UNASSIGNED_BYTES),

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { serveApi } from '#agent/api/server.ts';
 import { chooseBinding } from '#agent/features/cluster/hardware/binding/choose-binding.ts';
-import { openFacts } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import { LiveSettings } from '#agent/platform/config/live-settings.ts';
 import { Redactor } from '#agent/platform/config/redactor.ts';

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdCompressSync, constants } from 'node:zlib';
-import { openFacts } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { readConditions, readHardware } from '#agent/features/cluster/hardware/hardware.ts';
 import { identifyProfile } from '#agent/features/cluster/hardware/profiles/identify-profile.ts';
 import { startAgent } from '#test/bin/executables.ts';

@@ -48,6 +48,13 @@ const mesh = [
 ];
 const everything = ['core', 'mesh', 'provisioner', 'agent', 'scripts', 'bench', 'test', 'hw-profiles', 'images'];
 
+/** The groups under agent/features, lowest first. */
+const groups = ['cluster', 'security', 'storage', 'monitoring', 'deploy', 'work', 'maintenance', 'interfaces'].map(
+  (group) => `agent/features/${group}`,
+);
+const belowLibraries = ['core', 'mesh', 'provisioner', 'agent/platform', 'agent/api', 'agent/cli'];
+const belowFeatures = [...belowLibraries, 'hw-profiles', 'agent/service', 'agent/lib'];
+
 /** All floors; the longest matching folder counts. */
 export const floors: readonly Floor[] = [
   ...core.map((folder) => ({ folder, below: core })),
@@ -65,6 +72,8 @@ export const floors: readonly Floor[] = [
   { folder: 'provisioner', below: ['core', 'mesh'] },
   { folder: 'agent/api', below: ['core', 'mesh', 'provisioner', 'agent/platform'] },
   { folder: 'agent/cli', below: ['core', 'mesh', 'provisioner', 'agent/platform', 'agent/api', 'agent/service'] },
+  { folder: 'agent/lib', below: belowLibraries },
+  ...groups.map((folder, index) => ({ folder, below: [...belowFeatures, ...groups.slice(0, index)] })),
   { folder: 'agent', below: ['core', 'mesh', 'provisioner', 'hw-profiles'] },
   { folder: 'scripts', below: everything },
   { folder: 'bench', below: everything },

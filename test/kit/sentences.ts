@@ -11,8 +11,8 @@ import {
   stepOf,
   stepsOf,
   waitWords,
-} from '#agent/features/work/plans/graph.ts';
-import { timingWords } from '#agent/features/work/plans/timing.ts';
+} from '#agent/lib/plans/graph.ts';
+import { timingWords } from '#agent/lib/plans/timing.ts';
 
 /** The mesh that the corpus speaks of. */
 export const corpusLexicon = new Lexicon({

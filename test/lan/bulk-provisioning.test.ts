@@ -13,7 +13,14 @@ import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { useLan } from '#test/lan/stage/lan.ts';
 import { agentPid, expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { laptopPrograms } from '#test/lan/stage/programs.ts';
-import { type ProvisionRun, asPi, changesSince, passwordFile, readRun, waitForNoTrace } from '#test/lan/stage/provisioning.ts';
+import {
+  type ProvisionRun,
+  asPi,
+  changesSince,
+  passwordFile,
+  readRun,
+  waitForNoTrace,
+} from '#test/lan/stage/provisioning.ts';
 import { bytesArriving } from '#test/lan/stage/transfer.ts';
 
 const JOINED_WITHIN_MS = 120_000;

@@ -13,7 +13,14 @@ import { record } from '#test/lan/lab/report.ts';
 import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { eventsOf, robonet, robonetOk, robonetRefused, statusOf } from '#test/lan/stage/documents.ts';
 import { useLan } from '#test/lan/stage/lan.ts';
-import { apiOf, expectAsAnswered, expectOneLeaderDuring, write, type Write, writeDuring } from '#test/lan/stage/leaders.ts';
+import {
+  apiOf,
+  expectAsAnswered,
+  expectOneLeaderDuring,
+  write,
+  type Write,
+  writeDuring,
+} from '#test/lan/stage/leaders.ts';
 import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 

@@ -5,7 +5,7 @@
  * TASK-06: a sentence becomes a plan, and names the values. TASK-08, the part of single machines: what changes them is approved, and done when it is seen to be. TASK-07: a sentence orders it, and nothing happens before it is confirmed. TASK-10: ended from another node with its whole process tree, what it wrote is kept.
  */
 import { describe, expect, test } from 'vitest';
-import type { Row } from '#agent/features/work/queries/declarations/question.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
 import type { PlacementView } from '#agent/features/work/tasks/placement.ts';
 import type { TaskView } from '#agent/features/work/tasks/task.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';

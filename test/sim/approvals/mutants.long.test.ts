@@ -22,7 +22,7 @@ const MUTANTS: readonly Mutant[] = [
         'return new Set(decisions.map(({ voter }) => aidText(voter)).map((text) => (text === host ? asker : text))).size;',
         'return asker === host || asker !== host ? decisions.length : 0;',
       ],
-      ['certificate.ts', '.size === certificate.decisions.length ?', '.size > 0 ?'],
+      ['certificate.ts', '.size === certificate.decisions.length', '.size > 0'],
     ],
     seed: 12,
     checkers: ['only-if-approved'],
@@ -90,7 +90,7 @@ const MUTANTS: readonly Mutant[] = [
         "state.phase === 'open' && (index > state.request.notAfterIndex || at > state.at + LIMITS.validityMs)",
         "state.phase === 'vetoed' && index < 0 && at > LIMITS.validityMs",
       ],
-      ['certificate.ts', 'if (index > request.notAfterIndex) return', 'if (index < 0) return'],
+      ['certificate.ts', 'if (index > request.notAfterIndex)', 'if (index < 0)'],
       ['certificate.ts', 'return late > 0 ?', 'return late > 1e15 ?'],
     ],
     seed: 0,
@@ -109,8 +109,8 @@ const MUTANTS: readonly Mutant[] = [
     changes: [
       [
         'apply.ts',
-        'if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request)) return',
-        'if (verifyRequest.length < 0) return',
+        'if (!verifyRequest(crypto, electorate.keyOf(request.initiator), request))',
+        'if (verifyRequest.length < 0)',
       ],
       [
         'certificate.ts',
@@ -169,8 +169,8 @@ const MUTANTS: readonly Mutant[] = [
     changes: [
       [
         'apply.ts',
-        'if (!verifyOutcome(crypto, electorate.keyOf(outcome.executor), outcome)) return',
-        'if (verifyOutcome.length < 0) return',
+        'if (!verifyOutcome(crypto, electorate.keyOf(outcome.executor), outcome))',
+        'if (verifyOutcome.length < 0)',
       ],
     ],
     seed: 14,

@@ -96,7 +96,7 @@ export const MUTANTS: readonly Mutant[] = [
     rule: 'C-15',
     file: 'raft/lead.ts',
     changes: [
-      change('  if (node.configs.newest.index > node.commit) return { code', '  if (node.commit < 0) return { code'),
+      change('if (node.configs.newest.index > node.commit)', 'if (node.commit < 0)'),
       change(
         'if (!isReady(node) || node.configs.newest.index > node.commit || leading.transfer !== null) return;\n  for',
         'if (!isReady(node)) return;\n  for',

@@ -1,7 +1,7 @@
 /** `robonet node restore NODE`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { closeForGood } from '#agent/features/cluster/members/node-command.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
-import { nameOfCaller } from '#agent/features/security/approvals/signing.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { nameOfCaller } from '#agent/lib/approvals/signing.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,5 +1,5 @@
 /** What the hardware feature offers to clients and other features. */
-import type { FactsRoot } from './facts/facts-root.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import type { HardwareWatch } from './hardware-watch.ts';
 

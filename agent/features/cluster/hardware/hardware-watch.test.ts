@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { openFacts } from './facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';
 import { stateIn } from '#test/kit/state.ts';
 import { HardwareWatch, type OwnEvent } from './hardware-watch.ts';

@@ -3,9 +3,9 @@
  * announces them (PHYS-08).
  */
 import { join } from 'node:path';
-import type { FactsRoot } from './facts/facts-root.ts';
-import type { HardwareRecord } from './facts/facts.ts';
-import { hasSlept } from './facts/sleep.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
+import { hasSlept } from '#agent/lib/facts/sleep.ts';
 import { readCapabilities, readConditions, readHardware } from './hardware.ts';
 import { compareHardware, type HardwareDifference, hardwareChangedCondition } from './judge/compare-hardware.ts';
 import { conditionChanges } from './judge/conditions.ts';

@@ -1,14 +1,14 @@
 /** Combines the hardware readers (`facts/`) and their interpretation (`judge/`) into the mesh's views. It writes nothing. */
 import type { Millis } from '#core/time/time.ts';
 import type { Capabilities, Condition } from '#mesh/node/state/views.ts';
-import { readAllowance } from './facts/allowance.ts';
-import type { HardwareRecord } from './facts/facts.ts';
-import type { FactsRoot } from './facts/facts-root.ts';
-import { describeMachine } from './facts/machine-description.ts';
-import { readRecord } from './facts/machine.ts';
-import { Sensors } from './facts/sensors.ts';
-import { limits } from './facts/limits.ts';
-import { sleeps } from './facts/sleep.ts';
+import { readAllowance } from '#agent/lib/facts/allowance.ts';
+import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { describeMachine } from '#agent/lib/facts/machine-description.ts';
+import { readRecord } from '#agent/lib/facts/machine.ts';
+import { Sensors } from '#agent/lib/facts/sensors.ts';
+import { limits } from '#agent/lib/facts/limits.ts';
+import { sleeps } from '#agent/lib/facts/sleep.ts';
 import { judgeCapabilities } from './judge/capabilities.ts';
 import { judgeConditions } from './judge/conditions.ts';
 import { identifyProfile } from './profiles/identify-profile.ts';

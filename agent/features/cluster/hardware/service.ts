@@ -1,5 +1,5 @@
 /** The hardware feature inside the running agent. */
-import { openFacts } from './facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { HardwareWatch } from './hardware-watch.ts';

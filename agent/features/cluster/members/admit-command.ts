@@ -2,8 +2,8 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { answerRequest } from '#agent/features/security/approvals/answer-command.ts';
-import { approved, commandTable } from '#agent/features/security/approvals/approval.ts';
+import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
+import { approved, commandTable } from '#agent/lib/approvals/approval.ts';
 import type { PendingBoard } from '#agent/features/cluster/discovery/contract.ts';
 import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,9 +1,9 @@
 /** `init`, `join` and `leave`. */
 import { type AgentClient, SOCKET_PATH } from '#agent/api/client.ts';
 import { localClient, socketPath } from '#agent/cli/connection.ts';
-import { outlook } from '#agent/features/security/approvals/approval.ts';
-import { dependantsOf, noteDependants } from '#agent/features/security/approvals/dependants.ts';
-import { firstAdmin, recordOperator } from '#agent/features/security/approvals/operator-command.ts';
+import { outlook } from '#agent/lib/approvals/approval.ts';
+import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
+import { firstAdmin, recordOperator } from '#agent/lib/approvals/operators.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
 import { printStatus } from '#agent/features/cluster/status/status-command.ts';
 import { installedAgent, setupSteps } from './setup.ts';

@@ -13,9 +13,9 @@ import {
   trustWords,
 } from '#agent/cli/node-text.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
-import { dependantsOf, noteDependants } from '#agent/features/security/approvals/dependants.ts';
+import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
 import { removeVote } from '#agent/features/cluster/voters/hand-over.ts';
-import { approved, dryRun } from '#agent/features/security/approvals/approval.ts';
+import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';

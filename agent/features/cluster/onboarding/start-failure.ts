@@ -8,7 +8,7 @@ import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { Discovery } from '#agent/features/cluster/discovery/discovery.ts';
 import { StatusDisplay } from './face/face.ts';
 import { Light } from './face/light.ts';
-import { openFacts } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { readCapabilities } from '#agent/features/cluster/hardware/hardware.ts';
 import { addressesOf } from './appearance.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** Moves a vote off a node that is about to leave the mesh or be removed from it. */
 import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';

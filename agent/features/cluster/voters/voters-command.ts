@@ -1,7 +1,7 @@
 /** `voters`, `voters add` and `voters remove`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, dryRun } from '#agent/features/security/approvals/approval.ts';
+import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
 import { quorumMargin } from '#agent/features/cluster/status/health/problems.ts';
 import { quorumWords } from '#agent/features/cluster/status/quorum-text.ts';

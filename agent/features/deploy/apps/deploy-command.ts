@@ -1,7 +1,7 @@
 /** `robonet app up`, `update`, `rollback` and `restart`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { pullImages } from '#agent/features/deploy/images/pull-progress.ts';
 import { contract, type ServiceSpec } from '#agent/features/deploy/services/contract.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/deploy/services/rollout-progress.ts';

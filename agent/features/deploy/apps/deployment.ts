@@ -1,7 +1,7 @@
 /** Compares an app with what runs, and deploys it. */
 import { relative } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
 import { pullImages } from '#agent/features/deploy/images/pull-progress.ts';
 import type { ServiceSpec, ServiceView } from '#agent/features/deploy/services/contract.ts';
 import { archiveOf, withProgress } from '#agent/features/deploy/volumes/archive-command.ts';

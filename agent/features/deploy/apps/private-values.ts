@@ -1,7 +1,7 @@
 /** Keeps an app's values from `.env`, `env_file` and `secrets` in one secret, which only the nodes that can run the app can decrypt. */
 import { scryptSync } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
 import { seal } from '#agent/features/security/secrets/envelope.ts';
 import { SECRET_BYTES_MAX } from '#agent/features/security/secrets/limits.ts';
 import type { ServiceSpec } from '#agent/features/deploy/services/contract.ts';

@@ -1,6 +1,6 @@
 /** `robonet image setup`, `pull`, `list` and `prune`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/features/security/approvals/run-operation.ts';
+import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/support.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,6 +1,6 @@
 /** `robonet name`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
 import { seal } from '#agent/features/security/secrets/envelope.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,8 +1,8 @@
 /** `robonet service run` and `update`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
-import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { pullImages } from '#agent/features/deploy/images/pull-progress.ts';
 import { publishOf } from '#agent/features/deploy/ingress/publish-options.ts';
 import { Fault } from '#core/errors/fault.ts';

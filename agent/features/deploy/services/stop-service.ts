@@ -1,6 +1,6 @@
 /** Stops a service from a command, with an approval if it is protected and the user is no admin. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 

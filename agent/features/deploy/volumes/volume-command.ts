@@ -1,7 +1,7 @@
 /** The volume commands, except `import` and `export`. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
-import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

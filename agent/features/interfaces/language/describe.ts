@@ -1,8 +1,8 @@
 /** What nodes answered to one query, as clauses of a sentence. Pure. */
 import { rankRows } from '#agent/features/work/plans/findings.ts';
-import { named } from '#agent/features/work/plans/verbs.ts';
-import type { Question, Row } from '#agent/features/work/queries/declarations/question.ts';
-import { cell } from '#agent/features/work/queries/values.ts';
+import { named } from '#agent/lib/plans/verbs.ts';
+import type { Question, Row } from '#agent/lib/queries/question.ts';
+import { cell } from '#agent/lib/queries/values.ts';
 import { counted, listOf } from '#agent/platform/answers.ts';
 import { measureWords } from './wording.ts';
 

@@ -2,13 +2,13 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
-import { nameOfCaller } from '#agent/features/security/approvals/signing.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { nameOfCaller } from '#agent/lib/approvals/signing.ts';
 import type { Conclusion } from '#agent/features/work/plans/conclusion.ts';
-import { callWords, type Graph, stepOf, stepWords } from '#agent/features/work/plans/graph.ts';
+import { callWords, type Graph, stepOf, stepWords } from '#agent/lib/plans/graph.ts';
 import { conclusionDocument } from '#agent/features/work/plans/print-conclusion.ts';
 import { anomalyLines, answerLines } from '#agent/features/work/queries/ask-command.ts';
-import { COMPARED_MIN } from '#agent/features/work/queries/compare.ts';
+import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

@@ -2,7 +2,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { Row } from '#agent/features/work/queries/declarations/question.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
 import type { Outcome } from '#agent/features/work/queries/questions.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
 import { Fault } from '#core/errors/fault.ts';

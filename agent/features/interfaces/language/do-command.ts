@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline/promises';
 import { STRIKER_SKILL } from '#agent/features/work/forge/names.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { stepOf } from '#agent/features/work/plans/graph.ts';
+import { stepOf } from '#agent/lib/plans/graph.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,7 +1,7 @@
 /** Errands that a sentence orders: by the same code as `robonet run` and `robonet file`, once they are shown and confirmed. */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { ErrandName } from '#agent/features/work/actions/errands.ts';
+import type { ErrandName } from '#agent/lib/actions/errands.ts';
 import type { AgentClient } from '#agent/api/client.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/limits.ts';
 import type { Party, TaskOrder } from '#agent/features/work/tasks/task.ts';

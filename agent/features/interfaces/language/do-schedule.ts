@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { confirmed } from '#agent/cli/confirm.ts';
 import { someNames } from '#agent/cli/gathered.ts';
-import { type Graph, stepOf, stepWords } from '#agent/features/work/plans/graph.ts';
+import { type Graph, stepOf, stepWords } from '#agent/lib/plans/graph.ts';
 import { scheduledWorkflow } from '#agent/features/work/workflows/from-plan.ts';
 import { localTime, planWords } from '#agent/features/work/workflows/schedule-command.ts';
 import type { Draft } from '#agent/features/work/workflows/schedule.ts';

@@ -6,7 +6,7 @@ import { features } from '#agent/features.ts';
 import { caveatsOf } from '#agent/features/monitoring/logs/period.ts';
 import { timelineAnswer } from '#agent/features/monitoring/logs/timeline-answer.ts';
 import { errors as objectErrors } from '#agent/features/storage/objects/engine/errors.ts';
-import { callWords } from '#agent/features/work/plans/graph.ts';
+import { callWords } from '#agent/lib/plans/graph.ts';
 import { pastAnswer } from '#agent/features/deploy/services/past-answer.ts';
 import { errors as workflowErrors } from '#agent/features/work/workflows/errors.ts';
 import { troubleIn } from '#agent/platform/answers.ts';

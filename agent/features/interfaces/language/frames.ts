@@ -1,5 +1,5 @@
 /** Chooses among the frames that features declare (agent/platform/vocabulary.ts), and makes the plan. Pure. */
-import { phrases } from '#agent/features/work/queries/declarations/question.ts';
+import { phrases } from '#agent/lib/queries/question.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
 import {
   type Candidate,

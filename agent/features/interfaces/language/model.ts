@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { StrikerView } from '#agent/features/work/forge/contract.ts';
 import { isRemote, serves } from '#agent/features/work/forge/models.ts';
 import { streamChat } from '#agent/features/work/forge/server-client.ts';
-import { checkedGraph } from '#agent/features/work/plans/graph-schema.ts';
+import { checkedGraph } from '#agent/lib/plans/graph-schema.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

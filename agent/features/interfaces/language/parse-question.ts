@@ -1,5 +1,5 @@
 /** A read-only clause. Its words may come in any order, as in "attic hot?", but each must reach the plan. Pure. */
-import type { Step } from '#agent/features/work/plans/graph.ts';
+import type { Step } from '#agent/lib/plans/graph.ts';
 import { type Context, has, isAbout, questionOf, retag } from './disambiguate.ts';
 import type { Lexicon, Token } from './lexicon.ts';
 import { rejectQuestion } from './mood.ts';

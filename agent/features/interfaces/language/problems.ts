@@ -1,5 +1,5 @@
 /** The problems that an answer names are those of `robonet status`, which asks every member. */
-import type { Graph } from '#agent/features/work/plans/graph.ts';
+import type { Graph } from '#agent/lib/plans/graph.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/health/verdict.ts';
 import { readCheckedStatus } from '#agent/features/cluster/status/read-status.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';

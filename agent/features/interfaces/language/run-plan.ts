@@ -1,7 +1,7 @@
 /** Runs a confirmed plan inside the agent. The call returns once the first change is requested; later steps follow when it is done. */
-import { failureWords } from '#agent/features/security/approvals/command-words.ts';
+import { failureWords } from '#agent/lib/approvals/command-words.ts';
 import type { Conclusion } from '#agent/features/work/plans/conclusion.ts';
-import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
+import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import { executePlan } from '#agent/features/work/workflows/execute-plan.ts';
 import { scheduledWorkflow } from '#agent/features/work/workflows/from-plan.ts';
 import { listOf } from '#agent/platform/answers.ts';

@@ -1,9 +1,9 @@
 /** The part of running one stage that the command and the agent share: query the nodes, then decide which of them an action goes to. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Conclusion, concludeFrom } from '#agent/features/work/plans/conclusion.ts';
-import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/features/work/plans/graph.ts';
-import { selectNodes, selectorOf } from '#agent/features/work/plans/select.ts';
-import type { Question } from '#agent/features/work/queries/declarations/question.ts';
+import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/lib/plans/graph.ts';
+import { selectNodes, selectorOf } from '#agent/lib/plans/select.ts';
+import type { Question } from '#agent/lib/queries/question.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';

@@ -1,9 +1,9 @@
 /** Conditions, values and plans in plain English. Pure. */
-import { type Condition, type Graph, stagesOf, stepOf, stepsOf, waitWords } from '#agent/features/work/plans/graph.ts';
-import { timingWords } from '#agent/features/work/plans/timing.ts';
-import { named, type Verbs } from '#agent/features/work/plans/verbs.ts';
-import type { Row } from '#agent/features/work/queries/declarations/question.ts';
-import { cell } from '#agent/features/work/queries/values.ts';
+import { type Condition, type Graph, stagesOf, stepOf, stepsOf, waitWords } from '#agent/lib/plans/graph.ts';
+import { timingWords } from '#agent/lib/plans/timing.ts';
+import { named, type Verbs } from '#agent/lib/plans/verbs.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
+import { cell } from '#agent/lib/queries/values.ts';
 import { counted, listOf } from '#agent/platform/answers.ts';
 
 const COMPARISONS = {

@@ -1,9 +1,9 @@
 /** Runs the action behind a button, with the same signing as the commands. */
 import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
-import { answerRequest } from '#agent/features/security/approvals/answer-command.ts';
-import { shortId, signIfAdmin } from '#agent/features/security/approvals/approval.ts';
-import { failureWords } from '#agent/features/security/approvals/command-words.ts';
+import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
+import { shortId, signIfAdmin } from '#agent/lib/approvals/approval.ts';
+import { failureWords } from '#agent/lib/approvals/command-words.ts';
 import type { Action } from '#agent/platform/panel.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,5 +1,5 @@
 /** The sentence box: a plan first, and then a run of exactly that plan. */
-import { stepsOf, stepWords } from '#agent/features/work/plans/graph.ts';
+import { stepsOf, stepWords } from '#agent/lib/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { signAndWait } from './actions.ts';

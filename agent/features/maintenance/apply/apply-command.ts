@@ -2,8 +2,8 @@
 import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
-import { confirm } from '#agent/features/security/approvals/run-operation.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { type Deployment, planApp } from '#agent/features/deploy/apps/deployment.ts';
 import { deployable, readApp } from '#agent/features/deploy/apps/load.ts';
 import { invalid, loadCatalog } from '#agent/features/cluster/config/catalog.ts';

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { modeText } from '#agent/features/work/actions/bundle.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
 import { invalid } from '#agent/features/cluster/config/catalog.ts';
 import { unusable } from '#agent/features/work/files/command-support.ts';
 import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/support.ts';

@@ -1,7 +1,7 @@
 /** `update --everywhere`: installs the newest release in the mesh on every node, one at a time. */
 import { setTimeout as wait } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved, dryRun } from '#agent/features/security/approvals/approval.ts';
+import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,7 +1,7 @@
 /** `robonet alerts rules`, `apply` and `test`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
 import { isPluginMetric } from '#agent/features/monitoring/metrics/catalog.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

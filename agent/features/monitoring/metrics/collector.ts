@@ -1,7 +1,7 @@
 /** Takes snapshots of the machine and the agent, and turns two of them into values. */
 import { readFileSync } from 'node:fs';
 import type { HardwareInterface } from '#agent/features/cluster/hardware/contract.ts';
-import { percentUsed } from '#agent/features/cluster/hardware/facts/filesystems.ts';
+import { percentUsed } from '#agent/lib/facts/filesystems.ts';
 import type { Platform, Sample } from '#agent/platform/feature.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { ConditionKind } from '#mesh/node/state/views.ts';

@@ -1,11 +1,11 @@
 /** Reads the machine's counters from /proc and /sys. */
-import { BackgroundReport } from '#agent/features/cluster/hardware/facts/background-report.ts';
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
-import type { LiveFacts } from '#agent/features/cluster/hardware/facts/facts.ts';
-import type { Usage } from '#agent/features/cluster/hardware/facts/filesystems.ts';
-import { readInterfaces } from '#agent/features/cluster/hardware/facts/network.ts';
-import { Sensors } from '#agent/features/cluster/hardware/facts/sensors.ts';
-import { readDisks } from '#agent/features/cluster/hardware/facts/storage.ts';
+import { BackgroundReport } from '#agent/lib/facts/background-report.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import type { LiveFacts } from '#agent/lib/facts/facts.ts';
+import type { Usage } from '#agent/lib/facts/filesystems.ts';
+import { readInterfaces } from '#agent/lib/facts/network.ts';
+import { Sensors } from '#agent/lib/facts/sensors.ts';
+import { readDisks } from '#agent/lib/facts/storage.ts';
 import { MINUTE } from '#core/time/time.ts';
 
 const SECTOR_BYTES = 512;

@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import * as z from 'zod';
-import { commandText, failureWords } from './command-words.ts';
-import { shortId } from './approval.ts';
+import { commandText, failureWords } from '#agent/lib/approvals/command-words.ts';
+import { shortId } from '#agent/lib/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';

@@ -32,7 +32,8 @@ export const commands: readonly CommandGroup[] = [
         options: [dryRunOption],
         examples: [['robonet requests cancel 3fa9c2d1', 'no further node starts it']],
         exits: [agentSilent, [EXIT.notPermitted, 'it has ended, or is not yours'], [EXIT.badInput, 'no such request']],
-        run: async (invocation, context) => (await import('./answer-command.ts')).cancelRequest(invocation, context),
+        run: async (invocation, context) =>
+          (await import('#agent/lib/approvals/answer-command.ts')).cancelRequest(invocation, context),
       },
     ],
   },

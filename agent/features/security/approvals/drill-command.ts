@@ -4,7 +4,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { approved, dryRun, shortId } from './approval.ts';
+import { approved, dryRun, shortId } from '#agent/lib/approvals/approval.ts';
 
 export async function drill(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);

@@ -5,16 +5,6 @@ import { commands } from './commands.ts';
 export const approvals: Feature = {
   name: 'approvals',
   requires: ['status'],
-  exports: [
-    'answer-command.ts',
-    'approval.ts',
-    'command-words.ts',
-    'dependants.ts',
-    'operator-command.ts',
-    'quorum.ts',
-    'run-operation.ts',
-    'signing.ts',
-  ],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

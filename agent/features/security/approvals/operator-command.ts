@@ -1,17 +1,16 @@
 /** `robonet operator`: the people who may confirm high-risk commands. */
-import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { OPERATOR_NAME, OPERATOR_ROLES, type OperatorRole } from '#mesh/approvals/operators.ts';
+import { OPERATOR_ROLES } from '#mesh/approvals/operators.ts';
 import { ensureOperatorKey, formatPublicKey, loadOperatorKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
-import { approved, dryRun } from './approval.ts';
-import type { OperatorView } from './contract.ts';
-import { dependantsOf, noteDependants } from './dependants.ts';
-import { requireQuorum } from './quorum.ts';
+import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
+import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
+import { checkedOperator, recordOperator } from '#agent/lib/approvals/operators.ts';
+import { requireQuorum } from '#agent/lib/approvals/quorum.ts';
 
 export async function listOperators(invocation: Invocation, { output, signal, env }: VerbContext): Promise<undefined> {
   const operators = await clientFor(invocation).call('approvals.operators', {}, { signal });
@@ -44,7 +43,7 @@ export async function addOperator(invocation: Invocation, context: VerbContext):
     formatPublicKey(
       (isDry ? loadOperatorKey(context.env) : ensureOperatorKey(context.env))?.key.publicKey ?? new Uint8Array(32),
     );
-  const operator = checked(invocation.argument(0) ?? '', role, invocation.argument(1) ?? ownKey());
+  const operator = checkedOperator(invocation.argument(0) ?? '', role, invocation.argument(1) ?? ownKey());
   const client = clientFor(invocation);
   if (isDry)
     return dryRun(client, { kind: 'operator-add', operator }, context, `add the operator ${operator.name} as ${role}`);
@@ -92,28 +91,4 @@ export async function revokeOperator(invocation: Invocation, context: VerbContex
   context.output.line(`Revoked the operator ${printable(operator.name)}.`);
   noteDependants(dependants, context);
   return undefined;
-}
-
-/** The first admin of a new mesh: `NAME:KEY` if given, else the invoking user, whose key is created if needed. */
-export function firstAdmin(
-  given: string | undefined,
-  { env }: VerbContext,
-): { readonly operator: OperatorView; readonly path: string | null } {
-  if (given !== undefined) {
-    const [name = '', key = ''] = given.split(':');
-    return { operator: checked(name, 'admin', key), path: null };
-  }
-  const { name, key, path } = ensureOperatorKey(env);
-  return { operator: { name, role: 'admin', key: formatPublicKey(key.publicKey) }, path };
-}
-
-export async function recordOperator(client: AgentClient, operator: OperatorView, context: VerbContext): Promise<void> {
-  await approved(client, await client.call('approvals.add-operator', operator), context);
-}
-
-function checked(name: string, role: OperatorRole, key: string): OperatorView {
-  if (OPERATOR_NAME.test(name)) return { name, role, key: formatPublicKey(parsePublicKey(key)) };
-  throw new Fault('RN-CLI-001', `'${printable(name)}' cannot be an operator's name`, {
-    next: 'Give the name before the key: up to 48 letters, digits and . _ @ -',
-  });
 }

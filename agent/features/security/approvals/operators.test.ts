@@ -10,7 +10,7 @@ import { encodeFeatureArgs } from '#mesh/approvals/feature-args.ts';
 import { socketOption } from '#agent/cli/connection.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 import { runRobonet } from '#test/kit/command-line.ts';
-import { runOperation } from './run-operation.ts';
+import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 
 const opened = [];
 const valves = {

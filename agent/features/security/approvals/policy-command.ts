@@ -1,5 +1,5 @@
 /** `robonet policy`: the mesh's rules for admitting nodes and approving commands. */
-import { approved, dryRun } from './approval.ts';
+import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -1,8 +1,8 @@
 /** `store rm` and `store restore`. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved } from '#agent/features/security/approvals/approval.ts';
-import { currentAdmin } from '#agent/features/security/approvals/signing.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { currentAdmin } from '#agent/lib/approvals/signing.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

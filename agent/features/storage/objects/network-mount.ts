@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { readlink, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
-import { type Mount, mountOf, readMounts } from '#agent/features/cluster/hardware/facts/mounts.ts';
+import { type Mount, mountOf, readMounts } from '#agent/lib/facts/mounts.ts';
 
 /** `fuseblk`, as for NTFS, is a local disk. */
 const NETWORK_TYPES = /^(?:nfs4?|cifs|smb3|smbfs|9p|afs|ceph|coda|lustre|orangefs|pvfs2|fuse|fuse\..+)$/;

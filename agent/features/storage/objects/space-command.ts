@@ -1,6 +1,6 @@
 /** `store prune`, `retention` and `purged`. */
-import { approved } from '#agent/features/security/approvals/approval.ts';
-import { runOperation } from '#agent/features/security/approvals/run-operation.ts';
+import { approved } from '#agent/lib/approvals/approval.ts';
+import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -104,7 +104,7 @@ describe('a verb that changes machines', () => {
 
   it('names what has not come back', async () => {
     await robonet('reboot', '--all', '--dry-run');
-    const { approved } = await import('#agent/features/security/approvals/approval.ts');
+    const { approved } = await import('#agent/lib/approvals/approval.ts');
     const { createClient } = await import('#agent/api/client.ts');
     await agent.stop();
     agent = await startFakeAgent({

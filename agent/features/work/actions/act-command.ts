@@ -1,9 +1,9 @@
 /** The commands that change machines: they show a preview, request approval, and report each node's result. */
 import type { ActAnswer, ActRequest } from './order.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
-import { type ActionName, actionOf } from './registry.ts';
+import { type ActionName, actionOf } from '#agent/lib/actions/registry.ts';
 import type { AgentClient } from '#agent/api/client.ts';
-import { approved, outlook, shortId } from '#agent/features/security/approvals/approval.ts';
+import { approved, outlook, shortId } from '#agent/lib/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';

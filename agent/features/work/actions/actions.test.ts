@@ -13,7 +13,7 @@ import { Actions } from './actions.ts';
 import type { Machine, ProcessResult } from './machine.ts';
 import { thisMachine } from './machine.ts';
 import { quorumFault } from './power.ts';
-import { ACTIONS } from './registry.ts';
+import { ACTIONS } from '#agent/lib/actions/registry.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'actions-'));
 afterAll(() => {

@@ -1,21 +1,12 @@
 /** Approved changes to machines, such as reboots. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { ACTIONS } from './registry.ts';
+import { ACTIONS } from '#agent/lib/actions/registry.ts';
 
 export const actions: Feature = {
   name: 'actions',
   requires: ['approvals', 'files', 'status'],
-  exports: [
-    'act-command.ts',
-    'bundle.ts',
-    'errands.ts',
-    'file-command.ts',
-    'order.ts',
-    'orderable.ts',
-    'placing.ts',
-    'registry.ts',
-  ],
+  exports: ['act-command.ts', 'bundle.ts', 'file-command.ts', 'order.ts', 'placing.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

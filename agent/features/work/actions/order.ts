@@ -11,8 +11,8 @@ import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
-import { wordsFault } from './orderable.ts';
-import { type Action, type ActionName, actionOf, ACTIONS } from './registry.ts';
+import { wordsFault } from '#agent/lib/actions/orderable.ts';
+import { type Action, type ActionName, actionOf, ACTIONS } from '#agent/lib/actions/registry.ts';
 
 /** The user's request. */
 export interface ActRequest {

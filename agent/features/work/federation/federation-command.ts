@@ -1,7 +1,7 @@
 /** `robonet federation`: other meshes, their rights here, and requests to them. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { approved, dryRun } from '#agent/features/security/approvals/approval.ts';
+import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

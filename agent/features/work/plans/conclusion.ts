@@ -1,12 +1,12 @@
 /** Derives a plan's result from the nodes' answers, for a command or a schedule's notification. Pure. */
-import { anomaliesOf, type Anomaly } from '#agent/features/work/queries/compare.ts';
+import { anomaliesOf, type Anomaly } from '#agent/lib/queries/compare.ts';
 import type { Outcome } from '#agent/features/work/queries/questions.ts';
-import type { Question } from '#agent/features/work/queries/declarations/question.ts';
-import { cell } from '#agent/features/work/queries/values.ts';
+import type { Question } from '#agent/lib/queries/question.ts';
+import { cell } from '#agent/lib/queries/values.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { findingsOf, type Found, rankRows, unknownOf, type Gathered, type Reason } from './findings.ts';
-import { type Graph, stepOf } from './graph.ts';
-import { BUILT_IN, named, type Verbs } from './verbs.ts';
+import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
 
 type Answered = Extract<Outcome, { readonly kind: 'answered' }>;
 

@@ -1,7 +1,7 @@
 /** Applies a plan's filter and ranking to the nodes' answers. Logic is three-valued: missing data is unknown, never false. Pure. */
-import type { Row } from '#agent/features/work/queries/declarations/question.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
 import type { Outcome } from '#agent/features/work/queries/questions.ts';
-import { type Condition, conditionsOf, type Graph, type Step, stepOf } from './graph.ts';
+import { type Condition, conditionsOf, type Graph, type Step, stepOf } from '#agent/lib/plans/graph.ts';
 
 /** The value that made a node match. */
 export interface Reason {

@@ -1,8 +1,8 @@
 /** Prints a plan's result as text or JSON. */
 import { type Conclusion, reasonWords } from './conclusion.ts';
 import type { Found } from './findings.ts';
-import { type Graph, stepOf } from './graph.ts';
-import { BUILT_IN, named, type Verbs } from './verbs.ts';
+import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
 import { anomalyLines, answerLines } from '#agent/features/work/queries/ask-command.ts';
 import { reportMissing } from '#agent/cli/gathered.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';

@@ -1,5 +1,5 @@
 /** The plugins feature inside the running agent. */
-import type { Question } from '#agent/features/work/queries/declarations/question.ts';
+import type { Question } from '#agent/lib/queries/question.ts';
 import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

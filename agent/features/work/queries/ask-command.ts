@@ -1,12 +1,12 @@
 /** `robonet ask QUESTION`: shows the nodes' answers, grouped when equal, or only the anomalies. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
-import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from './compare.ts';
-import { QUESTION_LIMITS } from './declarations/limits.ts';
-import type { Question } from './declarations/question.ts';
+import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/lib/queries/compare.ts';
+import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
+import type { Question } from '#agent/lib/queries/question.ts';
 import type { Outcome } from './questions.ts';
-import { questionOf, QUESTIONS } from './registry.ts';
-import { cell } from './values.ts';
+import { questionOf, QUESTIONS } from '#agent/lib/queries/registry.ts';
+import { cell } from '#agent/lib/queries/values.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { reportMissing, someNames } from '#agent/cli/gathered.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';

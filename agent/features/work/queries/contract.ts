@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
-import { QUESTION_LIMITS } from './declarations/limits.ts';
-import type { Question } from './declarations/question.ts';
+import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
+import type { Question } from '#agent/lib/queries/question.ts';
 import type { Outcome, QuerySource } from './questions.ts';
 
 export const contract = {

@@ -5,15 +5,7 @@ import { commands } from './commands.ts';
 export const queries: Feature = {
   name: 'queries',
   requires: ['hardware', 'status'],
-  exports: [
-    'ask-command.ts',
-    'compare.ts',
-    'declarations/limits.ts',
-    'declarations/question.ts',
-    'questions.ts',
-    'registry.ts',
-    'values.ts',
-  ],
+  exports: ['ask-command.ts', 'questions.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

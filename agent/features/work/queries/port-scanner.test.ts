@@ -1,15 +1,15 @@
 /** Nodes on this machine whose ports are real: what they list is read from the kernel, what others see is tried on loopback. */
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { openFacts } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
-import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
 import { compareWith, PROBE_METHOD } from './port-scanner.ts';
 import { type AskedMesh, type Outcome, Questions } from './questions.ts';
-import type { Row } from './declarations/question.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
 
 const servers: Server[] = [];
 afterEach(async () => {

@@ -15,9 +15,9 @@ import { LISTENS_ON } from './answers/ports.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
 import { SingleFlight } from './single-flight.ts';
 import { answersAt } from './port-probe.ts';
-import { QUESTION_LIMITS as LIMITS } from './declarations/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
 import { Semaphore } from './semaphore.ts';
-import type { Row } from './declarations/question.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
 
 /** A member asks to be probed from here. Requires T1. */
 export const PROBE_METHOD = 'ports.knock?';

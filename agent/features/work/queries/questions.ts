@@ -1,6 +1,6 @@
 /** Sends a question to the selected nodes in parallel, and answers questions for this node. Loaded on first use. */
 import * as z from 'zod';
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -20,9 +20,9 @@ import { addresses, services } from './answers/system.ts';
 import { security } from './answers/security.ts';
 import { SingleFlight } from './single-flight.ts';
 import { PROBE_METHOD, PortScanner } from './port-scanner.ts';
-import { QUESTION_LIMITS } from './declarations/limits.ts';
-import type { Question, Row } from './declarations/question.ts';
-import { type QuestionName, questionOf, QUESTIONS } from './registry.ts';
+import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
+import type { Question, Row } from '#agent/lib/queries/question.ts';
+import { type QuestionName, questionOf, QUESTIONS } from '#agent/lib/queries/registry.ts';
 
 const ANSWERERS: Readonly<Record<QuestionName, Answerer>> = {
   inventory,

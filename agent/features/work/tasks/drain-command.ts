@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
-import { approved, dryRun, shortId } from '#agent/features/security/approvals/approval.ts';
+import { approved, dryRun, shortId } from '#agent/lib/approvals/approval.ts';
 import { holdingLine, holdingsOn, wouldLeave } from '#agent/features/cluster/members/holdings.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
 import type { Holding } from '#agent/platform/workloads.ts';

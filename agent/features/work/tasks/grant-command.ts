@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { clientFor } from '#agent/cli/connection.ts';
 import { grantOf, variablesOf } from '#agent/cli/workload-options.ts';
 import { describeGrant } from '#agent/platform/sandbox/grant.ts';
-import { runOperation } from '#agent/features/security/approvals/run-operation.ts';
+import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 import { select } from '#agent/platform/peers/selection.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,5 +1,5 @@
 /** The needs of a workflow that this mesh cannot meet. A node that is only offline is no mistake: steps wait for it. */
-import { graphFault } from '#agent/features/work/plans/type-check.ts';
+import { graphFault } from '#agent/lib/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,7 +1,7 @@
 /** The mistakes in a workflow that can be found without a mesh. */
-import { wordsFault } from '#agent/features/work/actions/orderable.ts';
-import { actionOf, ACTIONS } from '#agent/features/work/actions/registry.ts';
-import { assumingInstalled, graphFault } from '#agent/features/work/plans/type-check.ts';
+import { wordsFault } from '#agent/lib/actions/orderable.ts';
+import { actionOf, ACTIONS } from '#agent/lib/actions/registry.ts';
+import { assumingInstalled, graphFault } from '#agent/lib/plans/type-check.ts';
 import { TASK_LIMITS } from '#agent/features/work/tasks/limits.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isTimeZone } from '#core/node/time-zone.ts';

@@ -1,7 +1,7 @@
 /** What the workflows feature offers to clients and other features. */
 import * as z from 'zod';
-import { scheduledGraph } from '#agent/features/work/plans/graph-schema.ts';
-import { SCHEDULE_LIMITS } from '#agent/features/work/plans/limits.ts';
+import { scheduledGraph } from '#agent/lib/plans/graph-schema.ts';
+import { SCHEDULE_LIMITS } from '#agent/lib/plans/limits.ts';
 import { authorSchema } from '#agent/platform/author.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isStoreInUse } from '#agent/features/storage/objects/usage.ts';
 import type { Gathered } from '#agent/features/work/plans/findings.ts';
-import { stepOf } from '#agent/features/work/plans/graph.ts';
+import { stepOf } from '#agent/lib/plans/graph.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { WEEKDAYS } from '#agent/features/work/plans/timing.ts';
+import { WEEKDAYS } from '#agent/lib/plans/timing.ts';
 import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 import { triggerOf } from './from-plan.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';

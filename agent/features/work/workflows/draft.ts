@@ -1,9 +1,9 @@
 /** The preview of a schedule, from what this node knows now. It throws for one that could never run. */
-import { wordsFault } from '#agent/features/work/actions/orderable.ts';
-import { actionOf } from '#agent/features/work/actions/registry.ts';
-import { selectNodes } from '#agent/features/work/plans/select.ts';
-import { COMPARED_MIN } from '#agent/features/work/queries/compare.ts';
-import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
+import { wordsFault } from '#agent/lib/actions/orderable.ts';
+import { actionOf } from '#agent/lib/actions/registry.ts';
+import { selectNodes } from '#agent/lib/plans/select.ts';
+import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
+import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';

@@ -1,5 +1,5 @@
 /** Runs a sentence's plan as a workflow within this process. Nothing is stored, so it needs no quorum and ends with its caller. */
-import type { Graph } from '#agent/features/work/plans/graph.ts';
+import type { Graph } from '#agent/lib/plans/graph.ts';
 import { Executor, type Host } from './executor.ts';
 import { type Act, compilePlan } from './from-plan.ts';
 

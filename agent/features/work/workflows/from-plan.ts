@@ -1,5 +1,5 @@
 /** Translates between a sentence's plan and a workflow. Pure. */
-import { ERRANDS } from '#agent/features/work/actions/errands.ts';
+import { ERRANDS } from '#agent/lib/actions/errands.ts';
 import {
   type Graph,
   graphId,
@@ -8,8 +8,8 @@ import {
   type Step as PlanStep,
   stepOf,
   stepsOf,
-} from '#agent/features/work/plans/graph.ts';
-import { type Timing, WEEKDAYS } from '#agent/features/work/plans/timing.ts';
+} from '#agent/lib/plans/graph.ts';
+import { type Timing, WEEKDAYS } from '#agent/lib/plans/timing.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Activity, hasSelection, type Query, type Step, type Trigger, type Workflow } from './definition.ts';
 import { errors } from './errors.ts';

@@ -1,5 +1,5 @@
 /** Follows the changes to saved workflows, so that they appear in the timeline and can be undone. */
-import { stepOf } from '#agent/features/work/plans/graph.ts';
+import { stepOf } from '#agent/lib/plans/graph.ts';
 import type { Author } from '#agent/platform/author.ts';
 import { attribution, DefinitionHistory } from '#agent/platform/definition-history.ts';
 import type { Platform } from '#agent/platform/feature.ts';

@@ -1,6 +1,6 @@
 /** What the store holds about workflows and their runs. */
 import * as z from 'zod';
-import { scheduledGraph } from '#agent/features/work/plans/graph-schema.ts';
+import { scheduledGraph } from '#agent/lib/plans/graph-schema.ts';
 import { authorSchema } from '#agent/platform/author.ts';
 
 export const storedValue = z.object({ name: z.string(), version: z.string(), bytes: z.int() });

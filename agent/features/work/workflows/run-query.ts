@@ -1,10 +1,10 @@
 /** Runs a `query` step. */
 import { concludeFrom } from '#agent/features/work/plans/conclusion.ts';
 import type { Gathered } from '#agent/features/work/plans/findings.ts';
-import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
-import { SCHEDULE_LIMITS } from '#agent/features/work/plans/limits.ts';
-import { graphFault } from '#agent/features/work/plans/type-check.ts';
-import { BUILT_IN, named, type Verbs } from '#agent/features/work/plans/verbs.ts';
+import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
+import { SCHEDULE_LIMITS } from '#agent/lib/plans/limits.ts';
+import { graphFault } from '#agent/lib/plans/type-check.ts';
+import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Outcome } from './contract.ts';

@@ -1,6 +1,6 @@
 /** Runs an `action` or `operation` step: asks the voters, and follows the request to its end. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { failureWords } from '#agent/features/security/approvals/command-words.ts';
+import { failureWords } from '#agent/lib/approvals/command-words.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';

@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { parse } from 'node:path';
 import { Document } from 'yaml';
-import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
+import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import { interpreterOf } from '#agent/features/work/tasks/task-input.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Graph } from '#agent/features/work/plans/graph.ts';
+import type { Graph } from '#agent/lib/plans/graph.ts';
 import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 import type { ScheduleView } from './schedule.ts';

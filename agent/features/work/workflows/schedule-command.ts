@@ -1,9 +1,9 @@
 /** `robonet schedule`: lists, shows, runs and removes schedules. */
 import type { LastRun, ScheduleView } from './schedule.ts';
 import { concludeFrom } from '#agent/features/work/plans/conclusion.ts';
-import { type Graph, stepWords } from '#agent/features/work/plans/graph.ts';
+import { type Graph, stepWords } from '#agent/lib/plans/graph.ts';
 import { conclusionDocument, printConclusion } from '#agent/features/work/plans/print-conclusion.ts';
-import { graphFault } from '#agent/features/work/plans/type-check.ts';
+import { graphFault } from '#agent/lib/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

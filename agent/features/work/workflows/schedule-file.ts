@@ -1,7 +1,7 @@
 /** The journal of schedules that release 0.1 wrote. It is kept current for schedules that are not yet in the replicated store, so that a rollback finds them. */
 import { existsSync } from 'node:fs';
 import * as z from 'zod';
-import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/work/plans/limits.ts';
+import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { isFault } from '#core/errors/fault.ts';

@@ -1,6 +1,6 @@
 /** A schedule is a saved workflow that was made from a sentence. These are the shapes that its commands report. */
-import { type Graph, stepOf } from '#agent/features/work/plans/graph.ts';
-import type { Timing } from '#agent/features/work/plans/timing.ts';
+import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
+import type { Timing } from '#agent/lib/plans/timing.ts';
 import type { Outcome } from '#agent/features/work/queries/questions.ts';
 import type { Millis } from '#core/time/time.ts';
 

@@ -1,8 +1,8 @@
 /** The API of `robonet schedule`, over the replicated schedules and this node's own. */
-import { type Graph, graphId } from '#agent/features/work/plans/graph.ts';
-import { SCHEDULE_LIMITS as LIMITS } from '#agent/features/work/plans/limits.ts';
-import { timingWords } from '#agent/features/work/plans/timing.ts';
-import { graphFault } from '#agent/features/work/plans/type-check.ts';
+import { type Graph, graphId } from '#agent/lib/plans/graph.ts';
+import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
+import { timingWords } from '#agent/lib/plans/timing.ts';
+import { graphFault } from '#agent/lib/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

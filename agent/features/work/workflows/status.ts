@@ -1,5 +1,5 @@
 /** What a finished run changes in the status of its saved workflow. Pure. */
-import { stepOf } from '#agent/features/work/plans/graph.ts';
+import { stepOf } from '#agent/lib/plans/graph.ts';
 import type { Millis } from '#core/time/time.ts';
 import { absentWords, ended, type QueryOutput } from './judge.ts';
 import type { RunRecord, ScheduleRecord, Status, StepRecord } from './records.ts';

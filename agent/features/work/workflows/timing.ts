@@ -1,6 +1,6 @@
 /** When a timed trigger fires, also after downtime or a change of the clock. Pure. */
 import { Cron } from 'croner';
-import { nextTime } from '#agent/features/work/plans/timing.ts';
+import { nextTime } from '#agent/lib/plans/timing.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import { millisOf, type Trigger } from './definition.ts';
 import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';

@@ -1,5 +1,5 @@
 /** Workflows and runs as the API reports them. Pure. */
-import { timingWords } from '#agent/features/work/plans/timing.ts';
+import { timingWords } from '#agent/lib/plans/timing.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
 import type { StepView, WorkflowView } from './contract.ts';
 import { kindOf, millisOf, type Trigger, type Workflow } from './definition.ts';

@@ -9,7 +9,7 @@
  *
  * `/etc/machine-id` is never used, because cloned images share it.
  */
-import type { HardwareRecord } from '../facts/facts.ts';
+import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
 
 /** Name and value of the anchor; empty where the machine has none. */
 export function bindingFacts(record: HardwareRecord): ReadonlyMap<string, string> {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createNodeCrypto } from '#core/node/crypto.ts';
-import { openFacts } from '../facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { fixturesDirectory, stageBoard, stageFacts, stagings, type FactChanges } from '#test/kit/stage-facts.ts';
 import { chooseBinding, type BindingPolicy } from './choose-binding.ts';
 import { parseMailbox } from './otp-binding.ts';

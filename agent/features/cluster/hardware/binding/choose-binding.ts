@@ -5,8 +5,8 @@
 import { Fault } from '#core/errors/fault.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { BindingKind, HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
-import type { FactsRoot } from '../facts/facts-root.ts';
-import { readRecord } from '../facts/machine.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { readRecord } from '#agent/lib/facts/machine.ts';
 import { otpBinding } from './otp-binding.ts';
 import { noBinding, softBinding } from './soft-binding.ts';
 import { tpmBinding } from './tpm-binding.ts';

@@ -8,8 +8,8 @@ import { existsSync } from 'node:fs';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
-import type { FactsRoot } from '../facts/facts-root.ts';
-import { limits } from '../facts/limits.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { limits } from '#agent/lib/facts/limits.ts';
 import type { Unavailable } from './unavailable.ts';
 
 /** Rows (32-bit words) of the key; later boards have more rows, the first eight are the key on all of them. */

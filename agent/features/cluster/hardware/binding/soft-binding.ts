@@ -5,7 +5,7 @@
 import { utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
-import type { HardwareRecord } from '../facts/facts.ts';
+import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
 import { bindingFacts } from './binding-facts.ts';
 import type { Unavailable } from './unavailable.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
-import { openFacts } from '../facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { fixturesDirectory } from '#test/kit/stage-facts.ts';
 import { chooseBinding } from './choose-binding.ts';
 import { tpmBinding } from './tpm-binding.ts';

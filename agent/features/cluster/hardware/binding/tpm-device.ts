@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
-import { limits } from '../facts/limits.ts';
+import { limits } from '#agent/lib/facts/limits.ts';
 
 export interface TpmDevice {
   exchange(command: Uint8Array): Promise<Uint8Array>;

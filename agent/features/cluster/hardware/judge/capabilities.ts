@@ -1,8 +1,8 @@
 /** Derives a node's capabilities from hardware facts. Pure. Unknown values stay null, and a skill is claimed only if its hardware was detected. */
 import type { Capabilities } from '#mesh/node/state/views.ts';
-import type { HardwareRecord } from '../facts/facts.ts';
-import type { Allowance } from '../facts/allowance.ts';
-import type { Space } from '../facts/facts-root.ts';
+import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
+import type { Allowance } from '#agent/lib/facts/allowance.ts';
+import type { Space } from '#agent/lib/facts/facts-root.ts';
 
 /** Memory and cores from which a node counts as fit to process data for others. */
 const DATA_PROCESSING = { cores: 2, memoryBytes: 900 * 1024 * 1024 };

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openFacts } from '../facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { readHardware } from '../hardware.ts';
 import { stageBoard, stageFacts, stagings, type FactChanges } from '#test/kit/stage-facts.ts';
 import { compareHardware, hardwareChangedCondition, type HardwareDifference } from './compare-hardware.ts';

@@ -2,8 +2,8 @@
 import type { Millis } from '#core/time/time.ts';
 import type { Condition } from '#mesh/node/state/views.ts';
 import { bindingFacts } from '../binding/binding-facts.ts';
-import type { Disk, HardwareRecord } from '../facts/facts.ts';
-import { limits } from '../facts/limits.ts';
+import type { Disk, HardwareRecord } from '#agent/lib/facts/facts.ts';
+import { limits } from '#agent/lib/facts/limits.ts';
 
 export interface HardwareChange {
   readonly what: string;

@@ -1,5 +1,5 @@
 /** The problems of the file systems that hold data. Pure. */
-import { type Filesystem, percentUsed } from '../facts/filesystems.ts';
+import { type Filesystem, percentUsed } from '#agent/lib/facts/filesystems.ts';
 import type { Problem } from '#agent/platform/health.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 

@@ -3,8 +3,8 @@
  * ones are here and in docs/reference/hardware.md.
  */
 import type { Condition, ConditionKind } from '#mesh/node/state/views.ts';
-import type { LiveFacts } from '../facts/facts.ts';
-import { limits } from '../facts/limits.ts';
+import type { LiveFacts } from '#agent/lib/facts/facts.ts';
+import { limits } from '#agent/lib/facts/limits.ts';
 import type { HardwareProfile } from '../profiles/profile.ts';
 
 /** The result of one check. */

@@ -1,6 +1,6 @@
 /** Which profile describes a machine. Pure: a record of facts in, a profile and the reason out. */
 import { assert } from '#core/errors/assert.ts';
-import type { HardwareRecord } from '../facts/facts.ts';
+import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
 import { profiles } from './embedded.ts';
 import type { HardwareProfile, MatchRule } from './profile.ts';
 

@@ -3,7 +3,7 @@
  * The schema in `profile-schema.ts` describes the same shape and is checked against every file by a test; at run time the embedded
  * files are trusted.
  */
-import type { StorageKind, Virtualisation } from '../facts/facts.ts';
+import type { StorageKind, Virtualisation } from '#agent/lib/facts/facts.ts';
 
 /** One way to recognise the board: every given clause must hold. */
 export interface MatchRule {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { openFacts } from '../facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { readHardware } from '../hardware.ts';
 import { fixturesDirectory } from '#test/kit/stage-facts.ts';
 import { embeddedModule } from './embed-profiles.ts';

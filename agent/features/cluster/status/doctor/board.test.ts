@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { openFacts } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import { stageBoard, stageFacts } from '#test/kit/stage-facts.ts';
 import { seedFindings, sensorFindings } from './board.ts';
 import { commandsFinding } from './commands.ts';

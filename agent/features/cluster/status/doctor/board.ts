@@ -1,6 +1,6 @@
 /** What `doctor` says about sensors and the seed. A sensor that cannot be read raises no condition, which must not pass for health. */
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
-import { Sensors } from '#agent/features/cluster/hardware/facts/sensors.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { Sensors } from '#agent/lib/facts/sensors.ts';
 import type { SeedReport } from '#agent/platform/seed-report.ts';
 import type { Finding } from './report.ts';
 

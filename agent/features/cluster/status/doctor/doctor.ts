@@ -3,7 +3,7 @@ import { closeSync, existsSync, fsyncSync, openSync, rmSync, statfsSync, writeSy
 import { join } from 'node:path';
 import type { LastEnd } from '#agent/api/last-end.ts';
 import type { Discovery } from '#agent/features/cluster/discovery/discovery.ts';
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { seedReport } from '#agent/platform/seed-report.ts';
 import { seedFindings, sensorFindings } from './board.ts';
 import { pluginsFinding } from './plugins.ts';

@@ -1,10 +1,10 @@
 /** Carries out a confirmed change with the user's own rights and key. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
-import { actionOf } from '#agent/features/work/actions/registry.ts';
-import { answerRequest } from '#agent/features/security/approvals/answer-command.ts';
-import { failureWords } from '#agent/features/security/approvals/command-words.ts';
-import { currentAdmin, sign } from '#agent/features/security/approvals/signing.ts';
+import { actionOf } from '#agent/lib/actions/registry.ts';
+import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
+import { failureWords } from '#agent/lib/approvals/command-words.ts';
+import { currentAdmin, sign } from '#agent/lib/approvals/signing.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,7 +1,7 @@
 /** `robonet plugin script`: a raw script at tier 4, run as a task on each node. */
 import { createReadStream } from 'node:fs';
 import { clientFor } from '#agent/cli/connection.ts';
-import { runOperation } from '#agent/features/security/approvals/run-operation.ts';
+import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 import { careOf, runEverywhere } from '#agent/features/work/tasks/run-all-command.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';

@@ -1,7 +1,7 @@
 /** The plugins on this node. They follow the records in the store, and need no quorum to keep running. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Row } from '#agent/features/work/queries/declarations/question.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { TaskOrder } from '#agent/features/work/tasks/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';

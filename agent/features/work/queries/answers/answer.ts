@@ -1,8 +1,8 @@
 /** The inputs that a node uses to answer a question about itself. */
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { HealthInterface } from '#agent/features/cluster/status/contract.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import type { Row } from '../declarations/question.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
 
 export type HealthSource = Pick<HealthInterface, 'refresh' | 'current'>;
 

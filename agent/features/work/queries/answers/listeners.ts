@@ -1,5 +1,5 @@
 /** Lists listening sockets as the kernel reports them. An intruder with root could hide from this list. */
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 
 /** A listening socket. */
 export interface Listener {

@@ -4,7 +4,7 @@ import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '../declarations/limits.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
 import type { Answerer } from './answer.ts';
 import { fileMessage, journalMessage, kernelMessage } from './log-formats.ts';
 import { type LogMessage, rowsOf } from './log-message.ts';

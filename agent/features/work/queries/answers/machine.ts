@@ -1,9 +1,9 @@
 /** Answers that use facts the agent already collects. */
 import { availableParallelism } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
-import { QUESTION_LIMITS as LIMITS } from '../declarations/limits.ts';
-import { Sensors } from '#agent/features/cluster/hardware/facts/sensors.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { Sensors } from '#agent/lib/facts/sensors.ts';
 import type { Answerer } from './answer.ts';
 
 export const inventory: Answerer = ({ mesh }) => {

@@ -1,5 +1,5 @@
 /** The TCP ports that this machine reports itself. The requester adds the view from outside (../port-scanner.ts). */
-import { openFacts } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import { openFacts } from '#agent/lib/facts/facts-root.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
 import { WELL_KNOWN_PORTS } from './well-known-ports.ts';

@@ -3,11 +3,11 @@
  * node stand out.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
-import { QUESTION_LIMITS as LIMITS } from '../declarations/limits.ts';
-import type { Row } from '../declarations/question.ts';
-import { OUTDATED } from '../declarations/watch.ts';
+import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import type { Row } from '#agent/lib/queries/question.ts';
+import { OUTDATED } from '#agent/lib/queries/watch.ts';
 import type { Answerer } from './answer.ts';
 import { listenersOf } from './listeners.ts';
 import { outputOf } from './program.ts';

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { expect, test, vi } from 'vitest';
-import { diskProblems } from '../judge/disk-problems.ts';
+import { diskProblems } from '#agent/features/cluster/hardware/judge/disk-problems.ts';
 import { Filesystems, measureMachine } from './filesystems.ts';
 
 const MOUNTS = `1 0 179:2 / / ro - ext4 /dev/mmcblk0p2 rw

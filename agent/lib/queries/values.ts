@@ -3,7 +3,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { Column, Unit, Value } from './declarations/question.ts';
+import type { Column, Unit, Value } from './question.ts';
 
 const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   text: String,

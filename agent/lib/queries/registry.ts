@@ -1,9 +1,9 @@
 /** Lists every question that nodes answer. Declare a new one in `declarations/` and implement it in `questions.ts`. */
-import { MACHINE_QUESTIONS } from './declarations/machine.ts';
-import { SYSTEM_QUESTIONS } from './declarations/system.ts';
-import { USAGE_QUESTIONS } from './declarations/usage.ts';
-import { WATCH_QUESTIONS } from './declarations/watch.ts';
-import type { Question } from './declarations/question.ts';
+import { MACHINE_QUESTIONS } from './machine.ts';
+import { SYSTEM_QUESTIONS } from './system.ts';
+import { USAGE_QUESTIONS } from './usage.ts';
+import { WATCH_QUESTIONS } from './watch.ts';
+import type { Question } from './question.ts';
 
 export const QUESTIONS = [...MACHINE_QUESTIONS, ...USAGE_QUESTIONS, ...WATCH_QUESTIONS, ...SYSTEM_QUESTIONS] as const;
 

@@ -2,7 +2,7 @@
  * Checks a plan's steps against each other and against their verbs' declarations. It applies to every plan, whether from the grammar, a language model
  * or an earlier release. Pure.
  */
-import { termsFor, wordsFault } from '#agent/features/work/actions/orderable.ts';
+import { termsFor, wordsFault } from '#agent/lib/actions/orderable.ts';
 import { conditionsOf, type Graph, stagesOf, type Step, stepOf, stepsOf } from './graph.ts';
 import { BUILT_IN, named, type Verbs } from './verbs.ts';
 

@@ -3,7 +3,7 @@
  * every node. Optional fields are absent when unused, which keeps the ids of earlier releases.
  */
 import { createHash } from 'node:crypto';
-import type { Comparison } from '#agent/features/work/queries/declarations/question.ts';
+import type { Comparison } from '#agent/lib/queries/question.ts';
 import { type Timing, timingWords, type Weekday } from './timing.ts';
 import { BUILT_IN, named } from './verbs.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Answered, anomaliesOf, groupsOf } from './compare.ts';
 import { questionOf } from './registry.ts';
-import { wordingOf } from './declarations/wording.ts';
+import { wordingOf } from './wording.ts';
 
 const names = ['attic', 'cellar', 'kitchen', 'shed', 'stairs'] as const;
 const disk = questionOf('disk')!;

@@ -2,8 +2,8 @@
  * Compares the answers of many nodes: groups equal ones and finds outliers. Pure. Only values that should be alike are compared, such as how full a disk is but
  * not its size.
  */
-import type { Column, Question, Row, Unit, Value } from './declarations/question.ts';
-import { wordingOf } from './declarations/wording.ts';
+import type { Column, Question, Row, Unit, Value } from './question.ts';
+import { wordingOf } from './wording.ts';
 
 /** What one node answered. */
 export interface Answered {

@@ -1,9 +1,9 @@
 /** The verbs of sentences. The grammar, the type check, the preview and the language model's prompt are derived from these declarations (ADR 0043). Pure. */
-import { ERRANDS } from '#agent/features/work/actions/errands.ts';
-import { type Orderable, riskOf } from '#agent/features/work/actions/orderable.ts';
-import { ACTIONS } from '#agent/features/work/actions/registry.ts';
-import type { Question } from '#agent/features/work/queries/declarations/question.ts';
-import { QUESTIONS } from '#agent/features/work/queries/registry.ts';
+import { ERRANDS } from '#agent/lib/actions/errands.ts';
+import { type Orderable, riskOf } from '#agent/lib/actions/orderable.ts';
+import { ACTIONS } from '#agent/lib/actions/registry.ts';
+import type { Question } from '#agent/lib/queries/question.ts';
+import { QUESTIONS } from '#agent/lib/queries/registry.ts';
 import type { Risk } from '#mesh/approvals/catalogue.ts';
 
 export interface Verbs {

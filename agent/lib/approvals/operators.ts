@@ -1,0 +1,39 @@
+/** Operators as commands name and register them. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { printable } from '#core/terminal/table.ts';
+import { OPERATOR_NAME, type OperatorRole } from '#mesh/approvals/operators.ts';
+import { ensureOperatorKey, formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
+import { approved } from './approval.ts';
+
+export interface Operator {
+  readonly name: string;
+  readonly role: OperatorRole;
+  /** The public key, as `formatPublicKey` prints it. */
+  readonly key: string;
+}
+
+/** The first admin of a new mesh: `NAME:KEY` if given, else the invoking user, whose key is created if needed. */
+export function firstAdmin(
+  given: string | undefined,
+  { env }: VerbContext,
+): { readonly operator: Operator; readonly path: string | null } {
+  if (given !== undefined) {
+    const [name = '', key = ''] = given.split(':');
+    return { operator: checkedOperator(name, 'admin', key), path: null };
+  }
+  const { name, key, path } = ensureOperatorKey(env);
+  return { operator: { name, role: 'admin', key: formatPublicKey(key.publicKey) }, path };
+}
+
+export async function recordOperator(client: AgentClient, operator: Operator, context: VerbContext): Promise<void> {
+  await approved(client, await client.call('approvals.add-operator', operator), context);
+}
+
+export function checkedOperator(name: string, role: OperatorRole, key: string): Operator {
+  if (OPERATOR_NAME.test(name)) return { name, role, key: formatPublicKey(parsePublicKey(key)) };
+  throw new Fault('RN-CLI-001', `'${printable(name)}' cannot be an operator's name`, {
+    next: 'Give the name before the key: up to 48 letters, digits and . _ @ -',
+  });
+}
