@@ -216,6 +216,11 @@ export function publishedPorts(containers: Containers = {}): readonly PublishedP
     );
 }
 
+/** The published ports that other machines can reach. */
+export function reachablePorts(containers?: Containers): readonly PublishedPort[] {
+  return publishedPorts(containers).filter(({ address = '' }) => !/^(?:127\.|::1$)/.test(address));
+}
+
 /** Each container after those that it needs. Throws if one is unknown or they need each other. */
 export function startOrder(containers: Containers): readonly string[] {
   const order: string[] = [];

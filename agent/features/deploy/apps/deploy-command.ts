@@ -5,7 +5,7 @@ import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { pullImages } from '#agent/features/deploy/images/pull-progress.ts';
 import { contract, type ServiceSpec } from '#agent/features/deploy/services/contract.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/deploy/services/rollout-progress.ts';
-import { RETRY_LINE } from '#agent/features/deploy/services/versions.ts';
+import { RETRY_LINE, rolledBack } from '#agent/features/deploy/services/versions.ts';
 import { reportVolumes } from '#agent/features/deploy/services/volume-options.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -72,13 +72,7 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
     throw new Fault(errors['RN-APP-002'], `${name} has no earlier healthy version`, {
       next: 'Correct the Compose file, and run `robonet app up`.',
     });
-  // As for any service, a rollback gives up neither its name nor a volume.
-  const wanted = {
-    ...previous,
-    replicas: spec.replicas,
-    publish: spec.publish ?? previous.publish,
-    volumes: spec.volumes ? { ...previous.volumes, ...spec.volumes } : previous.volumes,
-  };
+  const wanted = rolledBack(spec, previous);
   const deployment = await planChange(client, app, () => wanted, invocation.text('reason'), context);
   return carryOut(client, deployment, invocation, context, true);
 }

@@ -15,6 +15,7 @@ import type { ServiceSpec } from './contract.ts';
 import { readEnvFiles } from './env-file.ts';
 import { errors } from './errors.ts';
 import { awaitRollout, reportRollout, viewOf } from './rollout-progress.ts';
+import { rolledBack } from './versions.ts';
 import { parseVolume, reportVolumes, withVolumes } from './volume-options.ts';
 
 const UNSET = new Map<string, Partial<ServiceSpec>>([
@@ -45,18 +46,13 @@ export async function runService(invocation: Invocation, context: VerbContext): 
 
 export async function updateService(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { name, spec, previous, revision } = await viewOf(clientFor(invocation), invocation.argument(0) ?? '', context);
-  const base = invocation.flag('rollback') ? previous : spec;
-  if (base === null)
+  const isRollback = invocation.flag('rollback');
+  if (isRollback && previous === null)
     throw new Fault(errors['RN-SERVICE-002'], `${name} has no earlier healthy version`, {
       next: 'Give the new command or options instead.',
     });
-  // A rollback keeps the volumes, which hold the data.
-  const volumes = spec.volumes === undefined ? base.volumes : { ...base.volumes, ...spec.volumes };
   const kept = invocation.texts('unset').reduce<ServiceSpec>(without, {
-    ...base,
-    replicas: spec.replicas,
-    volumes,
-    publish: spec.publish,
+    ...(isRollback && previous !== null ? rolledBack(spec, previous) : spec),
     ...(invocation.flag('restart') ? { generation: revision } : {}),
   });
   return deploy(invocation, context, withOptions(kept, invocation), revision);

@@ -17,7 +17,7 @@ import { SERVICE_LIMITS as LIMITS } from './limits.ts';
 import type { Parts } from './parts.ts';
 import { subjectOf } from './permissions.ts';
 import { type Definition, KEYS } from './records.ts';
-import { diffOf, isPrivileged, RETRY_LINE, versionOf } from './versions.ts';
+import { diffOf, isPrivileged, RETRY_LINE, rolledBack, versionOf } from './versions.ts';
 import { hasVolumes } from './volume-link.ts';
 
 type Request = Pick<ParsedInputOf<Api['services.apply']>, 'name' | 'spec'> &
@@ -115,13 +115,7 @@ export class Registry {
       const spec = this.#parts.records.rollbackOf(current);
       if (spec === null)
         throw refused(`${name} has no earlier healthy version`, `See \`robonet service history ${name}\`.`);
-      const { replicas, volumes, publish } = current.value.spec;
-      return {
-        ...spec,
-        replicas,
-        publish,
-        volumes: volumes === undefined ? spec.volumes : { ...spec.volumes, ...volumes },
-      };
+      return rolledBack(current.value.spec, spec);
     });
   }
 

@@ -1,6 +1,6 @@
 /** Identifies and compares service definitions. Pure. */
 import { createHash } from 'node:crypto';
-import { containerGrants, publishedPorts } from '#agent/platform/container-spec.ts';
+import { containerGrants, publishedPorts, reachablePorts } from '#agent/platform/container-spec.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { serviceSpec, type ServiceSpec } from './contract.ts';
@@ -19,6 +19,22 @@ export function portsOf({ port, containers }: ServiceSpec): readonly string[] {
     (each) => `${String(each.port)}${each.protocol === 'udp' ? '/udp' : ''}`,
   );
   return [...new Set([...(port === undefined ? [] : [String(port)]), ...published])];
+}
+
+/**
+ * The definition that a rollback from `current` to `earlier` applies. It keeps the volumes, which hold the data, and
+ * what is not part of a version: the replica count and the name. So a withdrawn name stays withdrawn.
+ */
+export function rolledBack(current: ServiceSpec, earlier: ServiceSpec): ServiceSpec {
+  const { containers, port, replicas, volumes } = current;
+  // An app's name follows its ports, so an update that closed them took the name without the owner's asking.
+  const hasNothingToPublish = containers !== undefined && port === undefined && reachablePorts(containers).length === 0;
+  return {
+    ...earlier,
+    replicas,
+    publish: current.publish ?? (hasNothingToPublish ? earlier.publish : undefined),
+    volumes: volumes === undefined ? earlier.volumes : { ...earlier.volumes, ...volumes },
+  };
 }
 
 /** Whether it needs approval. */

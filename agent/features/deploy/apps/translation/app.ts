@@ -1,6 +1,6 @@
 /** A Compose project as a service. Pure, apart from what it reads through `Host`. */
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/contract.ts';
-import { containerName, type Containers, publishedPorts } from '#agent/platform/container-spec.ts';
+import { containerName, type Containers, reachablePorts } from '#agent/platform/container-spec.ts';
 import { child, entriesOf, type Field, type Findings, textOf, toJson } from '../compose/field.ts';
 import type { Project } from '../compose/project.ts';
 import { type Host, RESOURCES } from '../compose/sources.ts';
@@ -100,7 +100,7 @@ export const appName = (project: string): string => project.toLowerCase().replac
 /** An app with a port that the LAN can reach gets its name, unless `publish` is false. */
 function publishOf(given: Field | undefined, containers: Containers): unknown {
   if (given !== undefined && given.value !== true) return given.value === false ? undefined : toJson(given);
-  const reachable = publishedPorts(containers).filter(({ address = '' }) => !/^(?:127\.|::1$)/.test(address));
+  const reachable = reachablePorts(containers);
   if (reachable.length === 0) return given && { http: false };
   return reachable.some(({ protocol }) => protocol === 'tcp') ? {} : { http: false };
 }
