@@ -109,3 +109,8 @@ test('features open databases and saved JSON through platform.state', () => {
     [...sources, ...libraries].filter(([path, text]) => ownWay.test(text) && !allowed.test(path)).map(([path]) => path),
   ).toEqual([]);
 });
+
+test('features take their loops and semaphores from the platform', () => {
+  const ownClass = /\bclass (?:\w*Loop|\w*Semaphore|\w*Mutex|\w*Lock|Queue|Wakeup)\b/;
+  expect([...sources, ...libraries].filter(([, text]) => ownClass.test(text)).map(([path]) => path)).toEqual([]);
+});

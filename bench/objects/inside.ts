@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { forEachLimited } from '#agent/features/storage/objects/engine/concurrency.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { median } from '#bench/statistics.ts';
 import { send } from './client.ts';
 import { type Cluster, startGarage, startRobonet } from './clusters.ts';

@@ -10,13 +10,13 @@ import {
   publicationOf,
 } from '#agent/features/deploy/ingress/publication.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
+import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { publishedPorts } from '#agent/platform/container-spec.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { NodeReport, ServiceSpec } from './contract.ts';
 import { errors } from './errors.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import { Loop } from './loop.ts';
 import type { Nodes } from './nodes.ts';
 import type { Records } from './records.ts';
 import { portsOf } from './versions.ts';
@@ -30,7 +30,7 @@ export class Publisher {
   readonly #secrets: Secrets;
   readonly #reports = new Map<string, NodeReport>();
   readonly #asked = new Set<string>();
-  readonly #loop: Loop;
+  readonly #loop: ControlLoop;
   #ingress: Ingress | undefined;
 
   constructor(platform: Platform, records: Records, nodes: Nodes, secrets: Secrets) {
@@ -38,7 +38,7 @@ export class Publisher {
     this.#records = records;
     this.#nodes = nodes;
     this.#secrets = secrets;
-    this.#loop = new Loop(
+    this.#loop = new ControlLoop(
       async () => (await platform.health.loop('publishing services').run(() => this.#poll())) ?? LIMITS.scheduleMs,
       platform.signal,
     );

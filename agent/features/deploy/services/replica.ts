@@ -1,4 +1,5 @@
 /** One service on this node: starts the assigned version or adopts it from an earlier agent, checks its health, and stops it. */
+import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -6,7 +7,6 @@ import { startPeriodOf } from './containers.ts';
 import type { ReplicaStatus } from './contract.ts';
 import { Health } from './health.ts';
 import { SERVICE_LIMITS as LIMITS } from './limits.ts';
-import { Loop } from './loop.ts';
 import { probe } from './probe.ts';
 import type { Assignment } from './records.ts';
 import type { ProcessState, Supervisor } from './supervisor.ts';
@@ -24,7 +24,7 @@ interface Host {
 }
 
 export class Replica {
-  readonly loop: Loop;
+  readonly loop: ControlLoop;
   assignment: Assignment;
   readonly #host: Host;
   #isWanted = true;
@@ -45,7 +45,7 @@ export class Replica {
     this.assignment = assignment;
     this.#host = host;
     this.#health = new Health(startPeriodOf(assignment.spec));
-    this.loop = new Loop(() => this.#step(), host.signal);
+    this.loop = new ControlLoop(() => this.#step(), host.signal);
   }
 
   get status(): ReplicaStatus {

@@ -1,4 +1,5 @@
 /** The services feature inside the running agent. */
+import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/protected-services.ts';
@@ -14,7 +15,6 @@ import { execInContainer, imagesInUse, missingPaths, preloadImages, restartConta
 import { LocalFolders } from './local-folders.ts';
 import { LocalReplicas } from './local-replicas.ts';
 import { readLogs } from './logs.ts';
-import { Loop } from './loop.ts';
 import { Nodes } from './nodes.ts';
 import type { Parts } from './parts.ts';
 import { Permissions } from './permissions.ts';
@@ -51,7 +51,7 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const handover = new Handover(parts);
   const folders = new LocalFolders(parts, supervisor);
 
-  const scheduling = new Loop(async () => {
+  const scheduling = new ControlLoop(async () => {
     await health.loop('scheduling services').run(() => scheduler.round().catch(ignoreLostQuorum));
     return LIMITS.scheduleMs;
   }, platform.signal);

@@ -1,10 +1,10 @@
 /** Tells whether quiet volumes have changed: with one script for all of them, and with none while the kernel shows no activity in the pool. */
 import { existsSync, readFileSync } from 'node:fs';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { POOL, type Pool } from './pool.ts';
-import { Queue } from './queue.ts';
 
 const LIST = `btrfs filesystem sync ${POOL}; btrfs subvolume list -o ${POOL}`;
 
@@ -17,7 +17,7 @@ interface Reading {
 
 export class ChangeWatch {
   readonly #pool: Pool;
-  readonly #queue = new Queue();
+  readonly #queue = new Semaphore(1);
   #last: (Reading & { readonly transaction: string | undefined }) | undefined;
 
   constructor(pool: Pool) {

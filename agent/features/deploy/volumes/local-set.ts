@@ -1,6 +1,7 @@
 /** What the holder's and the standby's side share for one service on this node: the record, the lease, the fence and the copy. */
 import { join } from 'node:path';
 import * as z from 'zod';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { Fence, sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
@@ -10,7 +11,6 @@ import { refused } from './errors.ts';
 import { Lease, type Versioned } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
 import { nameOf, type Parts } from './parts.ts';
-import { Queue } from './queue.ts';
 import { swapRecord } from './record-writes.ts';
 import type { VolumeSet } from './records.ts';
 import { newestOf } from './snapshots.ts';
@@ -33,17 +33,17 @@ export class LocalSet {
   readonly fence: Fence;
   readonly copy: Copy;
   /** For everything that changes the copy or the folders. */
-  readonly disk = new Queue();
+  readonly disk = new Semaphore(1);
   /** While it is set, the fence has no lease. */
   isClosed = false;
   /** Files of this node's copy that cannot be read. */
   damage: readonly string[] = [];
-  readonly #checks = new Queue();
+  readonly #checks = new Semaphore(1);
   #isRetiring = false;
   #roomMadeAt = -Infinity;
   /** The deadline that the fence was last given, unless that had already passed. */
   #fencedAt = Infinity;
-  readonly #writes = new Queue();
+  readonly #writes = new Semaphore(1);
   readonly #pin: StateFile;
   #isPinSaved: boolean;
 

@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { isDiskFull } from '#core/node/full-disk.ts';
 import { unavailable } from './errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { Queue } from './queue.ts';
 import { missingSupport } from './support.ts';
 
 /** Its parent is closed to other users, because a volume may hold set-user-ID files of any owner. */
@@ -69,7 +69,7 @@ export class Pool {
   space: Space | undefined;
   readonly #platform: Platform;
   readonly #location: StateFile;
-  readonly #queue = new Queue();
+  readonly #queue = new Semaphore(1);
   #folder: string | undefined;
   /** The folder whose file system is mounted. */
   #opened: string | undefined;

@@ -1,5 +1,5 @@
 import type { AgentClient } from '#agent/api/client.ts';
-import { batchesOf } from '#agent/features/storage/objects/engine/concurrency.ts';
+import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import { patient } from '#agent/features/storage/objects/transfer.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -8,7 +8,7 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
-import { forEachLimited } from './engine/concurrency.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { errors, notFound } from './engine/errors.ts';
 import { counted } from './wording.ts';
 import { asFolder, latestUnder } from './names.ts';

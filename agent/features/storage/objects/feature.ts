@@ -20,15 +20,7 @@ const FOR_BACKUPS = [
 export const objects: Feature = {
   name: 'objects',
   requires: ['approvals', 'hardware'],
-  exports: [
-    'object-store.ts',
-    'service.ts',
-    'usage.ts',
-    'file-attributes.ts',
-    'engine/concurrency.ts',
-    'engine/limits.ts',
-    ...FOR_BACKUPS,
-  ],
+  exports: ['object-store.ts', 'service.ts', 'usage.ts', 'file-attributes.ts', 'engine/limits.ts', ...FOR_BACKUPS],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

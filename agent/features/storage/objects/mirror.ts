@@ -3,7 +3,7 @@ import type { AgentClient } from '#agent/api/client.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { ObjectInfo } from './contract.ts';
-import { forEachLimited } from './engine/concurrency.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { errors } from './engine/errors.ts';
 import { isFolderMarker } from './file-attributes.ts';
 import type { LocalTree } from './local-tree.ts';

@@ -7,7 +7,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import type { ObjectInfo } from './contract.ts';
-import { forEachLimited } from './engine/concurrency.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { errors } from './engine/errors.ts';
 import { counted } from './wording.ts';
 

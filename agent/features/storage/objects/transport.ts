@@ -5,7 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { Semaphore } from './engine/concurrency.ts';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
 import { type Input, type Message, type Method, type Output, REQUESTS } from './engine/protocol.ts';
 import type { StorageNode } from './engine/storage-node.ts';

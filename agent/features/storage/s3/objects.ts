@@ -1,6 +1,6 @@
 /** Reading, writing, copying and deleting objects. */
 import type { ObjectInfo } from '#agent/features/storage/objects/contract.ts';
-import { forEachLimited } from '#agent/features/storage/objects/engine/concurrency.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import { amended, type Attributes, attributesOf, partsOf, type StoredChecksum } from './attributes.ts';
 import { askedAlgorithm, BodyChecksum, checksumElement, checksumFields, checksumHeaders } from './checksums.ts';
 import { checkAccess } from './credentials.ts';

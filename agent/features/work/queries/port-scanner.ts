@@ -5,6 +5,7 @@
  */
 import { isIP, isIPv4 } from 'node:net';
 import * as z from 'zod';
+import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -16,7 +17,6 @@ import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
 import { SingleFlight } from './single-flight.ts';
 import { answersAt } from './port-probe.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
-import { Semaphore } from './semaphore.ts';
 import type { Row } from '#agent/lib/queries/question.ts';
 
 /** A member asks to be probed from here. Requires T1. */
@@ -78,7 +78,7 @@ export class PortScanner {
     const host = this.#mesh.linkedHost(aid);
     if (host === null) throw new Fault('RN-MESH-023', 'it has no link to that node, so the address is unknown');
     const open = await Promise.all(
-      tried.map((port) => this.#semaphore.use(async () => ((await answersAt(host, port)) ? [port] : []))),
+      tried.map((port) => this.#semaphore.run(async () => ((await answersAt(host, port)) ? [port] : []))),
     );
     return { host, open: open.flat() };
   }

@@ -3,6 +3,7 @@ import type { DatabaseSync } from 'node:sqlite';
 import type { Listing } from '#agent/features/storage/objects/contract.ts';
 import { isFolderMarker } from '#agent/features/storage/objects/file-attributes.ts';
 import type { CallOptions } from '#agent/platform/contract.ts';
+import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -17,7 +18,6 @@ import { type Repository, subjectOf } from './repository.ts';
 import { followRequest, requestApproval } from './run-request.ts';
 import { type ClaimGrant, finishTask, startTask } from './run-task.ts';
 import { outcomeOf } from './stored-values.ts';
-import { Wakeup } from './timers.ts';
 
 /** Kept even if their runs seem to have ended, because this node's copy of the store can lag. */
 const NEWEST_KEPT = 256;

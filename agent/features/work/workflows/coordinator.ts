@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isStoreInUse } from '#agent/features/storage/objects/usage.ts';
 import type { Gathered } from '#agent/features/work/plans/findings.ts';
 import { stepOf } from '#agent/lib/plans/graph.ts';
+import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -20,7 +21,6 @@ import { type HostContext, notifyOwner, RunHost } from './run-host.ts';
 import { Scheduler } from './scheduler.ts';
 import { describeFailure, scheduleStatus, workflowStatus } from './status.ts';
 import { removeUnused } from './stored-values.ts';
-import { Wakeup } from './timers.ts';
 
 const PRUNE_MS_MIN = 1_000;
 const PRUNE_MS_MAX = 600_000;

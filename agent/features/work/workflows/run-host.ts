@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import type { Gathered } from '#agent/features/work/plans/findings.ts';
 import { POOL_LIMITS } from '#agent/features/work/pools/limits.ts';
+import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -17,7 +18,7 @@ import { subjectOf } from './repository.ts';
 import { runQuery } from './run-query.ts';
 import { isScheduleName } from './schedule.ts';
 import { loadJson, storeText } from './stored-values.ts';
-import { setWallTimer, Wakeup } from './timers.ts';
+import { setWallTimer } from './timers.ts';
 
 const NOTIFICATION_CHARACTERS_MAX = 1_000;
 const STOP_MS_MAX = 5_000;

@@ -1,6 +1,7 @@
 /** Starts, reads and steers runs from any node. The coordinator picks the changes up from the store. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
+import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { fixedName, type Principal } from '#agent/platform/principal.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
@@ -13,7 +14,6 @@ import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import type { RunRecord } from './records.ts';
 import type { Registry } from './registry.ts';
 import { newRun, type Repository } from './repository.ts';
-import { Wakeup } from './timers.ts';
 import { stepViews } from './views.ts';
 
 export const ELECTION = 'coordinator';

@@ -1,5 +1,6 @@
 /** Fires triggers. A run is created in the transaction that advances its trigger's cursor, so it starts once, whoever coordinates. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -11,7 +12,6 @@ import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import { type Cursor, NO_STATUS, type RunRecord, type SavedRecord } from './records.ts';
 import { type Change, cursorKey, newRun, subjectOf } from './repository.ts';
 import { missedStatus } from './status.ts';
-import { Wakeup } from './timers.ts';
 import { dueOf, isTimed, nextAfter } from './timing.ts';
 
 /** The clock can be set at any moment. */

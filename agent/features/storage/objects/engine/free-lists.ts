@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Cluster } from './cluster.ts';
-import { batchesOf } from './concurrency.ts';
+import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';

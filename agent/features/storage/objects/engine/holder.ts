@@ -2,7 +2,7 @@
  * The chunks on this node. A chunk is kept while a record claims it, even a record that has not arrived yet. A file is deleted only when
  * the index says that its last record was freed; a file that the index does not know is kept as unreferenced.
  */
-import { forEachLimited, KeyedLock } from './concurrency.ts';
+import { forEachLimited, KeyedLock } from '#agent/platform/control/concurrency.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';

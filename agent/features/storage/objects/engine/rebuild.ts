@@ -1,5 +1,5 @@
 /** Finds the owners of chunk files that the index does not know, and decides when a new index is complete. */
-import { batchesOf } from './concurrency.ts';
+import { batchesOf } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import type { IndexState, Report } from './protocol.ts';
 import { SEALED_OVERHEAD_BYTES } from './store-key.ts';

@@ -5,7 +5,7 @@
 import { isFault } from '#core/errors/fault.ts';
 import type { Entry } from './catalog.ts';
 import type { ReachableNode } from './cluster.ts';
-import { batchesOf, forEachLimited } from './concurrency.ts';
+import { batchesOf, forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';
 import { rank } from './placement.ts';

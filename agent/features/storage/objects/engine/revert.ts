@@ -1,7 +1,7 @@
 /** Plans and carries out the revert of one node's changes. It relies on what this node observed: who sent a change, and when it arrived. */
 import { isFault } from '#core/errors/fault.ts';
 import type { Entry } from './catalog.ts';
-import { forEachLimited } from './concurrency.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import type { TrashEntry } from './trash.ts';
 import { isLater, SYSTEM_PREFIX, writerOf } from './version.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { batchesOf, forEachLimited, Semaphore } from './concurrency.ts';
+import { batchesOf, forEachLimited, Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import { errors } from './errors.ts';
 import { OBJECT_LIMITS as LIMITS } from './limits.ts';

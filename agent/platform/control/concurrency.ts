@@ -1,5 +1,6 @@
-/** Small tools for concurrent work. */
+/** Limits on concurrent work. */
 
+/** Admits waiters in order. With a size of 1, it runs work one after another. */
 export class Semaphore {
   #free: number;
   readonly #waiting: (() => void)[] = [];
@@ -17,6 +18,15 @@ export class Semaphore {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free += 1;
     else next();
+  }
+
+  async run<Value>(work: () => Promise<Value>): Promise<Value> {
+    await this.acquire();
+    try {
+      return await work();
+    } finally {
+      this.release();
+    }
   }
 }
 

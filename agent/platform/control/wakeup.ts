@@ -1,0 +1,26 @@
+import type { Millis } from '#core/time/time.ts';
+
+/** Lets a loop sleep until a delay passes or something changes. A wake-up while it is awake skips its next sleep. */
+export class Wakeup {
+  #isDue = false;
+  #resolve: (() => void) | undefined;
+
+  readonly wake = (): void => {
+    this.#isDue = true;
+    this.#resolve?.();
+  };
+
+  /** Also returns when `signal` aborts. */
+  async sleep(realMs: Millis, signal: AbortSignal): Promise<void> {
+    if (!this.#isDue && !signal.aborted) {
+      const timer = setTimeout(this.wake, realMs);
+      signal.addEventListener('abort', this.wake);
+      await new Promise<void>((resolve) => {
+        this.#resolve = resolve;
+      });
+      signal.removeEventListener('abort', this.wake);
+      clearTimeout(timer);
+    }
+    this.#isDue = false;
+  }
+}
