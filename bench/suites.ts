@@ -46,7 +46,8 @@ export const suites: Readonly<Record<string, Suite>> = {
       storageTable,
     ),
   work: async ({ nodes = 50, rounds, say }) => {
-    const [rows, dispatch] = [runWork(), await runDispatch({ hosts: 5, rounds, say })];
+    const rows = runWork();
+    const dispatch = await runDispatch({ hosts: 5, rounds, say });
     const { rows: scatter } = await runScatter({ nodes, rounds, say });
     return {
       figures: { rows, dispatch, scatter },

@@ -60,7 +60,9 @@ function signed(key, signature, name, body) {
 }
 
 function base32(bytes) {
-  let [text, bits, count] = ['', 0, 0];
+  let text = '';
+  let bits = 0;
+  let count = 0;
   for (const byte of bytes) {
     bits = ((bits << 8) | byte) & 0xffff;
     for (count += 8; count >= 5; count -= 5) text += 'abcdefghijklmnopqrstuvwxyz234567'[(bits >>> (count - 5)) & 31];
@@ -285,7 +287,8 @@ function checkProof(text, peer, at) {
   );
   require(identity.aid.equals(proof.a) && proof.a.equals(peer.aid), at, 'it is about another identity');
   const name = { checkpoint: 'HCTH1:ck', statement: 'HCTH1:stm', rotation: 'HCTH1:rot' }[proof.k];
-  const [one, two] = [proof.x, proof.y];
+  const one = proof.x;
+  const two = proof.y;
   require(name !== undefined && !one.b.equals(two.b), at, 'it proves nothing');
   require(Buffer.compare(sha256(label(name), one.b), sha256(label(name), two.b)) <=
     0, at, 'its objects are not in order');
@@ -322,7 +325,10 @@ function checkProof(text, peer, at) {
 
 function expNegative(x) {
   if (x > 40) return 0;
-  let [halvings, y, sum, term] = [0, x, 1, 1];
+  let halvings = 0;
+  let y = x;
+  let sum = 1;
+  let term = 1;
   for (; y > 0.0625; halvings += 1) y /= 2;
   for (let n = 1; n <= 12; n += 1) {
     term = (term * -y) / n;
@@ -372,7 +378,9 @@ function applied(state, line, [lengthScale, timeScaleMs], at) {
   };
   switch (letter) {
     case 'c': {
-      const [slots, frames, slotMs] = [number(0), number(1), words.length === 3 ? number(2) : SLOT_MS];
+      const slots = number(0);
+      const frames = number(1);
+      const slotMs = words.length === 3 ? number(2) : SLOT_MS;
       require(slots >= 1 &&
         frames <= 8 &&
         slotMs >= 1 &&
@@ -435,7 +443,8 @@ function checkAll(document) {
     document.type === 'robonet-trust', 'type', 'it is not a trust export');
   require(document.v === 2, 'v', 'its version is not 2');
   const { signature, ...rest } = document;
-  const [observer, peer] = [identityOf(document.observer, 'observer'), identityOf(document.peer, 'peer')];
+  const observer = identityOf(document.observer, 'observer');
+  const peer = identityOf(document.peer, 'peer');
   const scales = PROFILES[document.profile?.name];
   require(scales?.[0] === document.profile?.lengthScale &&
     scales?.[1] === document.profile?.timeScaleMs, 'profile', 'its scales are not those of the profile');

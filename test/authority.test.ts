@@ -148,7 +148,8 @@ describe('authority', { timeout: 120_000 }, () => {
       (await client.call('run', { ...order, priority: 'normal', repeatable: false, input: false, dryRun: false })).task
         .id;
     const stateOf = async (task: string) => (await keyless(0).call('task-read', { task, offset: 0, waitMs: 0 })).task;
-    const [id, others] = [await start(api), await start(keyless(0))];
+    const id = await start(api);
+    const others = await start(keyless(0));
     // Without a signature, as after a long wait in the queue, only the submitting node knows whose task it is.
     const unsigned = await start(attic().as(lou.principalOn(0)).api);
     await eventually(async () => expect(await stateOf(id)).toMatchObject({ state: 'running' }));
@@ -220,7 +221,8 @@ describe('authority', { timeout: 120_000 }, () => {
       );
     for (const name of ['edited', 'removed']) await keyless(0).call('workflows.apply', { definition: sleeps(name, 1) });
     await keyless(0).call('alerts.apply', { settings: settings([], 'mine') });
-    const [before, since] = [await saved(), Date.now()];
+    const before = await saved();
+    const since = Date.now();
     for (let seconds = 2; seconds < 16; seconds += 1)
       await keyless(1).call('workflows.apply', { definition: sleeps('edited', seconds) });
     await keyless(1).call('workflows.apply', { definition: sleeps('added', 1) });

@@ -202,7 +202,8 @@ describe('vectors', () => {
 const keys = Object.fromEntries(
   Object.entries(byHand.keys).map(([name, { seed }]) => [name, crypto.signKey(bytes(seed))]),
 );
-const [seven, eight] = [keys['7']!, keys['8']!];
+const seven = keys['7']!;
+const eight = keys['8']!;
 const next = (key: typeof seven): Uint8Array => crypto.sha256(key.publicKey);
 const hand = (
   label: string,

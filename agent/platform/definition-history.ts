@@ -106,8 +106,11 @@ export class DefinitionHistory<Value> {
     const { authority, activity, clock, members, node, store } = this.#platform;
     if ((this.#newest().get(name)?.revision ?? 0) >= revision) return undefined;
     const { author, subject } = this.#attributed(observed) ?? observed;
-    const [versions, key, now] = [this.#read(name), this.#options.keyOf(name), Math.round(clock.now().wall)];
-    const [last, change] = [versions.at(-1), store.lastChange(key)];
+    const versions = this.#read(name);
+    const key = this.#options.keyOf(name);
+    const now = Math.round(clock.now().wall);
+    const last = versions.at(-1);
+    const change = store.lastChange(key);
     const before = (last?.value ?? null) as Value | null;
     const isExpiry =
       value === null && author === undefined && before !== null && this.#options.expires?.(before) === true;
@@ -178,7 +181,8 @@ export class DefinitionHistory<Value> {
     const isSuspect = (each: Version): boolean => nodeOf(each) === node && !each.isByOperator && each.seenAt >= since;
     for (const name of this.#names()) {
       const versions = this.#read(name);
-      const [last, kept] = [versions.at(-1), versions.findLast((each) => !isSuspect(each))];
+      const last = versions.at(-1);
+      const kept = versions.findLast((each) => !isSuspect(each));
       if (last === undefined) continue;
       if (
         !isDeepStrictEqual(last.value, asJson(currentOf(name))) ||

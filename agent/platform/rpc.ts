@@ -25,7 +25,8 @@ const VERBS = {
   site: bytesMethod('rpc.site'),
 };
 const CANCEL = 'rpc.cancel';
-const [ID_COUNT_START, ID_COUNT_END] = [100, 1_000];
+const ID_COUNT_START = 100;
+const ID_COUNT_END = 1_000;
 
 export interface RpcOptions {
   readonly timeoutMs?: number;
@@ -138,8 +139,10 @@ export class PeerRpc {
 
   /** Twelve characters, unique across nodes because the id is also the default trace id. */
   #nextId(): string {
-    if (this.#idCount === ID_COUNT_END)
-      [this.#idPrefix, this.#idCount] = [randomBytes(5).toString('hex').slice(1), ID_COUNT_START];
+    if (this.#idCount === ID_COUNT_END) {
+      this.#idPrefix = randomBytes(5).toString('hex').slice(1);
+      this.#idCount = ID_COUNT_START;
+    }
     return this.#idPrefix + String(this.#idCount++);
   }
 

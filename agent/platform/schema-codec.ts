@@ -53,7 +53,8 @@ function objectCodec(fields: readonly (readonly [key: string, codec: Codec])[]):
     codecs: readonly Codec[],
     any: Codec,
   ) => Codec;
-  const [keys, codecs] = [fields.map(([key]) => encoded(key)), fields.map(([, codec]) => codec)];
+  const keys = fields.map(([key]) => encoded(key));
+  const codecs = fields.map(([, codec]) => codec);
   return create(keys, codecs, ANY_VALUE);
 }
 

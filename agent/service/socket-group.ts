@@ -10,7 +10,8 @@ export function invokingUser(): string | undefined {
 
 /** Steps that create the group and add the invoking user to it. */
 export function groupPlan(): readonly ServiceStep[] {
-  const [members, user] = [groupMembers(), invokingUser()];
+  const members = groupMembers();
+  const user = invokingUser();
   const steps: ServiceStep[] = [];
   if (members === null) steps.push({ kind: 'change-group', argv: ['groupadd', '--system', SOCKET_GROUP] });
   if (user !== undefined && members?.includes(user) !== true)

@@ -28,7 +28,8 @@ export async function run({ brief, rounds, say }: SuiteOptions): Promise<SuiteRe
   );
   const figures = measured as Readonly<Record<'robonet' | 'swarm', Figures>>;
   const row = (title: string, figure: (each: Figures) => number): string => {
-    const [ours, theirs] = [figure(figures.robonet), figure(figures.swarm)];
+    const ours = figure(figures.robonet);
+    const theirs = figure(figures.swarm);
     return `| ${title} | ${ours.toFixed(1)} | ${theirs.toFixed(1)} | ${(ours / theirs).toFixed(2)} |`;
   };
   const table = [

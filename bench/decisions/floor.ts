@@ -12,7 +12,8 @@ const ENTRY_BYTES = 250;
 /** In words, to stand under the table. */
 export function measureFloor(): string {
   const crypto = createNodeCrypto();
-  const [key, entry] = [crypto.signKey(systemEntropy(32)), systemEntropy(ENTRY_BYTES)];
+  const key = crypto.signKey(systemEntropy(32));
+  const entry = systemEntropy(ENTRY_BYTES);
   const signature = crypto.sign(key, entry);
   const signUs = microseconds(() => crypto.sign(key, entry));
   const verifyUs = microseconds(() => crypto.verify(key.publicKey, signature, entry));

@@ -11,7 +11,9 @@ const httpd = (port: string): string[] => ['httpd', '-f', '-p', port, '-h', '/et
 
 const lab = await Lab.up();
 const addHost = (name: string): Promise<Host> => lab.addHost({ name, programs, logFiles: ['/tmp/nomad.log'] });
-const [server, one, two] = [await addHost('server'), await addHost('one'), await addHost('two')];
+const server = await addHost('server');
+const one = await addHost('one');
+const two = await addHost('two');
 try {
   for (const host of lab.hosts) await startNomad(host);
   await found(server);

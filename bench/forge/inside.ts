@@ -17,7 +17,8 @@ const HOST = '10.78.0.254';
 const textOf = (words: number): string => Array.from({ length: words }, (_, at) => `w${String(at)}`).join(' ');
 
 await makeSwitch();
-const [front, back] = [await plug(0), await plug(1)];
+const front = await plug(0);
+const back = await plug(1);
 const cluster = robonetCluster(`${LAB_DIRECTORY}/forge`);
 await cluster.start(front);
 await cluster.start(back);
@@ -58,7 +59,9 @@ async function ask(
   tokens?: number,
 ): Promise<{ text: string; firstMs: number; streamMs: number }> {
   const beganAt = performance.now();
-  let [text, firstAt, lastAt] = ['', 0, 0];
+  let text = '';
+  let firstAt = 0;
+  let lastAt = 0;
   for await (const part of streamChat(
     server,
     { model, messages: [{ role: 'user', content: 'Hello' }], max_tokens: tokens },
@@ -80,7 +83,8 @@ async function overhead(): Promise<Pick<Figures, 'addedMs' | 'rateShare'>> {
     await ask({ url: `http://${HOST}:8000/v1` }, 'paced', tokens),
     await ask(endpoint, 'paced', tokens),
   ];
-  const [added, shares]: [number[], number[]] = [[], []];
+  const added: number[] = [];
+  const shares: number[] = [];
   for (let round = 0; round < Number(process.argv[2]); round += 1) {
     shares.push(await both(100).then(([direct, routed]) => direct.streamMs / routed.streamMs));
     for (let count = 0; count < 10; count += 1)
@@ -91,8 +95,12 @@ async function overhead(): Promise<Pick<Figures, 'addedMs' | 'rateShare'>> {
 
 async function failover(): Promise<Pick<Figures, 'completed' | 'failovers'>> {
   const options = { model: 'triple', text: textOf(20), msPerToken: 10, slots: 4 };
-  const [victim] = [await addStriker(8001, options), await addStriker(8002, options), await addStriker(8003, options)];
-  let [left, completed, failovers] = [200, 0, 0];
+  const victim = await addStriker(8001, options);
+  await addStriker(8002, options);
+  await addStriker(8003, options);
+  let left = 200;
+  let completed = 0;
+  let failovers = 0;
   const work = async (): Promise<void> => {
     while (left-- > 0) {
       const answer = await client.call('forge.ask', { model: 'triple', prompt: 'Hello' }).catch(() => null);

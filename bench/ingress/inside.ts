@@ -92,7 +92,8 @@ async function measureLoad(): Promise<void> {
   await underLoad('a drain', () => first.check(['robonet', 'node', 'drain', drained.name]));
   await first.check(['robonet', 'node', 'drain', drained.name, '--undo']);
   await first.run(['robonet', 'voters', 'add', drained.name]);
-  const [replicas, proxy] = [await settled(), await answering()];
+  const replicas = await settled();
+  const proxy = await answering();
   const backend = replicas.find((each) => each !== proxy);
   if (backend === undefined) throw new Error('no replica runs on another node than the proxy');
   await underLoad("a backend's power cut", async () => {

@@ -16,7 +16,8 @@ export async function run({ brief, rounds, files }: SuiteOptions): Promise<Suite
     ...(files.length > 0 ? files : PARTS),
   ];
   const figures = (await measuredInLab('bench/ingress/inside.ts', ...words)) as Figures;
-  const [robonet, caddy] = [median(figures.requestsPerSecond.robonet), median(figures.requestsPerSecond.caddy)];
+  const robonet = median(figures.requestsPerSecond.robonet);
+  const caddy = median(figures.requestsPerSecond.caddy);
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
   const lines = [
     ...(Number.isNaN(robonet)

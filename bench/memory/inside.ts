@@ -10,7 +10,9 @@ import { robonetProgram } from '#test/lan/stage/programs.ts';
 import type { Step } from './run.ts';
 
 const [divisor = 1, restSeconds = 120] = process.argv.slice(2).map(Number);
-const [MEGABYTES, JOBS, CONCURRENCY] = [1_000 / divisor, 20_000 / divisor, 100];
+const MEGABYTES = 1_000 / divisor;
+const JOBS = 20_000 / divisor;
+const CONCURRENCY = 100;
 /** An agent changes its engine's settings ten seconds after its start. */
 const SETTLE_MS = 12_000;
 

@@ -23,9 +23,11 @@ export async function send(
   query = '',
 ): Promise<number> {
   const { port, accessKeyId, secretAccessKey } = access;
-  const [path, date] = [`/${BUCKET}/${key}`, new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')];
+  const path = `/${BUCKET}/${key}`;
+  const date = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
   const signed = { host: `127.0.0.1:${port}`, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD', 'x-amz-date': date };
-  const [names, scope] = [Object.keys(signed).join(';'), `${date.slice(0, 8)}/${REGION}/s3/aws4_request`];
+  const names = Object.keys(signed).join(';');
+  const scope = `${date.slice(0, 8)}/${REGION}/s3/aws4_request`;
   const canonical = [
     method,
     path,

@@ -73,10 +73,8 @@ async function throughput(): Promise<unknown> {
 async function scale(): Promise<unknown> {
   const meshes = [];
   for (const [index, count] of [SMALL_COUNT, 10 * SMALL_COUNT].entries()) {
-    const [cluster, keys] = [
-      keep(await startRobonet(robonetProgram, join(folder, `mesh${index}`), 7_000 + 10 * index)),
-      keysOf(count),
-    ];
+    const cluster = keep(await startRobonet(robonetProgram, join(folder, `mesh${index}`), 7_000 + 10 * index));
+    const keys = keysOf(count);
     await forEachLimited(keys, 4 * IN_FLIGHT, (key) => put(cluster, key, 256));
     meshes.push({
       cluster,

@@ -27,7 +27,9 @@ try {
 async function measure(laptop: Host, node: Host): Promise<Figures> {
   const client = createClient(node.path('/run/robonet/agent.sock'));
   const tiers: Figures['tiers'][number][] = [];
-  const [taskMs, callMs, queryMs]: [number[], number[], number[]] = [[], [], []];
+  const taskMs: number[] = [];
+  const callMs: number[] = [];
+  const queryMs: number[] = [];
   for (const tier of [1, 2, 3]) {
     const name = `${node.name}${String(tier)}`;
     const startMs: number[] = [];

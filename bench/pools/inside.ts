@@ -8,7 +8,10 @@ import type { Figures } from './figures.ts';
 import { measureKills } from './kills.ts';
 import { emptyJobs, Mesh } from './mesh.ts';
 
-const [JOBS, LONG_JOBS, CONCURRENCY, LATENCY_JOBS] = [10_000, 100_000, 100, 50];
+const JOBS = 10_000;
+const LONG_JOBS = 100_000;
+const CONCURRENCY = 100;
+const LATENCY_JOBS = 50;
 const POLL_MS = 20;
 const rounds = Number(process.argv[2]);
 const folder = mkdtempSync(resolve('dist/bench-pools-'));

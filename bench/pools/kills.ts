@@ -7,7 +7,8 @@ import type { KillFigures } from './figures.ts';
 import type { Mesh } from './mesh.ts';
 
 const POOL = 'kills';
-const [CONCURRENCY, DELAY_MS] = [8, 20];
+const CONCURRENCY = 8;
+const DELAY_MS = 20;
 const VICTIMS = ['worker', 'coordinator', 'worker', 'leader', 'worker'] as const;
 const WAIT = { withinMs: 90_000, everyMs: 20 };
 

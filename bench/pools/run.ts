@@ -7,7 +7,9 @@ import type { Figures } from './figures.ts';
 export async function run({ brief, rounds }: SuiteOptions): Promise<SuiteResult> {
   const figures = (await measuredInLab('bench/pools/inside.ts', String(brief ? 1 : rounds))) as Figures;
   const { jobs, longJobs, kills } = figures;
-  const [bullmq, robonet, long] = [median(figures.bullmqMs), median(figures.robonetMs), median(figures.longMs)];
+  const bullmq = median(figures.bullmqMs);
+  const robonet = median(figures.robonetMs);
+  const long = median(figures.longMs);
   const rate = (count: number, ms: number): string => ((1_000 * count) / ms).toFixed(0);
   const lines = [
     `Empty jobs a second, median of ${String(figures.robonetMs.length)}: roboNet ${rate(jobs, robonet)}, BullMQ ${rate(jobs, bullmq)}, ratio ${(bullmq / robonet).toFixed(2)}`,

@@ -48,7 +48,8 @@ export async function measureThroughput(
     // The benchmark's methods are in no feature's types.
     const call = rpc.call.bind(rpc) as (node: string, method: string, body: Uint8Array) => Promise<unknown>;
     const phase = async (isOn: boolean): Promise<number> => {
-      const [before, until] = [process.cpuUsage(), performance.now() + PHASE_MS];
+      const before = process.cpuUsage();
+      const until = performance.now() + PHASE_MS;
       const services = isOn ? agents.map(({ host }) => start(host.platformFor(sentinel))) : [];
       let calls = 0;
       const caller = async (): Promise<void> => {

@@ -44,7 +44,8 @@ try {
     await waitFor(`${name} works`, { withinMs: 120_000, everyMs: 2_000 }, () =>
       use(mesh.laptop, 'first').then(() => true),
     );
-  const [samples, failures]: [Sample[], string[]] = [[], []];
+  const samples: Sample[] = [];
+  const failures: string[] = [];
   const endAt = performance.now() + durationMs;
   let rounds = 0;
   for (; performance.now() < endAt; rounds += 1) {

@@ -92,7 +92,8 @@ async function measure(
 
 /** A command is right if it is acted on at once, without a question, and has the plan of the typed request. */
 async function commands(setting: Setting, name: string, manner: Manner, offset: number, voices: number): Promise<Row> {
-  const [ours, theirs]: [boolean[], boolean[]] = [[], []];
+  const ours: boolean[] = [];
+  const theirs: boolean[] = [];
   let wrong = 0;
   for (let round = 0; round < voices; round++)
     for (const [index, [spoken, typed]] of setting.corpus.commands.entries()) {
@@ -117,7 +118,8 @@ async function commands(setting: Setting, name: string, manner: Manner, offset: 
 async function humanChallenges(setting: Setting): Promise<Row> {
   const { challenge } = WORDS.en;
   const grammar = setting.surroundings.phrasebook.challengeGrammar();
-  const [ours, theirs]: [boolean[], boolean[]] = [[], []];
+  const ours: boolean[] = [];
+  const theirs: boolean[] = [];
   for (const [index, first] of challenge.entries()) {
     const words = [first, challenge[(index + 4) % challenge.length] ?? ''];
     const samples = withNoise(
@@ -153,7 +155,9 @@ async function unrelatedSpeech(setting: Setting, isTuning: boolean): Promise<Row
       ),
     })),
   ];
-  const [changes, accepted, wakes]: [boolean[], boolean[], boolean[]] = [[], [], []];
+  const changes: boolean[] = [];
+  const accepted: boolean[] = [];
+  const wakes: boolean[] = [];
   for (const { name, samples } of clips) {
     const heard = await hear(setting, samples, phrasebook.directGrammar());
     const { effects } = step(
@@ -196,7 +200,8 @@ async function wakePhrase(setting: Setting, isTuning: boolean): Promise<Row> {
 
 /** From a complete recording to the finished audio of the answer. */
 async function latency({ agent, folder, corpus }: Setting): Promise<Row> {
-  const [input, out] = [join(folder, 'in.wav'), join(folder, 'out.wav')];
+  const input = join(folder, 'in.wav');
+  const out = join(folder, 'out.wav');
   const times: number[] = [];
   for (const [spoken] of corpus.commands.slice(0, 12)) {
     writeFileSync(input, encodeWav(speak(spoken, { voice: 'flite:rms' })));

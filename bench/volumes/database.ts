@@ -149,7 +149,8 @@ export class Client {
       const pause = sleep(session === undefined ? RETRY_MS : COMMIT_EVERY_MS);
       try {
         session ??= await Session.open(engine, host);
-        const [id, sentAt] = [nextId++, Date.now()];
+        const id = nextId++;
+        const sentAt = Date.now();
         await session.query(`insert into commits values (${id}, '${noteOf(id)}');`);
         this.commits.push({ id, host, sentAt, acknowledgedAt: Date.now() });
       } catch {

@@ -191,8 +191,10 @@ async function judge(
       `${service}: ${JSON.stringify({ startedAt, isIntact, losses, edges: edges.map((commit) => `${keyOf(commit)} ${commit.acknowledgedAt - startedAt}`) })}`,
     );
   }
-  const [elsewhere, lost = []] = [commits.find(({ host }) => host !== holder), lostRuns[0]];
-  const [first, last] = [lost[0], lost.at(-1)];
+  const elsewhere = commits.find(({ host }) => host !== holder);
+  const lost = lostRuns[0] ?? [];
+  const first = lost[0];
+  const last = lost.at(-1);
   return {
     engine: engine.name,
     failovers: losses.length,

@@ -24,7 +24,9 @@ export function measureLitestream(program: string): Promise<Kill[]> {
 
 async function kill(program: string): Promise<Kill> {
   const folder = mkdtempSync(join(tmpdir(), 'litestream-'));
-  const [file, replica, restored] = [join(folder, 'db'), `file://${folder}/replica`, join(folder, 'restored')];
+  const file = join(folder, 'db');
+  const replica = `file://${folder}/replica`;
+  const restored = join(folder, 'restored');
   const database = new DatabaseSync(file, { timeout: 5_000 });
   database.exec('pragma journal_mode=wal; pragma synchronous=full; create table commits (at real)');
   const child = spawn(program, ['replicate', file, replica], { stdio: 'ignore' });

@@ -96,7 +96,8 @@ export async function runPgbench({ brief, rounds }: SuiteOptions): Promise<Suite
     'bench/volumes/pgbench.ts',
     ...(brief ? ['1', '4'] : [String(rounds), '8']),
   )) as PgbenchFigures;
-  const [plain, replicated] = [median(figures.plain), median(figures.replicated)];
+  const plain = median(figures.plain);
+  const replicated = median(figures.replicated);
   // The machine's speed drifts, so each round is compared with its own neighbour.
   const ratios = figures.replicated.map((rate, round) => rate / (figures.plain[round] ?? NaN));
   const spread = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;

@@ -61,7 +61,8 @@ async function move(stage: Stage): Promise<number[]> {
   try {
     while (pausesMs.length < MOVES) {
       await stage.replicated('db');
-      const [from, start] = [await stage.holderOf('db'), Date.now()];
+      const from = await stage.holderOf('db');
+      const start = Date.now();
       await stage.move('db', from.name === 'a' ? 'b' : 'a');
       const first = await stage.until('db answers', () =>
         client.commits.find(({ host, acknowledgedAt }) => host !== from && acknowledgedAt > start),

@@ -37,7 +37,8 @@ export class Stage {
     disks: Disks,
     measure: (stage: Stage) => Promise<unknown>,
   ): Promise<void> {
-    const [lab, folder] = [await Lab.up(), await mkdtemp(join(cacheFolder(), 'bench-volumes-'))];
+    const lab = await Lab.up();
+    const folder = await mkdtemp(join(cacheFolder(), 'bench-volumes-'));
     try {
       const programs = { robonet: robonetProgram() };
       const alterationsOf = (name: string): ((root: string) => Promise<void>)[] =>
@@ -45,7 +46,8 @@ export class Stage {
       const hosts = await lab.addHosts(
         names.map((name) => ({ name, kind: 'full', programs, alterations: alterationsOf(name) })),
       );
-      const [stage, others] = [new Stage(lab), hosts.slice(1)];
+      const stage = new Stage(lab);
+      const others = hosts.slice(1);
       const founder = stage.host('a');
       await runChecked(['ip', 'address', 'add', '10.77.0.2/24', 'dev', lab.bridge]);
       await found(founder);

@@ -50,7 +50,8 @@ export async function useEveryFeature(mesh: Mesh, folder: string): Promise<reado
   for (const command of commands) {
     await mesh.rest();
     const result = await runApproved(mesh, command.replaceAll('FOLDER', folder).split(' '));
-    const [ms, failure] = [result.elapsedMs, result.code === 0 ? null : describeResult(result)];
+    const ms = result.elapsedMs;
+    const failure = result.code === 0 ? null : describeResult(result);
     uses.push({ command, ms, failure });
     process.stderr.write(`scatter: ${command}: ${ms.toFixed(0)} ms${failure === null ? '' : `, failed: ${failure}`}\n`);
   }

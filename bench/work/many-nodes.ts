@@ -73,7 +73,8 @@ try {
 
 async function coresInUse(forMs: number): Promise<number> {
   const pids = pidsOf(AGENTS);
-  const [startedAt, before] = [performance.now(), processorMs(pids)];
+  const startedAt = performance.now();
+  const before = processorMs(pids);
   await pause(forMs);
   return (processorMs(pids) - before) / (performance.now() - startedAt);
 }
@@ -100,7 +101,8 @@ async function measure(what: string, once: () => Promise<number>): Promise<Scatt
   let answered = Infinity;
   for (let round = 0; round <= Number(rounds); round += 1) {
     await calm(CALM_MS_MAX.command, REST_MS);
-    const [beganAt, cpuBefore] = [performance.now(), processorMs(pids)];
+    const beganAt = performance.now();
+    const cpuBefore = processorMs(pids);
     const answers = await once();
     if (round === 0) continue; // links know their peers, programs are in memory
     took.push(performance.now() - beganAt);

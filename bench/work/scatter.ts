@@ -47,7 +47,8 @@ export async function runFanOut({ brief, nodes = brief ? 20 : 100, rounds, say }
     small.rows
       .filter(({ what }) => what === row.what)
       .flatMap((base) => {
-        const [more, less] = [aboveIdle(row, large), aboveIdle(base, small)];
+        const more = aboveIdle(row, large);
+        const less = aboveIdle(base, small);
         return [
           `${row.what}, CPU of all agents: ${cost(row)} ÷ ${cost(base)} = ${(row.cpuMs / base.cpuMs).toFixed(1)}`,
           `  above the idle load: ${more.toFixed(0)} ms ÷ ${less.toFixed(0)} ms = ${(more / less).toFixed(1)}`,

@@ -66,7 +66,8 @@ async function measure(laptop: Host, executor: Host): Promise<number> {
     repeatable: false,
     dryRun: false,
   } as const;
-  const [before, startedAt] = [processorMs(pids), performance.now()];
+  const before = processorMs(pids);
+  const startedAt = performance.now();
   for (let count = 0; count < TASKS; count += 1) {
     let { task } = await client.call('run', { ...command, ...scheduling });
     while (task !== null && !isOver(task))

@@ -5,7 +5,8 @@ import { adopt, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { robonetProgram } from '#test/lan/stage/programs.ts';
 
 const [, , megabytes = '500', rounds = '5'] = process.argv;
-const [SOURCE, TARGET] = ['/srv/large', '/root/large'];
+const SOURCE = '/srv/large';
+const TARGET = '/root/large';
 const lab = await Lab.up((text) => void process.stderr.write(`${text}\n`));
 try {
   const programs = { robonet: robonetProgram() };

@@ -3,7 +3,8 @@ const CHUNK_ITEMS_MAX = 512;
 
 /** Binary search: the index of the first item that is not `before`. */
 export function partitionPoint<Item>(items: readonly Item[], before: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (before(items[middle] as Item)) low = middle + 1;

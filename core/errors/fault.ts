@@ -81,7 +81,10 @@ export function afterEarlierSteps(fault: Fault): Fault {
 export function faultFromReport(report: unknown): Fault {
   const fields: Readonly<Record<string, unknown>> = typeof report === 'object' ? { ...report } : {};
   const text = (name: string): string => (typeof fields[name] === 'string' ? fields[name] : '');
-  const [code, message, effect, next] = [text('code'), text('message'), text('effect'), text('next')];
+  const code = text('code');
+  const message = text('message');
+  const effect = text('effect');
+  const next = text('next');
   const exit = Object.values(EXIT).find((known) => known === fields['exit'] && known !== EXIT.ok);
   const retry = (['never', 'later', 'now'] as const).find((known) => known === fields['retry']);
   // Agents of release 0.1.0 send no flag.

@@ -40,7 +40,8 @@ export function encodeBatches(checksum: Checksum, payloads: readonly Uint8Array[
     const [only] = batch;
     if (batch.length === 1 && only !== undefined) records.push(encodeRecord(checksum, only));
     else if (batch.length > 1) records.push(encodeBatch(checksum, batch));
-    [batch, bytes] = [[], 0];
+    batch = [];
+    bytes = 0;
   };
   for (const payload of payloads) {
     if (bytes + payload.length + 4 > RECORD_BYTES_MAX) close();

@@ -5,8 +5,12 @@
 import { RmpReader } from './reader.ts';
 import { RmpWriter } from './writer.ts';
 
-/** The type tag, which is the first element of every encoded array. */
-const [ARRAY, OBJECT, MAP, SET, FRACTION] = [0, 1, 2, 3, 4] as const;
+// The type tags. One is the first element of every encoded array.
+const ARRAY = 0;
+const OBJECT = 1;
+const MAP = 2;
+const SET = 3;
+const FRACTION = 4;
 /** The nesting limit. Real state is only a few levels deep. */
 const DEPTH_MAX = 32;
 const TEXT_BYTES_MAX = 65_535;

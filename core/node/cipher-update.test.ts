@@ -6,7 +6,8 @@ test.each([0, 16_000, 16_001, 200_000])('%i bytes give the same ciphertext and t
   const input = randomBytes(length);
   const cipher = () =>
     createCipheriv('chacha20-poly1305', new Uint8Array(32), new Uint8Array(12), { authTagLength: 16 });
-  const [sliced, whole] = [cipher(), cipher()];
+  const sliced = cipher();
+  const whole = cipher();
   const actual = Buffer.concat([update(sliced, input), sliced.final(), sliced.getAuthTag()]);
   expect(actual.equals(Buffer.concat([whole.update(input), whole.final(), whole.getAuthTag()]))).toBe(true);
 });

@@ -15,7 +15,9 @@ describe('X25519', () => {
     let scalar = bytes(vectors.x25519Iterated.start);
     let u = scalar;
     for (let round = 1; round <= 1_000; round += 1) {
-      [scalar, u] = [crypto.dh(crypto.dhKey(scalar), u)!, scalar];
+      const result = crypto.dh(crypto.dhKey(scalar), u)!;
+      u = scalar;
+      scalar = result;
       if (round === 1) expect(hex(scalar)).toBe(vectors.x25519Iterated.once);
     }
     expect(hex(scalar)).toBe(vectors.x25519Iterated.thousand);
@@ -23,7 +25,8 @@ describe('X25519', () => {
 
   test(vectors.x25519Agreement.name, () => {
     const { aliceSecret, alicePublic, bobSecret, bobPublic, shared } = vectors.x25519Agreement;
-    const [alice, bob] = [crypto.dhKey(bytes(aliceSecret)), crypto.dhKey(bytes(bobSecret))];
+    const alice = crypto.dhKey(bytes(aliceSecret));
+    const bob = crypto.dhKey(bytes(bobSecret));
     expect([hex(alice.publicKey), hex(bob.publicKey)]).toEqual([alicePublic, bobPublic]);
     expect([hex(crypto.dh(alice, bob.publicKey)!), hex(crypto.dh(bob, alice.publicKey)!)]).toEqual([shared, shared]);
   });
@@ -61,7 +64,9 @@ describe('Ed25519', () => {
 describe('ChaCha20-Poly1305', () => {
   test.each(vectors.chacha20poly1305.map((vector) => [vector.name, vector] as const))('%s', (_name, vector) => {
     const key = crypto.aeadKey(bytes(vector.key));
-    const [nonce, aad, plaintext] = [bytes(vector.nonce), bytes(vector.aad), bytes(vector.plaintext)];
+    const nonce = bytes(vector.nonce);
+    const aad = bytes(vector.aad);
+    const plaintext = bytes(vector.plaintext);
     expect(hex(crypto.seal(key, nonce, aad, plaintext))).toBe(vector.sealed);
     expect(hex(crypto.open(key, nonce, aad, bytes(vector.sealed))!)).toBe(vector.plaintext);
     for (let index = 0; index < bytes(vector.sealed).length; index += 1) {

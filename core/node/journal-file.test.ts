@@ -9,7 +9,8 @@ import { openJournal } from './journal-file.ts';
 function start() {
   const folder = fs.mkdtempSync(join(tmpdir(), 'journal-'));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
-  const [syncs, done] = [[], []];
+  const syncs = [];
+  const done = [];
   const open = () =>
     openJournal(join(folder, 'log'), createNodeCrypto(), {
       ...fs,

@@ -16,14 +16,14 @@ const escapedText = (text: string): string =>
 
 export function encodePath(path: Buffer | string): string {
   if (typeof path === 'string' || isUtf8(path)) return escapedText(path.toString());
-  let [result, start] = ['', 0];
+  let result = '';
+  let start = 0;
   for (let at = 0; at < path.length;) {
     const length = CHARACTER_BYTES.find((count) => isUtf8(path.subarray(at, at + count)));
-    if (length === undefined)
-      [result, start] = [
-        result + escapedText(path.toString('utf8', start, at)) + escaped(path.subarray(at, at + 1)),
-        at + 1,
-      ];
+    if (length === undefined) {
+      result = result + escapedText(path.toString('utf8', start, at)) + escaped(path.subarray(at, at + 1));
+      start = at + 1;
+    }
     at += length ?? 1;
   }
   return result + escapedText(path.toString('utf8', start));

@@ -56,7 +56,8 @@ test('a missing route is not reported as the cause', async () => {
 test('a certificate that the machine trusts is accepted, for its own name only', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'outgoing-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const [key, cert] = [join(folder, 'key'), join(folder, 'cert')];
+  const key = join(folder, 'key');
+  const cert = join(folder, 'cert');
   const options = 'req -x509 -newkey ed25519 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost'.split(
     ' ',
   );

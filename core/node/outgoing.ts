@@ -33,7 +33,8 @@ export async function sendOutgoing(
   url: URL,
   { method, headers, body, signal, isDirect = false, idleMs }: OutgoingRequest,
 ): Promise<IncomingMessage> {
-  const [host, isTls] = [hostOf(url), url.protocol === 'https:'];
+  const host = hostOf(url);
+  const isTls = url.protocol === 'https:';
   const { request, Agent } = isTls ? await import('node:https') : await import('node:http');
   const tls = isTls ? { secureContext: await systemTrust() } : {};
   const proxy = isDirect || isLoopback(host) ? undefined : proxyFor(host, isTls, process.env);

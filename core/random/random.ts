@@ -16,7 +16,10 @@ export interface Rng {
 
 /** A small deterministic generator (sfc32 seeded through FNV-1a); not for secrets. */
 export function createRng(seed: string): Rng {
-  let [a, b, c, d] = [hash(`${seed}/a`), hash(`${seed}/b`), hash(`${seed}/c`), 1];
+  let a = hash(`${seed}/a`);
+  let b = hash(`${seed}/b`);
+  let c = hash(`${seed}/c`);
+  let d = 1;
   const next = (): number => {
     const t = (((a + b) >>> 0) + d) >>> 0;
     d = (d + 1) >>> 0;

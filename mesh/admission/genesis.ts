@@ -190,7 +190,8 @@ function readGenesis(body: Uint8Array): Genesis | string {
   if (fault !== undefined) return fault;
   if (founders.length === 0) return 'a mesh has at least one founder';
   if (new Set(founders.map(({ aid }) => hex(aid))).size !== founders.length) return 'a founder is named twice';
-  const [least, most] = [quorumMin(founders.length), founders.length];
+  const least = quorumMin(founders.length);
+  const most = founders.length;
   if (genesis.quorum < least || genesis.quorum > most)
     return `a quorum of ${genesis.quorum} is outside ${least} … ${most} for ${most} voters`;
   return genesis;

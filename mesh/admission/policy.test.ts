@@ -33,7 +33,8 @@ describe('admission by token', () => {
     const home = new TestMesh();
     const { token } = home.invite();
     const approach = { kind: 'token', tokenId: token.tokenId } as const;
-    const [first, second] = [home.judge('bob', approach), home.judge('eve', approach)];
+    const first = home.judge('bob', approach);
+    const second = home.judge('eve', approach);
     if (first.kind !== 'admit' || second.kind !== 'admit')
       throw new Error('both are admitted before either is committed');
     expect(home.commit(home.sign(first)).kind).toBe('admitted');

@@ -23,7 +23,8 @@ export function registryDifference(from: Registry, to: Registry, wall: Millis): 
     else if (before.role !== role) said.push(`${name} is ${role}, not ${before.role}`);
   }
   if (from.admission !== to.admission) said.push(`admission is "${to.admission}", not "${from.admission}"`);
-  const [void_, new_] = [openOnly(from, to, wall), openOnly(to, from, wall)];
+  const void_ = openOnly(from, to, wall);
+  const new_ = openOnly(to, from, wall);
   if (void_ > 0) said.push(`${void_} ${void_ === 1 ? 'invitation is' : 'invitations are'} void`);
   if (new_ > 0) said.push(`${new_} more ${new_ === 1 ? 'invitation is' : 'invitations are'} open`);
   return said.length <= SAID_MAX ? said : [...said.slice(0, SAID_MAX), `and ${said.length - SAID_MAX} more`];

@@ -70,7 +70,8 @@ export function readScoreReport(
 function readBody(body: Uint8Array): ScoreReport | undefined {
   const fields = readFields(body);
   fields.integer('v', 1, 1);
-  const [meshId, by] = [fields.bytes('m', 32), fields.bytes('a', 32)];
+  const meshId = fields.bytes('m', 32);
+  const by = fields.bytes('a', 32);
   const incarnation = fields.integer('i', 1, Number.MAX_SAFE_INTEGER);
   const serial = fields.integer('n', 1, Number.MAX_SAFE_INTEGER);
   const packed = fields.blob('s', LIMITS.scoresPerEntryMax * ITEM_BYTES);

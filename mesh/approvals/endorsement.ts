@@ -46,12 +46,10 @@ export function encodeEndorsement({ action, digest, key, signature }: Endorsemen
 export function decodeEndorsement(body: Uint8Array): Endorsement | undefined {
   const reader = new RmpReader(body);
   if (reader.arrayHead() !== 4) return undefined;
-  const [action, digest, key, signature] = [
-    reader.str(16),
-    reader.bin(32)?.slice(),
-    reader.bin(32)?.slice(),
-    reader.bin(64)?.slice(),
-  ];
+  const action = reader.str(16);
+  const digest = reader.bin(32)?.slice();
+  const key = reader.bin(32)?.slice();
+  const signature = reader.bin(64)?.slice();
   if (
     (action !== 'confirm' && action !== 'cancel') ||
     digest === undefined ||

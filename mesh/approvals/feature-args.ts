@@ -21,6 +21,7 @@ export function encodeFeatureArgs({ name, input }: FeatureArgs): Uint8Array {
 export function decodeFeatureArgs(args: Uint8Array): FeatureArgs | undefined {
   const reader = new RmpReader(args);
   if (reader.arrayHead() !== 2) return undefined;
-  const [name, input] = [reader.str(LIMITS.argsBytesMax), reader.str(LIMITS.featureArgsBytesMax)];
+  const name = reader.str(LIMITS.argsBytesMax);
+  const input = reader.str(LIMITS.featureArgsBytesMax);
   return name === undefined || input === undefined || !reader.atEnd ? undefined : { name, input };
 }

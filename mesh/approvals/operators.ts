@@ -48,7 +48,9 @@ export function encodeOperator({ name, role, key }: Operator): Uint8Array {
 export function decodeOperator(args: Uint8Array): Operator | undefined {
   const reader = new RmpReader(args);
   if (reader.arrayHead() !== 3) return undefined;
-  const [name, roleName, key] = [reader.str(NAME_BYTES_MAX), reader.str(16), reader.bin(32)?.slice()];
+  const name = reader.str(NAME_BYTES_MAX);
+  const roleName = reader.str(16);
+  const key = reader.bin(32)?.slice();
   const role = OPERATOR_ROLES.find((known) => known === roleName);
   return name === undefined || role === undefined || key === undefined || !reader.atEnd
     ? undefined

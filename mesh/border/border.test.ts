@@ -12,7 +12,8 @@ function pair(
   exports?: readonly string[],
 ): { readonly world: SiteWorld; readonly a: TestSite; readonly b: TestSite } {
   const world = new SiteWorld(crypto, seed);
-  const [a, b] = [world.add('alpha'), world.add('beta')];
+  const a = world.add('alpha');
+  const b = world.add('beta');
   world.federate(a, b, exports);
   world.runUntil(() => world.sees(a, b) && world.sees(b, a), 10 * SECOND);
   return { world, a, b };
@@ -34,7 +35,8 @@ describe('who is at the border', () => {
 
   test('F-3: a mesh that was not added is refused, and stands on a list; it learns nothing', () => {
     const world = new SiteWorld(crypto, 'stranger');
-    const [a, b] = [world.add('alpha'), world.add('beta')];
+    const a = world.add('alpha');
+    const b = world.add('beta');
     world.know(a, b, ['drill']);
     world.run(5 * SECOND);
     expect(world.sees(a, b) || world.sees(b, a)).toBe(false);
@@ -48,7 +50,8 @@ describe('who is at the border', () => {
 
   test('F-2: a gateway behind which too few voters stand speaks for nobody', () => {
     const world = new SiteWorld(crypto, 'minority');
-    const [a, b] = [world.add('alpha'), world.add('beta')];
+    const a = world.add('alpha');
+    const b = world.add('beta');
     b.answering = 1;
     world.federate(a, b);
     world.run(30 * SECOND);
@@ -210,7 +213,9 @@ describe('meshes behind meshes', () => {
 
   test('F-9: what a mesh may here, those behind it may not, unless it has that word here, too', () => {
     const world = new SiteWorld(crypto, 'deputy');
-    const [a, b, c] = [world.add('alpha'), world.add('beta'), world.add('gamma')];
+    const a = world.add('alpha');
+    const b = world.add('beta');
+    const c = world.add('gamma');
     world.federate(a, b, ['drill', 'transit']);
     world.know(b, c, ['drill', 'transit']);
     world.know(c, b, ['drill']);
@@ -268,7 +273,8 @@ describe('meshes behind meshes', () => {
 
   test('F-10: news goes over four borders at most, and not in circles', () => {
     const { world, meshes } = chain('ring', 7, ['drill', 'transit']);
-    const [first, last] = [meshes[0], meshes.at(-1)];
+    const first = meshes[0];
+    const last = meshes.at(-1);
     if (first === undefined || last === undefined) throw new Error('seven meshes');
     const known = (): readonly (readonly string[])[] =>
       meshes.map(({ border }) =>

@@ -34,8 +34,14 @@ function pair(
 
 function complete(pattern: PatternName): [Handshake, Handshake] {
   const [initiator, responder] = pair(pattern);
-  for (let writer = initiator, reader = responder; !reader.isComplete; [writer, reader] = [reader, writer])
+  let writer = initiator;
+  let reader = responder;
+  while (!reader.isComplete) {
     expect(reader.read(writer.write()).kind).toBe('ok');
+    const nextWriter = reader;
+    reader = writer;
+    writer = nextWriter;
+  }
   return [initiator, responder];
 }
 
@@ -140,7 +146,8 @@ describe('a handshake', () => {
 describe('transport', () => {
   test('W-25 both directions work, with different keys, and survive re-keying on both ends', () => {
     const [initiator, responder] = complete('XX');
-    const [left, right] = [initiator.split(), responder.split()];
+    const left = initiator.split();
+    const right = responder.split();
     const aad = utf8('header');
     const before = left.send.seal(aad, utf8('x'));
     expect(hex(right.receive.open(aad, before)!)).toBe('78');
@@ -182,9 +189,11 @@ describe('transport', () => {
 
   test('W-26 a replayed, reordered or changed record does not open', () => {
     const [initiator, responder] = complete('XX');
-    const [{ send }, { receive }] = [initiator.split(), responder.split()];
+    const { send } = initiator.split();
+    const { receive } = responder.split();
     const aad = utf8('header');
-    const [first, second] = [send.seal(aad, utf8('1')), send.seal(aad, utf8('2'))];
+    const first = send.seal(aad, utf8('1'));
+    const second = send.seal(aad, utf8('2'));
     expect(receive.open(aad, second)).toBeUndefined();
     expect(receive.open(utf8('Header'), first)).toBeUndefined();
     expect(receive.open(aad, first)).toBeDefined();

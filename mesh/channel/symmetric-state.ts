@@ -5,7 +5,9 @@ import { CipherState } from './cipher-state.ts';
 
 const HASH_BYTES = 32;
 const NOTHING = new Uint8Array(0);
-const [ONE, TWO, THREE] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+const ONE = Uint8Array.of(1);
+const TWO = Uint8Array.of(2);
+const THREE = Uint8Array.of(3);
 
 /** Invariant: `h` commits to the protocol name, the prologue and every byte of every message so far. */
 export class SymmetricState {

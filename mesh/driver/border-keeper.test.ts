@@ -45,7 +45,8 @@ function portWith(parts: Partial<BorderPort>): BorderPort {
 }
 
 test('a machine that leads strangers to the gateway counts them from their first byte on', async () => {
-  let [dialled, turnedAway] = [0, 0];
+  let dialled = 0;
+  let turnedAway = 0;
   const knock: (() => void)[] = [];
   const guest = { destroy: () => (turnedAway += 1) } as unknown as Connection;
   const transport = {
@@ -85,7 +86,8 @@ test('other meshes keep as many of our machines busy as there are, not all that 
     return Promise.resolve();
   };
   const keeper = new BorderKeeper(portWith({ leads: () => true, sites: () => sites, enter }));
-  let [now, most] = [0, 0];
+  let now = 0;
+  let most = 0;
   const done: string[] = [];
   keeper.jobs.set('work', async (body) => {
     now += 1;

@@ -57,12 +57,11 @@ export class FederationService implements Federation {
   /** `site.ask`: a member's request, into the log. */
   readonly onAsk = async (body: Uint8Array, from: string): Promise<Uint8Array> => {
     const fields = readFields(body);
-    const [to, job, args] = [
-      fields.bytes('t', 32),
-      fields.text('j', 32),
-      fields.blob('b', FEDERATION_LIMITS.messageBodyBytesMax),
-    ];
-    const [by, way] = [parseAid(from), this.#keeper.border?.wayTo(to)];
+    const to = fields.bytes('t', 32);
+    const job = fields.text('j', 32);
+    const args = fields.blob('b', FEDERATION_LIMITS.messageBodyBytesMax);
+    const by = parseAid(from);
+    const way = this.#keeper.border?.wayTo(to);
     if (!fields.sound || by === undefined || way === undefined)
       throw new Fault('RN-MESH-082', 'the gateway has no route to that mesh');
     // Refuse here, because the log would reject the entry but still store it.
@@ -173,7 +172,8 @@ export class FederationService implements Federation {
 
   #askedView({ id, way, job, by, at, answer }: Asked): AskedView {
     const target = aidText(way.at(-1) ?? new Uint8Array(32));
-    const [who, name] = [aidText(by), this.#sites.known.get(target)?.name];
+    const who = aidText(by);
+    const name = this.#sites.known.get(target)?.name;
     const content = answer?.content;
     return {
       id,

@@ -36,15 +36,18 @@ afterEach(async () => {
 });
 
 test('a member asks the other mesh for a job; both see one peer, and nothing of what is behind it', async () => {
-  const [north, south] = [await start('north', '127.0.1.1'), await start('south', '127.0.2.1')];
+  const north = await start('north', '127.0.1.1');
+  const south = await start('south', '127.0.2.1');
   await north.found({ name: 'hill', admission: 'approve', trustProfile: 'home' });
   await south.found({ name: 'valley', admission: 'approve', trustProfile: 'home' });
   const member = await start('shed', '127.0.1.2');
   const { token } = await north.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   await member.join({ mode: 'token', token, peers: [`127.0.1.1:${north.port}`] });
   await north.verify('shed');
-  const [hill, valley] = [await north.federation.card([]), await south.federation.card([`127.0.2.1:${BORDER}`])];
-  const [toValley, toHill] = [await north.federation.read(valley), await south.federation.read(hill)];
+  const hill = await north.federation.card([]);
+  const valley = await south.federation.card([`127.0.2.1:${BORDER}`]);
+  const toValley = await north.federation.read(valley);
+  const toHill = await south.federation.read(hill);
   await north.federation.add({ ...toValley, exports: [] });
   // Nothing was added there yet, and it hears who wants to come.
   await until(async () => (await south.federation.view()).applicants[0]?.name === 'hill', 10_000);
@@ -63,10 +66,12 @@ test('a member asks the other mesh for a job; both see one peer, and nothing of 
 });
 
 test('C-60: a gateway without its lease sends no letter and begins no job; with the lease it goes on, over the same line', async () => {
-  const [north, south] = [await start('north', '127.0.1.1'), await start('south', '127.0.2.1')];
+  const north = await start('north', '127.0.1.1');
+  const south = await start('south', '127.0.2.1');
   await north.found({ name: 'hill', admission: 'approve', trustProfile: 'home' });
   await south.found({ name: 'valley', admission: 'approve', trustProfile: 'home' });
-  const [hill, valley] = [await north.federation.card([]), await south.federation.card([`127.0.2.1:${BORDER}`])];
+  const hill = await north.federation.card([]);
+  const valley = await south.federation.card([`127.0.2.1:${BORDER}`]);
   await south.federation.add({ ...(await south.federation.read(hill)), exports: ['echo'] });
   await north.federation.add({ ...(await north.federation.read(valley)), exports: [] });
   const begun: number[] = [];
@@ -97,7 +102,8 @@ test('C-60: a gateway without its lease sends no letter and begins no job; with 
 });
 
 test('F-13: a new voter gets its seat though nothing passes the border, also where the first attempt fails', async () => {
-  const [north, shed] = [await start('north', '127.0.1.1'), await start('shed', '127.0.1.2')];
+  const north = await start('north', '127.0.1.1');
+  const shed = await start('shed', '127.0.1.2');
   await north.found({ name: 'hill', admission: 'approve', trustProfile: 'home' });
   const { token } = await north.invite({ role: 'member', uses: 1, expiresInMs: 3_600_000, label: null });
   await shed.join({ mode: 'token', token, peers: [`127.0.1.1:${north.port}`] });

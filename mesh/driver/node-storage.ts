@@ -58,8 +58,10 @@ export class NodeStorage {
     let state: NodeState;
     try {
       ensureDirectory(folder, undefined, disk);
-      if (this.#lock === null || !this.#isLockDurable)
-        [this.#lock, this.#isLockDurable] = [lockState(folder, disk), isDurable];
+      if (this.#lock === null || !this.#isLockDurable) {
+        this.#lock = lockState(folder, disk);
+        this.#isLockDurable = isDurable;
+      }
       state = new NodeState(folder, this.#env.crypto, disk);
     } catch (error) {
       throw isFault(error)
@@ -165,8 +167,10 @@ export class NodeStorage {
   }
 
   close(): void {
-    const [state, lock] = [this.#state, this.#lock];
-    [this.#state, this.#lock] = [null, null];
+    const state = this.#state;
+    const lock = this.#lock;
+    this.#state = null;
+    this.#lock = null;
     try {
       state?.close();
     } finally {

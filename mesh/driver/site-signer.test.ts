@@ -30,7 +30,8 @@ test('F-12: a gateway waits for a majority of good signatures, and for no voter 
   const keys = [1, 2, 3, 4, 5].map((number) => crypto.signKey(new Uint8Array(32).fill(number)));
   const seats = readSiteKeys(crypto, null, writeSiteKeys(null, [1, 2, 3, 4, 5].map(keyOf), new Uint8Array(16)))!;
   const stand = { line: keyOf(6), to: keyOf(7), challenge: keyOf(8) };
-  const [silent, lying] = ['0', '1'];
+  const silent = '0';
+  const lying = '1';
   const call = (who: string): Promise<Uint8Array> =>
     new Promise((resolve) => {
       const key = keys[Number(who)]!;

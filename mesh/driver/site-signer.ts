@@ -129,7 +129,8 @@ export class SiteSigner {
         const fields = readFields(await this.#ask(voter, 'site.sign', body, this.onSign));
         // Other meshes verify the new list with the previous one.
         const word = readWord(fields, before ?? list);
-        const [aid, sig] = [parseAid(voter), fields.bytes('m', 64)];
+        const aid = parseAid(voter);
+        const sig = fields.bytes('m', 64);
         if (word !== undefined) words.push(word);
         if (aid !== undefined) voters.push({ aid, sig });
       }),
@@ -139,7 +140,8 @@ export class SiteSigner {
 }
 
 function readWord(fields: Fields, seats: SiteKeys | undefined): SiteSignature | undefined {
-  const [key, sig] = [fields.bytes('k', 32), fields.bytes('s', 64)];
+  const key = fields.bytes('k', 32);
+  const sig = fields.bytes('s', 64);
   const seat = seats?.keys.findIndex((known) => bytesEqual(known, key)) ?? -1;
   return seat < 0 ? undefined : { seat, sig };
 }

@@ -97,7 +97,9 @@ export function startTimeOf(pid: number): string | undefined {
   const stat = fromKernel(`/proc/${pid}/stat`);
   // The name in parentheses may contain anything; fields are counted behind it.
   const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];
-  const [state, threads, startTime] = [fields[0], fields[17], fields[19]];
+  const state = fields[0];
+  const threads = fields[17];
+  const startTime = fields[19];
   return state === 'Z' && threads === '1' ? undefined : startTime;
 }
 

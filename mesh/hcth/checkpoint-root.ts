@@ -35,7 +35,8 @@ export function linkHeadsRoot(crypto: CryptoPort, heads: readonly LinkHead[]): U
   while (level.length > 1) {
     const above: Uint8Array[] = [];
     for (let index = 0; index < level.length; index += 2) {
-      const [left, right] = [level[index], level[index + 1]];
+      const left = level[index];
+      const right = level[index + 1];
       if (left !== undefined) above.push(right === undefined ? left : crypto.sha256(NODE, left, right));
     }
     level = above;

@@ -13,7 +13,8 @@ import {
 import { LABELS } from './labels.ts';
 import { type SignedObject, signObject } from './signed-object.ts';
 
-const [ada, bob] = [identityOf('ada'), identityOf('bob')];
+const ada = identityOf('ada');
+const bob = identityOf('bob');
 const challenge = bytesFor('challenge', 16);
 
 /** Ada sends to Bob, Bob judges: five frames one way, three the other, one challenge in slot 10. */

@@ -137,7 +137,8 @@ export function relateEstablishment(ours: Established, theirs: Established): Est
   for (const [index, digest] of ours.digests.entries()) {
     const other = theirs.digests[index];
     if (other === undefined) return { kind: 'ours-longer' };
-    const [a, b] = [ours.events[index], theirs.events[index]];
+    const a = ours.events[index];
+    const b = theirs.events[index];
     if (!bytesEqual(digest, other) && a !== undefined && b !== undefined)
       return { kind: 'conflict', at: index, ours: a, theirs: b };
   }

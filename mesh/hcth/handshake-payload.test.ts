@@ -12,7 +12,8 @@ import {
 } from './handshake-payload.ts';
 import type { Identity } from './identity-file.ts';
 
-const [ada, bob] = [identityOf('ada'), identityOf('bob')];
+const ada = identityOf('ada');
+const bob = identityOf('bob');
 const hash = bytesFor('handshake hash', 32);
 const nobody = (): undefined => undefined;
 
@@ -115,7 +116,8 @@ describe('the identity part of the handshake', () => {
   });
 
   test('H-7: two rotations number 1 convict, with both events as evidence', () => {
-    const [a, b] = [rotated(true), rotated(false)];
+    const a = rotated(true);
+    const b = rotated(false);
     expect(verifyHandshakePayload(crypto, payloadOf(a), contextFor(ada, { known: () => b.established }))).toMatchObject(
       {
         kind: 'refused',

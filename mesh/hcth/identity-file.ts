@@ -200,7 +200,8 @@ export function secretsOf(identity: Identity): IdentitySecrets {
 function changedFacts(crypto: CryptoPort, cover: Cover, binding: HardwareBinding): readonly string[] {
   const names = new Set([...cover.facts.keys(), ...binding.facts.keys()]);
   const changed = [...names].filter((name) => {
-    const [then, now] = [cover.facts.get(name), binding.facts.get(name)];
+    const then = cover.facts.get(name);
+    const now = binding.facts.get(name);
     return then === undefined || now === undefined || !bytesEqual(then, factDigest(crypto, cover.aid, name, now));
   });
   return changed.sort();

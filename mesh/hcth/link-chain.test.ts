@@ -8,7 +8,8 @@ import { LABELS, labelled } from './labels.ts';
 import { LinkChain } from './link-chain.ts';
 
 const bytes = (text: string): Uint8Array => fromHex(text)!;
-const [ada, bob] = [identityOf('ada'), identityOf('bob')];
+const ada = identityOf('ada');
+const bob = identityOf('bob');
 const nonce = bytesFor('boot', 16);
 
 function pair(): [LinkChain, LinkChain] {

@@ -166,7 +166,8 @@ export class LinkChain {
 
   /** Numbers that differ modulo the smaller size also differ modulo the larger one: nothing is lost. */
   #grow(): void {
-    const [ring, sequences] = [this.#ring, this.#ringSequence];
+    const ring = this.#ring;
+    const sequences = this.#ringSequence;
     this.#ring = new Uint8Array(ring.length * 2);
     this.#ringSequence = new Float64Array(sequences.length * 2).fill(-1);
     for (let slot = 0; slot < sequences.length; slot += 1) {

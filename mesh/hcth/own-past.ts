@@ -116,7 +116,8 @@ class Verifier {
   }
 
   visit(index: number): void {
-    const [entry, record] = [this.#entries[index], this.#records[index]];
+    const entry = this.#entries[index];
+    const record = this.#records[index];
     if (entry === undefined || record === undefined) return;
     const digest = this.#crypto.sha256(record);
     const sealed = this.#next;
@@ -238,7 +239,10 @@ class Verifier {
   }
 
   #forget(): void {
-    [this.#boot, this.#statement, this.#current, this.#tip] = [null, null, null, null];
+    this.#boot = null;
+    this.#statement = null;
+    this.#current = null;
+    this.#tip = null;
   }
 
   /** The position that the entry at `index` implies for its predecessor. */

@@ -94,7 +94,8 @@ export function pruneStatements(
 ): readonly Uint8Array[] {
   if (records.length <= LIMITS.statementsMax) return records;
   const cut = records.length - LIMITS.statementsMax / 2;
-  const [pruned, kept] = [records.slice(0, cut), records.slice(cut)];
+  const pruned = records.slice(0, cut);
+  const kept = records.slice(cut);
   // The newest boot event stays whatever happened since: the next start counts from it.
   const boot = kept.some(isBoot) ? undefined : pruned.findLast(isBoot);
   const gap: LogItem = { kind: 'gap', gone: pruned };

@@ -12,7 +12,8 @@ import { sameStatementSlot } from './statement-slot.ts';
 import type { Statement, StatementKind } from './statement-log.ts';
 import { encodeVote } from './vote.ts';
 
-const [ada, bob] = [identityOf('ada'), identityOf('bob')];
+const ada = identityOf('ada');
+const bob = identityOf('bob');
 
 describe('H-37: a proof is judged by itself alone', () => {
   const cases = proofCases();
@@ -29,7 +30,8 @@ describe('H-37: a proof is judged by itself alone', () => {
   });
 
   test('a contradiction has one name and one form, whoever found it in whichever order', () => {
-    const [one, two] = [checkpointAt(ada, bob, 17, 'one'), checkpointAt(ada, bob, 17, 'two')];
+    const one = checkpointAt(ada, bob, 17, 'one');
+    const two = checkpointAt(ada, bob, 17, 'two');
     const mine = makeProof(crypto, 'checkpoint', ada.established.aid, ada.established.events, one, two);
     const other = makeProof(crypto, 'checkpoint', ada.established.aid, ada.established.events, two, one);
     expect(hex(encodeProof(mine))).toBe(hex(encodeProof(other)));

@@ -168,7 +168,8 @@ function judgeRotations(
 type Place = { readonly kind: 'same'; readonly text: string } | { readonly kind: 'other'; readonly why: string };
 
 function checkpointPlace({ aid, first, second }: EquivocationProof): Place {
-  const [a, b] = [decodeCheckpoint(first.body), decodeCheckpoint(second.body)];
+  const a = decodeCheckpoint(first.body);
+  const b = decodeCheckpoint(second.body);
   if (a === undefined || b === undefined) return { kind: 'other', why: 'a checkpoint does not decode' };
   if (!bytesEqual(a.from, aid) || !bytesEqual(b.from, aid))
     return { kind: 'other', why: 'a checkpoint is of another identity' };
@@ -178,7 +179,8 @@ function checkpointPlace({ aid, first, second }: EquivocationProof): Place {
 }
 
 function statementPlace({ aid, first, second }: EquivocationProof): Place {
-  const [a, b] = [decodeStatement(first.body), decodeStatement(second.body)];
+  const a = decodeStatement(first.body);
+  const b = decodeStatement(second.body);
   if (a === undefined || b === undefined) return { kind: 'other', why: 'a statement does not decode' };
   if (!bytesEqual(a.aid, aid) || !bytesEqual(b.aid, aid))
     return { kind: 'other', why: 'a statement is of another identity' };

@@ -11,7 +11,8 @@ import type { ResumeFacts, ResumeOurs, ResumeTheirs } from './resume-facts.ts';
 import { findRow, RESUME_TABLE } from './resume-table.ts';
 import { type SignedObject, signObject } from './signed-object.ts';
 
-const [ada, bob] = [identityOf('ada'), identityOf('bob')];
+const ada = identityOf('ada');
+const bob = identityOf('bob');
 const adaNonce = bytesFor('ada 5', 16);
 const bobNonce = bytesFor('bob 2', 16);
 

@@ -10,7 +10,8 @@ import { decodeVote } from './vote.ts';
 export function sameStatementSlot(a: Statement, b: Statement): string | undefined {
   if (a.number === b.number) return `statement ${a.number}`;
   if (a.kind !== 'vote' || b.kind !== 'vote' || bytesEqual(a.body, b.body)) return undefined;
-  const [mine, other] = [decodeVote(a.body), decodeVote(b.body)];
+  const mine = decodeVote(a.body);
+  const other = decodeVote(b.body);
   const isSame =
     mine !== undefined && other !== undefined && mine.term === other.term && bytesEqual(mine.mesh, other.mesh);
   return isSame ? `the vote of term ${mine.term}` : undefined;

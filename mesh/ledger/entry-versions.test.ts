@@ -26,7 +26,8 @@ test('a new entry kind waits for its mesh version', () => {
 
 test('a revocation with an unknown field still revokes', () => {
   const mesh = new TestLedger(['ada']);
-  const [tokenId, by] = [bytesFor('invitation', 8), aidOf('ada')];
+  const tokenId = bytesFor('invitation', 8);
+  const by = aidOf('ada');
   mesh.decide({ kind: 'token', tokenId, by, expiresAt: 2 ** 50, uses: 1, role: 'member', label: null, hardware: null });
   mesh.append('token-revoke', encodeFields({ t: tokenId, b: by, note: 'lost' }));
   expect(mesh.ledger.registry.tokens.get(hex(tokenId))?.revokedAt).toBe(mesh.at);

@@ -93,7 +93,8 @@ export function electorateOf({
     meshId: registry.mesh.id,
     version,
     voters: [...approvers.heard].flatMap((text) => {
-      const [member, log] = [registry.members.get(text), registry.voterLogs.get(text)];
+      const member = registry.members.get(text);
+      const log = registry.voterLogs.get(text);
       return member === undefined || log === undefined ? [] : [{ aid: member.aid, signKey: log.signKey, score: null }];
     }),
     memberCount: registry.members.size,

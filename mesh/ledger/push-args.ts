@@ -23,6 +23,7 @@ export function writePushArgs({ version, build }: PushedRelease): Uint8Array {
 export function readPushArgs(args: Uint8Array): PushedRelease | undefined {
   const reader = new RmpReader(args);
   if (reader.arrayHead() !== 2) return undefined;
-  const [version, build] = [reader.str(CHARACTERS_MAX), reader.str(CHARACTERS_MAX)];
+  const version = reader.str(CHARACTERS_MAX);
+  const build = reader.str(CHARACTERS_MAX);
   return version === undefined || build === undefined || !reader.atEnd ? undefined : { version, build };
 }

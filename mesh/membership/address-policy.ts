@@ -79,7 +79,8 @@ function isLocalIpv4(parts: readonly number[]): boolean {
  * for addresses in different subnets.
  */
 export function isRelayed(seenAt: string, local: string): boolean | undefined {
-  const [seen, own] = [literal(seenAt), literal(local)];
+  const seen = literal(seenAt);
+  const own = literal(local);
   if (seen === undefined || own === undefined || isLoopback(seen) || isLoopback(own)) return undefined;
   if (seen === own) return false;
   return linkOf(seen) === linkOf(own) ? true : undefined;

@@ -86,7 +86,8 @@ function proofAgainst(identity: Identity, place = 17): Uint8Array {
     ...BOARD,
     kind: 'none',
   }).identity;
-  const [one, two] = [checkpointAt(identity, other, place, 'one'), checkpointAt(identity, other, place, 'two')];
+  const one = checkpointAt(identity, other, place, 'one');
+  const two = checkpointAt(identity, other, place, 'two');
   return encodeProof(makeProof(crypto, 'checkpoint', identity.established.aid, identity.established.events, one, two));
 }
 
@@ -193,10 +194,8 @@ describe('B5: a proof of equivocation', () => {
     const { world, founder, kitchen, attic } = stage;
     const outlaw = outlawAs(stage, attic);
     const { aid, events } = kitchen.identity.established;
-    const [one, other] = [
-      checkpointAt(kitchen.identity, founder.identity, 17, 'one'),
-      checkpointAt(kitchen.identity, founder.identity, 18, 'two'),
-    ];
+    const one = checkpointAt(kitchen.identity, founder.identity, 17, 'one');
+    const other = checkpointAt(kitchen.identity, founder.identity, 18, 'two');
     const forged = checkpointAt(kitchen.identity, founder.identity, 17, 'two', {}, 'HCTH1:ck', attic.identity);
     for (const pair of [
       [one, one],

@@ -283,10 +283,8 @@ const PROVOKED: Readonly<Record<RefusalCode, () => Provoked>> = {
     const outlaw = stage.turned();
     outlaw.send({ kind: 'ping', id: 1, challenge: new Uint8Array(16) }).run(); // the place before the first frame is not one
     const { sequence } = outlaw.session.link!.sending;
-    const [one, two] = [
-      checkpoint(stage, outlaw, {}),
-      checkpoint(stage, outlaw, { sequence, head: new Uint8Array(32).fill(5) }),
-    ];
+    const one = checkpoint(stage, outlaw, {});
+    const two = checkpoint(stage, outlaw, { sequence, head: new Uint8Array(32).fill(5) });
     return stage.end(
       outlaw.send({ kind: 'ckpt', checkpoint: one }).run().send({ kind: 'ckpt', checkpoint: two }).run(),
     );

@@ -277,7 +277,8 @@ describe('a repair that is smuggled in', () => {
     lose(one);
     repair(three);
     for (let at = 0; at < 20; at += 1) say(three, INVITE);
-    const [parcel, commit] = [three.swarm!.log()[0]!, view(three).commitIndex];
+    const parcel = three.swarm!.log()[0]!;
+    const commit = view(three).commitIndex;
     world.kill(three);
     const outlaw = as(world, three, two);
     outlaw.send(raft(encodeLogMessage({ kind: 'append', term: 1, commit, entries: [] }))).run();

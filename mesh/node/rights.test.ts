@@ -96,7 +96,8 @@ describe('an invited member', () => {
 
 it('an approved fingerprint is verified, and can verify others', () => {
   const { laptop, run, invited, asking, call } = meshOf();
-  const [pi, card] = [asking('pi'), invited('card')];
+  const pi = asking('pi');
+  const card = invited('card');
   run(laptop, { kind: 'approve', fingerprint: fingerprintOf(pi) });
   run(pi, { kind: 'verify', who: 'card' });
   expect([call(pi, 'start?'), call(card, 'start?')]).toEqual(['ok', 'ok']);
@@ -117,7 +118,8 @@ it.each(['open', 'token'] as const)('an unattended member (%s) has no rights unt
 
 it('trust growth lets a member start work, but not give more than its own admission', () => {
   const { world, run, invited, asking, call, seen } = meshOf('approve', 'lab');
-  const [card, stray] = [invited('card'), invited('stray', { unattended: true })];
+  const card = invited('card');
+  const stray = invited('stray', { unattended: true });
   while (seen('stray').trust!.level < 2 && world.now < HOUR) world.run(30_000);
   expect([call(card, 'start?'), call(stray, 'start?')]).toEqual(['ok', 'ok']);
   expect(seen('card').access).toMatchObject({ isNew: false, rights: { receivesSecrets: true } });

@@ -240,7 +240,8 @@ describe('joining by invitation', () => {
     const world = new World(crypto);
     const founder = found(world);
     const { token } = invite(world, founder);
-    const [device, other] = [world.add('device'), world.add('other')];
+    const device = world.add('device');
+    const other = world.add('other');
     const tag = tagOf(founder);
     for (const node of [founder, other]) world.kill(node);
     const id = joinByToken(world, device, token);

@@ -360,7 +360,10 @@ export class Opening {
   }
 
   #finish(): void {
-    const [peer, channel, link, theirs] = [this.#peer, this.#channel, this.#link, this.#theirs];
+    const peer = this.#peer;
+    const channel = this.#channel;
+    const link = this.#link;
+    const theirs = this.#theirs;
     if (peer === null || channel === null || link === null || theirs === null)
       return this.#turn('HS_FAIL', 'the handshake is incomplete');
     this.#stage = 'over';

@@ -136,7 +136,8 @@ export class StoreClient {
     }
     if (this.#read === null && this.#reads.length > 0)
       this.#read = { requests: this.#reads.splice(0, LIMITS.leasesMax), nonce: this.#nextNonce(), ...UNSENT };
-    const [write, read] = [this.#write, this.#read];
+    const write = this.#write;
+    const read = this.#read;
     if (write !== null && beginAttempt(write, view)) this.#host.send(leader, { kind: 'write', batch: write.batch });
     if (read !== null && read.reply === undefined && beginAttempt(read, view))
       this.#host.send(leader, {

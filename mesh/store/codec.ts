@@ -152,7 +152,8 @@ export function writeBatch(writer: RmpWriter, { sequence, nonce, mutations }: Ba
 
 /** Reads a batch without its author. */
 export function readBatch(reader: RmpReader): Batch | undefined {
-  const [sequence, nonce] = [reader.uint(), reader.uint()];
+  const sequence = reader.uint();
+  const nonce = reader.uint();
   const mutations = readList(reader, LIMITS.itemsMax, () => reader.bin());
   if (sequence === undefined || nonce === undefined || mutations === undefined) return undefined;
   return batchBytes({ mutations }) > LIMITS.transactionBytesMax + MUTATION_HEAD_BYTES
@@ -191,7 +192,9 @@ export function decodeStoreEntry(body: Uint8Array): StoreEntry | undefined {
 }
 
 function readAuthoredBatch(reader: RmpReader): AuthoredBatch | undefined {
-  const [author, trusted, batch] = [reader.str(ID_BYTES_MAX), reader.flag(), readBatch(reader)];
+  const author = reader.str(ID_BYTES_MAX);
+  const trusted = reader.flag();
+  const batch = readBatch(reader);
   return author === undefined || trusted === undefined || batch === undefined
     ? undefined
     : { author, trusted, ...batch };

@@ -62,8 +62,10 @@ export class StoreLeader {
     if (
       this.#leadership !== null &&
       (!view.leads || this.#leadership.term !== term || this.#leadership.state !== state)
-    )
-      [this.#leadership, this.#round] = [null, null];
+    ) {
+      this.#leadership = null;
+      this.#round = null;
+    }
     if (!view.leads) {
       // A leader that was just elected keeps requests until it can append.
       if (view.leader !== this.#host.self)

@@ -61,7 +61,8 @@ function read(reader: RmpReader, kind: number | undefined): StoreMessage | undef
   const nonce = reader.uint();
   if (nonce === undefined) return undefined;
   if (kind === KINDS['write-refused']) {
-    const [forbidden, reason] = [reader.flag(), reader.str(3 * REASON_LENGTH_MAX)];
+    const forbidden = reader.flag();
+    const reason = reader.str(3 * REASON_LENGTH_MAX);
     return forbidden === undefined || reason === undefined
       ? undefined
       : { kind: 'write-refused', nonce, forbidden, reason };
@@ -71,6 +72,7 @@ function read(reader: RmpReader, kind: number | undefined): StoreMessage | undef
     return renew === undefined ? undefined : { kind: 'read', nonce, renew };
   }
   if (kind !== KINDS['read-index']) return undefined;
-  const [index, renewed] = [reader.uint(), readLeaseIds(reader)];
+  const index = reader.uint();
+  const renewed = readLeaseIds(reader);
   return index === undefined || renewed === undefined ? undefined : { kind: 'read-index', nonce, index, renewed };
 }

@@ -58,25 +58,27 @@ export function decodeStore(bytes: Uint8Array): StoreState | undefined {
 }
 
 function readLease(reader: RmpReader): LeaseRecord | undefined {
-  const [holder, id, ttlMs] = [reader.str(ID_BYTES_MAX), reader.uint(), reader.uint()];
+  const holder = reader.str(ID_BYTES_MAX);
+  const id = reader.uint();
+  const ttlMs = reader.uint();
   return holder === undefined || id === undefined || ttlMs === undefined ? undefined : { id, holder, ttlMs };
 }
 
 function readLastBatch(reader: RmpReader): LastBatch | undefined {
-  const [author, sequence, nonce] = [reader.str(ID_BYTES_MAX), reader.uint(), reader.uint()];
+  const author = reader.str(ID_BYTES_MAX);
+  const sequence = reader.uint();
+  const nonce = reader.uint();
   return author === undefined || sequence === undefined || nonce === undefined
     ? undefined
     : { author, sequence, nonce };
 }
 
 function readEntry(reader: RmpReader): Entry | undefined {
-  const [key, value, revision, created, lease] = [
-    reader.str(LIMITS.keyBytesMax),
-    reader.bin(),
-    reader.uint(),
-    reader.uint(),
-    reader.uint(),
-  ];
+  const key = reader.str(LIMITS.keyBytesMax);
+  const value = reader.bin();
+  const revision = reader.uint();
+  const created = reader.uint();
+  const lease = reader.uint();
   if (
     key === undefined ||
     value === undefined ||

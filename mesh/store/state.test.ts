@@ -52,7 +52,8 @@ describe('transactions', () => {
 
   test('random writes agree with a plain map, across snapshots', () => {
     const rng = createRng('store');
-    const [state, model] = [new StoreState(), new Map<string, string>()];
+    const state = new StoreState();
+    const model = new Map<string, string>();
     let restored = new StoreState();
     for (let step = 0; step < 6_000; step += 1) {
       const key = `ü/${Math.floor(rng.next() * 4_000)}`;
@@ -183,7 +184,8 @@ describe('formats', () => {
     const damage = (bytes: Uint8Array) =>
       bytes.with(Math.floor(rng.next() * bytes.length), Math.floor(rng.next() * 256));
     for (let round = 0; round < 2_000; round += 1) {
-      const [state, bytes] = [new StoreState(), damage(encodeStoreMessage({ kind: 'write', batch }))];
+      const state = new StoreState();
+      const bytes = damage(encodeStoreMessage({ kind: 'write', batch }));
       const message = decodeStoreMessage(bytes);
       expect(message === undefined || hex(encodeStoreMessage(message)) === hex(bytes)).toBe(true);
       state.applyEntry(decodeStoreEntry(damage(entry)) ?? { expired: [], batches: [] }, member);

@@ -42,13 +42,11 @@ export const SEGMENT_CODEC: Shape<Segment> = {
     writer.raw(data);
   },
   read(reader) {
-    const [stream, kind, offset, received, limit] = [
-      reader.uint(),
-      reader.uint(SEGMENT.CANCEL),
-      reader.uint(),
-      reader.uint(),
-      reader.uint(),
-    ];
+    const stream = reader.uint();
+    const kind = reader.uint(SEGMENT.CANCEL);
+    const offset = reader.uint();
+    const received = reader.uint();
+    const limit = reader.uint();
     if (
       stream === undefined ||
       kind === undefined ||

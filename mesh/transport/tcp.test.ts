@@ -4,7 +4,9 @@ import { createTcpTransport } from './tcp.ts';
 
 it('a connection whose bytes are slow to process yields to the event loop, and loses none', async () => {
   const sent = 2_000_000;
-  let [received, chunksThisTurn, chunksPerTurnMax] = [0, 0, 0];
+  let received = 0;
+  let chunksThisTurn = 0;
+  let chunksPerTurnMax = 0;
   const listener = await createTcpTransport().listen({ host: '127.0.0.1', port: 0 }, (connection) =>
     connection.listen({
       bytes: (chunk) => {

@@ -54,7 +54,8 @@ describe('trust levels', () => {
 
   test('T-15: every level permits all that the one below does, and sends no less', () => {
     for (const level of TRUST_LEVELS.slice(1)) {
-      const [below, here] = [LEVEL_PERMISSIONS[(level - 1) as TrustLevel], LEVEL_PERMISSIONS[level]];
+      const below = LEVEL_PERMISSIONS[(level - 1) as TrustLevel];
+      const here = LEVEL_PERMISSIONS[level];
       expect(here.level).toBe(level);
       expect(here.actions).toEqual(expect.arrayContaining([...below.actions]));
       expect(here.framesPerSecondMax).toBeGreaterThanOrEqual(below.framesPerSecondMax);

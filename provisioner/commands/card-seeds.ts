@@ -43,7 +43,8 @@ export async function seedsOf(
 }
 
 function plainOf(invocation: Invocation): Seed {
-  const [mesh, zone] = [invocation.text('mesh'), invocation.text('timeZone')];
+  const mesh = invocation.text('mesh');
+  const zone = invocation.text('timeZone');
   return { ...(mesh === undefined ? {} : { mesh }), ...(zone === undefined ? {} : { time_zone: zone }) };
 }
 

@@ -87,7 +87,9 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
   beforeEach(() => {
     home = mkdtempSync(join(near.dir, 'laptop-'));
     mkdirSync(join(home, '.ssh'));
-    [env, shown, transport] = [{ HOME: home, PATH: process.env['PATH'] }, [], 'auto'];
+    env = { HOME: home, PATH: process.env['PATH'] };
+    shown = [];
+    transport = 'auto';
   });
 
   describe.each(['OpenSSH', 'no ssh installed'])('with %s', (client) => {
@@ -218,7 +220,8 @@ describe.skipIf(sshdProblem() !== null)('logging in to a real sshd', { timeout: 
   });
 
   it('logs in with a certificate from a file or the agent', async () => {
-    const [signer, key] = [keygen('signer'), keygen('signed')];
+    const signer = keygen('signer');
+    const key = keygen('signed');
     execFileSync('ssh-keygen', ['-q', '-s', signer, '-I', 'test', '-n', 'admin', `${key}.pub`]);
     appendFileSync(join(near.dir, 'authorized_keys'), `cert-authority ${publicKey(signer)}`);
     configure('');

@@ -48,7 +48,8 @@ function codeOf(act: () => unknown): string {
 
 describe('keys in escrow', () => {
   it('are found by the present name of their node, also when names have been swapped', () => {
-    const [first, second] = [documentOf(identityOf('attic'), 'attic'), documentOf(identityOf('shed'), 'shed')];
+    const first = documentOf(identityOf('attic'), 'attic');
+    const second = documentOf(identityOf('shed'), 'shed');
     for (const document of [first, second]) store.keep(store.judge(document).document, document.name, 1_000);
     const present = new Map([[first.aid, 'cellar'], [second.aid, 'attic'], ['rn1other', 'shed']]); // oxfmt-ignore
     const renamed = new EscrowStore(store.folder, present);

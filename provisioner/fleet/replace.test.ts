@@ -12,7 +12,8 @@ async function run({
 }) {
   const own = { name, fingerprint: 'BBBB', aid: 'new', liveness: 'up' };
   const nodes = [{ name: 'attic', fingerprint: 'AAAA', aid: 'old', liveness }, ...(dryRun ? [] : [own])];
-  const [closed, notes] = [[], []];
+  const closed = [];
+  const notes = [];
   const sponsor = {
     nodes: () => Promise.resolve(nodes),
     sees: () => Promise.resolve({ ...own, name: 'attic' }),

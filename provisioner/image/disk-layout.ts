@@ -148,7 +148,8 @@ async function settleTimes(partition: string, root: string, date: string): Promi
 /** Writes GRUB's BIOS boot sector and core image, which are built for exactly these offsets. Board images have none. */
 async function startFromBios(disk: string, folder: string): Promise<void> {
   if (!existsSync(folder)) return;
-  const [boot, core] = [await readFile(join(folder, 'boot.img')), await readFile(join(folder, 'core.img'))];
+  const boot = await readFile(join(folder, 'boot.img'));
+  const core = await readFile(join(folder, 'core.img'));
   assert(
     core.length < FAT_AT_MEBIBYTES * MEBIBYTE - SECTOR,
     'the start program for a BIOS ends before the first partition',

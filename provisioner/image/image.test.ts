@@ -33,7 +33,8 @@ const inFat = async (disk: string, path: string): Promise<string> =>
 
 /** A system of three files stands in for Debian: everything behind it is the real thing. */
 async function smallDisk(name: string, fat: Readonly<Record<string, string>>): Promise<string> {
-  const [root, boot] = [at(`${name}-root`), at(`${name}-fat`)];
+  const root = at(`${name}-root`);
+  const boot = at(`${name}-fat`);
   for (const path of [join(root, 'etc/systemd/system'), join(root, 'boot/firmware'), boot])
     mkdirSync(path, { recursive: true });
   writeFileSync(join(root, 'etc/os-release'), 'ID=debian\n');

@@ -30,10 +30,8 @@ export async function partitionsOf(disk: string): Promise<Partitions> {
         ? [0, 1, 2, 3].map((index) => sector.subarray(446 + index * 16, 462 + index * 16))
         : [];
     const end = Math.max(0, ...entries.map((entry) => (entry.readUInt32LE(8) + entry.readUInt32LE(12)) * SECTOR));
-    const [fat, root] = [
-      entries.find((entry) => FAT_TYPES.has(entry[4] ?? 0)),
-      entries.find((entry) => entry[4] === LINUX_TYPE),
-    ];
+    const fat = entries.find((entry) => FAT_TYPES.has(entry[4] ?? 0));
+    const root = entries.find((entry) => entry[4] === LINUX_TYPE);
     if (fat === undefined || root === undefined)
       throw new Fault('RN-PROV-073', `${basename(disk)} is not a card image: it has no boot partition`);
     if (end > size)

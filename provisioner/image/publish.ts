@@ -35,8 +35,10 @@ export async function publish(recipe: Recipe, disk: string, packages: string): P
   };
   await useTool(['bmaptool', 'create', '--output', beside.map, disk]);
   await useTool([...XZ, disk], { timeoutMs: PACK_MS_MAX });
-  const [diskSha256, sha256] = [await sha256Of(disk), await sha256Of(image)];
-  const [{ size: diskBytes }, { size: bytes }] = [await stat(disk), await stat(image)];
+  const diskSha256 = await sha256Of(disk);
+  const sha256 = await sha256Of(image);
+  const { size: diskBytes } = await stat(disk);
+  const { size: bytes } = await stat(image);
   await writeFile(beside.sum, `${sha256}  ${basename(image)}\n`);
   await copyFile(packages, beside.packages);
   const published = { image, bytes, sha256, diskBytes, diskSha256, beside: Object.values(beside) };

@@ -80,7 +80,9 @@ describe.skipIf(missing.length > 0)(
     });
 
     it('of a PC has words for a Raspberry Pi, is still known as that of a PC, and is the same when it is made again', async () => {
-      const [pc, again, pi] = [await tiny('mini-pc'), await tiny('mini-pc'), await tiny('raspberry-pi')];
+      const pc = await tiny('mini-pc');
+      const again = await tiny('mini-pc');
+      const pi = await tiny('raspberry-pi');
       for (const image of [pc, again]) {
         await addCheck(image);
         await addWarning(image, pi);

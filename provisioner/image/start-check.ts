@@ -44,7 +44,8 @@ async function addStart(
 ): Promise<void> {
   const work = await mkdtemp(join(dirname(image.disk), '.start-'));
   try {
-    const [system, fat] = [join(work, 'system'), join(work, 'fat')];
+    const system = join(work, 'system');
+    const fat = join(work, 'fat');
     for (const folder of [system, fat]) await mkdir(folder);
     const { fatAt, rootAt } = await partitionsOf(disk);
     await copyOut(rootOf(disk, rootAt), system);

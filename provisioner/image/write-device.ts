@@ -90,7 +90,8 @@ async function compare(
   const target = await open(device);
   try {
     for (let at = 0; at < size; at += PIECE_BYTES) {
-      const [wanted, found] = [await pieceOf(source, at, size), await pieceOf(target, at, size)];
+      const wanted = await pieceOf(source, at, size);
+      const found = await pieceOf(target, at, size);
       if (!wanted.equals(found))
         throw new Fault(
           'RN-PROV-076',

@@ -58,7 +58,9 @@ export async function speakFromBios(disk: string): Promise<void> {
 
 /** The program for UEFI: one block of headers, one with code and text. */
 export function uefiProgram(): Uint8Array {
-  const [block, page, headers] = [512, 4096, 64];
+  const block = 512;
+  const page = 4096;
+  const headers = 64;
   const code = Buffer.concat([UEFI_CODE, Buffer.from(`${TEXT}\0`, 'utf16le')]);
   assert(code.length <= block, 'code and text for UEFI are one block');
   const program = Buffer.alloc(2 * block);

@@ -73,7 +73,8 @@ export function parseFacts(
   };
   const under = (prefix: string): readonly (readonly [string, string])[] =>
     [...values].filter(([key]) => key.startsWith(prefix)).map(([key, value]) => [key.slice(prefix.length), value]);
-  const [machine, clock] = [text('machine'), number('clock')];
+  const machine = text('machine');
+  const clock = number('clock');
   const programs = disk(number('disk.programs.free.kib'), text('disk.programs.writable'));
   const state = disk(number('disk.state.free.kib'), text('disk.state.writable'));
   if (machine === null || clock === null || programs === null || state === null)

@@ -41,7 +41,8 @@ export class OpenSshConfig {
     if (result.exitCode === 127) return null;
     const settings = parseSettings(result.stdout);
     const one = (keyword: string): string | undefined => settings.get(keyword)?.[0];
-    const [address, user] = [one('hostname'), one('user')];
+    const address = one('hostname');
+    const user = one('user');
     if (result.exitCode !== 0 || address === undefined || user === undefined)
       throw new Fault(
         'RN-PROV-034',
@@ -88,7 +89,8 @@ export class OpenSshConfig {
 
   #arguments(target: HostTarget): string[] {
     const { home, override } = this.#client;
-    const [user, port] = [target.user ?? override.user, target.port ?? override.port];
+    const user = target.user ?? override.user;
+    const port = target.port ?? override.port;
     const config = join(home, '.ssh', 'config');
     return [
       ...(home !== accountHome() && existsSync(config) ? ['-F', config] : []),

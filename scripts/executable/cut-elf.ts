@@ -19,10 +19,8 @@ export function cutElf(elf: Buffer, from: number, to: number): Buffer {
   const old = entriesOf(elf, { at: number(elf, 32), bytes: ENTRY_BYTES, count: elf.readUInt16LE(56) });
   const tableAt = Math.ceil(from / 8) * 8;
   const tableBytes = (old.length + 1) * ENTRY_BYTES;
-  const [begin, end] = [
-    Math.ceil((tableAt + tableBytes) / PAGE_BYTES) * PAGE_BYTES,
-    Math.floor(to / PAGE_BYTES) * PAGE_BYTES,
-  ];
+  const begin = Math.ceil((tableAt + tableBytes) / PAGE_BYTES) * PAGE_BYTES;
+  const end = Math.floor(to / PAGE_BYTES) * PAGE_BYTES;
   const gap = end - begin;
   if (gap <= 0) return elf;
 
@@ -56,8 +54,11 @@ export function cutElf(elf: Buffer, from: number, to: number): Buffer {
 
 /** What lies before the cut, and what lies behind it, each at its old address. */
 function split(entry: Buffer, begin: number, end: number): readonly Buffer[] {
-  const [before, behind] = [Buffer.from(entry), Buffer.from(entry)];
-  const [at, address, bytes] = [number(entry, 8), number(entry, 16), number(entry, 32)];
+  const before = Buffer.from(entry);
+  const behind = Buffer.from(entry);
+  const at = number(entry, 8);
+  const address = number(entry, 16);
+  const bytes = number(entry, 32);
   if (bytes !== number(entry, 40)) throw new Error('a segment with zeros at its end cannot be split');
   for (const field of [32, 40]) {
     write(before, field, begin - at);
@@ -88,7 +89,8 @@ function moveSections(
   const bytes = elf.readUInt16LE(58);
   const sections = entriesOf(elf, { at, bytes, count: elf.readUInt16LE(60) });
   for (const section of sections) {
-    const [start, length] = [number(section, 24), number(section, 32)];
+    const start = number(section, 24);
+    const length = number(section, 32);
     const isCut = start < cut.begin && start + length > cut.end && section.readUInt32LE(4) !== SECTION_WITHOUT_BYTES;
     if (isCut) write(section, 32, cut.begin - start);
     else write(section, 24, cut.moved(start));

@@ -25,7 +25,9 @@ export function replaceBlob(template: Buffer, blob: Buffer): readonly Buffer[] {
 
   for (let index = 0; index < template.readUInt16LE(56); index++) {
     const segment = read(32) + index * SEGMENT_BYTES;
-    const [type, start, bytes] = [template.readUInt32LE(segment), read(segment + 8), read(segment + 32)];
+    const type = template.readUInt32LE(segment);
+    const start = read(segment + 8);
+    const bytes = read(segment + 32);
     if (start + bytes <= at) continue;
     const endsWithNote = type === TYPE_NOTE && start + bytes === end;
     if (start > at || !(endsWithNote || type === TYPE_LOAD))

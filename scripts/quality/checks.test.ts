@@ -16,8 +16,31 @@ const probes = ['core', 'mesh'].flatMap((top) => {
 });
 const PROBE = "import { statSync } from 'node:fs';\n\nexport const probe = [statSync, Date.now(), setTimeout];\n";
 
+const PLUGIN = 'scripts/quality/lint-rules.ts';
+/** For each rule of the plugin, statements that it must report and statements that it must accept. */
+const statements = {
+  'no-array-literal-destructuring': {
+    reported: ['const [a, b] = [x, y];', 'let [a, b] = [x, y] as const;', '[x, y] = [y, x];'],
+    accepted: [
+      'const [a, b] = pair;',
+      'const [first] = [...set];',
+      'const pair = [x, y];',
+      'for (const [a, b] of [x, y]) f(a, b);',
+    ],
+  },
+};
+const samples = Object.entries(statements).flatMap(([rule, { reported, accepted }]) =>
+  [...reported, ...accepted].map((text, index) => ({
+    rule,
+    text,
+    path: `test/${rule}-${index}.test.ts`,
+    isReported: reported.includes(text),
+  })),
+);
+
 const broken: Readonly<Record<string, string>> = {
   ...Object.fromEntries(probes.map((path) => [path, PROBE])),
+  ...Object.fromEntries(samples.map(({ path, text }) => [path, `${text}\n`])),
   'mesh/trust/clock.ts': 'export const now = (): number => Date.now();\n',
   'mesh/trust/timer.ts': 'export const later = (): unknown => setTimeout(() => undefined, 1);\n',
   'mesh/trust/disk.ts': "import { readFileSync } from 'node:fs';\n\nexport const read = readFileSync;\n",
@@ -35,6 +58,7 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'robonet-checks-'));
   for (const name of ['.oxlintrc.json', 'package.json', 'tsconfig.json', 'tsconfig.pure.json'])
     cpSync(join(root, name), join(folder, name));
+  cpSync(join(root, PLUGIN), join(folder, PLUGIN));
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   for (const [path, text] of Object.entries(broken)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -73,6 +97,10 @@ describe('the linter', () => {
     ['a default export', 'agent/any.ts', 'no-default-export'],
   ])('reports %s', (_, path, message) => {
     expect(reported(path)).toContain(message);
+  });
+
+  test.each(samples)('$rule on $text: $isReported', ({ rule, path, isReported }) => {
+    expect(reported(path).includes(`robonet(${rule})`)).toBe(isReported);
   });
 
   test.each(['no-restricted-properties', 'no-restricted-globals', 'no-restricted-imports'])(

@@ -32,7 +32,8 @@ export function checkFolderCycles(tree: SourceTree): Finding {
 }
 
 function siblingOf(path: string, other: string): string {
-  const [parts, others] = [dirname(path).split('/'), dirname(other).split('/')];
+  const parts = dirname(path).split('/');
+  const others = dirname(other).split('/');
   const fork = parts.findIndex((part, index) => part !== others[index]);
   return fork === -1 ? `${dirname(path)}/*` : parts.slice(0, fork + 1).join('/');
 }

@@ -70,7 +70,8 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
 
     test('a sealed record opens with its key, nonce and associated data, and with nothing else', () => {
       const key = crypto.aeadKey(filled(7));
-      const [nonce, aad] = [filled(1, 12), filled(2, 20)];
+      const nonce = filled(1, 12);
+      const aad = filled(2, 20);
       const sealed = crypto.seal(key, nonce, aad, message);
       expect(sealed).toHaveLength(message.length + 16);
       expect(hex(crypto.open(key, nonce, aad, sealed) ?? filled(0))).toBe(hex(message));
@@ -95,7 +96,8 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
     });
 
     test('a signature verifies under its own key and over its own message only', () => {
-      const [ada, bob] = [crypto.signKey(filled(1)), crypto.signKey(filled(2))];
+      const ada = crypto.signKey(filled(1));
+      const bob = crypto.signKey(filled(2));
       const signature = crypto.sign(ada, message);
       expect(signature).toHaveLength(64);
       expect(crypto.verify(ada.publicKey, signature, message)).toBe(true);
@@ -116,7 +118,9 @@ export function cryptoConformance(name: string, make: () => CryptoPort): void {
     });
 
     test('two ends of an exchange agree, a third one does not', () => {
-      const [ada, bob, eve] = [crypto.dhKey(filled(1)), crypto.dhKey(filled(2)), crypto.dhKey(filled(3))];
+      const ada = crypto.dhKey(filled(1));
+      const bob = crypto.dhKey(filled(2));
+      const eve = crypto.dhKey(filled(3));
       const shared = hex(crypto.dh(ada, bob.publicKey) ?? filled(0));
       expect(hex(crypto.dh(bob, ada.publicKey) ?? filled(0))).toBe(shared);
       expect(hex(crypto.dh(eve, ada.publicKey) ?? filled(0))).not.toBe(shared);

@@ -86,7 +86,8 @@ describe.each([
       // The root file system has just taken the whole card; nothing of the first start is finished.
       await machine.shows(/resized filesystem to/, STARTED_WITHIN_MS);
       await machine.powerCut();
-      const [cut, startedAt] = [machine.console.length, performance.now()];
+      const cut = machine.console.length;
+      const startedAt = performance.now();
       machine.powerOn();
       await machine.shows(FOREIGN_ANSWERED, STARTED_WITHIN_MS, cut);
       await lan.host('laptop').replug();

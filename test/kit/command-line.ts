@@ -17,7 +17,8 @@ export async function runRobonet(
   signal = new AbortController().signal,
   env = {},
 ): Promise<Printed> {
-  const [out, err]: [Buffer[], Buffer[]] = [[], []]; // joined as bytes: a character may come in two pieces
+  const out: Buffer[] = [];
+  const err: Buffer[] = []; // joined as bytes: a character may come in two pieces
   const argv = ['--socket', path, ...words];
   const code = await runProgram(robonetProgram, {
     argv,

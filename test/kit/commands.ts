@@ -1,10 +1,8 @@
 /** A high-risk command as an agent would show it. */
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 
-const [attic, cellar] = [
-  { aid: 'rn1aaaa', name: 'attic' },
-  { aid: 'rn1bbbb', name: 'cellar' },
-];
+const attic = { aid: 'rn1aaaa', name: 'attic' };
+const cellar = { aid: 'rn1bbbb', name: 'cellar' };
 
 /** A drill on two nodes, asked at `attic`, with one of two approvals. */
 export function commandOf(more: Partial<CommandView> = {}): CommandView {

@@ -132,7 +132,9 @@ class Counter {
   }
 
   reset(): void {
-    [this.#bytes, this.#blocks, this.#confirmations] = [new Map(), 0, 0];
+    this.#bytes = new Map();
+    this.#blocks = 0;
+    this.#confirmations = 0;
   }
 
   perHour(span: Millis): IdleWrites {

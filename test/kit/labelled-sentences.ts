@@ -35,7 +35,9 @@ export function isInScope({ readings }: Labelled): boolean {
 
 /** A plan in the format of the labels. Tests for the presence of a row are left out, and >= counts as >. */
 function fieldsOf(graph: Graph): Readonly<Record<string, string>> {
-  const [schedule, wait, rank] = [stepOf(graph, 'schedule'), stepOf(graph, 'wait'), stepOf(graph, 'rank')];
+  const schedule = stepOf(graph, 'schedule');
+  const wait = stepOf(graph, 'wait');
+  const rank = stepOf(graph, 'rank');
   const conditions = [...stagesOf(graph).flatMap(conditionsOf), ...(stepOf(graph, 'tell')?.conditions ?? [])].filter(
     ({ is }) => is !== 'exists',
   );

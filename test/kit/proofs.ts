@@ -101,9 +101,12 @@ export function rotated(identity: Identity, staticName = 'static 2', staticKey?:
 
 /** All cases. */
 export function proofCases(): readonly ProofCase[] {
-  const [ada, bob, cleo] = [identityOf('ada'), identityOf('bob'), identityOf('cleo')];
+  const ada = identityOf('ada');
+  const bob = identityOf('bob');
+  const cleo = identityOf('cleo');
   const late = rotated(ada);
-  const [one, two] = [checkpointAt(ada, bob, 17, 'one'), checkpointAt(ada, bob, 17, 'two')];
+  const one = checkpointAt(ada, bob, 17, 'one');
+  const two = checkpointAt(ada, bob, 17, 'two');
   const proofOf = (
     kind: ProofKind,
     a: SignedObject,

@@ -46,13 +46,13 @@ export function meaningOf(sentence: string, lexicon = corpusLexicon): string {
 }
 
 function shortOf(graph: Graph): string {
-  const [query, filter, rank, tell] = [
-    stepOf(graph, 'query'),
-    stepOf(graph, 'filter'),
-    stepOf(graph, 'rank'),
-    stepOf(graph, 'tell'),
-  ];
-  const [schedule, wait, as] = [stepOf(graph, 'schedule'), stepOf(graph, 'wait'), stepOf(graph, 'synthesize')?.as];
+  const query = stepOf(graph, 'query');
+  const filter = stepOf(graph, 'filter');
+  const rank = stepOf(graph, 'rank');
+  const tell = stepOf(graph, 'tell');
+  const schedule = stepOf(graph, 'schedule');
+  const wait = stepOf(graph, 'wait');
+  const as = stepOf(graph, 'synthesize')?.as;
   const own = [query === undefined ? '' : shortSelector(query), query?.anyOf?.map(shortSelector).join(' or ') ?? '']
     .join(' ')
     .trim();

@@ -54,7 +54,8 @@ export function tinyModel(sentence: string): Buffer {
     ['tokenizer.ggml.token_type', list(TYPE.int32, kinds.map(u32))] as const,
   ];
   // The one layer is all zeros, so each token alone selects the next one.
-  const [embedding, output] = [new Float32Array(WIDTH * tokens.length), new Float32Array(WIDTH * tokens.length)];
+  const embedding = new Float32Array(WIDTH * tokens.length);
+  const output = new Float32Array(WIDTH * tokens.length);
   for (const token of tokens.keys()) embedding[token * WIDTH + Math.max(0, token - firstWord + 1)] = 1;
   for (let position = 0; position <= words.length; position += 1)
     output[(position < words.length ? firstWord + position : END_OF_TEXT) * WIDTH + position] = 5;

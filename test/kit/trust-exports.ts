@@ -26,12 +26,12 @@ export function altered(signer: Identity, object: SignedObject, change: Partial<
 
 /** What both have signed, as Ada would export it. */
 export function exportStory(): Pick<TrustExportSource, 'observer' | 'peer' | 'proofs'> {
-  const [adaBoot, oldBoot, newBoot] = [bootOf(ada, 5), bootOf(youngBob, 2), bootOf(bob, 3)];
-  const [adaSends, oldBobSends, bobSends] = [
-    chainOf(ada, bob, 5, adaBoot.nonce),
-    chainOf(youngBob, ada, 2, oldBoot.nonce),
-    chainOf(bob, ada, 3, newBoot.nonce),
-  ];
+  const adaBoot = bootOf(ada, 5);
+  const oldBoot = bootOf(youngBob, 2);
+  const newBoot = bootOf(bob, 3);
+  const adaSends = chainOf(ada, bob, 5, adaBoot.nonce);
+  const oldBobSends = chainOf(youngBob, ada, 2, oldBoot.nonce);
+  const bobSends = chainOf(bob, ada, 3, newBoot.nonce);
   const ofAda = {
     from: ada.established.aid,
     to: bob.established.aid,

@@ -86,7 +86,8 @@ test('the role is not taken with options that cannot work, and nothing is left o
 });
 
 test('a new machine becomes a member once, of two appliances; one that refuses is not asked again, one that was taken out stays out', async () => {
-  const [laptop, shelf] = [lan.host('laptop'), lan.host('shelf')];
+  const laptop = lan.host('laptop');
+  const shelf = lan.host('shelf');
   const appliances = [await watch(laptop), await watchAsService(shelf, '--via', asAdmin(laptop))];
   const evidence = async (): Promise<string> =>
     `${appliances.map((each) => `${each.stdout()}${each.stderr()}`).join('\n--\n')}\n${await lan.evidence()}`;
@@ -139,7 +140,8 @@ test('a new machine becomes a member once, of two appliances; one that refuses i
   expect(await shelf.check(['find', '/etc', '-name', 'robonet-colonize*'])).toBe('');
 
   expect((await provision(laptop, ['--undo', asAdmin(attic!), '--yes'])).result.code).toBe(0);
-  const [before, again] = [await logins(attic!), await watch(laptop)];
+  const before = await logins(attic!);
+  const again = await watch(laptop);
   await waitFor(
     'the appliance has looked again',
     { withinMs: 60_000, evidence: async () => again.stdout() + again.stderr() },

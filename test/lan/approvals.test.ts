@@ -95,7 +95,8 @@ async function expectDrillOnRecord(host: Host): Promise<void> {
 
 describe('a command that takes approval', () => {
   test('TASK-08 is seen by its approvers, and runs in rolling order once enough have approved', async () => {
-    const [one, two] = [lan.host('one'), lan.host('two')];
+    const one = lan.host('one');
+    const two = lan.host('two');
     const { command, ended } = await ask(one, two, ['drill', ...VOTERS, '--reason', 'first try']);
     expect(command).toMatchObject({
       by: { name: 'one' },

@@ -139,7 +139,8 @@ test("bad input: another mesh's agent is left alone", async () => {
 });
 
 test('bad input: one bad host does not stop the others, and each has its own line', async () => {
-  const [laptop, good] = [lan.host('laptop'), await lan.lab.addHost({ name: 'good' })];
+  const laptop = lan.host('laptop');
+  const good = await lan.lab.addHost({ name: 'good' });
   const run = await provision(laptop, [
     asAdmin(lan.host('old-cpu')),
     asAdmin(good),
@@ -184,7 +185,9 @@ test('bad input: unknown verbs and options are answered with the nearest, exit 6
 });
 
 test('bad input: an expired, a used, a foreign, a revoked and a garbled token each get their own error, and nothing is joined', async () => {
-  const [laptop, foreign, fresh] = [lan.host('laptop'), lan.host('foreign'), lan.host('fresh')];
+  const laptop = lan.host('laptop');
+  const foreign = lan.host('foreign');
+  const fresh = lan.host('fresh');
   const join = (token: string) =>
     robonetRefused(fresh, ['join', '--token-file', '-', '--peer', `${laptop.address}:${PORT}`, '--wait', '15'], {
       stdin: `${token}\n`,
@@ -227,7 +230,8 @@ test('bad input: an expired, a used, a foreign, a revoked and a garbled token ea
 });
 
 test('bad input: joining twice, taking away the last vote, and an old disk of a forgotten node are refused, and nothing is changed', async () => {
-  const [laptop, user] = [lan.host('laptop'), lan.host('first-user')];
+  const laptop = lan.host('laptop');
+  const user = lan.host('first-user');
   const members = async (): Promise<readonly string[]> => (await nodesOf(laptop)).map(({ aid }) => aid).toSorted();
   const before = await members();
   const again = await robonetRefused(user, ['join', '--token-file', '-'], { stdin: `${await invite(laptop)}\n` });

@@ -13,7 +13,14 @@ import { waitFor } from '#test/lan/lab/wait-for.ts';
 import { useLan } from '#test/lan/stage/lan.ts';
 import { agentPid, expectHealthy, found, waitForMembers } from '#test/lan/stage/mesh.ts';
 import { laptopPrograms } from '#test/lan/stage/programs.ts';
-import { type ProvisionRun, asPi, changesSince, passwordFile, readRun, waitForNoTrace } from '#test/lan/stage/provisioning.ts';
+import {
+  type ProvisionRun,
+  asPi,
+  changesSince,
+  passwordFile,
+  readRun,
+  waitForNoTrace,
+} from '#test/lan/stage/provisioning.ts';
 import { bytesArriving } from '#test/lan/stage/transfer.ts';
 
 const JOINED_WITHIN_MS = 120_000;
@@ -57,7 +64,8 @@ async function argv(): Promise<readonly string[]> {
 }
 
 test('PHYS-04 seven of ten join although one has another password, one is dropped mid-copy and one has an old CPU', async () => {
-  const [laptop, dropped] = [lan.host('laptop'), lan.host('dropped')];
+  const laptop = lan.host('laptop');
+  const dropped = lan.host('dropped');
   await dropped.limitRate('40mbit');
   const startedAt = performance.now();
   const running = await laptop.start(await argv(), { timeoutMs: 240_000 });

@@ -127,7 +127,8 @@ test('a member cannot fill the events of others with reports', async () => {
 });
 
 test('the mesh speaks for a silent card, until its board says without an agent that it is damaged: on its screen, by its light, on the LAN', async () => {
-  const [laptop, board] = [lan.host('laptop'), lan.host('server')];
+  const laptop = lan.host('laptop');
+  const board = lan.host('server');
   for (const host of [board, laptop]) await host.check(['robonet', 'agent', 'stop']);
   // Ten minutes pass in six seconds.
   await laptop.writeFile('/etc/robonet/config.yaml', 'clock_rate: 100\n');

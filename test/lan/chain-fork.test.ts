@@ -43,7 +43,8 @@ async function piSeenBy(observer: string): Promise<NodeView | undefined> {
 
 /** The pi is switched off, and its disk is in the second machine as well. */
 async function copyOffline(): Promise<void> {
-  const [pi, second] = [lan.host('pi'), lan.host('second')];
+  const pi = lan.host('pi');
+  const second = lan.host('second');
   await pi.powerCut();
   await second.powerCut();
   for (const folder of [FACTS, '/etc/robonet', '/var/lib/robonet']) await second.copyFolderFrom(pi, folder);
@@ -69,16 +70,15 @@ async function expectTwoMachines(observer: string, withinMs: number): Promise<Co
 }
 
 test('SECU-04 two signed continuations of one identity are never made into one, and are told as a clone', async () => {
-  const [laptop, pi, bystander, second] = [
-    lan.host('laptop'),
-    lan.host('pi'),
-    lan.host('bystander'),
-    lan.host('second'),
-  ];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
+  const bystander = lan.host('bystander');
+  const second = lan.host('second');
   await copyOffline();
   const split = [];
   for (const one of [laptop, pi]) for (const other of [bystander, second]) split.push(await lan.lab.cut(one, other));
-  const [original, copy] = [await boot(pi), await boot(second)];
+  const original = await boot(pi);
+  const copy = await boot(second);
   // The same number, as each counted on from the same disk; another beginning under it.
   expect(copy).toBe(original);
   for (const observer of ['laptop', 'bystander'])
@@ -130,7 +130,9 @@ test('SECU-04 two signed continuations of one identity are never made into one, 
 
 /** The owner's word: the second machine is the copy. Afterwards there is one pi, everywhere, and the copy is somebody new. */
 async function settleOnTheOriginal(): Promise<void> {
-  const [laptop, pi, second] = [lan.host('laptop'), lan.host('pi'), lan.host('second')];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
+  const second = lan.host('second');
   await withApproval(laptop, ['identity', 'settle', identity, '--copy', second.address], [lan.host('bystander')]);
   for (const observer of ['laptop', 'bystander'])
     await waitFor(`${observer} has the original`, { withinMs: 60_000, evidence: lan.evidence }, async () => {
@@ -160,7 +162,8 @@ test('SECU-04 the owner says which is the copy: everybody goes on with the origi
 });
 
 test('PHYS-07 a copy that is booted before its original is found when the original comes, and settled alike', async () => {
-  const [pi, second] = [lan.host('pi'), lan.host('second')];
+  const pi = lan.host('pi');
+  const second = lan.host('second');
   await copyOffline();
   await boot(second);
   for (const observer of ['laptop', 'bystander'])

@@ -107,7 +107,9 @@ test('PHYS-03 choosing: arrow, space and enter make exactly the marked one of tw
 });
 
 test('PHYS-03 choosing: --via a member that cannot invite is refused with the reason, and the host is unchanged', async () => {
-  const [visitor, member, blank] = [lan.host('visitor'), lan.host(picked.chosen), lan.host(picked.passedOver)];
+  const visitor = lan.host('visitor');
+  const member = lan.host(picked.chosen);
+  const blank = lan.host(picked.passedOver);
   await robonetOk(lan.host('laptop'), ['policy', 'admission', 'closed']);
   await visitor.powerOn();
   const snapshot = await blank.snapshot();
@@ -121,7 +123,9 @@ test('PHYS-03 choosing: --via a member that cannot invite is refused with the re
 });
 
 test('PHYS-03 choosing: a machine that runs no agent colonizes through the newly provisioned member named with --via', async () => {
-  const [visitor, member, blank] = [lan.host('visitor'), lan.host(picked.chosen), lan.host(picked.passedOver)];
+  const visitor = lan.host('visitor');
+  const member = lan.host(picked.chosen);
+  const blank = lan.host(picked.passedOver);
   const without = await provision(visitor, [asAdmin(blank), '--accept-new', '--yes']);
   expect(without.result.code, without.result.stderr).toBe(69);
   expect(without.result.stdout).toContain('RN-PROV-022');
@@ -137,7 +141,9 @@ test('PHYS-03 choosing: a machine that runs no agent colonizes through the newly
 });
 
 test('PHYS-03 choosing: an alias of ~/.ssh/config with ProxyJump through a member reaches a blank host', async () => {
-  const [laptop, door, inner] = [lan.host('laptop'), lan.host(picked.chosen), lan.host('inner')];
+  const laptop = lan.host('laptop');
+  const door = lan.host(picked.chosen);
+  const inner = lan.host('inner');
   await inner.powerOn();
   await laptop.writeFile(
     '/root/.ssh/config',

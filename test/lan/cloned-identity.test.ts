@@ -37,7 +37,8 @@ async function piSeenBy(observer: string, aid: string): Promise<NodeView | undef
 let identity = '';
 
 test('PHYS-07 within 10 s everyone sees one identity on two machines, with both MACs and boot ids', async () => {
-  const [pi, second] = [lan.host('pi'), lan.host('second')];
+  const pi = lan.host('pi');
+  const second = lan.host('second');
   identity = (await statusOf(pi)).self.aid;
   for (const folder of [FACTS, '/etc/robonet', '/var/lib/robonet']) await second.copyFolderFrom(pi, folder);
   await second.check(['robonet', 'agent', 'install']);
@@ -95,7 +96,9 @@ test('PHYS-07 the newcomer gets nothing, the original goes on', async () => {
 });
 
 test('PHYS-07 after the owner picked the copy both run, with different identities', async () => {
-  const [laptop, pi, second] = [lan.host('laptop'), lan.host('pi'), lan.host('second')];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
+  const second = lan.host('second');
   await withApproval(laptop, ['identity', 'settle', identity, '--copy', second.address], [lan.host('bystander')]);
   const waiting = await waitFor(
     'the copy asks to be let in as somebody new',

@@ -42,7 +42,8 @@ const lan = useLan(
     );
     const images = [{ tag: '1' }, { tag: '2' }, { tag: 'other', architecture: 's390x' }];
     for (const { tag, architecture } of images) {
-      const [name, remote] = [`localhost/tiny:${tag}`, `127.0.0.1:5000/tiny:${tag}`];
+      const name = `localhost/tiny:${tag}`;
+      const remote = `127.0.0.1:5000/tiny:${tag}`;
       await sh(
         `podman load -q; podman push -q --tls-verify=false ${name} ${remote}; podman rmi ${name}`,
         'b',

@@ -150,7 +150,9 @@ test('MESH-10, F-4, F-12 the gateway stands still and is deposed: the next one i
   const begun = async (): Promise<number> =>
     (await Promise.all(valley.map((host) => eventsOf(host, 500)))).flat().filter(({ code }) => code === 'TASK_STARTED')
       .length;
-  const [before, begunBefore, pid] = [await federationOf(hilltop!), await begun(), await agentPid(gateway)];
+  const before = await federationOf(hilltop!);
+  const begunBefore = await begun();
+  const pid = await agentPid(gateway);
   process.kill(pid!, 'SIGSTOP');
   // The letter goes to the one that stands still, which finds it when it wakes up.
   const tookMs = await answered(await ask(), BORDER_LIMITS.silentMsMax - BORDER_LIMITS.pingMs).finally(() =>
@@ -169,7 +171,8 @@ test('MESH-10, F-4, F-12 the gateway stands still and is deposed: the next one i
   );
   await answered(await ask(), 60_000);
   expect(await begun()).toBe(begunBefore + 2);
-  const [{ sites }, events] = [await federationOf(hilltop!), await eventsOf(hilltop!)];
+  const { sites } = await federationOf(hilltop!);
+  const events = await eventsOf(hilltop!);
   expect(sites.map(({ aid }) => aid)).toEqual(before.sites.map(({ aid }) => aid));
   expect(events.filter(({ code }) => code === 'SITE_BROKE' || code === 'SITE_DIFFERS')).toEqual([]);
   for (const name of VALLEY) expect(JSON.stringify([sites, events])).not.toContain(name);

@@ -193,7 +193,8 @@ test('PHYS-01 a board with a typo in its seed says so everywhere, joins nothing,
 });
 
 test('PHYS-01 a board with a full card, and one that gets no address from the network, say so on their screens and on the LAN', async () => {
-  const [first, second] = [await invite(lan.host('laptop')), await invite(lan.host('laptop'))];
+  const first = await invite(lan.host('laptop'));
+  const second = await invite(lan.host('laptop'));
   const [full, alone] = await Promise.all([
     plugIn('full', seedText({ name: 'full-pi', invitation: first, ssh_key }), {
       ext4: { path: '/var/lib/robonet', bytes: 8 * 1024 * 1024 },
@@ -242,7 +243,8 @@ test('PHYS-07 a card copied before its first start makes a second machine, not a
 });
 
 test('PHYS-01 a foreign mesh answers first, at the address in the invitation: the board says so, and finds its own by multicast', async () => {
-  const [own, foreign] = [lan.host('neighbour'), lan.host('laptop')];
+  const own = lan.host('neighbour');
+  const foreign = lan.host('laptop');
   const seed = seedText({ name: 'late-pi', invitation: await invite(own), ssh_key });
   await giveAddressAway(own, foreign, '10.77.0.241');
   const board = await plugIn('late', seed);

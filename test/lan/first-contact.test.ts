@@ -41,7 +41,8 @@ async function waitForRequest(from: string): Promise<AdmissionRequest> {
 }
 
 test('SECU-01 two unknown nodes meet, and both ends show the same phrase', async () => {
-  const [kitchen, attic] = [lan.host('kitchen'), lan.host('attic')];
+  const kitchen = lan.host('kitchen');
+  const attic = lan.host('attic');
   const member = await fingerprintOf(kitchen);
   expect(member).toMatch(PHRASE);
   await robonetOk(attic, ['join', '--request', '--expect', member]);
@@ -67,7 +68,8 @@ test('SECU-01 an approval with a phrase that nobody shows is refused and recorde
 });
 
 test('SECU-01 after the phrase was compared they are peers with trust 0', async () => {
-  const [kitchen, attic] = [lan.host('kitchen'), lan.host('attic')];
+  const kitchen = lan.host('kitchen');
+  const attic = lan.host('attic');
   const startedAt = performance.now();
   await robonetOk(kitchen, ['approve', await fingerprintOf(attic)]);
   await waitForMembers(attic, ['kitchen', 'attic'], lan.evidence);
@@ -99,7 +101,8 @@ test('SECU-01 at trust 0 nothing that requires trust is permitted, and trust exp
 });
 
 test('SECU-01 what passes between them is encrypted', async () => {
-  const [kitchen, attic] = [lan.host('kitchen'), lan.host('attic')];
+  const kitchen = lan.host('kitchen');
+  const attic = lan.host('attic');
   const capture = await Capture.start(kitchen, 'tcp port 7411');
   // A fresh link, so that the capture holds a whole handshake and then gossip with both names and machine facts.
   await attic.powerCut();
@@ -138,7 +141,9 @@ test('SECU-01 a joiner that expects another phrase ends the handshake and record
 });
 
 test('SECU-01 a request the person denies ends, is recorded at both ends, and leaves the others healthy', async () => {
-  const [kitchen, shed, attic] = [lan.host('kitchen'), lan.host('shed'), lan.host('attic')];
+  const kitchen = lan.host('kitchen');
+  const shed = lan.host('shed');
+  const attic = lan.host('attic');
   const joined = await robonetOk<Record<string, unknown>>(shed, ['join', '--request']);
   expect(JSON.stringify(joined)).toContain(await fingerprintOf(kitchen));
   const waiting = await waitForRequest('shed');

@@ -107,7 +107,8 @@ test('PHYS-08 another board serial: the old identity is not used, and the node w
 });
 
 test('PHYS-08 after the approval it is a member again, and nobody else was touched', async () => {
-  const [laptop, pi] = [lan.host('laptop'), lan.host('pi')];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
   const fingerprint = await fingerprintOf(pi);
   await robonetOk(laptop, ['approve', fingerprint]);
   await waitFor('the approved machine is up', { withinMs: 60_000, evidence: lan.evidence }, async () =>

@@ -51,7 +51,8 @@ const wiki = (image, port = '8082:8080') =>
   `services:\n  web:\n    image: ${image}\n    restart: always\n    ports: ['${port}']\nx-robonet: {on: a}\n`;
 const RATE_LIMIT = `require('http').createServer((_, response) => response.writeHead(429, { 'retry-after': 60 }).end()).listen(5001)`;
 
-const [blank, packages] = [await baseTree(), await podmanPackages()];
+const blank = await baseTree();
+const packages = await podmanPackages();
 const sh = async (script, host = 'laptop', stdin?) =>
   (
     await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`], { timeoutMs: 400_000, stdin })

@@ -75,7 +75,8 @@ const lan = useLan(
     ...attackKinds.map((name) => ({ name, programs: programs() })),
   ],
   async () => {
-    const [victim, friend] = [lan.host('victim'), lan.host('friend')];
+    const victim = lan.host('victim');
+    const friend = lan.host('friend');
     await found(victim);
     await adopt(victim, [friend]);
     await Promise.all(
@@ -182,7 +183,8 @@ async function windowOf(
   attack.child.stdin?.write(`${what}\n`);
   await delay(SETTLE_MS);
   const friend = createClient(lan.host('friend').path('/run/robonet/agent.sock'));
-  const [began, used] = [performance.now(), processorMs()];
+  const began = performance.now();
+  const used = processorMs();
   const trips: number[] = [];
   for (let ping = 0; ping < PINGS_PER_WINDOW; ping += 1) {
     trips.push((await friend.call('ping', { node: 'victim' })).rttMs);
@@ -277,7 +279,8 @@ test('MESH-11 under a flood of half-open and broken connections every honest pin
 });
 
 test('hostile load: nobody is blamed, nobody restarted, and the mesh is healthy', async () => {
-  const [victim, friend] = [lan.host('victim'), lan.host('friend')];
+  const victim = lan.host('victim');
+  const friend = lan.host('friend');
   expect(await agentPid(lan.host('victim'))).toBe(pid);
   await expectHealthy([victim, friend]);
   const trust = (await statusOf(victim)).nodes.find(({ name }) => name === 'friend')?.trust;

@@ -52,12 +52,10 @@ function decisive(status: StatusView): unknown {
 }
 
 test('SECU-07 fifty identities of one host change nothing, are held back, and are one alert with its MAC', async () => {
-  const [owner, member, stranger, newcomer] = [
-    lan.host('owner'),
-    lan.host('member'),
-    lan.host('stranger'),
-    lan.host('newcomer'),
-  ];
+  const owner = lan.host('owner');
+  const member = lan.host('member');
+  const stranger = lan.host('stranger');
+  const newcomer = lan.host('newcomer');
   const before = [decisive(await statusOf(owner)), decisive(await statusOf(member))];
   const crowd = stranger.startOnNetwork(
     [
@@ -132,7 +130,9 @@ test('SECU-07 fifty identities of one host change nothing, are held back, and ar
 });
 
 test('SECU-07 meanwhile the honest machine is approved, and the mesh is healthy', async () => {
-  const [owner, member, newcomer] = [lan.host('owner'), lan.host('member'), lan.host('newcomer')];
+  const owner = lan.host('owner');
+  const member = lan.host('member');
+  const newcomer = lan.host('newcomer');
   await robonetOk(owner, ['approve', await fingerprintOf(newcomer)]);
   await waitForMembers(owner, ['owner', 'member', 'newcomer'], lan.evidence);
   await expectHealthy([owner, member, newcomer]);

@@ -37,7 +37,9 @@ async function doctorOf(
 }
 
 test('MESH-03 with multicast dropped a node joins by one typed address', async () => {
-  const [alpha, beta, bystander] = [lan.host('alpha'), lan.host('beta'), lan.host('bystander')];
+  const alpha = lan.host('alpha');
+  const beta = lan.host('beta');
+  const bystander = lan.host('bystander');
   deaf = await lan.lab.dropMulticast(alpha, beta);
   await lan.lab.dropMulticast(beta, bystander);
   await joinByToken(beta, await invite(alpha), ['--peer', `${alpha.address}:${PORT}`]);
@@ -94,7 +96,9 @@ test('MESH-03 after a power cut the node is back from its peer cache alone', asy
 });
 
 test('MESH-03 with unicast blocked too doctor names the blocked port instead of hanging', async () => {
-  const [alpha, beta, bystander] = [lan.host('alpha'), lan.host('beta'), lan.host('bystander')];
+  const alpha = lan.host('alpha');
+  const beta = lan.host('beta');
+  const bystander = lan.host('bystander');
   const block = await lan.lab.blockTcp(alpha, beta, PORT);
   // The link that stands uses whichever side dialled first; a cut of the standing connection makes both dial again.
   const cut = await lan.lab.cut(alpha, beta);

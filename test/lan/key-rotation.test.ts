@@ -119,7 +119,8 @@ test('SECU-05 without the next key, or with another one, nothing is rotated', as
 });
 
 test('SECU-05 the owner rotates the key of the attic: every peer accepts the successor; name, role and trust stay', async () => {
-  const [laptop, attic] = [lan.host('laptop'), lan.host('attic')];
+  const laptop = lan.host('laptop');
+  const attic = lan.host('attic');
   await quickTime(hosts(members), () =>
     waitFor('the attic has earned credit everywhere', { withinMs: WITHIN_MS, evidence: lan.evidence }, async () =>
       (
@@ -200,7 +201,8 @@ test('SECU-05 an attacker with a copy of the card from before is refused by ever
 });
 
 test('SECU-05 the same attacker signs a rotation of its own with the old key: nobody accepts a key that was not committed to', async () => {
-  const [thief, kitchen] = [lan.host('thief'), lan.host('kitchen')];
+  const thief = lan.host('thief');
+  const kitchen = lan.host('kitchen');
   const forger = thief.startOnNetwork([
     process.execPath,
     join(STRANGER_SCRIPTS, 'forger.ts'),
@@ -222,7 +224,8 @@ test('SECU-05 the same attacker signs a rotation of its own with the old key: no
 });
 
 test('SECU-05 a card that was copied is taken back with the next key alone: the copy is thrown out, trust stays', async () => {
-  const [thief, cellar] = [lan.host('thief'), lan.host('cellar')];
+  const thief = lan.host('thief');
+  const cellar = lan.host('cellar');
   const before = await viewOf('kitchen', 'cellar');
   await cellar.check(['robonet', 'agent', 'stop']);
   await copyState(cellar, thief);
@@ -269,7 +272,9 @@ test('SECU-05 a card that was copied is taken back with the next key alone: the 
 });
 
 test('SECU-05 a node that lost all keys re-enters as new with trust 0, and its old identity is closed everywhere', async () => {
-  const [laptop, cellar, thief] = [lan.host('laptop'), lan.host('cellar'), lan.host('thief')];
+  const laptop = lan.host('laptop');
+  const cellar = lan.host('cellar');
+  const thief = lan.host('thief');
   const old = await identityOf('cellar');
   await cellar.check(['robonet', 'agent', 'stop']);
   await copyState(cellar, thief);

@@ -62,7 +62,9 @@ async function listening(command: RunningCommand): Promise<void> {
 
 /** The friend is led to the stranger, and the way to the victim is cut. */
 async function ledAstray(during: () => Promise<void>): Promise<void> {
-  const [victim, friend, stranger] = [lan.host('victim'), lan.host('friend'), lan.host('stranger')];
+  const victim = lan.host('victim');
+  const friend = lan.host('friend');
+  const stranger = lan.host('stranger');
   await friend.check(['robonet', 'agent', 'stop']);
   await friend.check(['mkdir', '-p', '/etc/robonet']);
   await friend.writeFile(CONFIG, `peers: ["${stranger.address}:${PORT}"]\n`);
@@ -80,7 +82,9 @@ async function ledAstray(during: () => Promise<void>): Promise<void> {
 
 // Not shown: a day of traffic. The capture covers a join, pings and a restart.
 test('SECU-06 a capture of joining, working and restarting shows no payload and no secret', async () => {
-  const [victim, friend, third] = [lan.host('victim'), lan.host('friend'), lan.host('third')];
+  const victim = lan.host('victim');
+  const friend = lan.host('friend');
+  const third = lan.host('third');
   const capture = await Capture.start(victim, 'ip');
   const token = await invite(victim, ['--label', LABEL]);
   secrets.push(token, ...secretsOf(token));
@@ -154,7 +158,8 @@ test('SECU-06 the recorded handshake, replayed, fails at the responder, which sa
 });
 
 test('SECU-06 the recorded answers, played back to the one that dials, fail, and it says so', async () => {
-  const [friend, stranger] = [lan.host('friend'), lan.host('stranger')];
+  const friend = lan.host('friend');
+  const stranger = lan.host('stranger');
   const player = stranger.startOnNetwork(
     [process.execPath, join(SCRIPTS, 'player.ts'), stranger.address, String(PORT)],
     {
@@ -183,7 +188,9 @@ test('SECU-06 the recorded answers, played back to the one that dials, fail, and
 });
 
 test('SECU-06 a handshake relayed between two nodes fails, and both report it', async () => {
-  const [victim, friend, stranger] = [lan.host('victim'), lan.host('friend'), lan.host('stranger')];
+  const victim = lan.host('victim');
+  const friend = lan.host('friend');
+  const stranger = lan.host('stranger');
   const relay = stranger.startOnNetwork([
     process.execPath,
     join(SCRIPTS, 'relay.ts'),
@@ -211,7 +218,9 @@ test('SECU-06 a handshake relayed between two nodes fails, and both report it', 
 });
 
 test('SECU-06 a dial passed on to a third node is refused by both ends, too', async () => {
-  const [friend, third, stranger] = [lan.host('friend'), lan.host('third'), lan.host('stranger')];
+  const friend = lan.host('friend');
+  const third = lan.host('third');
+  const stranger = lan.host('stranger');
   const before = (await eventsOf(friend, 500)).length;
   const thirdCut = await lan.lab.cut(friend, third);
   const relay = stranger.startOnNetwork([

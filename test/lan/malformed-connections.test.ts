@@ -192,7 +192,8 @@ test('MESH-11 each broken connection of a stranger is closed, and attributed to 
 });
 
 test('MESH-11 a recorded handshake that is replayed fails and is attributed', async () => {
-  const [victim, friend] = [lan.host('victim'), lan.host('friend')];
+  const victim = lan.host('victim');
+  const friend = lan.host('friend');
   const capture = await Capture.start(victim, `tcp port ${PORT}`);
   await friend.check(['robonet', 'agent', 'stop']);
   await friend.check(['robonet', 'agent', 'start']);
@@ -215,7 +216,8 @@ test('MESH-11 a recorded handshake that is replayed fails and is attributed', as
 });
 
 test('MESH-11 frames out of sequence and malformed from an authenticated member are closed, attributed to it and held against it', async () => {
-  const [victim, stranger] = [lan.host('victim'), lan.host('stranger')];
+  const victim = lan.host('victim');
+  const stranger = lan.host('stranger');
   const traitor = stranger.startOnNetwork(
     [
       process.execPath,
@@ -254,7 +256,8 @@ test('MESH-11 frames out of sequence and malformed from an authenticated member 
       const named = async (): Promise<EventRecord | undefined> =>
         (await eventsOf(victim, 500)).find((each) => each.code === code && each.aid === joined.value);
       // It bends the first frame it seals, to whichever member: the order is repeated until that was the victim.
-      let [sent, sentAt] = [0, -Infinity];
+      let sent = 0;
+      let sentAt = -Infinity;
       const event = await waitFor(
         `an event ${code} names the traitor`,
         { withinMs: 60_000, evidence: async () => JSON.stringify(await eventsOf(victim, 40), null, 1) },
@@ -263,7 +266,8 @@ test('MESH-11 frames out of sequence and malformed from an authenticated member 
           const seen = await named();
           if (seen !== undefined || done < sent || performance.now() - sentAt < 5_000) return seen;
           traitor.child.stdin?.write(`${order}\n`);
-          [sent, sentAt] = [done + 1, performance.now()];
+          sent = done + 1;
+          sentAt = performance.now();
           return undefined;
         },
       );
@@ -292,7 +296,9 @@ test('MESH-11 an agent of another protocol version is told which side to upgrade
 });
 
 test('MESH-11 an agent that meets only an incompatible mesh says what to upgrade, instead of garbage', async () => {
-  const [stranger, newcomer, victim] = [lan.host('stranger'), lan.host('newcomer'), lan.host('victim')];
+  const stranger = lan.host('stranger');
+  const newcomer = lan.host('newcomer');
+  const victim = lan.host('victim');
   const answers = { reply: hex(frame({ type: frameTypes.hello, payload: helloAnswer(tag, 9) })) };
   const server = stranger.startOnNetwork(
     [process.execPath, join(STRANGER_SCRIPTS, 'raw-server.ts'), stranger.address, String(PORT), answers.reply],

@@ -56,7 +56,8 @@ test('MONR-09 every node reports its cost, and an idle node stays within the wri
   const historyBytes = await measureHistoryWrites();
   await until('the writes of joining are over', async () => {
     await sh('c', 'sync -f /var/lib/robonet');
-    const [before, since] = [await written(), performance.now()];
+    const before = await written();
+    const since = performance.now();
     await sleep(15_000);
     expect(historyBytes + ((await written()) - before) * (DAY / (performance.now() - since))).toBeLessThan(
       METRICS_LIMITS.writeBudgetBytesPerDay,
@@ -218,7 +219,9 @@ test('MONR-07 a trace follows a request across the border of a mesh', async () =
   );
 });
 
-let [prometheus, task, destroyedAt] = [undefined as unknown as ReturnType<typeof startPrometheus>, '', 0];
+let prometheus = undefined as unknown as ReturnType<typeof startPrometheus>;
+let task = '';
+let destroyedAt = 0;
 
 // Not shown: a leader change during the scrape; no label names the leader.
 test('MONR-04 Prometheus discovers and scrapes all nodes over TLS, and keeps its series through a rename', async () => {

@@ -125,7 +125,9 @@ test('PHYS-10 tasks come to their end, the vote goes, and only then it is safe t
 });
 
 test('PHYS-10 a replacement takes over name and role, with a new identity and trust 0', async () => {
-  const [laptop, spare, shed] = [lan.host('laptop'), lan.host('spare'), lan.host('shed')];
+  const laptop = lan.host('laptop');
+  const spare = lan.host('spare');
+  const shed = lan.host('shed');
   const former = (await statusOf(shed)).nodes.find(({ name }) => name === 'pi')!;
   await spare.powerOn();
   await spare.writeFile('/etc/robonet/config.yaml', 'name: pi\n');

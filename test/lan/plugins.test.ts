@@ -267,10 +267,8 @@ describe('the sandbox', () => {
 
   test('grants a device to tier 1, and read-only to tier 2', async () => {
     for (const node of NODES) await sh('mknod -m 660 /dev/sensor0 c 1 5; chgrp dialout /dev/sensor0', node);
-    const [script, permissions] = [
-      '#!/bin/sh\nhead -c3 /dev/sensor0 | wc -c; echo > /dev/sensor0 && echo written; true',
-      { devices: ['/dev/sensor0'] },
-    ];
+    const script = '#!/bin/sh\nhead -c3 /dev/sensor0 | wc -c; echo > /dev/sensor0 && echo written; true';
+    const permissions = { devices: ['/dev/sensor0'] };
     await install('device1', script, { tier: 1, permissions });
     for (const node of NODES) expect(await sh(`robonet run --on ${node} --skill device1`)).toBe('3\nwritten');
     await install('device2', `return context.readFile('/dev/sensor0').length`, { tier: 2, permissions });

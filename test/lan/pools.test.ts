@@ -185,7 +185,8 @@ test('WAG-06 a semaphore never has three holders through a partition of the lead
   let most = 0;
   const leader = (await statusOf(lan.host('attic'))).mesh!.leader!;
   const [one, two] = NAMES.filter((name) => name !== leader);
-  const [cutOff, crashing] = [await hold(leader), await hold(one)];
+  const cutOff = await hold(leader);
+  const crashing = await hold(one);
   await until('two hold it', [leader, one]);
   await Promise.all([hold(two), hold(two)]);
   await eventually('two wait', async () => (await api(one).call('pools.semaphores', {}))[0]!.waiting.length === 2);

@@ -73,7 +73,8 @@ test('PHYS-06 undo leaves files, users, units, keys and firewall as they were', 
   expect(run.result.code, run.result.stderr).toBe(0);
   record({ useCase: 'PHYS-06', what: 'undo of two hosts', measuredMs: run.result.elapsedMs, promisedMs: null });
   for (const name of targets) {
-    const [was, is] = [before.get(name)!, await stateOf(lan.host(name))];
+    const was = before.get(name)!;
+    const is = await stateOf(lan.host(name));
     expect(await changesSince(lan.host(name), was.files), name).toBe('');
     expect(is.units, name).toBe(was.units);
     expect(is.accounts, name).toBe(was.accounts);

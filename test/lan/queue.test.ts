@@ -65,7 +65,8 @@ async function taskOf(id: string): Promise<TaskView> {
 }
 
 test('TASK-04, TASK-10 what may be repeated begins again elsewhere, the rest is told as unknown, and what comes late is refused', async () => {
-  const [cellar, shed] = [lan.host('cellar'), lan.host('shed')];
+  const cellar = lan.host('cellar');
+  const shed = lan.host('shed');
   const again = await detached(['--prefer', 'room=cellar', '--repeatable'], 'echo here; sleep 300');
   const once = await detached(['--prefer', 'room=cellar'], 'echo once; sleep 300');
   const cutOff = await detached(['--prefer', 'room=shed', '--repeatable'], 'echo late; sleep 300');

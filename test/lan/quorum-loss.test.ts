@@ -13,7 +13,8 @@ import { robonetProgram } from '#test/lan/stage/programs.ts';
 const lan = useLan(
   () => ['one', 'two', 'laptop'].map((name) => ({ name, programs: { robonet: robonetProgram() } })),
   async () => {
-    const [one, two] = [lan.host('one'), lan.host('two')];
+    const one = lan.host('one');
+    const two = lan.host('two');
     await found(one, { admission: 'token' });
     await adopt(one, [two]);
     await waitForMembers(one, ['one', 'two'], lan.evidence);
@@ -31,7 +32,8 @@ async function votersAre(count: number): Promise<void> {
 }
 
 test('MESH-08 of two voters the survivor says what is missing, reads on, and refuses', async () => {
-  const [one, two] = [lan.host('one'), lan.host('two')];
+  const one = lan.host('one');
+  const two = lan.host('two');
   const here = ['robonet', 'run', '--on', 'one'];
   const task = (await one.check([...here, '--detach', '--', 'sleep', '240'])).trim();
   await waitFor(
@@ -85,7 +87,9 @@ test('MESH-08 of two voters that lose each other neither leads', async () => {
 });
 
 test('MESH-08 with a laptop as witness either may be lost, and the witness does not lead', async () => {
-  const [one, two, laptop] = [lan.host('one'), lan.host('two'), lan.host('laptop')];
+  const one = lan.host('one');
+  const two = lan.host('two');
+  const laptop = lan.host('laptop');
   await adopt(one, [laptop]);
   await waitForMembers(one, ['one', 'two', 'laptop'], lan.evidence);
   await robonetOk(one, ['voters', 'add', 'laptop', '--witness']);

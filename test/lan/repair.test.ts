@@ -33,7 +33,8 @@ async function advised(host: Host, command: string): Promise<void> {
 }
 
 test('the voter is lost: the other machine repairs the quorum, and the voter that is back follows on its owner’s word', async () => {
-  const [one, two] = [lan.host('one'), lan.host('two')];
+  const one = lan.host('one');
+  const two = lan.host('two');
   const { id } = (await statusOf(two)).mesh!;
   expect((await robonetRefused(two, ['voters', 'repair'])).code).toBe('RN-MESH-053');
 

@@ -95,7 +95,8 @@ describe.concurrent.each(['pi', 'plain'])('%s', (name) => {
     `PHYS-05 ${name}: the cable is pulled between install and join; the host ends working or with no trace, and the retry makes it a member`,
     { concurrent: false },
     async () => {
-      const [laptop, host] = [lan.host('laptop'), lan.host(name)];
+      const laptop = lan.host('laptop');
+      const host = lan.host(name);
       const run = await provisionAndPull(host, () =>
         waitFor('the executable is installed', { withinMs: 60_000, everyMs: 2 }, () =>
           host.has('/usr/local/bin/robonet'),

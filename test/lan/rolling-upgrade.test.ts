@@ -68,7 +68,8 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
     expect(await robonetOk(host, ['update', ...words], { timeoutMs: 180_000 })).toMatchObject({ changed: true });
     await expectHealthy(members());
   };
-  const [data, trustBefore] = [await storedData(laptop), await trust()];
+  const data = await storedData(laptop);
+  const trustBefore = await trust();
   const task = (
     await attic.check(['robonet', 'run', '--detach', '--repeatable', '--on', 'attic', '--', ...LONG_TASK])
   ).trim();
@@ -103,7 +104,8 @@ test('a rolling upgrade with one rollback loses neither trust nor data', { timeo
 });
 
 test('the last release still federates with the upgraded mesh, and is told to upgrade when it tries to join', async () => {
-  const [laptop, hill] = [lan.host('laptop'), lan.host('hill')];
+  const laptop = lan.host('laptop');
+  const hill = lan.host('hill');
   await robonetOk(laptop, ['federation', 'run', 'hill', 'drill'], { timeoutMs: 90_000 });
   await robonetOk(hill, ['leave']);
   const refusal = await robonetRefused(hill, ['join', '--token-file', '-'], { stdin: await invite(laptop) });

@@ -26,7 +26,8 @@ const lan = useLan(
       programs: { robonet: robonetProgram() },
     })),
   async () => {
-    const [attic, shed] = [lan.host('attic'), lan.host('shed')];
+    const attic = lan.host('attic');
+    const shed = lan.host('shed');
     for (const host of [attic, shed]) {
       await host.writeFile(
         '/etc/robonet/config.yaml',
@@ -50,7 +51,8 @@ const within = { withinMs: 90_000, evidence: () => lan.evidence() };
 
 // Not shown: speech, and a night. The sentence is typed, and the confirmed schedule runs every two minutes.
 test('WFL-09 a sentence becomes a draft, a schedule, copies, and a message when a copy fails', async () => {
-  const [attic, shed] = [lan.host('attic'), lan.host('shed')];
+  const attic = lan.host('attic');
+  const shed = lan.host('shed');
   const { draft, steps } = await robonetOk<{
     readonly draft: Draft;
     readonly steps: readonly { readonly kind: string }[];

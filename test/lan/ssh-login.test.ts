@@ -33,7 +33,8 @@ async function hostKeyOf(name: string): Promise<string> {
 }
 
 test('PHYS-03 a wrong password is refused clearly, with its own exit code, and the host is unchanged', async () => {
-  const [laptop, pi] = [lan.host('laptop'), lan.host('pi')];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
   const before = await pi.snapshot();
   const wrong = await passwordFile(laptop, 'wrong', 'strawberry');
   const run = await provision(laptop, [asPi(pi), '--password-file', wrong, '--accept-new', '--yes']);
@@ -47,7 +48,8 @@ test('PHYS-03 a wrong password is refused clearly, with its own exit code, and t
 });
 
 test('PHYS-03 a right login with a wrong sudo password is refused, and the host is unchanged', async () => {
-  const [laptop, pi] = [lan.host('laptop'), lan.host('pi')];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
   const before = await pi.snapshot();
   const files = [
     await passwordFile(laptop, 'right', labPasswords.pi),
@@ -68,7 +70,8 @@ test('PHYS-03 a right login with a wrong sudo password is refused, and the host 
 });
 
 test('PHYS-03 a host that closes logins because it is still booting is tried again', async () => {
-  const [laptop, pi] = [lan.host('laptop'), lan.host('pi')];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
   await pi.writeFile('/run/nologin', 'System is booting up.\n');
   onTestFinished(async () => void (await pi.check(['rm', '-f', '/run/nologin'])));
   const running = laptop.run(['provision', `admin@${pi.address}`, '--accept-new', '--dry-run']);
@@ -81,7 +84,8 @@ test('PHYS-03 a host that closes logins because it is still booting is tried aga
 });
 
 test('PHYS-03 the owner sees the host key, enters both passwords, and the host is a member', async () => {
-  const [laptop, pi] = [lan.host('laptop'), lan.host('pi')];
+  const laptop = lan.host('laptop');
+  const pi = lan.host('pi');
   await laptop.run(['rm', '-f', '/root/.ssh/known_hosts']);
   const startedAt = performance.now();
   const screen = await Terminal.open(laptop, ['provision', asPi(pi), '--ask-password', '--ask-sudo-password']);
@@ -131,7 +135,8 @@ test('PHYS-03 after a reboot the host is back by itself', async () => {
 });
 
 test('PHYS-03 a host without systemd becomes a member too, as a supervised process', async () => {
-  const [laptop, plain] = [lan.host('laptop'), lan.host('plain')];
+  const laptop = lan.host('laptop');
+  const plain = lan.host('plain');
   const run = await provision(laptop, [`admin@${plain.address}`, '--accept-new', '--yes']);
   expect(run.result.code, run.result.stderr).toBe(0);
   expect(run.of(plain).fingerprint).toBe(await fingerprintOf(plain));
@@ -140,7 +145,8 @@ test('PHYS-03 a host without systemd becomes a member too, as a supervised proce
 });
 
 test('PHYS-03 a changed host key is a hard stop before any credential is offered', async () => {
-  const [laptop, plain] = [lan.host('laptop'), lan.host('plain')];
+  const laptop = lan.host('laptop');
+  const plain = lan.host('plain');
   const before = await plain.authLog();
   await laptop.check(
     [

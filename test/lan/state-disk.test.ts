@@ -45,7 +45,8 @@ const lan = useLan(
 
 /** The box runs again as itself, in an incarnation of its own, and both sides are content. */
 async function expectBack(): Promise<void> {
-  const [box, friend] = [lan.host('box'), lan.host('friend')];
+  const box = lan.host('box');
+  const friend = lan.host('friend');
   const { value } = await waitFor('the box is back', { withinMs: 30_000, evidence: lan.evidence }, async () => {
     const status = await statusOf(box);
     return status.state === 'member' ? status : undefined;

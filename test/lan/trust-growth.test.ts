@@ -129,7 +129,8 @@ test('SECU-02 a history that was touched no longer yields its number', async () 
 });
 
 test('SECU-02 the number survives a restart of the observer and is not raised by one of the peer', async () => {
-  const [owner, worker] = [lan.host('owner'), lan.host('worker')];
+  const owner = lan.host('owner');
+  const worker = lan.host('worker');
   const before = await trustOf('worker');
   await owner.check(['robonet', 'agent', 'stop']);
   await owner.check(['robonet', 'agent', 'start']);

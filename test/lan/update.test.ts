@@ -27,7 +27,8 @@ let build = '';
 const lan = useLan(
   () => [{ name: 'laptop' }, { name: 'server', kind: 'booted' }],
   async () => {
-    const [laptop, server] = [lan.host('laptop'), lan.host('server')];
+    const laptop = lan.host('laptop');
+    const server = lan.host('server');
     for (const host of [laptop, server]) await copyFile(robonetProgram(), host.path('/usr/local/bin/robonet'));
     await found(laptop, { trustProfile: 'lab', admission: 'token' });
     await robonetOk(server, ['agent', 'install']);
@@ -151,7 +152,8 @@ test('CONF-08 neighbours pass a release on, and an interrupted copy goes on wher
 });
 
 test('CONF-08 one node has the others follow when a person at another voter agrees; back to the previous release by command', async () => {
-  const [laptop, server] = [lan.host('laptop'), lan.host('server')];
+  const laptop = lan.host('laptop');
+  const server = lan.host('server');
   // As minisign dates what it signs.
   await publisher.publish('last.gz', [[build, LAST]], undefined, 'timestamp:1800000000\tfile:last.gz');
   expect(await robonetOk(server, update('last.gz'), { timeoutMs: 60_000 })).toMatchObject({
@@ -199,7 +201,8 @@ test('CONF-08 one node has the others follow when a person at another voter agre
 });
 
 test('CONF-08 a release that does not find its mesh again is taken back by itself, and that is reported', async () => {
-  const [laptop, server] = [lan.host('laptop'), lan.host('server')];
+  const laptop = lan.host('laptop');
+  const server = lan.host('server');
   await publisher.publish('mute', [
     [build, MUTE],
     ['_25519_ChaChaPoly_SHA256', '_25519_ChaChaPoly_SHA257'],

@@ -49,7 +49,8 @@ async function replicated() {
 
 /** The commits of `from` since `start` that the volume lacks must be the last ones, within the stated time, and kept as a snapshot. */
 async function expectFailover(from, start) {
-  const [{ loss }, rows] = [await volume(), await exported()];
+  const { loss } = await volume();
+  const rows = await exported();
   const before = (await acknowledged(from)).filter((at) => at >= start);
   const lost = before.filter((at) => !rows.has(at));
   expect(before.length).toBeGreaterThan(lost.length);
@@ -92,13 +93,15 @@ test('a move and a reboot lose no commit', async () => {
   await replicated();
   await lan.host(other(holder)).reboot();
   await runsOn(holder);
-  const [commits, rows] = [[...(await acknowledged('a')), ...(await acknowledged('b'))], await exported()];
+  const commits = [...(await acknowledged('a')), ...(await acknowledged('b'))];
+  const rows = await exported();
   expect(commits.filter((at) => !rows.has(at))).toEqual([]);
   expect((await volume()).loss).toBeNull();
 }, 400_000);
 
 test('after a power cut the standby starts from its snapshot, and the loss is stated', async () => {
-  const [start, { holder }] = [Date.now(), await volume()];
+  const start = Date.now();
+  const { holder } = await volume();
   await runsOn(holder);
   await replicated();
   await lan.host(holder).powerCut();
@@ -108,7 +111,8 @@ test('after a power cut the standby starts from its snapshot, and the loss is st
 }, 400_000);
 
 test('the service of a frozen agent is killed before the standby starts', async () => {
-  const [start, { holder }] = [Date.now(), await volume()];
+  const start = Date.now();
+  const { holder } = await volume();
   await runsOn(holder);
   await replicated();
   await sh('systemctl kill --signal=STOP robonet', holder);

@@ -7,7 +7,8 @@ import { expectNobodyQuarantined } from './stage/sentinel.ts';
 import { startVpn } from './stage/wireguard.ts';
 
 const NODES = ['a', 'b', 'four', 'six'];
-const [V4, V6] = ['100.101.102.', 'fd7a:115c:a1e0::'];
+const V4 = '100.101.102.';
+const V6 = 'fd7a:115c:a1e0::';
 const sh = async (host, script) =>
   (await lan.host(host).check(['bash', '-eo', 'pipefail', '-c', `cd /root; ${script}`])).trim();
 const eventually = (host, script) =>

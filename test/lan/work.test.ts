@@ -128,7 +128,8 @@ describe('a command', () => {
   test.each(['cellar', 'shed'] as const)(
     'TASK-10 is ended on %s from another node with all that it started, and what it wrote is kept',
     async (name) => {
-      const [attic, executor] = [lan.host('attic'), lan.host(name)];
+      const attic = lan.host('attic');
+      const executor = lan.host(name);
       const other = lan.host(name === 'shed' ? 'attic' : 'shed');
       const script = 'setsid sleep 4242 & (trap "" TERM; sleep 4242) & echo began; wait';
       const id = (
@@ -260,7 +261,8 @@ table inet wall {\n chain in {\n type filter hook input priority 0\n tcp dport 2
   });
 
   test('TASK-07, TASK-08 restarts a service when a sentence is confirmed, installs an update, puts a file and reboots where the mesh approves it, and calls nothing done that is not', async () => {
-    const [attic, cellar] = [lan.host('attic'), lan.host('cellar')];
+    const attic = lan.host('attic');
+    const cellar = lan.host('cellar');
     const act = async (words: readonly string[]): Promise<readonly string[]> =>
       (await robonetOk<{ readonly command: CommandView }>(attic, words)).command.outcomes.map(
         ({ name, why }) => `${name}: ${why}`,

@@ -65,7 +65,13 @@ export function owedAfter(pledges: readonly Pledge[]): Owed {
     if (pledge.kind === 'key-away') keyAway = pledge.rotation;
     if (pledge.kind === 'member') mesh = pledge.mesh;
     if (pledge.kind === 'committed' && !leaving) committed = Math.max(committed, pledge.index);
-    if (pledge.kind === 'leaving') [leaver, aid, mesh, committed, leaving] = [pledge.aid, null, null, 0, true];
+    if (pledge.kind === 'leaving') {
+      leaver = pledge.aid;
+      aid = null;
+      mesh = null;
+      committed = 0;
+      leaving = true;
+    }
     if (pledge.kind === 'left') left.add(pledge.aid);
   }
   return { aid, mesh, committed, rotation, keyAway, signed, leaving, leaver, left };

@@ -88,7 +88,8 @@ function fingerprint(state: DiskState, pledges: number): string {
 
 function noteTorn(torn: Map<string, number>, folder: string, whole: DiskState, state: DiskState): void {
   for (const path of new Set([...whole.files.keys(), ...state.files.keys()])) {
-    const [expected, found] = [whole.files.get(path), state.files.get(path)];
+    const expected = whole.files.get(path);
+    const found = state.files.get(path);
     if (expected !== undefined && found !== undefined && Buffer.from(expected).equals(found)) continue;
     const name = path.slice(folder.length + 1);
     torn.set(name, (torn.get(name) ?? 0) + 1);

@@ -206,8 +206,10 @@ export class Liar implements OutlawStage<Machine> {
         const victim = about === undefined ? undefined : this.#knownOf(about);
         const aid = about?.identity.established.aid;
         if (victim === undefined || aid === undefined) return null;
-        const [first, second] = [victim.boots[0], victim.boots.at(-1)];
-        const [a, b] = [victim.checkpoints[0], victim.checkpoints.at(-1)];
+        const first = victim.boots[0];
+        const second = victim.boots.at(-1);
+        const a = victim.checkpoints[0];
+        const b = victim.checkpoints.at(-1);
         const news: SessionMessage[] = [];
         if (first !== undefined && second !== undefined && first !== second) {
           const holders = [first, second].map((boot) => ({ boot, address: '10.0.0.66', macs: [] }));
@@ -268,7 +270,8 @@ export class Liar implements OutlawStage<Machine> {
       }
       case 'lie-ledger': {
         const voter = this.#world.lineages[0]?.identity.established.aid ?? self.aid;
-        const [index, term] = [2 + Math.floor(this.#rng.next() * 12), 1 + Math.floor(this.#rng.next() * 3)];
+        const index = 2 + Math.floor(this.#rng.next() * 12);
+        const term = 1 + Math.floor(this.#rng.next() * 3);
         const entry = sealEntry(crypto, self.signKey, {
           index,
           term,

@@ -19,7 +19,8 @@ const REPAIR: Planned = { kind: 'repair-quorum', reason: '', plan: null };
 
 /** Wait for what a command answers; undefined for a refusal. */
 function answerTo(world: World, machine: Machine, command: Planned): unknown {
-  const [id, until] = [world.command(machine, command), world.now + MINUTE];
+  const id = world.command(machine, command);
+  const until = world.now + MINUTE;
   while (!machine.replies.has(id) && world.now < until) world.run(ANSWER_STEP_MS);
   const reply = machine.replies.get(id);
   return reply?.kind === 'done' ? reply.value : undefined;

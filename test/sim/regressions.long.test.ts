@@ -28,7 +28,8 @@ describe('the real cryptography in the place of the simulated', () => {
   for (const profile of PROFILES) {
     it(`${profile}: everything holds as well, and copies are noticed as well`, () => {
       const options = drawOptions('11', { profile, nodes: 3 });
-      const [simulated, real] = [runTrace(options), runTrace(options, { crypto: createNodeCrypto() })];
+      const simulated = runTrace(options);
+      const real = runTrace(options, { crypto: createNodeCrypto() });
       expect(real.violations).toEqual([]);
       expect(Object.keys(real.steps).length).toBeGreaterThan(5);
       expect(real.outcomes.equivocations > 0).toBe(simulated.outcomes.equivocations > 0);

@@ -46,7 +46,9 @@ it('there were faults of every kind, and consequences of every kind that should 
 });
 
 it('reports of two runs add up to that of both', () => {
-  const [first, second, both] = [new Report(), new Report(), new Report()];
+  const first = new Report();
+  const second = new Report();
+  const both = new Report();
   for (const seed of ['1', '2', '3', '4']) {
     const result = runTrace(drawOptions(seed, { nodes: 3 }));
     both.add(result);

@@ -232,7 +232,8 @@ export class Workload {
         world.run(10_000 + Math.floor(this.#rng.next() * 40_000));
         return '';
       case 'call': {
-        const [from, to] = [this.#pick((machine) => machine.run !== null), this.#pick(() => true)];
+        const from = this.#pick((machine) => machine.run !== null);
+        const to = this.#pick(() => true);
         if (from === null || to === null || from.lineage === to.lineage) return null;
         const count = 1 + Math.floor(this.#rng.next() * 12);
         for (let index = 0; index < count; index += 1)
@@ -339,13 +340,15 @@ export class Workload {
         return `${machine.name} from ${others.map((other) => other.name).join(', ')}`;
       }
       case 'partition-one-way': {
-        const [from, to] = [this.#pick(() => true), this.#pick(() => true)];
+        const from = this.#pick(() => true);
+        const to = this.#pick(() => true);
         if (from === null || to === null || from === to) return null;
         this.#cut(from, to, false);
         return `from ${from.name} to ${to.name}`;
       }
       case 'flap': {
-        const [a, b] = [this.#pick(() => true), this.#pick(() => true)];
+        const a = this.#pick(() => true);
+        const b = this.#pick(() => true);
         if (a === null || b === null || a === b) return null;
         for (let round = 0; round < 4; round += 1) {
           this.#cut(a, b, true);

@@ -25,7 +25,8 @@ import { TRUST_PROFILES } from '#mesh/trust/profiles.ts';
 import { bootOf, bytesFor, chainOf, crypto, exchange, identityOf } from '#test/kit/identities.ts';
 import { exportStory } from '#test/kit/trust-exports.ts';
 
-const [ada, bob] = [identityOf('ada'), identityOf('bob')];
+const ada = identityOf('ada');
+const bob = identityOf('bob');
 
 /** One vector: what is checked, against which keys, and whether it holds. */
 interface Vector {

@@ -16,7 +16,8 @@ import { type SiteKeys, signSiteKeys, takeSiteKeys, writeSiteKeys } from '#mesh/
 import { bytesFor, crypto } from '#test/kit/identities.ts';
 
 const site = (name: string): Uint8Array => bytesFor(`site ${name}`, 32);
-const [hill, valley] = [site('hill'), site('valley')];
+const hill = site('hill');
+const valley = site('valley');
 const far = Array.from({ length: LIMITS.hopsMax + 1 }, (_, at) => site(`${at}`));
 const id = bytesFor('request', SITE_MESSAGE_ID_BYTES);
 const ask: FederationMessage = { way: [hill, valley], id, content: { kind: 'ask', job: 'drill', body: Uint8Array.of(1, 2) } };

@@ -54,9 +54,12 @@ function ledger(): unknown {
     const way = { kind: 'approval', by: aidOf('ada') } as const;
     return { kind: 'admit', record: makeMembershipRecord(crypto, signKey, { meshId: mesh.id, aid, establishment: head, role: 'member', name, way, voter: aidOf('ada'), at, basis: registry.index }) };
   };
-  const [ada, bob] = [identityOf('ada'), identityOf('bob')];
-  const [bob1, bobOther] = [rotated(bob, 'bob 1'), rotated(bob, 'bob other', false)];
-  const [bob2, ada1] = [rotated(bob1, 'bob 2', false), rotated(ada, 'ada 1')];
+  const ada = identityOf('ada');
+const bob = identityOf('bob');
+  const bob1 = rotated(bob, 'bob 1');
+const bobOther = rotated(bob, 'bob other', false);
+  const bob2 = rotated(bob1, 'bob 2', false);
+const ada1 = rotated(ada, 'ada 1');
   const newest = (identity: Identity) => identity.established.events.slice(-1);
   commit('A-14', 'a member', admit('bob'));
   commit('A-14', 'another member', admit('cy'));
@@ -119,11 +122,13 @@ function nextKeys(): unknown {
 
 /** Establishment logs with rotations: what holds, and each way not to. */
 function logs(): unknown {
-  const [ada, bob] = [identityOf('ada'), identityOf('bob')];
+  const ada = identityOf('ada');
+const bob = identityOf('bob');
   const one = rotated(ada, 'one');
   const [icp, rot1] = one.established.events;
   if (icp === undefined || rot1 === undefined) throw new Error('a rotated identity has both');
-  const [planned, recovery] = [rotated(one, 'two'), rotated(one, 'two', false)];
+  const planned = rotated(one, 'two');
+const recovery = rotated(one, 'two', false);
   const two = (more: Partial<Parameters<typeof makeRotation>[3]>, old: SignKey | null, revealed = crypto.signKey(one.nextSeed ?? new Uint8Array(32))): SignedObject =>
     makeRotation(crypto, revealed, old, { aid: ada.established.aid, number: 2, previous: one.established.head, staticKey: bytesFor('static', 32), nextDigest: bytesFor('next', 32), ...more });
   const renamed = (cause: string): SignedObject => {

@@ -23,9 +23,12 @@ import { aidOf, meshOf, WALL } from '#test/kit/meshes.ts';
 
 const mesh = meshOf();
 const ada = identityOf('ada');
-const [bob, cy, dee] = [aidOf('bob'), aidOf('cy'), aidOf('dee')];
+const bob = aidOf('bob');
+const cy = aidOf('cy');
+const dee = aidOf('dee');
 const proof = bytesFor('proof', 32);
-const [copy, original] = [bytesFor('copy', 32), bytesFor('original', 32)];
+const copy = bytesFor('copy', 32);
+const original = bytesFor('original', 32);
 const by = aidOf('ada');
 
 type Ban = Extract<LedgerChange, { kind: 'bar' }>;
@@ -61,7 +64,8 @@ const refused: object[] = [];
 function commit(name: string, rule: string, change: LedgerChange, value: object = {}): void {
   const sealed = seal(encodeChange(change));
   const applied = applyEntry(crypto, registry, sealed.entry);
-  [registry, last] = [applied.registry, sealed];
+  registry = applied.registry;
+last = sealed;
   entries.push({ name, rule, entry: hex(packEntry(sealed)), kind: change.kind, value, effect: applied.effect.kind });
 }
 

@@ -49,7 +49,8 @@ function base64FormsOf(secret: string): readonly string[] {
 /** Encoders differ in which characters they escape. */
 function encodingsOf(secret: string): readonly string[] {
   const hex = (character: string): string => character.charCodeAt(0).toString(16);
-  const [json, url] = [JSON.stringify(secret).slice(1, -1), encodeURIComponent(secret)];
+  const json = JSON.stringify(secret).slice(1, -1);
+  const url = encodeURIComponent(secret);
   const jsons = [/[\u0080-\uffff]/g, /[&<>]/g].map((escaped) =>
     json.replace(escaped, (character) => `\\u${hex(character).padStart(4, '0')}`),
   );

@@ -120,7 +120,8 @@ export class HttpEndpoint {
   disable(): Promise<EndpointStatus> {
     return this.#serially(async () => {
       this.#file.remove();
-      [this.#saved, this.#failure] = [undefined, undefined];
+      this.#saved = undefined;
+      this.#failure = undefined;
       await this.#close();
       return this.status();
     });
@@ -141,7 +142,8 @@ export class HttpEndpoint {
   problems(): readonly Problem[] {
     if (this.#failure === undefined)
       return (this.#saved?.keys ?? []).flatMap((each): Problem[] => {
-        const [ended, subject] = [this.#endOf(each), this.#subjectOf(each.user)];
+        const ended = this.#endOf(each);
+        const subject = this.#subjectOf(each.user);
         const next =
           'Show the key again with the command that enabled the endpoint; that replaces it. Then update its clients.';
         return ended === null

@@ -150,9 +150,11 @@ test('an event stream learns that its client has left', async () => {
 });
 
 test('a busy port is refused and the old address stays; after a restart it is a problem until it is free', async () => {
-  const [served, other] = [endpoint(), endpoint(echo, 'other')];
+  const served = endpoint();
+  const other = endpoint(echo, 'other');
   const portOf = ({ urls }) => Number(new URL(urls[0]).port);
-  const [own, busy] = [portOf(await served.enable(anyPort)), portOf(await other.enable(anyPort))];
+  const own = portOf(await served.enable(anyPort));
+  const busy = portOf(await other.enable(anyPort));
   await expect(served.enable({ ...anyPort, port: busy })).rejects.toThrow(
     `cannot listen on 127.0.0.1:${busy}: the port is in use`,
   );

@@ -51,7 +51,9 @@ export function isLoopback(host: string): boolean {
 /** Reads `listenOptions`. Certificate files are read here, so they may be on an operator's laptop. */
 export function listenSettings(invocation: Invocation, defaultPort: number): ListenSettings {
   const { host = LOOPBACK, port = defaultPort } = (invocation.value('listen') ?? {}) as Partial<HostPort>;
-  const [cert, key, wantsTls] = [invocation.text('tlsCert'), invocation.text('tlsKey'), invocation.value('tls')];
+  const cert = invocation.text('tlsCert');
+  const key = invocation.text('tlsKey');
+  const wantsTls = invocation.value('tls');
   const place = { host, port, allowedHosts: invocation.texts('allowHost') };
   if (cert === undefined && key === undefined)
     return { ...place, tls: (wantsTls ?? !isLoopback(host)) ? 'self-signed' : 'off' };

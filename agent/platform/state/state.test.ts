@@ -112,7 +112,8 @@ test('whatever the wall clock does, nothing expires before its time has passed, 
   const records = [];
   for (let hour = 0; hour < 2000; hour += 1) {
     const wrong = hour > 1500 ? 0 : [0, 40 * DAY, -NOW, 0, -20 * DAY][Math.floor(hour / 3) % 5];
-    [time.mono, time.wall] = [time.mono + HOUR, NOW + hour * HOUR + wrong];
+    time.mono = time.mono + HOUR;
+    time.wall = NOW + hour * HOUR + wrong;
     records.push({ hour, at: time.wall, seenAt: retention.elapsed() });
     if (hour % 100 === 0) {
       time.mono = 0;

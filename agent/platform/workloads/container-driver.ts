@@ -223,7 +223,9 @@ export class ContainerDriver
     const isAlive = existsSync(`/proc/${this.#read(service, `${name}.pid`) || '0'}`);
     if (unit['SubState'] !== 'running' || !isAlive || upMs < UPTIME_MS_MIN) return 'starting';
     if (check === undefined) return 'running';
-    const [key, pid = '', now] = [containerUnit(service, name), unit['MainPID'], performance.now()];
+    const key = containerUnit(service, name);
+    const pid = unit['MainPID'] ?? '';
+    const now = performance.now();
     const known = this.#checks.get(key);
     const checks: Checks = known?.pid === pid ? known : { pid, since: now, dueAt: now, failures: 0, state: 'starting' };
     this.#checks.set(key, checks);

@@ -108,7 +108,8 @@ export function mountsOf(
       }
       case 'host': {
         const path = quoted([mount.source]);
-        const [propagation, standIn] = [mount.propagation ?? 'rprivate', STAND_INS[mount.source]];
+        const propagation = mount.propagation ?? 'rprivate';
+        const standIn = STAND_INS[mount.source];
         if (standIn === undefined) return { option: bind(mount.source, propagation), steps: [`host_path ${path}`] };
         const link = `${name}.${String(index)}.host`;
         const step = `rm -f ${link}; if [ -f ${path} ] || [ -S ${path} ]; then ln -s ${path} ${link}; else ${standIn} >${link}; fi`;

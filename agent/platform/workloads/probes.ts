@@ -49,7 +49,8 @@ export class PortOwners {
     );
     if (listeners.length === 0) return true;
     if (sandboxUid !== undefined) return listeners.some(({ uid }) => uid === sandboxUid);
-    const [sockets, processes] = [listeners.map(({ inode }) => inode).join(), pids()];
+    const sockets = listeners.map(({ inode }) => inode).join();
+    const processes = pids();
     const known = this.#known.get(name);
     if (known?.sockets === sockets && (known.isOwn || processes.length === 0)) return known.isOwn;
     const open = await this.#runAsRoot(

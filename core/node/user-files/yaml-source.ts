@@ -67,7 +67,8 @@ export function parseYaml(typed: string): YamlSource {
 }
 
 function aliasesOf(document: Document): ReadonlyMap<Alias, Node | undefined> {
-  const [anchors, aliases] = [new Map<string, Node>(), new Map<Alias, Node | undefined>()];
+  const anchors = new Map<string, Node>();
+  const aliases = new Map<Alias, Node | undefined>();
   visit(document, {
     Node: (_, node) => {
       if (isAlias(node)) aliases.set(node, anchors.get(node.source));

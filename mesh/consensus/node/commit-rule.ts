@@ -46,7 +46,8 @@ export function believable(
   const named = believed.bridge === undefined ? undefined : pending[believed.bridge.named - believed.index - 1];
   if (believed.bridge !== undefined && !alone && (named === undefined || voicesOf(trusted, named) < quorumOf(trusted)))
     return 0;
-  let [before, config] = [believed.config, believed.config];
+  let before = believed.config;
+  let config = believed.config;
   let count = 0;
   for (const [at, sealed] of pending.entries()) {
     const { entry } = sealed;
@@ -55,7 +56,8 @@ export function believable(
     const isLeftover = entry.term === believed.term && entry.kind !== ENTRY_KINDS.config;
     if (!isVoter(config, signer) && !isVoter(before, signer) && !isLeftover) break;
     if (entry.kind === ENTRY_KINDS.config) {
-      [before, config] = [config, decodeConfiguration(entry.body) ?? config];
+      before = config;
+      config = decodeConfiguration(entry.body) ?? config;
       // A configuration change must be confirmed by the previous voters, or by those this node last trusted. Otherwise anyone could name new voters and have
       // them confirm it.
       const judges =

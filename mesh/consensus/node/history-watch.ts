@@ -80,7 +80,8 @@ export class HistoryWatch {
     if (fork?.from === from && mono - lookedAt < LIMITS.otherMsMax) return this.#compare(fork, now);
     if (this.#other !== null && mono - this.#other.askedAt < LIMITS.otherMsMax) return undefined;
     const { crypto, log } = this.#options;
-    const [length, first] = [log.lastIndex, log.snapshot?.stored.base.index ?? 0];
+    const length = log.lastIndex;
+    const first = log.snapshot?.stored.base.index ?? 0;
     // Within a snapshot only the first entry can be compared, so a history that diverges there is fetched from the start.
     const digestAt = (at: number): Uint8Array | undefined => (at === 1 || at >= first ? log.digestAt(at) : undefined);
     return this.#ask(

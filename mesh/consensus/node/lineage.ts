@@ -31,7 +31,8 @@ export function lineageOf(
 ): { readonly keys: LogKeyPort; readonly kept: readonly SealedEntry[] } | string {
   const { crypto, founded, keys, own } = options;
   const kept: SealedEntry[] = [];
-  let [before, config] = [founded, founded];
+  let before = founded;
+  let config = founded;
   for (const { bytes, signature } of content.kept) {
     const sealed = openEntry(crypto, bytes, signature);
     if (sealed === undefined) return 'an entry that it kept does not decode';
@@ -44,7 +45,10 @@ export function lineageOf(
     if (!(isVoter(config, signer) || isVoter(before, signer)) || !verifyEntry(crypto, keys.keyInWhole(entry), sealed))
       return `entry ${entry.index}, which it kept, is not signed by a voter`;
     keys.took(entry);
-    if (entry.kind === ENTRY_KINDS.config) [before, config] = [config, decodeConfiguration(entry.body) ?? config];
+    if (entry.kind === ENTRY_KINDS.config) {
+      before = config;
+      config = decodeConfiguration(entry.body) ?? config;
+    }
     kept.push(sealed);
   }
   if (kept.length === 0) return 'it kept not even the genesis';

@@ -35,13 +35,17 @@ export class LogPeer {
   /** Whether to fetch from this peer now. If so, records the attempt. */
   ask(from: number, mono: Millis): boolean {
     if (this.commit < from || (this.fetchedFrom === from && mono - this.fetchedAt < LIMITS.fetchMsMin)) return false;
-    [this.fetchedAt, this.fetchedFrom] = [mono, from];
+    this.fetchedAt = mono;
+    this.fetchedFrom = from;
     return true;
   }
 
   /** The response to a fetch; undefined if there is nothing to send or the peer is over its budget. */
   answer(asked: Fetch, source: Source, mono: Millis): Fetched | undefined {
-    if (mono - this.#servedSince >= LIMITS.servedMs) [this.#servedBytes, this.#servedSince] = [0, mono];
+    if (mono - this.#servedSince >= LIMITS.servedMs) {
+      this.#servedBytes = 0;
+      this.#servedSince = mono;
+    }
     // A peer that catches up needs the log once. Repeated fetches are limited, so that they cannot amplify traffic.
     const isNew = asked.kind === 'fetch' && asked.from > Math.max(this.#servedIndex, source.log.baseIndex);
     if (!isNew && this.#servedBytes > 2 * source.log.bytes + LIMITS.servedBytesMin) return undefined;

@@ -10,7 +10,8 @@ import { TIMING_PROFILES } from '../config/timing.ts';
 import type { MeshLogOptions } from './log-options.ts';
 import { MeshLog } from './mesh-log.ts';
 
-const [voter, member] = [identityOf('ada'), identityOf('bob')];
+const voter = identityOf('ada');
+const member = identityOf('bob');
 
 const textOf = (who: typeof voter): string => aidText(who.established.aid);
 const at = (mono: number) => ({ mono, wall: mono });
@@ -222,7 +223,8 @@ describe('the log with one voter', () => {
       const other = logOf(member, [...theirs.committed, grown]);
       const { log } = meet({ other });
       expect(log.head, 'one of the two has said so').toEqual(ours.head);
-      const [from, commit] = [textOf(voter), other.commitIndex];
+      const from = textOf(voter);
+      const commit = other.commitIndex;
       log.step({ kind: 'linked', peer: from, commit: 0 }, at(30));
       log.step(
         {

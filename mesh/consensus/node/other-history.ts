@@ -110,7 +110,8 @@ export class OtherHistory {
   /** Searches backwards in doubling strides for a common entry, then forwards to the divergence. */
   #search(sealed: SealedEntry): Taken | undefined {
     const { index, previous } = sealed.entry;
-    const [before, same] = [this.#own.digestAt(index - 1), this.#own.digestAt(index)];
+    const before = this.#own.digestAt(index - 1);
+    const same = this.#own.digestAt(index);
     if (same !== undefined && bytesEqual(same, sealed.digest)) {
       this.#wants = index + 1;
       return index >= this.#own.length ? 'nothing' : undefined;

@@ -91,7 +91,8 @@ function perform(replica: LogReplica, { write, send, restore, committed, answers
     if (event.kind !== 'configuration') return true;
     if (event.index <= knownTo) return false;
     const isSame = event.quorum === quorumOf(known) && event.voters.join() === known.voters.join();
-    [knownTo, known] = [event.index, { ...known, voters: event.voters, quorum: event.quorum }];
+    knownTo = event.index;
+    known = { ...known, voters: event.voters, quorum: event.quorum };
     return !isSame;
   };
   for (const { sealed, capture } of committed) {

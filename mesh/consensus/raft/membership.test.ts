@@ -163,7 +163,8 @@ describe('C-42: a witness', () => {
 
   test('leads where it alone has what was decided, and gives way as soon as another one has it, too', () => {
     const group = new Group(['ada', 'bob', 'laptop'], { witnesses: ['laptop'] });
-    const [leader, laptop] = [group.elect(), group.seat('laptop')];
+    const leader = group.elect();
+    const laptop = group.seat('laptop');
     const other = group.seats.find((seat) => seat !== leader && seat !== laptop)!;
     group.passes = (from, to) => from !== other && to !== other;
     group.propose(leader, 'decided by two');

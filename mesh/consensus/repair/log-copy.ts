@@ -54,7 +54,8 @@ export class LogCopy implements WholeLog {
     const { crypto } = this.#options;
     const { length } = this.entries;
     for (const { bytes, signature } of entries) {
-      const [sealed, end] = [openEntry(crypto, bytes, signature), endOf(this)];
+      const sealed = openEntry(crypto, bytes, signature);
+      const end = endOf(this);
       if (sealed === undefined) return { why: 'an entry does not decode' };
       const { entry } = sealed;
       if (entry.index !== end.index + 1) continue;

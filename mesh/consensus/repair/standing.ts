@@ -41,13 +41,11 @@ export function decodeStanding(body: Uint8Array): Standing | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();
   if ((fields !== FIELDS && fields !== FIELDS + MARK_FIELDS) || reader.uint() !== KIND) return undefined;
-  const [asks, isLed, commit, index, term] = [
-    reader.uint(1),
-    reader.uint(1),
-    reader.uint(),
-    reader.uint(),
-    reader.uint(),
-  ];
+  const asks = reader.uint(1);
+  const isLed = reader.uint(1);
+  const commit = reader.uint();
+  const index = reader.uint();
+  const term = reader.uint();
   if (asks === undefined || isLed === undefined || commit === undefined || index === undefined || term === undefined)
     return undefined;
   const repair = fields === FIELDS ? null : readMark(reader);
@@ -57,6 +55,7 @@ export function decodeStanding(body: Uint8Array): Standing | undefined {
 }
 
 function readMark(reader: RmpReader): RepairMark | undefined {
-  const [digest, heir] = [reader.bin(32), reader.bin(32)];
+  const digest = reader.bin(32);
+  const heir = reader.bin(32);
   return digest === undefined || heir === undefined ? undefined : { digest: digest.slice(), heir: heir.slice() };
 }

@@ -46,7 +46,8 @@ export function encodeNamedState({ index, form, digest, words }: NamedState): Ui
 export function decodeNamedState(body: Uint8Array): NamedState | undefined {
   const reader = new RmpReader(body);
   const fields = reader.arrayHead();
-  const [index, form] = [reader.uint(), reader.uint()];
+  const index = reader.uint();
+  const form = reader.uint();
   const digest = reader.bin(32);
   const count = reader.arrayHead();
   if (fields !== FIELDS || index === undefined || form === undefined || digest === undefined || count === undefined)

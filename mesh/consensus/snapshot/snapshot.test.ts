@@ -8,7 +8,8 @@ const bytes = (text: string): Uint8Array => fromHex(text)!;
 
 describe('snapshots', () => {
   const { accepted, refused } = snapshots;
-  const [mesh, takerKey] = [bytes(snapshots.mesh), bytes(snapshots.takerKey)];
+  const mesh = bytes(snapshots.mesh);
+  const takerKey = bytes(snapshots.takerKey);
 
   test.each(accepted)('C-30: at index $index: read as what it says, digest and signature hold', (vector) => {
     const content = decodeSnapshot(bytes(vector.bytes))!;

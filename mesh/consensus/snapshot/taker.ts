@@ -68,9 +68,11 @@ export class SnapshotTaker {
 
   /** Returns the result once, when both the state and the committed digest are known. */
   settle(): Settled | null {
-    const [candidate, named] = [this.#candidate, this.#named];
+    const candidate = this.#candidate;
+    const named = this.#named;
     if (candidate === null || named === null || named.state.index !== candidate.base.index) return null;
-    [this.#candidate, this.#named] = [null, null];
+    this.#candidate = null;
+    this.#named = null;
     // A different format version is not a divergence.
     if (named.state.form !== candidate.form) return null;
     return { kind: bytesEqual(named.state.digest, candidate.digest) ? 'same' : 'other', candidate, by: named.by };
@@ -78,6 +80,8 @@ export class SnapshotTaker {
 
   /** Call when the log is replaced. */
   forget(): void {
-    [this.#asked, this.#candidate, this.#named] = [null, null, null];
+    this.#asked = null;
+    this.#candidate = null;
+    this.#named = null;
   }
 }

@@ -4,7 +4,9 @@ import { fragment, Reassembler } from './fragments.ts';
 
 test.each([10, 3_936, 3_937, 7_840, 131_072])('a body of %i bytes crosses the smallest link', (length) => {
   const body = Uint8Array.from({ length }, (_, index) => index % 251);
-  const [parts, reassembler, link] = [fragment(body, 3_936), new Reassembler(), {}];
+  const parts = fragment(body, 3_936);
+  const reassembler = new Reassembler();
+  const link = {};
   expect(Math.max(...parts.map((part) => part.length))).toBeLessThanOrEqual(3_936);
   expect(parts.flatMap((part) => reassembler.take(link, part) ?? []).map((whole) => bytesEqual(whole, body))).toEqual([
     true,
@@ -12,6 +14,8 @@ test.each([10, 3_936, 3_937, 7_840, 131_072])('a body of %i bytes crosses the sm
 });
 
 test('fragments beyond the largest message are not collected', () => {
-  const [parts, reassembler, link] = [fragment(new Uint8Array(300_000), 60_000), new Reassembler(), {}];
+  const parts = fragment(new Uint8Array(300_000), 60_000);
+  const reassembler = new Reassembler();
+  const link = {};
   expect(parts.slice(0, 3).map((part) => reassembler.take(link, part) === part)).toEqual([false, false, true]);
 });

@@ -33,7 +33,10 @@ export class Reassembler {
   take(link: object, body: Uint8Array): Uint8Array | null {
     if (body[1] !== KIND) return body;
     const reader = new RmpReader(body);
-    const [fields, , isLast, piece] = [reader.arrayHead(), reader.uint(), reader.flag(), reader.bin()];
+    const fields = reader.arrayHead();
+    reader.uint(); // The kind, which is checked above.
+    const isLast = reader.flag();
+    const piece = reader.bin();
     const earlier = this.#partial.get(link) ?? [];
     this.#partial.delete(link);
     if (fields !== FIELDS || isLast === undefined || piece === undefined || !reader.atEnd) return body;

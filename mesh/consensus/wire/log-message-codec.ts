@@ -10,7 +10,13 @@ import { LOG_LIMITS as LIMITS } from '../limits.ts';
 import type { LogMessage, ProposalKey } from '../log.ts';
 import { RAFT_LIMITS } from '../raft/limits.ts';
 
-const [APPEND, FETCH, COMMITTED, PROPOSE, REFUSED, FETCH_SNAPSHOT, SNAPSHOT] = [1, 2, 3, 4, 5, 6, 7] as const;
+const APPEND = 1;
+const FETCH = 2;
+const COMMITTED = 3;
+const PROPOSE = 4;
+const REFUSED = 5;
+const FETCH_SNAPSHOT = 6;
+const SNAPSHOT = 7;
 
 /** Reused by every call. */
 const scratch = new RmpWriter(1_024);

@@ -168,7 +168,10 @@ function readRest(reader: RmpReader, kind: ConsensusMessage['kind'], term: numbe
     case 'snapshot-request':
       return readSnapshot(reader, term);
     case 'snapshot-reply': {
-      const [round, index, offset, incarnation] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()];
+      const round = reader.uint();
+      const index = reader.uint();
+      const offset = reader.uint();
+      const incarnation = reader.uint();
       const damaged = readFlag(reader);
       if (
         round === undefined ||
@@ -192,8 +195,10 @@ function readRest(reader: RmpReader, kind: ConsensusMessage['kind'], term: numbe
       return nonce === undefined || vote === undefined ? undefined : { kind, term, nonce, vote };
     }
     case 'state-told': {
-      const [index, form] = [reader.uint(), reader.uint()];
-      const [digest, signature] = [reader.bin(32), reader.bin(64)];
+      const index = reader.uint();
+      const form = reader.uint();
+      const digest = reader.bin(32);
+      const signature = reader.bin(64);
       if (index === undefined || form === undefined || digest === undefined || signature === undefined)
         return undefined;
       return { kind, term, index, form, digest: digest.slice(), signature: signature.slice() };
@@ -202,12 +207,10 @@ function readRest(reader: RmpReader, kind: ConsensusMessage['kind'], term: numbe
 }
 
 function readSnapshot(reader: RmpReader, term: number): SnapshotRequest | undefined {
-  const [round, index, bytes, offset] = [
-    reader.uint(),
-    reader.uint(),
-    reader.uint(RAFT_LIMITS.snapshotBytesMax),
-    reader.uint(RAFT_LIMITS.snapshotBytesMax),
-  ];
+  const round = reader.uint();
+  const index = reader.uint();
+  const bytes = reader.uint(RAFT_LIMITS.snapshotBytesMax);
+  const offset = reader.uint(RAFT_LIMITS.snapshotBytesMax);
   const piece = reader.bin();
   if (round === undefined || index === undefined || bytes === undefined || offset === undefined || piece === undefined)
     return undefined;

@@ -8,7 +8,8 @@ import { Reserve } from './reserve.ts';
 test('a write on a full disk takes what it needs from the reserve, and fails once that is too small', () => {
   const folder = fs.mkdtempSync(join(tmpdir(), 'reserve-'));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
-  const [reserve, path] = [new Reserve(folder), join(folder, 'log')];
+  const reserve = new Reserve(folder);
+  const path = join(folder, 'log');
   reserve.fill(100_000);
   const calls = reserve.backing({
     ...fs,

@@ -77,7 +77,8 @@ export async function login(address: Address, options: LoginOptions): Promise<Lo
 
 async function authenticate(channel: OperatorChannel, { signer, accepts }: LoginOptions): Promise<string> {
   const crypto = createNodeCrypto();
-  const [staticKey, ephemeral] = [crypto.dhKey(randomBytes(32)), crypto.dhKey(randomBytes(32))];
+  const staticKey = crypto.dhKey(randomBytes(32));
+  const ephemeral = crypto.dhKey(randomBytes(32));
   const handshake = createHandshake(crypto, {
     pattern: 'XX',
     initiator: true,

@@ -29,10 +29,12 @@ export class ChangeFeed {
   }
 
   onChange(prefix: string, listener: () => void): () => void {
-    let [seen, epoch] = [this.#state.revision, this.#epoch];
+    let seen = this.#state.revision;
+    let epoch = this.#epoch;
     const check = (): void => {
       const isChanged = epoch !== this.#epoch || !this.#state.history.isQuiet(seen, prefix);
-      [seen, epoch] = [this.#state.revision, this.#epoch];
+      seen = this.#state.revision;
+      epoch = this.#epoch;
       if (isChanged && this.#listeners.has(check)) listener();
     };
     this.#listeners.add(check);

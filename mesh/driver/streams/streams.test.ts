@@ -142,7 +142,8 @@ describe('streams', { timeout: 60_000 }, () => {
 
   it.each(['device', 'founder'])('carry 20 MB to %s and back while the connection is reset', async (node) => {
     const stream = founder.streams.open(node, endpoint('echo'), EMPTY);
-    const [sent, received] = [createHash('sha256'), createHash('sha256')];
+    const sent = createHash('sha256');
+    const received = createHash('sha256');
     const writing = (async () => {
       for (let index = 0; index < 50; index += 1) {
         const message = randomBytes(400_000);

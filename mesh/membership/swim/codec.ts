@@ -24,8 +24,10 @@ const ROW_STATES = ['here', 'down', 'stopped', 'left'] as const satisfies readon
 const HASH_BYTES = 4;
 /** An upper bound for the header of a `rows` message. */
 const ROWS_HEAD_BYTES = 32;
-/** Reused by every call. Rows need their own, because they are encoded during a message. */
-const [scratch, rowScratch] = [new RmpWriter(1_024), new RmpWriter(256)];
+/** Reused by every call. */
+const scratch = new RmpWriter(1_024);
+/** Rows need their own writer, because they are encoded during a message. */
+const rowScratch = new RmpWriter(256);
 
 /** @param bytesMax the frame limit. Rows that do not fit are left for a later comparison; all other messages are under 2,200 bytes. */
 export function encodeSwimMessage(message: SwimMessage, bytesMax: number = LIMITS.messageBytesMax): Uint8Array {

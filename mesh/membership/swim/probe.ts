@@ -246,8 +246,12 @@ export function shuffled(ids: readonly string[], rng: Rng): string[] {
   const out = [...ids];
   for (let index = out.length - 1; index > 0; index -= 1) {
     const other = Math.floor(rng.next() * (index + 1));
-    const [a, b] = [out[index], out[other]];
-    if (a !== undefined && b !== undefined) [out[index], out[other]] = [b, a];
+    const a = out[index];
+    const b = out[other];
+    if (a !== undefined && b !== undefined) {
+      out[index] = b;
+      out[other] = a;
+    }
   }
   return out;
 }

@@ -283,7 +283,8 @@ describe('telling', () => {
   });
 
   it('M-10 tables that agree cost one message; where they differ, a bounded number of rows goes over', () => {
-    const [a, b] = [machine(400), machine(400)];
+    const a = machine(400);
+    const b = machine(400);
     const digest = (swim: Swim): SwimMessage => {
       const found = all(pass(swim, 1, 60_000), (out) => out.send).find(({ message }) => message.kind === 'digest');
       return found!.message;

@@ -163,7 +163,8 @@ function readSecrets(bytes: Uint8Array): Secrets | undefined {
   const pairs = decoded.kind === 'ok' ? listOf(decoded.value, ADMISSION_LIMITS.tokensKeptMax) : undefined;
   return pairs?.flatMap((pair) => {
     const [first, second] = listOf(pair, 2) ?? [];
-    const [id, psk] = [strOf(first, 16), binOf(second, 32)];
+    const id = strOf(first, 16);
+    const psk = binOf(second, 32);
     return id === undefined || psk === undefined ? [] : [[id, psk.slice()] as const];
   });
 }

@@ -271,7 +271,10 @@ function readTaken(record: Uint8Array): StoredStep | undefined {
   const reader = new RmpReader(record);
   const count = reader.arrayHead() ?? 0;
   if (count < 4 || count > record.length) return undefined;
-  const [term, index, result, why] = [reader.uint(), reader.uint(), reader.uint(RESULTS.length), reader.str(640)];
+  const term = reader.uint();
+  const index = reader.uint();
+  const result = reader.uint(RESULTS.length);
+  const why = reader.str(640);
   const [current, ...deferred] = Array.from({ length: count - 4 }, () => reader.uint() ?? 0);
   if (term === undefined || index === undefined || result === undefined || why === undefined || !reader.atEnd)
     return undefined;

@@ -4,7 +4,8 @@ import { SWARM_LIMITS as LIMITS } from '#mesh/node/state/limits.ts';
 
 test('one peer cannot take the room of all others for its calls, and has its own again when they are done, given up or cut off', () => {
   const calls = new CallTable();
-  const [greedy, modest] = [{ served: 0 }, { served: 0 }];
+  const greedy = { served: 0 };
+  const modest = { served: 0 };
   const call = (caller: typeof greedy, wireId = 1): number | undefined =>
     calls.serve({ connection: 1, peer: caller === greedy ? 'greedy' : 'modest', caller, wireId, key: null });
   const numbers = Array.from({ length: LIMITS.servingMax }, (_, at) => call(greedy, at));

@@ -163,9 +163,11 @@ export class CommandForwarder {
 
   /** Looks up a lost command's result in the log, which may have had it before the response was lost (C-63). */
   #consult(id: number): void {
-    const [asked, log] = [this.#asked.get(id), this.#node.mesh?.log];
+    const asked = this.#asked.get(id);
+    const log = this.#node.mesh?.log;
     if (asked?.lost !== true || log === undefined) return;
-    const [index, term] = [log.indexOf(asked.key), log.committedTerm];
+    const index = log.indexOf(asked.key);
+    const term = log.committedTerm;
     if (index !== undefined) this.#answer(id, decidedAs(asked.command, index));
     else if (term > asked.term)
       this.#asked.set(id, { ...asked, key: this.#deps.proposals.nextKey(), term, lost: false });

@@ -45,12 +45,10 @@ export function readForwarded(body: Uint8Array, aid: Uint8Array): Forwarded | un
   const decoded = decodeRmp(body);
   const fields = decoded.kind === 'ok' ? mapOf(decoded.value) : undefined;
   if (fields === undefined) return undefined;
-  const [command, incarnation, request, term] = [
-    read(fields),
-    intField(fields, 'incarnation'),
-    intField(fields, 'number'),
-    intField(fields, 'term'),
-  ];
+  const command = read(fields);
+  const incarnation = intField(fields, 'incarnation');
+  const request = intField(fields, 'number');
+  const term = intField(fields, 'term');
   return command === undefined || incarnation === undefined || request === undefined || term === undefined
     ? undefined
     : { command, key: { aid, incarnation, request }, term };
@@ -78,12 +76,14 @@ function read(fields: RmpMap): GovernedCommand | undefined {
       return tokenId === undefined ? undefined : { kind, tokenId };
     }
     case 'approve': {
-      const [fingerprint, replaces] = [text('fingerprint'), text('replaces')];
+      const fingerprint = text('fingerprint');
+      const replaces = text('replaces');
       if (fingerprint === undefined || (fields.has('replaces') && replaces === undefined)) return undefined;
       return { kind, fingerprint, ...(replaces === undefined ? {} : { replaces }) };
     }
     case 'deny': {
-      const [fingerprint, reason] = [text('fingerprint'), text('reason')];
+      const fingerprint = text('fingerprint');
+      const reason = text('reason');
       return fingerprint === undefined || reason === undefined ? undefined : { kind, fingerprint, reason };
     }
     case 'finalize-upgrade':

@@ -110,7 +110,8 @@ export class RepairFence {
 
   /** Whether a linked member follows a different repair than this node. */
   isApart(peer: AidText): boolean {
-    const [theirs, ours] = [this.#marks.get(peer), this.#node.mesh?.log.repairs.at(-1)];
+    const theirs = this.#marks.get(peer);
+    const ours = this.#node.mesh?.log.repairs.at(-1);
     if (theirs === undefined) return false;
     return theirs === null ? ours !== undefined : ours === undefined || !bytesEqual(theirs.digest, ours.digest);
   }

@@ -76,8 +76,11 @@ export function decodeSplitAccount(bytes: Uint8Array): SplitAccount | undefined 
   const decoded = decodeRmp(bytes);
   const map = decoded.kind === 'ok' ? mapOf(decoded.value) : undefined;
   if (map === undefined) return undefined;
-  const [from, until, term] = [intField(map, 'f'), intField(map, 'u'), intField(map, 't')];
-  const [together, apart] = [readIds(map, 'w'), readIds(map, 'a')];
+  const from = intField(map, 'f');
+  const until = intField(map, 'u');
+  const term = intField(map, 't');
+  const together = readIds(map, 'w');
+  const apart = readIds(map, 'a');
   const [reached, all, quorum] = (listField(map, 'v', 3) ?? []).map((value) => intOf(value));
   const [decided, refused, dropped] = ['d', 'r', 'x'].map((key) => readDeeds(mapField(map, key)));
   const leader = map.get('l');

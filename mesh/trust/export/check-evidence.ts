@@ -97,7 +97,8 @@ function checkDirection({ name, checkpoints }: OpenedParty): Finding | undefined
       return bad(`it is for frame ${next.sequence}, the one before for ${before.sequence}: they are not in order`);
     if (next.slot < before.slot)
       return bad(`it is of slot ${next.slot}, the one before of ${before.slot}: slots do not run backwards`);
-    const [was, is] = [before.acknowledged, next.acknowledged];
+    const was = before.acknowledged;
+    const is = next.acknowledged;
     // The first checkpoint after the other party restarts acknowledges nothing yet.
     if (is.sequence === 0) continue;
     if (is.incarnation < was.incarnation || (is.incarnation === was.incarnation && is.sequence < was.sequence))

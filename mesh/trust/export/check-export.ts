@@ -65,10 +65,8 @@ export function checkTrustExport(crypto: CryptoPort, json: unknown): ExportVerdi
   const state = foldHistory(history, profile);
   const score = scoreOf(state, profile);
   if (stated.score !== score || stated.level !== state.level || stated.standing !== state.standing) {
-    const [says, gives] = [
-      numbers(stated.score, stated.level, stated.standing),
-      numbers(score, state.level, state.standing),
-    ];
+    const says = numbers(stated.score, stated.level, stated.standing);
+    const gives = numbers(score, state.level, state.standing);
     return refused('result', { at: ['result'], why: `it states ${says}, but its own events give ${gives}` });
   }
   const both = [observer, peer];

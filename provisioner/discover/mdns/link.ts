@@ -160,8 +160,10 @@ export class MdnsLink {
     const questions = asked.filter(({ name }) => isSendable(name)).slice(0, QUESTIONS_PER_PACKET_MAX);
     const reply = this.#responder.legacyReply(questions);
     const now = performance.now();
-    if (now >= this.#responsesResetAt)
-      [this.#responsesLeft, this.#responsesResetAt] = [RESPONSES_PER_SECOND_MAX, now + 1_000];
+    if (now >= this.#responsesResetAt) {
+      this.#responsesLeft = RESPONSES_PER_SECOND_MAX;
+      this.#responsesResetAt = now + 1_000;
+    }
     if (reply.answers.length === 0 || this.#responsesLeft <= 0) return;
     this.#responsesLeft -= 1;
     this.#mdns.respond({ id, questions, ...reply }, to, this.#sent);

@@ -24,7 +24,10 @@ export class PacketGuard {
   #resetAt = 0;
 
   admits(packet: Uint8Array, now: number): boolean {
-    if (now >= this.#resetAt) [this.#left, this.#resetAt] = [PACKETS_PER_SECOND_MAX, now + 1_000];
+    if (now >= this.#resetAt) {
+      this.#left = PACKETS_PER_SECOND_MAX;
+      this.#resetAt = now + 1_000;
+    }
     if (this.#left <= 0 || !isPlausiblePacket(packet)) return false;
     this.#left -= 1;
     return true;

@@ -50,7 +50,8 @@ function editUserData(text: string, { name, time_zone: timeZone, ssh_key: keys =
 
 /** Imager writes `user:`, and its earlier versions `users:`. The empty path stands for the system's default user. */
 function ensureLoginUser(config: CloudConfig): ConfigPath {
-  const [user, users] = [config.get(['user']), config.get(['users'])];
+  const user = config.get(['user']);
+  const users = config.get(['users']);
   if (isMap(user)) return ['user'];
   if (user === undefined && users === undefined) {
     config.set(

@@ -224,7 +224,8 @@ const log: FuzzTarget = {
   prefixBytes: 1,
   bytesMax: 8_192,
   seeds: () => {
-    const [one, other] = [sealEntry(crypto, ada.signKey, entryOf(2)), sealEntry(crypto, ada.signKey, entryOf(3))];
+    const one = sealEntry(crypto, ada.signKey, entryOf(2));
+    const other = sealEntry(crypto, ada.signKey, entryOf(3));
     return [
       concat(Uint8Array.of(0), packEntry(one)),
       concat(Uint8Array.of(1), encodeLogMessage({ kind: 'append', entries: [one, other], term: 1, commit: 3 })),

@@ -94,7 +94,8 @@ const entries: FuzzTarget = {
     for (const before of [waiting, certified]) {
       const index = before.index + 1;
       const apply = () => applyApproval(crypto, before, log.electorate, { index, term: 1, kind, body, at: log.at });
-      const [once, twice] = [apply(), apply()];
+      const once = apply();
+      const twice = apply();
       sameBytes(encodeApprovals(once.approvals), encodeApprovals(twice.approvals), 'folded twice');
       const effect = once.effects.at(-1);
       promise(effect !== undefined, 'an entry without an effect');

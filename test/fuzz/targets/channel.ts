@@ -28,7 +28,8 @@ function played(pattern: PatternName): {
   readonly at: (step: number) => Handshake;
 } {
   const play = (until: number): { readonly messages: readonly Uint8Array[]; readonly reader: Handshake } => {
-    const [initiator, responder] = [side(pattern, true), side(pattern, false)];
+    const initiator = side(pattern, true);
+    const responder = side(pattern, false);
     const messages: Uint8Array[] = [];
     for (let step = 0; step < until; step += 1) {
       const [from, to] = step % 2 === 0 ? [initiator, responder] : [responder, initiator];
@@ -56,7 +57,8 @@ const noise: FuzzTarget = {
     ),
   run: (input) => {
     const choice = (input[0] ?? 0) % 6;
-    const [pattern, step] = [choice < 3 ? 0 : 1, choice % 3];
+    const pattern = choice < 3 ? 0 : 1;
+    const step = choice % 3;
     const game = games[pattern];
     const expected = game?.messages[step];
     promise(game !== undefined && expected !== undefined, 'there is such a message');

@@ -255,7 +255,8 @@ function rotations(planned: boolean): RmpInput {
 
 /** A true signature of the key that the body names, where that is one of ours. */
 function resigned(body: Uint8Array): Uint8Array | undefined {
-  const [inception, rotation] = [decodeInception(body), decodeRotation(body)];
+  const inception = decodeInception(body);
+  const rotation = decodeRotation(body);
   const named = inception?.signKey ?? rotation?.signKey;
   const key = [...keys, ada.signKey].find(({ publicKey }) => named !== undefined && bytesEqual(publicKey, named));
   return key === undefined

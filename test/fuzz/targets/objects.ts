@@ -45,7 +45,8 @@ export const objectTargets: readonly FuzzTarget[] = [
 ];
 
 function isSplitInvariant(input: Uint8Array, decode: (pieces: readonly Uint8Array[]) => string): boolean {
-  const [size, bytes] = [1 + (input[0] ?? 0), input.subarray(1)];
+  const size = 1 + (input[0] ?? 0);
+  const bytes = input.subarray(1);
   const attempt = (pieces: readonly Uint8Array[]): string | undefined => {
     try {
       return decode(pieces);

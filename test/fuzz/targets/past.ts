@@ -48,14 +48,17 @@ function damaged(input: Uint8Array): readonly Uint8Array[] {
   const log = [...sound];
   for (let at = 0; at + 3 <= input.length && log.length > 0; at += 3) {
     const [what = 0, which = 0, how = 0] = input.subarray(at, at + 3);
-    const [here, there] = [which % log.length, how % log.length];
-    const [record = new Uint8Array(0), other = record] = [log[here], log[there]];
+    const here = which % log.length;
+    const there = how % log.length;
+    const record = log[here] ?? new Uint8Array(0);
+    const other = log[there] ?? record;
     switch (what % 5) {
       case 0:
         log.splice(here, 1);
         break;
       case 1:
-        [log[here], log[there]] = [other, record];
+        log[here] = other;
+        log[there] = record;
         break;
       case 2:
         if (record.length === 0) break;

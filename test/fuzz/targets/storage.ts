@@ -76,7 +76,8 @@ const twoSlot: FuzzTarget = {
   promise: 'of two slots the newer whole one counts, the next write goes to the other, and a damaged one is named',
   prefixBytes: 1,
   seeds: () => {
-    const [a, b] = [encodeSlot(crypto, 4, utf8('older')), encodeSlot(crypto, 5, utf8('newer'))];
+    const a = encodeSlot(crypto, 4, utf8('older'));
+    const b = encodeSlot(crypto, 5, utf8('newer'));
     return [
       concat(Uint8Array.of(a.length), a, b),
       concat(Uint8Array.of(b.length), b, a),

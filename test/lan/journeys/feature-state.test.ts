@@ -22,7 +22,8 @@ const lan = useLan(() =>
 );
 
 test('the data of every feature opens whole', async () => {
-  const [laptop, attic] = [lan.host('laptop'), lan.host('attic')];
+  const laptop = lan.host('laptop');
+  const attic = lan.host('attic');
   for (const host of [laptop, attic]) {
     await host.writeFile('/etc/robonet/config.yaml', PORTABLE_CONFIG);
     await copyFile(join(RELEASED_FEATURE_STATE, `${host.name}.tar.gz`), host.path('/var/tmp/state.tar.gz'));

@@ -86,7 +86,8 @@ test('provision reports another build of the agent, and upgrades it only on requ
 });
 
 test('undo refuses to remove the only voter while no member can take its vote', async () => {
-  const [attic, shed] = [lan.host('attic'), lan.host('shed')];
+  const attic = lan.host('attic');
+  const shed = lan.host('shed');
   await robonetOk(shed, ['agent', 'stop']);
   await eventually('the voter knows that it is alone', () => robonetRefused(attic, ['leave', '--dry-run']));
   for (const flags of [['--dry-run'], []])
@@ -97,7 +98,8 @@ test('undo refuses to remove the only voter while no member can take its vote', 
 test('Sentinel quarantined nobody', () => expectNobodyQuarantined(lan));
 
 test('undo hands the last vote over and leaves no trace', async () => {
-  const [attic, shed] = [lan.host('attic'), lan.host('shed')];
+  const attic = lan.host('attic');
+  const shed = lan.host('shed');
   await robonetOk(shed, ['agent', 'start']);
   await waitForMembers(attic, ['attic', 'shed']);
   const undone = await run('--undo', asAdmin(attic));

@@ -16,7 +16,8 @@ const lan = useLan(
 );
 
 test('a firewall on the laptop is named, with the port to open', async () => {
-  const [laptop, near] = [lan.host('laptop'), lan.host('near')];
+  const laptop = lan.host('laptop');
+  const near = lan.host('near');
   await laptop.check([
     'nft',
     'add table inet t; add chain inet t c { type filter hook input priority 0; }; add rule inet t c iif != lo tcp dport 7411 reject',
@@ -30,7 +31,9 @@ test('a firewall on the laptop is named, with the port to open', async () => {
 });
 
 test('the host behind a ProxyCommand joins by password and is undone, and the one at its HostName is left alone', async () => {
-  const [laptop, near, far] = [lan.host('laptop'), lan.host('near'), lan.host('far')];
+  const laptop = lan.host('laptop');
+  const near = lan.host('near');
+  const far = lan.host('far');
   await laptop.writeFile(
     '/root/.ssh/config',
     `Host cabin\n HostName ${near.address}\n HostKeyAlias cabin\n User pi\n ProxyCommand ssh -W localhost:22 ${asAdmin(far)}\n`,
@@ -47,7 +50,8 @@ test('the host behind a ProxyCommand joins by password and is undone, and the on
 });
 
 test('a scan finds the hosts, and one without zstd joins', async () => {
-  const [laptop, near] = [lan.host('laptop'), lan.host('near')];
+  const laptop = lan.host('laptop');
+  const near = lan.host('near');
   expect(await laptop.check(['provision', '--scan'])).toMatch(/candidate +near .*Raspberry Pi/);
   expect((await provision(laptop, [asAdmin(near), '--transport', 'builtin'])).of(near).result).toBe('joined');
 });

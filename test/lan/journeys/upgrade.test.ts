@@ -17,7 +17,8 @@ const PATIENT = { timeout: 90_000, interval: 500 };
 const lan = useLan(() => ['laptop', 'attic'].map((name) => ({ name, programs: laptopPrograms() })));
 
 test('state written by the last release opens whole, and the mesh keeps deciding', async () => {
-  const [laptop, attic] = [lan.host('laptop'), lan.host('attic')];
+  const laptop = lan.host('laptop');
+  const attic = lan.host('attic');
   for (const host of [laptop, attic]) {
     await host.writeFile('/etc/robonet/config.yaml', PORTABLE_CONFIG);
     await copyFile(join(RELEASED_STATE, `${host.name}.tar.gz`), host.path('/var/tmp/state.tar.gz'));

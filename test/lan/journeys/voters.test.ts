@@ -55,7 +55,8 @@ test('sudo init gives the user an operator key, and provisioned machines become 
 });
 
 test('a reboot that would lose quorum says so, and Ctrl-C cancels it', async () => {
-  const [laptop, a] = [lan.host('laptop'), lan.host('a')];
+  const laptop = lan.host('laptop');
+  const a = lan.host('a');
   await laptop.check(['robonet', 'agent', 'stop']);
   await eventually('the dry run names the laptop', async () =>
     (await a.check(['robonet', 'reboot', '--on', 'b', '--dry-run'])).includes('must wait for laptop'),

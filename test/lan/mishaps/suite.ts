@@ -23,7 +23,8 @@ export function testMishaps(seeds: readonly number[]): void {
   const say = (text: string): void => void process.stdout.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
   const tearDown = async (): Promise<void> => {
     await lab?.down();
-    [lab, rounds] = [undefined, undefined];
+    lab = undefined;
+    rounds = undefined;
   };
   afterAll(tearDown);
   test.each(seeds)(

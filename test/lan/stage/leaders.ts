@@ -33,7 +33,8 @@ export const apiOf = (host: Host): AgentClient => createClient(host.path('/run/r
 /** Asks for an invitation that can be told from all others. */
 export async function write(host: Host): Promise<Write> {
   written += 1;
-  const [label, startedAt] = [`write ${String(written)}`, performance.now()];
+  const label = `write ${String(written)}`;
+  const startedAt = performance.now();
   let answer = 'done';
   try {
     await apiOf(host).call('invite', { role: 'member', uses: 1, expiresInMs: HOUR, label });

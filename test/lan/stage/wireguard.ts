@@ -3,7 +3,8 @@ import { generateKeyPairSync } from 'node:crypto';
 import type { Host } from '../lab/host/host.ts';
 import { waitFor } from '../lab/wait-for.ts';
 
-const [RELAY_PORT, HUB_PORT] = [51_820, 51_821];
+const RELAY_PORT = 51_820;
+const HUB_PORT = 51_821;
 const RANGES = ['100.64.0.0/10', 'fd7a:115c:a1e0::/48'];
 const HOUR_MS = 3_600_000;
 

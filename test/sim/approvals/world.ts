@@ -452,7 +452,8 @@ class World {
     this.#result.certified += 1;
     const { request, order, decided, index: requestIndex } = state;
     if (decided === null) return;
-    const [asked, made] = [this.#log[requestIndex - 1], this.#log[decided.index - 1]];
+    const asked = this.#log[requestIndex - 1];
+    const made = this.#log[decided.index - 1];
     if (asked === undefined || made === undefined) return;
     const timeIsTrue = !asked.byLiar && !made.byLiar;
     const tookMs = made.trueAt - asked.trueAt;

@@ -86,8 +86,10 @@ export const committedIsKept: MakeChecker = ({ world }) => {
   return {
     name: 'committed-is-kept',
     onRun(machine) {
-      const [before, log] = [seen.get(machine), machine.run?.swarm.decided];
-      const [commit, voters] = [log?.commitIndex ?? 0, log?.config.voters ?? []];
+      const before = seen.get(machine);
+      const log = machine.run?.swarm.decided;
+      const commit = log?.commitIndex ?? 0;
+      const voters = log?.config.voters ?? [];
       if (before !== undefined && before.disk !== machine.disk) {
         const isAlone = voters.length === 1 && voters[0] === machine.lineage.text;
         relapses.push({ machine, at: world.now, from: commit + 1, through: before.stored, told: isAlone ? 0 : NEVER });
@@ -99,7 +101,8 @@ export const committedIsKept: MakeChecker = ({ world }) => {
       for (const relapse of relapses)
         if (relapse.told > 0 && world.now < relapse.at + WARY_MS)
           relapse.told = Math.min(relapse.told, toldTo(relapse.machine));
-      const [own, log] = [seen.get(machine), machine.run?.swarm.decided];
+      const own = seen.get(machine);
+      const log = machine.run?.swarm.decided;
       if (own === undefined || log == null) return undefined;
       own.stored = Math.max(own.stored, log.storedIndex);
       if (log.commitIndex === own.commit) return undefined;
@@ -110,7 +113,8 @@ export const committedIsKept: MakeChecker = ({ world }) => {
         const sealed = log.entryAt(index);
         if (sealed !== undefined) found ??= take({ sealed, by: machine.name, voters });
       }
-      [own.commit, own.voters] = [log.commitIndex, log.config.voters];
+      own.commit = log.commitIndex;
+      own.voters = log.config.voters;
       return found;
     },
     pending() {

@@ -225,7 +225,7 @@ export class Faults {
 
   #cut(whom: (other: Server) => boolean, server: Server, span: number, way: 'in' | 'out' | 'both'): boolean {
     const { network, servers } = this.#world;
-    const [a] = [server.persona.number];
+    const a = server.persona.number;
     const paths = servers
       .filter(whom)
       .flatMap(({ persona: { number: b } }): (readonly [number, number])[] => [

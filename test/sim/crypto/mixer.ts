@@ -5,7 +5,10 @@
  */
 
 const SCRATCH_BYTES = 65_536;
-const [C1, C2, C3, C4] = [0x239b961b, 0xab0e9789, 0x38b34ae5, 0xa1e38b93];
+const C1 = 0x239b961b;
+const C2 = 0xab0e9789;
+const C3 = 0x38b34ae5;
+const C4 = 0xa1e38b93;
 
 let scratch = new Uint8Array(SCRATCH_BYTES);
 let words = new Uint32Array(scratch.buffer);

@@ -124,7 +124,10 @@ let slabUsed = 0;
 /** Zeros that nobody else has, cut from a slab: a buffer of its own costs a frame more than sealing it. */
 function fresh(byteCount: number): Uint8Array {
   if (byteCount > SLAB_BYTES) return new Uint8Array(byteCount);
-  if (slabUsed + byteCount > SLAB_BYTES) [slab, slabUsed] = [new ArrayBuffer(SLAB_BYTES), 0];
+  if (slabUsed + byteCount > SLAB_BYTES) {
+    slab = new ArrayBuffer(SLAB_BYTES);
+    slabUsed = 0;
+  }
   slabUsed += byteCount;
   return new Uint8Array(slab, slabUsed - byteCount, byteCount);
 }

@@ -4,7 +4,9 @@ import { KeyRegistry } from '../crypto/sim-crypto.ts';
 import { runFederationWorld } from './world.ts';
 
 it('F-6 whatever is cut, replaced or away meanwhile: each request comes to one end, and is done once', () => {
-  let [cuts, gateways, done] = [0, 0, 0];
+  let cuts = 0;
+  let gateways = 0;
+  let done = 0;
   for (const seed of ['1', '2', '3']) {
     const result = runFederationWorld(new KeyRegistry().port(), seed, 10, 25);
     expect(result.violations, `seed ${seed}`).toEqual([]);

@@ -68,9 +68,12 @@ export function runFederationWorld(crypto: CryptoPort, seed: string, count: numb
     0,
   );
   const ids: { readonly from: TestSite; readonly to: TestSite; readonly id: string }[] = [];
-  let [cuts, gateways] = [0, 0];
+  let cuts = 0;
+  let gateways = 0;
   for (let step = 0; step < steps; step += 1) {
-    const [from, to, victim] = [pick(meshes), pick(meshes), pick(meshes)];
+    const from = pick(meshes);
+    const to = pick(meshes);
+    const victim = pick(meshes);
     const draw = rng.next();
     if (from !== undefined && to !== undefined && from !== to && from.border?.wayTo(to.aid) !== undefined)
       ids.push({ from, to, id: world.ask(from, to) });

@@ -55,7 +55,9 @@ export function measure(nodes: number, seed: string, instruments: Instruments): 
   const idle = rate(world, nodes >= LARGE ? 10_000 : 60_000);
   const speed = idle.spanMs / Math.max(1, instruments.nowMs() - realBefore);
   const links = [...world.nodes.values()].map((node) => node.links.size);
-  const [a, b, c] = [`n${pad(1)}`, `n${pad(2)}`, `n${pad(3)}`];
+  const a = `n${pad(1)}`;
+  const b = `n${pad(2)}`;
+  const c = `n${pad(3)}`;
   for (const id of [a, b, c]) gone.add(id);
   const spreads = [
     spread(world, 'process killed', a, 'down', () => world.kill(a)),

@@ -258,7 +258,8 @@ describe('a mesh in virtual time', () => {
 
   it('M-19 messages per node and second are as many in a mesh of 300 as in one of 5, and messages have a largest size', () => {
     const instruments = { nowMs: () => 0, heapBytes: () => 0 };
-    const [small, large] = [measure(5, '1', instruments), measure(300, '1', instruments)];
+    const small = measure(5, '1', instruments);
+    const large = measure(300, '1', instruments);
     expect(large.idlePerSecond / small.idlePerSecond).toBeGreaterThan(0.9);
     expect(large.idlePerSecond / small.idlePerSecond).toBeLessThan(1.1);
     expect(large.linksMax).toBeLessThanOrEqual(2 * LIMITS.rings);

@@ -288,7 +288,8 @@ export class SwimWorld {
 
   #closeWhenIdle(a: string, b: string): void {
     this.after(IDLE_LINK_MS, () => {
-      const [left, right] = [this.node(a), this.node(b)];
+      const left = this.node(a);
+      const right = this.node(b);
       if (!left.links.has(b) || left.machine.view.includes(b) || right.machine.view.includes(a)) return;
       this.#unlink(a, b, 'closed');
       this.#unlink(b, a, 'closed');

@@ -234,7 +234,8 @@ test("a revert keeps an operator's versions whose signature has not arrived, and
 
 test("a revert keeps an operator's purge whose signature has not arrived, and accepts a late one", async () => {
   const [a, b] = await mesh(true, true);
-  const [kept, late] = [await put(a, 'kept', 'good'), await put(a, 'late', 'good')];
+  const kept = await put(a, 'kept', 'good');
+  const late = await put(a, 'late', 'good');
   await world.finish(b.node.unlocked.writer.purge([kept.id, late.id], { author: { name: 'kim', operator: 'kim' } }));
   const { log, database } = a.node.unlocked;
   await world.finish(

@@ -112,7 +112,8 @@ class Scenario {
     if (node?.unlocked === undefined || !node.isComplete) return;
     const { writer, catalog, replicator } = node.unlocked;
     await replicator.catchUp();
-    const [name, acceptRisk] = [this.#pick(NAMES), world.chance(0.2)];
+    const name = this.#pick(NAMES);
+    const acceptRisk = world.chance(0.2);
     const source = this.#pick([...catalog.versions(this.#pick(NAMES)).filter(({ deleted }) => !deleted), undefined]);
     if (kind === 'put') this.#acknowledge(await writer.put(name, this.#body(node.unlocked), { acceptRisk }));
     else if (kind === 'remove') this.#acknowledge(await writer.remove(name, { acceptRisk }));

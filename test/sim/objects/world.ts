@@ -130,7 +130,8 @@ export class World {
 
   /** Unflushed commits may or may not survive. */
   cutPower(machine: Machine): void {
-    [machine.node, machine.isServing] = [undefined, false];
+    machine.node = undefined;
+    machine.isServing = false;
     if (this.chance(0.5))
       machine.journal = machine.journal.subarray(
         0,
@@ -151,7 +152,8 @@ export class World {
 
   loseJournal(machine: Machine): void {
     this.cutPower(machine);
-    [machine.journal, machine.journalSyncedBytes] = [Buffer.alloc(0), 0];
+    machine.journal = Buffer.alloc(0);
+    machine.journalSyncedBytes = 0;
   }
 
   replaceDisk(machine: Machine): void {
@@ -205,10 +207,11 @@ export class World {
       sync: () => later(() => void (machine.journalSyncedBytes = machine.journal.length)),
       beginRewrite: () => void (rewritten = Buffer.alloc(0)),
       endRewrite: () =>
-        later(
-          () =>
-            void ([machine.journal, machine.journalSyncedBytes, rewritten] = [current(), current().length, undefined]),
-        ),
+        later(() => {
+          machine.journal = current();
+          machine.journalSyncedBytes = machine.journal.length;
+          rewritten = undefined;
+        }),
     };
     const onError = (error: unknown): void => void (isFault(error) || this.errors.push(error));
     const disk: Disk = {

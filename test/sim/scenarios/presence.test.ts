@@ -96,7 +96,8 @@ it('M-21: a connection that died while both its ends live is given up; who is re
 it('MESH-06, M-22: after a split of five into three and two everybody is linked again within 10 s of its healing, however long it lasted', () => {
   for (const splitMs of [4_000, 15_000, 90_000]) {
     const { world, machines } = mesh(`split ${String(splitMs)}`, 5);
-    const [left, right] = [machines.slice(0, 3), machines.slice(3)];
+    const left = machines.slice(0, 3);
+    const right = machines.slice(3);
     for (const a of left)
       for (const b of right) {
         world.network.block(a, b);

@@ -20,7 +20,8 @@ function sends(
   act: (link: Link, strength: number, world: World, age: number) => unknown,
 ): Scenario {
   return (world, node) => {
-    const [strength, since] = [between(world, low, high), world.index];
+    const strength = between(world, low, high);
+    const since = world.index;
     return (link, from) =>
       void (from === node && world.rng.next() < duty && act(link, strength, world, world.index - since));
   };

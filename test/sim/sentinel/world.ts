@@ -115,7 +115,8 @@ export class World {
       if (traffic.unknownMethods.length > 0) traffic.unknownMethods.length = 0;
       if (isLinked) for (const effect of effects) effect(link, from, to);
       if (link.asked.length === 0) return;
-      const [peer, asked] = [observer.peers[at], link.asked.splice(0)];
+      const peer = observer.peers[at];
+      const asked = link.asked.splice(0);
       // The mesh refuses a restricted peer's requests before they are counted.
       if (peer?.isRestricted === false) observer.account(peer, asked, this.index * LIMITS.windowMs);
     });

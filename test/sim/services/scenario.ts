@@ -38,7 +38,8 @@ export function simulateService(seed: number): void {
   if (below(4) === 0) nodes[below(nodes.length)]!.isBroken = true;
   settle('the first version starts, also if one node lacks its program', isRolledOut);
   for (let rounds = 0; rounds < FAULTY_ROUNDS; rounds += 1) {
-    const [node, until] = [nodes[below(nodes.length)]!, cluster.now + 2_000 * (2 + below(30))];
+    const node = nodes[below(nodes.length)]!;
+    const until = cluster.now + 2_000 * (2 + below(30));
     const events = [
       () => (node.offUntil = until),
       () => (node.cutOffUntil = until),
@@ -67,7 +68,8 @@ export function simulateService(seed: number): void {
 
 function round(cluster: Cluster, check: (holds: boolean, invariant: string) => void): void {
   cluster.advance();
-  const [before, healthyBefore] = [cluster.placement, cluster.healthy().length];
+  const before = cluster.placement;
+  const healthyBefore = cluster.healthy().length;
   cluster.schedule();
   const { replicas, proven } = cluster.placement;
   const healthy = cluster.healthy().length;

@@ -316,7 +316,8 @@ export class VolumeSimulation {
   }
 
   #read(node: SimNode, done: (entry: Versioned) => void): void {
-    const [askedAt, { lease }] = [this.#clock(node), node];
+    const askedAt = this.#clock(node);
+    const { lease } = node;
     if (!node.reachesQuorum) return;
     const entry = this.#current;
     this.#deliver(node, lease, () => {

@@ -40,7 +40,8 @@ export function overlayOf(resolutions: readonly Resolution[]): Values {
 function stack(entries: readonly Entry[], local: Values): readonly Resolution[] {
   return [...new Set([...entries.map(({ key }) => key), ...Object.keys(local)])].map((key) => {
     const layers = entries.filter((entry) => entry.key === key);
-    const [top, value] = [layers.at(-1), local[key]];
+    const top = layers.at(-1);
+    const value = local[key];
     if (value === undefined) return { key, layers, blocked: undefined };
     const file = { scope: LOCAL, key, value, version: 0 };
     if (isDeepStrictEqual(top?.overrides, value))

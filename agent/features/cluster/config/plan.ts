@@ -70,7 +70,8 @@ export async function planChange(platform: Platform, history: History, request: 
 }
 
 function rollbackTarget(history: History, wanted: number | 'previous'): number {
-  const [oldest, latest] = [(history.changes[0]?.version ?? 1) - 1, latestVersion(history)];
+  const oldest = (history.changes[0]?.version ?? 1) - 1;
+  const latest = latestVersion(history);
   const last = changesIn(history, 'applied', 'running').findLast(({ edits }) => edits.length > 0);
   if (wanted === 'previous') return last === undefined ? latest : last.version - 1;
   if (wanted < oldest || wanted > latest)

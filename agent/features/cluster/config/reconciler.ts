@@ -126,7 +126,8 @@ export class Reconciler {
 
   async #try(change: Change): Promise<void> {
     const platform = this.#platform;
-    const [known, before] = [currentProblems(platform), platform.liveSettings.overlay];
+    const known = currentProblems(platform);
+    const before = platform.liveSettings.overlay;
     const stop = new AbortController();
     // Written first, so that a crash counts as a failure. The settings on trial are not saved.
     this.#setOutcome(change, 'the agent stopped before the change was confirmed');
@@ -164,10 +165,8 @@ export class Reconciler {
 
   #record(change: Change, failure: string | null): void {
     const { node, members } = this.#platform;
-    const [text, data] = [
-      `version ${change.version} (${summarize(change, members.list())})`,
-      { version: change.version },
-    ];
+    const text = `version ${change.version} (${summarize(change, members.list())})`;
+    const data = { version: change.version };
     if (failure === null)
       node.record({ code: 'CONFIG_APPLIED', severity: 'info', text: `configuration ${text}`, data });
     else

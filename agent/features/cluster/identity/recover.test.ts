@@ -12,7 +12,8 @@ test(
     onTestFinished(async () => void (await Promise.all([mesh.stop(), spare.stop()])));
     const [laptop, garage] = mesh.agents;
     const [shed] = spare.agents;
-    const [key, document] = [join(mesh.folder, 'key'), join(mesh.folder, 'document')];
+    const key = join(mesh.folder, 'key');
+    const document = join(mesh.folder, 'document');
     await garage.robonet(['identity', 'export-next', key]);
     writeFileSync(document, (await laptop.robonet(['identity', 'document', 'garage'])).out);
     await shed.robonet(['leave']);

@@ -107,7 +107,8 @@ export async function watch(invocation: Invocation, { output, signal }: VerbCont
 }
 
 async function readValue(invocation: Invocation, signal: AbortSignal): Promise<Uint8Array> {
-  const [text, file] = [invocation.argument(1), invocation.text('file')];
+  const text = invocation.argument(1);
+  const file = invocation.text('file');
   const next = 'Pass the value in one way: as an argument, with --file, or through a pipe.';
   if (text !== undefined && file !== undefined)
     throw new Fault(STORE_ERRORS.invalid, 'both a value and --file were given', { next });

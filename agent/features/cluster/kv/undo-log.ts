@@ -90,12 +90,11 @@ export class UndoLog {
     const isUnsigned = ({ writer, at, isVerified }: Row): boolean => writer === node && at >= since && isVerified !== 1;
     const isSuspect = (row: Row): boolean => isUnsigned(row) && (includeUnverified || row.operator === null);
     const revert = async (key: string): Promise<void> => {
-      const [name, rows, current] = [
-        key.slice(PREFIX.length),
-        rowsOf.all(mesh, key) as unknown as Row[],
-        store.local.get(key),
-      ];
-      const [last, latest] = [rows.findLastIndex(isSuspect), rows.at(-1)];
+      const name = key.slice(PREFIX.length);
+      const rows = rowsOf.all(mesh, key) as unknown as Row[];
+      const current = store.local.get(key);
+      const last = rows.findLastIndex(isSuspect);
+      const latest = rows.at(-1);
       if (latest !== undefined && isUnsigned(latest) && !isSuspect(latest))
         return void skips.push({
           name,
@@ -144,11 +143,9 @@ export class UndoLog {
     const isLasting = previous !== null && previous.lease === 0;
     if (!isLasting && entry?.lease !== 0) return;
     const rows = this.#pending.get(key) ?? [];
-    const [operator, isVerified, latest] = [
-      requester?.name ?? null,
-      Number(requester?.isVerified === true),
-      rows.at(-1),
-    ];
+    const operator = requester?.name ?? null;
+    const isVerified = Number(requester?.isVerified === true);
+    const latest = rows.at(-1);
     const last =
       latest?.writer === writer && latest.operator === operator && latest.isVerified === isVerified
         ? rows.pop()
@@ -169,7 +166,8 @@ export class UndoLog {
 
   #flush(): void {
     if (this.#pending.size === 0) return;
-    const [database, mesh] = [this.#database, this.#mesh ?? ''];
+    const database = this.#database;
+    const mesh = this.#mesh ?? '';
     const lastWriter = database.prepare(
       'SELECT writer, operator FROM changes LEFT JOIN operators USING (mesh, revision) WHERE mesh = ? AND key = ? ORDER BY revision DESC LIMIT 1',
     );

@@ -36,7 +36,8 @@ export async function showRole(invocation: Invocation, { output, signal }: VerbC
 
 export async function switchOn(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const [executable, words] = [findProvision(), invocation.arguments];
+  const executable = findProvision();
+  const words = invocation.arguments;
   const steps = planOn(applianceFacts(), executable, words);
   if (steps.length > 0 && !invocation.flag('dryRun')) {
     requireRoot();

@@ -7,7 +7,8 @@ test('another node names lost files, and its next step clears the problem', asyn
   onTestFinished(mesh.stop);
   const [attic, shed] = mesh.agents;
   const file = (feature, name) => shed.platform(feature).state.file({ name });
-  const [grants, strikers] = [file('tasks', 'skill-grants.json'), file('forge', 'strikers.json')];
+  const grants = file('tasks', 'skill-grants.json');
+  const strikers = file('forge', 'strikers.json');
   for (const each of [grants, strikers]) each.writeJson([]);
   await shed.stop();
   rmSync(grants.path);

@@ -18,7 +18,8 @@ const COLUMNS = ['APP', 'STATE', 'NODE', 'CONTAINER', 'STATUS', 'IMAGE', 'PORTS'
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
-  const [client, name] = [clientFor(invocation), invocation.argument(0)];
+  const client = clientFor(invocation);
+  const name = invocation.argument(0);
   const apps = name === undefined ? await listApps(client, context) : [await findApp(client, name, context)];
   output.document('app-list', { apps });
   if (apps.length === 0) output.note('No apps. Run `robonet app up` in a folder with a Compose file.');
@@ -35,7 +36,8 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
 }
 
 function rowsOf(app: ServiceView): string[][] {
-  const [{ name, spec, previous, version, replicas }, state] = [app, stateWord(app)];
+  const { name, spec, previous, version, replicas } = app;
+  const state = stateWord(app);
   return (replicas.length > 0 ? replicas : [undefined]).flatMap((replica) => {
     const running =
       replica === undefined || (replica.runningVersion ?? replica.version) === version ? spec : (previous ?? spec);
@@ -51,7 +53,8 @@ function rowsOf(app: ServiceView): string[][] {
 export async function showLogs(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const [app, container] = [await findApp(client, invocation.argument(0), context), invocation.argument(1)];
+  const app = await findApp(client, invocation.argument(0), context);
+  const container = invocation.argument(1);
   checkContainer(app, container);
   const query = {
     name: app.name,

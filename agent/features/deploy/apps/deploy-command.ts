@@ -18,7 +18,8 @@ import { checkContainer, findApp } from './find-app.ts';
 import { deployable, optionsOf, readApp } from './load.ts';
 
 export async function up(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const [read, on] = [deployable(readApp(optionsOf(invocation, context)), context), invocation.texts('on')];
+  const read = deployable(readApp(optionsOf(invocation, context)), context);
+  const on = invocation.texts('on');
   const app = on.length === 0 ? read : { ...read, spec: { ...read.spec, on } };
   const client = clientFor(invocation);
   return carryOut(
@@ -85,7 +86,8 @@ export async function rollBack(invocation: Invocation, context: VerbContext): Pr
 
 export async function restart(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const client = clientFor(invocation);
-  const [app, container] = [await findApp(client, invocation.argument(0), context), invocation.argument(1)];
+  const app = await findApp(client, invocation.argument(0), context);
+  const container = invocation.argument(1);
   checkContainer(app, container);
   if (container === undefined) {
     const deployment = await planChange(

@@ -12,9 +12,11 @@ export function describeChanges(before: Containers, after: Containers): string[]
       Object.hasOwn(containers, name) ? containers[name] : undefined,
     );
     if (to === undefined) return [`- ${name}`];
-    const [old, wanted] = [from === undefined ? new Map<string, string>() : factsOf(from), factsOf(to)];
+    const old = from === undefined ? new Map<string, string>() : factsOf(from);
+    const wanted = factsOf(to);
     const lines = [...new Set([...wanted.keys(), ...old.keys()])].flatMap((key) => {
-      const [was, is] = [old.get(key), wanted.get(key)];
+      const was = old.get(key);
+      const is = wanted.get(key);
       if (was === is) return [];
       return was === undefined
         ? `  + ${key}: ${is ?? ''}`

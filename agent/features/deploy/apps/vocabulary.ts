@@ -48,7 +48,8 @@ async function overview(
   const services = all.filter(
     ({ replicas }) => node === undefined || replicas.some((replica) => replica.node === node),
   );
-  const [apps, others] = [services.filter(isApp), services.filter((service) => !isApp(service))];
+  const apps = services.filter(isApp);
+  const others = services.filter((service) => !isApp(service));
   const withState = (service: ServiceView): string => `${service.name} (${stateWord(service)})`;
   const rest = others.length === 0 ? '' : ` Services without containers: ${listOf(others.map(withState))}.`;
   return {

@@ -58,7 +58,8 @@ export async function readArchive(tar: AsyncIterable<Uint8Array>, folder: string
     await readFile(named('manifest.json').file),
     'manifest.json',
   )) {
-    const [config, layers] = [named(Config), Layers.map(named)];
+    const config = named(Config);
+    const layers = Layers.map(named);
     const manifest = plainManifest({ config, layers });
     const file = join(folder, `manifest-${String(images.length)}`);
     await writeFile(file, manifest);
@@ -72,13 +73,16 @@ async function unpack(
   tar: AsyncIterable<Uint8Array>,
   folder: string,
 ): Promise<{ files: Map<string, Blob>; links: Map<string, string> }> {
-  const [files, links] = [new Map<string, Blob>(), new Map<string, string>()];
+  const files = new Map<string, Blob>();
+  const links = new Map<string, string>();
   const entries = extract();
   const save = async (): Promise<void> => {
     let count = 0;
     for await (const entry of entries) {
       const { name, type, linkname, size } = entry.header;
-      const [path, file, sum] = [posix.normalize(name), join(folder, String((count += 1))), createHash('sha256')];
+      const path = posix.normalize(name);
+      const file = join(folder, String((count += 1)));
+      const sum = createHash('sha256');
       let start = '';
       const content = async function* (): AsyncGenerator<Buffer> {
         for await (const chunk of entry as AsyncIterable<Buffer>) {

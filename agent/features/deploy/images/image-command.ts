@@ -45,7 +45,8 @@ export async function setUp(invocation: Invocation, context: VerbContext): Promi
 }
 
 export async function pull(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const [name, dryRun] = [invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const name = invocation.argument(0) ?? '';
+  const dryRun = invocation.flag('dryRun');
   const pin = await pullImage(clientFor(invocation), name, context, { replace: true, dryRun });
   const what = `for ${pin.architectures.join(', ')} (${short(pin.digest)})`;
   if (dryRun) return sayWould(context, printable(`fetch ${name} ${what}`));

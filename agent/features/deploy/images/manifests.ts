@@ -128,7 +128,8 @@ export async function variantsOf(
     };
   }
   if (depth > 2) throw new Fault(errors['RN-IMAGE-006'], "the image's indexes are nested too deeply");
-  const [variants, offered] = [new Map<string, Variant>(), new Set<string>()];
+  const variants = new Map<string, Variant>();
+  const offered = new Set<string>();
   // The baseline of an architecture comes before variants such as amd64/v3.
   for (const entry of document.manifests.toSorted((a, b) =>
     (a.platform?.variant ?? '').localeCompare(b.platform?.variant ?? ''),

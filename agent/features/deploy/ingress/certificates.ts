@@ -100,11 +100,9 @@ export class Certificates {
 
   /** A secret with an authority's certificate signs a new one each day. */
   async #load(publication: Publication): Promise<void> {
-    const [pem, hosts, now] = [
-      await this.#read(publication.name),
-      hostsOf(publication),
-      this.#platform.clock.now().wall,
-    ];
+    const pem = await this.#read(publication.name);
+    const hosts = hostsOf(publication);
+    const now = this.#platform.clock.now().wall;
     const source = [pem, ...hosts, Math.floor(now / DAY)].join(' ');
     if (this.#loaded.get(publication.name)?.source === source) return;
     const first = new X509Certificate(pem);

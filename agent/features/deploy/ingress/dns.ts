@@ -6,7 +6,9 @@ import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { clientOf } from './port-proxy.ts';
 import { DNS_SUFFIX } from './publication.ts';
 
-const [SERVER_FAILURE, NO_SUCH_NAME, REFUSED] = [2, 3, 5];
+const SERVER_FAILURE = 2;
+const NO_SUCH_NAME = 3;
+const REFUSED = 5;
 const IDLE_MS = 10_000;
 
 export interface Zone {

@@ -49,7 +49,8 @@ export class FloatingAddress {
       try {
         await this.#claim(this.#device);
       } catch (error) {
-        [this.failure, this.#device] = [messageOf(error), undefined];
+        this.failure = messageOf(error);
+        this.#device = undefined;
         setTimeout(() => (this.failure = undefined), 3 * LIMITS.retryMs).unref();
       }
       this.#onChange();

@@ -18,7 +18,9 @@ import { forwardTcp, forwardUdp } from './port-proxy.ts';
 import { chooseNode, hostsOf, isSamePort, type Port, type Publication } from './publication.ts';
 import { Reachability } from './reachability.ts';
 
-export const [DNS_PORT, HTTP_PORT, HTTPS_PORT] = [53, 80, 443];
+export const DNS_PORT = 53;
+export const HTTP_PORT = 80;
+export const HTTPS_PORT = 443;
 
 export class Gateway {
   readonly networks: Networks;
@@ -187,10 +189,8 @@ export class Gateway {
 
   #routeOf({ port, protocol }: Port): readonly [Pool, number] | undefined {
     for (const { name, ports } of this.served) {
-      const [pool, found] = [
-        this.pools.get(name),
-        ports.find((each) => each.port === port && each.protocol === protocol),
-      ];
+      const pool = this.pools.get(name);
+      const found = ports.find((each) => each.port === port && each.protocol === protocol);
       if (pool !== undefined && found !== undefined) return [pool, found.target];
     }
     return undefined;
@@ -233,7 +233,8 @@ export class Gateway {
   #resolve(host: string, asked: string): string | null | undefined {
     const publication = this.#directory.publications().find((each) => hostsOf(each).includes(host));
     if (publication === undefined) return undefined;
-    const [self, lan] = [this.#platform.members.self().aid, this.networks.lans.find((each) => each.contains(asked))];
+    const self = this.#platform.members.self().aid;
+    const lan = this.networks.lans.find((each) => each.contains(asked));
     const isNear = (address = ''): boolean =>
       /^[\d.]+$/.test(address) &&
       (lan?.contains(address) ?? !this.networks.lans.some((each) => each.contains(address)));

@@ -156,7 +156,8 @@ export class HttpProxy {
   ): Promise<Outcome> {
     return new Promise((resolve) => {
       const upstream = open(request, target, this.#fresh, hasBody(request) ? [] : ['Content-Length', '0']);
-      let [isSent, isAnswered] = [false, false];
+      let isSent = false;
+      let isAnswered = false;
       const abort = (): void => void upstream.destroy(new Error('the connection was lost'));
       const release = pool.track(target.node, abort);
       const onClientGone = (): void => (response.writableFinished && request.complete ? undefined : abort());

@@ -9,9 +9,12 @@ function simulate(seed, size) {
   let state = seed * 7_919 + 1;
   const random = () => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
   const voters = NAMES.slice(0, size);
-  let [now, claims, messages] = [0, 0, []];
+  let now = 0;
+  let claims = 0;
+  let messages = [];
   const nodes = voters.map((name) => {
-    const [offset, rate] = [random() * 1e6, 1 + (random() - 0.5) / 100];
+    const offset = random() * 1e6;
+    const rate = 1 + (random() - 0.5) / 100;
     const clock = () => offset + now * rate;
     return {
       name,
@@ -39,7 +42,8 @@ function simulate(seed, size) {
   };
   const holders = [];
   for (; now < 120_000; now += STEP_MS) {
-    const [victim, fault] = [nodes[Math.floor(random() * size)], random()];
+    const victim = nodes[Math.floor(random() * size)];
+    const fault = random();
     if (fault < 0.004) for (const node of nodes) node.side = Math.floor(random() * 2);
     else if (fault < 0.01) for (const node of nodes) node.side = 0;
     else if (fault < 0.014) victim.frozenUntil = now + random() * 15_000;
@@ -50,7 +54,8 @@ function simulate(seed, size) {
     messages = messages.filter((message) => !due.includes(message));
     for (const { deliver } of due) deliver();
     for (const node of nodes.filter(({ frozenUntil }) => frozenUntil <= now)) {
-      const [{ claim }, askedAt] = [node, node.clock()];
+      const { claim } = node;
+      const askedAt = node.clock();
       if (claim.expiry(voters) - askedAt >= 1_000)
         Object.assign(node, { removedAt: claim.expiry(voters) + 1_000, rounds: 0 });
       if (now < node.askAt) continue;

@@ -26,7 +26,9 @@ export async function listNames(invocation: Invocation, { output, signal }: Verb
 }
 
 export async function addName(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const [name, port, dryRun] = [nameOf(invocation), invocation.number('port'), invocation.flag('dryRun')];
+  const name = nameOf(invocation);
+  const port = invocation.number('port');
+  const dryRun = invocation.flag('dryRun');
   if (port === undefined) throw new Fault('RN-CLI-001', `give the port: \`robonet name add ${name} --port PORT\``);
   const input = { name, port, on: invocation.texts('on'), allow: invocation.texts('allowFrom'), dryRun };
   const { link, nodes } = await clientFor(invocation).call('ingress.add', input, { signal: context.signal });
@@ -38,7 +40,8 @@ export async function addName(invocation: Invocation, context: VerbContext): Pro
 }
 
 export async function removeName(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const [name, dryRun] = [nameOf(invocation), invocation.flag('dryRun')];
+  const name = nameOf(invocation);
+  const dryRun = invocation.flag('dryRun');
   await clientFor(invocation).call('ingress.remove', { name, dryRun }, { signal: context.signal });
   if (dryRun) return sayWould(context, `remove ${name}.local`);
   context.output.document('name-remove', { name });
@@ -48,12 +51,14 @@ export async function removeName(invocation: Invocation, context: VerbContext): 
 
 export async function showCertificate(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const [client, name] = [clientFor(invocation), nameOf(invocation)];
+  const client = clientFor(invocation);
+  const name = nameOf(invocation);
   const view = (await client.call('ingress.list', {}, { signal })).find((each) => each.name === name);
   if (view === undefined) throw new Fault(errors['RN-INGRESS-002'], printable(`nothing is published as ${name}.local`));
   let certificate = invocation.flag('renew') ? null : await client.call('ingress.certificate', { name }, { signal });
   if (certificate === null) {
-    const [secret, nodes] = [certificateSecret(name), invocation.texts('on')];
+    const secret = certificateSecret(name);
+    const nodes = invocation.texts('on');
     const readers = await client.call('secrets.readers', { name: secret, nodes, all: nodes.length === 0 }, { signal });
     if (invocation.flag('dryRun'))
       return sayWould(context, `make a certificate for ${view.hosts.join(', ')}, and store it as the secret ${secret}`);

@@ -73,7 +73,8 @@ test('a GET is repeated, and a POST only if no replica has received it', async (
   const first = await proxyFor([working(), broken]);
   expect([await first.ask({ method: 'POST' }, '!'), posts]).toEqual([expect.stringMatching(/^502/), 1]);
   for (let count = 0; count < 4; count += 1) expect(await first.ask()).toBe('200 ok');
-  const [alive, closed] = [working(), working()];
+  const alive = working();
+  const closed = working();
   const second = await proxyFor([alive, closed]);
   closed.close();
   expect(await second.ask({ method: 'POST' }, '!')).toBe('200 ok!');

@@ -28,12 +28,11 @@ export const bareName = (text: string): string => text.toLowerCase().replace(/\.
 
 /** What is left out stays as in `base`. Forwarded ports alone do not turn HTTP on. */
 export function publishOf(base: PublishSpec | undefined, invocation: Invocation): PublishSpec | undefined {
-  const [name, address] = [invocation.text('name'), invocation.text('address')];
-  const [ports, domains, allow] = [
-    invocation.texts('publishPort'),
-    invocation.texts('domain'),
-    invocation.texts('allowFrom'),
-  ];
+  const name = invocation.text('name');
+  const address = invocation.text('address');
+  const ports = invocation.texts('publishPort');
+  const domains = invocation.texts('domain');
+  const allow = invocation.texts('allowFrom');
   const given = {
     ...(name !== undefined && { name: bareName(name) }),
     ...(address !== undefined && { address }),

@@ -35,7 +35,8 @@ export class Reachability {
       const port = http ?? ports.find(({ protocol }) => protocol === 'tcp')?.target;
       return state === 'healthy' && port !== undefined ? [{ node, port }] : [];
     });
-    const [subject, before] = [JSON.stringify([targets, failureCount]), this.#results.get(name)];
+    const subject = JSON.stringify([targets, failureCount]);
+    const before = this.#results.get(name);
     // Nothing else watches the port of a name from `name add`.
     if (service !== null && before?.subject === subject && before.failure === undefined) return before;
     const failures = await Promise.all(targets.map(({ node, port }) => this.#probe(node, port)));

@@ -125,7 +125,8 @@ test("one node's changes are previewed and reverted", async () => {
 });
 
 test('a member that erases a service and its history is named, and the service comes back', async () => {
-  const [since, { spec }] = [Date.now(), await viewOf('web')];
+  const since = Date.now();
+  const { spec } = await viewOf('web');
   await b.platform('services').store.transact({
     writes: ['definitions', 'histories'].map((table) => ({ kind: 'delete', key: `trusted/${table}/web` })),
   });

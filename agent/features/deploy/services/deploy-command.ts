@@ -98,7 +98,9 @@ function containersWithout({ containers, port }: ServiceSpec, field: string): Se
 }
 
 function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
-  const [command, on, grant] = [invocation.arguments.slice(1), invocation.texts('on'), grantOf(invocation)];
+  const command = invocation.arguments.slice(1);
+  const on = invocation.texts('on');
+  const grant = grantOf(invocation);
   const check = invocation.text('healthCmd');
   return {
     ...base,
@@ -123,7 +125,8 @@ function withOptions(base: ServiceSpec, invocation: Invocation): ServiceSpec {
 
 /** `--image`, the command, `--volume` and `--port HOST:CONTAINER` describe a service's only container. */
 function containerOptions(base: ServiceSpec, invocation: Invocation): Partial<ServiceSpec> {
-  const [image, words] = [invocation.text('image'), invocation.arguments.slice(1)];
+  const image = invocation.text('image');
+  const words = invocation.arguments.slice(1);
   const [host, inner] = invocation.text('port')?.split(':').map(Number) ?? [];
   const volumes = invocation.texts('volume').map(parseVolume);
   const all = Object.entries(base.containers ?? {});

@@ -153,7 +153,8 @@ export class Replica {
   }
 
   #measure(usage: ProcessState['usage']): void {
-    const [at, last] = [performance.now(), this.#usage];
+    const at = performance.now();
+    const last = this.#usage;
     if (usage === undefined) return void (this.#usage = undefined);
     const { cpuSeconds, memoryBytes } = usage;
     const cpuPercent =

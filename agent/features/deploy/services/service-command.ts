@@ -99,7 +99,9 @@ export async function stopService(invocation: Invocation, context: VerbContext):
 }
 
 export async function dismissData(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const [name, node, dryRun] = [invocation.argument(0) ?? '', invocation.text('on'), invocation.flag('dryRun')];
+  const name = invocation.argument(0) ?? '';
+  const node = invocation.text('on');
+  const dryRun = invocation.flag('dryRun');
   if (node === undefined)
     throw new Fault('RN-CLI-001', `name the node that has the data: \`robonet service dismiss ${name} --on NODE\``);
   const { path } = await clientFor(invocation).call(

@@ -86,7 +86,8 @@ function variablesDiff(before: Variables = {}, after: Variables = {}): string[] 
 
 function containerDiff(before: Fields = {}, after: Fields = {}): string[] {
   return Object.keys({ ...before, ...after }).flatMap((name) => {
-    const [from, to] = [before[name], after[name]];
+    const from = before[name];
+    const to = after[name];
     if (from === undefined || to === undefined)
       return `container ${name}: ${show(from?.['image'])} -> ${show(to?.['image'])}`;
     const changed = Object.keys({ ...from, ...to }).filter((field) => show(from[field]) !== show(to[field]));

@@ -28,7 +28,9 @@ export class ChangeWatch {
     const askedAt = sinceBoot();
     return this.#queue.run(async () => {
       // Read before the sync, which ends that transaction. Any later change then shows as pending data or as another transaction.
-      const [at, transaction, last] = [sinceBoot(), this.#transaction(), this.#last];
+      const at = sinceBoot();
+      const transaction = this.#transaction();
+      const last = this.#last;
       if (last !== undefined && askedAt - last.at < LIMITS.roundMs / 2) return last;
       if (transaction !== undefined && transaction === last?.transaction && at - last.at < LIMITS.quietCheckMs)
         return { ...last, at };

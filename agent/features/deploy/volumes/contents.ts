@@ -66,10 +66,8 @@ export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise
   const { parts, service } = set;
   const paths: Record<string, string> = {};
   for (const [name, { copies }] of Object.entries(wanted)) {
-    const [before, kind] = [
-      Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined,
-      await kindFor(set, name, copies),
-    ];
+    const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
+    const kind = await kindFor(set, name, copies);
     if (kind === 'replicated' || before === 'replicated') await openLive(set);
     const path = (paths[name] = pathOf(set, name, kind));
     // The mount would hide a folder of the same name that the service already has in its home.

@@ -13,7 +13,9 @@ vi.mock('./folders.ts', () => ({
 function restarted(own, standby, pool = {}) {
   const record = { epoch: 2, holder: 'a', standbys: ['b'], base: '1-9-0', waitMs: 0, volumes: { data: 'replicated' } };
   const members = [{ aid: 'b', name: 'attic', liveness: 'up' }];
-  const [open, start, read] = [vi.fn(async function* () {}), vi.fn(), vi.fn()];
+  const open = vi.fn(async function* () {});
+  const start = vi.fn();
+  const read = vi.fn();
   const platform = {
     members: { list: () => members, online: () => members },
     rpc: { call: async () => ({ isPromised: true, snapshots: standby, failure: null }) },

@@ -11,7 +11,8 @@ vi.mock('#agent/platform/workloads/fence.ts', () => ({
 }));
 
 test('a lease that runs out is recorded once, and one that is renewed or handed over is not', () => {
-  const [self, record] = [{ aid: 'a', name: 'attic' }, vi.fn()];
+  const self = { aid: 'a', name: 'attic' };
+  const record = vi.fn();
   const platform = {
     members: { self: () => self, list: () => [self] },
     state: { file: () => ({ isInUse: false }) },

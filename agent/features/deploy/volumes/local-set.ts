@@ -184,7 +184,8 @@ export class LocalSet {
   /** The service's own log shows only a SIGKILL, so the timeline gives the reason. */
   #setDeadline(deadline: number): void {
     const { parts, service } = this;
-    const [now, earlier] = [sinceBoot(), this.#fencedAt];
+    const now = sinceBoot();
+    const earlier = this.#fencedAt;
     this.fence.setDeadline(deadline);
     this.#fencedAt = deadline > now ? deadline : Infinity;
     if (now < earlier || parts.demandOf?.(service)?.isRunning !== true) return;

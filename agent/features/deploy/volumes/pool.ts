@@ -148,7 +148,10 @@ export class Pool {
       if (folder === undefined) return;
       if (this.hasFailed && freeBytes > reserveBytes) await runAsRoot({ script: CLOSE, words: [] });
       const state = mountState();
-      if (state === undefined) [this.#opened, this.mounts] = [undefined, this.mounts + 1];
+      if (state === undefined) {
+        this.#opened = undefined;
+        this.mounts = this.mounts + 1;
+      }
       if (state !== 'rw') return;
       const { imageBytes, backedBytes } = await diskOf(folder);
       if (imageBytes !== undefined && backedBytes >= imageBytes + 2 * reserveBytes) await this.#mountAndGrow(folder);
@@ -190,7 +193,9 @@ async function diskOf(folder: string): Promise<Disk> {
   const image = await stat(join(folder, IMAGE)).catch((error: NodeJS.ErrnoException) =>
     error.code === 'ENOENT' ? undefined : Promise.reject(error),
   );
-  const [freeBytes, totalBytes, allocatedBytes] = [bavail * bsize, blocks * bsize, 512 * (image?.blocks ?? 0)];
+  const freeBytes = bavail * bsize;
+  const totalBytes = blocks * bsize;
+  const allocatedBytes = 512 * (image?.blocks ?? 0);
   const reserveBytes = Math.min(LIMITS.reserveBytes, Math.floor(totalBytes / 10));
   const backedBytes = Math.max(0, Math.min(IMAGE_BYTES_MAX, allocatedBytes + freeBytes - reserveBytes));
   return { freeBytes, totalBytes, reserveBytes, allocatedBytes, backedBytes, imageBytes: image?.size };

@@ -26,7 +26,8 @@ export async function swapFor(
 ): Promise<number | null> {
   const stored = await parts.sets.get(service);
   if ((stored?.revision ?? 0) !== replacement.revision) return null;
-  const [before, name] = [stored?.value, nameOf(parts, from)];
+  const before = stored?.value;
+  const name = nameOf(parts, from);
   const change = changeBy(from, before, replacement.value);
   const mayHold =
     memberOf(parts, from)?.access?.rights.host !== false &&

@@ -80,7 +80,8 @@ export class Replicator {
       .flatMap((base) => (base === undefined ? [] : [{ wall: base + at }]));
     const wall = majorityWall(parts.platform.clock.now(), clocks, CLOCK_TOLERANCE_MS);
     this.#note(this.#set.self, copy.snapshots);
-    const [volumes, needed] = [volumesOfKind(record, 'replicated'), [record.base, ...this.#needed()]];
+    const volumes = volumesOfKind(record, 'replicated');
+    const needed = [record.base, ...this.#needed()];
     const id = await copy.snapshot({ epoch: this.#epoch, wall, volumes, needed, label });
     if (id === undefined) throw missing(this.#set.service, 'one of its volumes');
     this.#newest = { id, at };
@@ -120,7 +121,8 @@ export class Replicator {
   /** Returns whether the standby has promised. Throws if it does not respond. */
   async renew(node: string, revision: number): Promise<boolean> {
     const { parts, service } = this.#set;
-    const [newest, peer] = [this.#newest, this.#peer(node)];
+    const newest = this.#newest;
+    const peer = this.#peer(node);
     const isBroken = sinceBoot() - (this.brokenSince ?? Infinity) >= LIMITS.diskFailureMs;
     const ageMs = newest === undefined ? null : sinceBoot() - newest.at;
     const request = {
@@ -171,11 +173,13 @@ export class Replicator {
   }
 
   #start(node: string): Promise<void> {
-    const [newest, peer] = [this.#newest, this.#peer(node)];
+    const newest = this.#newest;
+    const peer = this.#peer(node);
     if (newest === undefined || peer.snapshots?.includes(newest.id) === true || this.#isAhead(node))
       return Promise.resolve();
     this.#note(node, []);
-    const [failures, startedAt] = [peer.failure?.count ?? 0, sinceBoot()];
+    const failures = peer.failure?.count ?? 0;
+    const startedAt = sinceBoot();
     const parent =
       failures % (INCREMENTAL_FAILURES_MAX + 1) === INCREMENTAL_FAILURES_MAX ? undefined : this.#parentFor(peer);
     const done = this.#send(node, newest, parent)

@@ -57,7 +57,8 @@ export function snapshotAsOf(ids: readonly string[], time: number): Snapshot | u
  * The holder's newest always counts: restoring it is how the owner rejects a standby that is ahead.
  */
 export function snapshotToRestore(own: readonly string[], all: readonly string[], time: number): Snapshot | undefined {
-  const [ofHolder, best] = [snapshotAsOf(own, time), snapshotAsOf(all, time)];
+  const ofHolder = snapshotAsOf(own, time);
+  const best = snapshotAsOf(all, time);
   if (ofHolder === undefined || best === undefined) return ofHolder ?? best;
   return ofHolder.id === newestOf(own)?.id || best.at - ofHolder.at <= MINUTE ? ofHolder : best;
 }

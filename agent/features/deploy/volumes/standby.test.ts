@@ -74,7 +74,8 @@ test("a loss is dated by the former holder's clock", async () => {
     isDegraded: false,
     loss: null,
   };
-  const [entry, swap] = [{ value: record, revision: 1 }, vi.fn()];
+  const entry = { value: record, revision: 1 };
+  const swap = vi.fn();
   const members = ['a', 'b'].map((aid) => ({ aid, name: aid }));
   const standby = new Standby({
     service: 'db',

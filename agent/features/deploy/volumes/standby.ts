@@ -133,7 +133,9 @@ export class Standby {
     return disk.run(async () => {
       await copy.load();
       const { value, revision } = await this.#set.read();
-      const [newest, name, holder] = [newestOf(copy.snapshots), nameOf(parts, self), nameOf(parts, value.holder)];
+      const newest = newestOf(copy.snapshots);
+      const name = nameOf(parts, self);
+      const holder = nameOf(parts, value.holder);
       if (value.epoch !== epoch) throw refused(`the volumes of ${service} have just moved to ${holder}`);
       if (newest === undefined || !value.standbys.includes(self))
         throw refused(`${name} has no copy of the volumes of ${service}`);

@@ -75,7 +75,8 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
     rows.length > 0
       ? rows.every((row) => Object.values(row).every((one) => one === null))
       : measure !== undefined && question.name !== 'ping';
-  const [known, unknown] = [nodes.filter((node) => !isUnknown(node)), nodes.filter(isUnknown)];
+  const known = nodes.filter((node) => !isUnknown(node));
+  const unknown = nodes.filter(isUnknown);
   const value = (row: Row | undefined, name: string): string =>
     row?.[name] == null ? 'unknown' : cell(named(question.columns, name) ?? { unit: 'text' }, row[name]);
   const describe =
@@ -93,7 +94,8 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
     rankRows(rows, { column: measure?.name ?? '', order: 'top', count: 1 }).map((row) => ({ ...row, node: name })),
   );
   const ranked = rankRows(values, { column: measure?.name ?? '', order: 'bottom', count: Infinity });
-  const [low, high] = [ranked[0], ranked.at(-1)];
+  const low = ranked[0];
+  const high = ranked.at(-1);
   if (measure === undefined || low === undefined)
     return [`${counted(known.length, 'node')} reported their ${question.name}`, ...missing];
   const range = (name: string, from: Row | undefined, to: Row | undefined): string => {
@@ -111,7 +113,8 @@ export function describeNodes(question: Question, nodes: readonly NodeRows[], is
 }
 
 function describeHealth(nodes: readonly NodeRows[], isAll: boolean): readonly string[] {
-  const [well, unwell] = [nodes.filter(({ rows }) => rows.length === 0), nodes.filter(({ rows }) => rows.length > 0)];
+  const well = nodes.filter(({ rows }) => rows.length === 0);
+  const unwell = nodes.filter(({ rows }) => rows.length > 0);
   const problems = listOf(unwell.map(({ name, rows }) => `${name} (${column(rows, 'condition').join(', ')})`));
   return [
     ...(unwell.length === 0 ? [] : [`${problems} ${unwell.length === 1 ? 'has a problem' : 'have problems'}`]),

@@ -138,7 +138,8 @@ const bootTime: Rule = (tokens) => {
 /** "The hottest pi" is about all Pis, and "all 4 nodes" or "the 2 pis" only repeats how many there are. */
 const groupsOfNodes: Rule = (tokens, lexicon) =>
   tokens.flatMap((token, at) => {
-    const [previous, next] = [tokens[at - 1], tokens[at + 1]];
+    const previous = tokens[at - 1];
+    const next = tokens[at + 1];
     if (token.kind === 'ambiguous' && (previous?.kind === 'superlative' || token.before.includes('whichever')))
       return [retag(token, { kind: 'name', names: token.names })];
     if (token.kind === 'ambiguous' && token.before.some((word) => /^(what|which)$/.test(word)) && has(tokens, 'name'))
@@ -305,7 +306,8 @@ const SYSTEMS = /^(debian|ubuntu|raspbian|fedora|alpine|armbian|bookworm|bullsey
 /** "Port 22", "kernel 6.1", "running Debian". */
 const textValues: Rule = (tokens) =>
   tokens.reduce((result, token, at) => {
-    const [before, noun] = [tokens[at - 1], tokens[at - (tokens[at - 1]?.text === 'version' ? 2 : 1)]];
+    const before = tokens[at - 1];
+    const noun = tokens[at - (tokens[at - 1]?.text === 'version' ? 2 : 1)];
     const condition = (parts: readonly (Token | undefined)[], value: Condition): readonly Token[] =>
       merge(
         result,

@@ -261,7 +261,8 @@ function movesAt(at: number, search: Search, slotBit: (slot: CompiledSlot) => nu
 
 /** Whether a function word asks for something that this frame does not give: the past, the future, a condition or who did it. */
 function isMeant({ text, next }: Gram, at: number, { compiled, said }: Search): boolean {
-  const [before, after] = [said.grams[at - 1]?.[0]?.text, said.grams[next]?.[0]?.text ?? ''];
+  const before = said.grams[at - 1]?.[0]?.text;
+  const after = said.grams[next]?.[0]?.text ?? '';
   if (/^(was|were)$/.test(text))
     return !/^(wondering|hoping|thinking)$/.test(after) && !compiled.slots.some(({ type }) => type === 'range');
   if (/^(if|whether)$/.test(text))

@@ -124,7 +124,8 @@ function changesIn(
     lexicon.get(word) === undefined &&
     !frames.some(({ nouns, also }) => also.has(stemOf(word)) || nouns.some((list) => list.has(stemOf(word))));
   return grams.flatMap((here, at) => {
-    const [word = '', before] = [words[at], words.slice(0, at).join(' ')];
+    const word = words[at] ?? '';
+    const before = words.slice(0, at).join(' ');
     const tag = lexicon.get(word);
     const isReport =
       /^(\w+ )?(i|we)( already| just| have| had)*$/.test(before) &&

@@ -108,7 +108,8 @@ function firstMatch(
 }
 
 function variantsOf(words: readonly Word[]): readonly (readonly Word[])[] {
-  const [lead, end] = [findWords(words, LEAD_IN), findWords(words, LEAD_OUT)];
+  const lead = findWords(words, LEAD_IN);
+  const end = findWords(words, LEAD_OUT);
   return [
     words,
     ...(end === undefined ? [] : [words.slice(0, end.from)]),

@@ -145,7 +145,8 @@ export class Lexicon {
     const tokens: Token[] = [];
     let before: string[] = [];
     for (let at = 0; at < words.length;) {
-      let [length, candidate] = [1, words[at]?.text ?? ''];
+      let length = 1;
+      let candidate = words[at]?.text ?? '';
       for (const [extra, word] of words.slice(at + 1, at + LIMITS.phraseWordsMax).entries()) {
         candidate += ` ${word.text}`;
         if (this.get(candidate) !== undefined) length = extra + 2;

@@ -66,7 +66,8 @@ export function machineStages(
       continue;
     }
     if (order === undefined) {
-      const [state, subject] = [clause.at(-1), clause.slice(0, -1)];
+      const state = clause.at(-1);
+      const subject = clause.slice(0, -1);
       if (
         !isQuestion &&
         state?.text === 'off' &&
@@ -137,7 +138,8 @@ export function machineStages(
         ask('does the condition apply to both orders? Say one sentence for each.');
       stages.push({ selection: guard === undefined || isOwnSubject ? target : withGuard(target, guard), acts });
     }
-    [waiting, leadingGuard] = [[], undefined];
+    waiting = [];
+    leadingGuard = undefined;
   }
   return stages.flatMap((stage) => stepsOfStage(stage, lexicon));
 }

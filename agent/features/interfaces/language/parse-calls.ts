@@ -97,7 +97,8 @@ function callsOfList(clause: Clause, vocabularies: Vocabularies): readonly PlanR
   const shapes = units.map(shapeOf).join('');
   const list = /x(?:,-*x)*(?:,?&-*x)+/.exec(shapes);
   if (list === null) return undefined;
-  const [from, to] = [list.index, list.index + list[0].length];
+  const from = list.index;
+  const to = list.index + list[0].length;
   const calls: PlanReading[] = [];
   for (const item of units.filter((_, at) => at >= from && at < to && shapes[at] === 'x')) {
     const call = callOf({ ...clause, words: units.toSpliced(from, to - from, item).flat() }, vocabularies);

@@ -78,10 +78,8 @@ function measureOf(
       (lexicon.question(name)?.columns.some(({ unit }) => unit === hint.unit) === true &&
         !(name === 'logs' && hint.unit === 'seconds')));
   const positions = anchor.map((token) => tokens.indexOf(token));
-  const [earlier, later] = [
-    tokens.slice(0, Math.min(...positions)).reverse(),
-    tokens.slice(Math.max(...positions) + 1),
-  ];
+  const earlier = tokens.slice(0, Math.min(...positions)).reverse();
+  const later = tokens.slice(Math.max(...positions) + 1);
   let right = run(later, fits, true);
   const near = earlier.filter((token, at) => !(token.kind === 'not' && at === 0));
   // In "memory over 90 % cpu over 80 %", cpu belongs to the second comparison.
@@ -144,7 +142,8 @@ function comparisons(tokens: readonly Token[], scope: Scope): readonly Token[] {
     if (number.kind !== 'number') continue;
     const unitAt = (index: number): (Token & { readonly scale: Scale }) | undefined =>
       tokens[index]?.kind === 'unit' ? tokens[index] : undefined;
-    const [before, unit] = [tokens[at - 1], unitAt(at + 1)];
+    const before = tokens[at - 1];
+    const unit = unitAt(at + 1);
     const end = at + (unit === undefined ? 1 : 2);
     const upper = tokens[end + 1];
     if (before?.kind === 'between' && tokens[end]?.kind === 'and' && upper?.kind === 'number') {

@@ -60,7 +60,8 @@ function rejectUnknown(tokens: readonly Token[], words: readonly Word[]): void {
 function joinNames(tokens: readonly Token[]): readonly Token[] {
   for (const [at, token] of tokens.entries()) {
     if (token.kind !== 'name') continue;
-    const [previous, next] = [tokens[at - 1], tokens[at + 1]];
+    const previous = tokens[at - 1];
+    const next = tokens[at + 1];
     if (
       previous?.kind === 'node' &&
       token.before.every((word) => /^(called|named)$/.test(word)) &&
@@ -152,7 +153,8 @@ function exclusions(tokens: readonly Token[], lexicon: Lexicon): Pick<Phrase, 't
         token.text === 'but' &&
         (tokens[index + 1]?.kind === 'name' || tokens[index - 1]?.kind === 'all')),
   );
-  const [word, next] = [tokens[at], tokens[at + 1]];
+  const word = tokens[at];
+  const next = tokens[at + 1];
   if (word === undefined) return { tokens, except: [] };
   const from = tokens.slice(0, at).findLastIndex((token) => !has([token], 'comma', 'but', 'and')) + 1;
   if (next?.kind === 'name') {

@@ -108,10 +108,8 @@ function parseLater(whole: Clause, time: TimePhrase, vocabularies: Vocabularies)
   const inner = removeCourtesy(trim(time.rest), lexicon.isName);
   const rest = inner.words.slice(findWords(inner.words, /^(?:schedule|set up)/)?.to ?? 0);
   const notify = findWords(rest, NOTIFY);
-  const [main, clause] = [
-    trim(rest.slice(0, notify?.from)),
-    notify === undefined ? undefined : trim(rest.slice(notify.to)),
-  ];
+  const main = trim(rest.slice(0, notify?.from));
+  const clause = notify === undefined ? undefined : trim(rest.slice(notify.to));
   if (main.length === 0) {
     if (clause === undefined)
       ask('what is to happen then? Say for example "every night run a security scan on all nodes".');

@@ -80,7 +80,8 @@ export function findTime(words: readonly Word[]): TimePhrase | undefined {
   };
   const recurring = take(...RECURRING);
   if (recurring !== undefined) {
-    const [clock, second] = [take(CLOCK), take(...RECURRING)];
+    const clock = take(CLOCK);
+    const second = take(...RECURRING);
     // "A weekly scan on sundays" is one schedule.
     const another = recurring['days'] !== undefined && second?.['adverb'] === 'weekly' ? undefined : second;
     const isUnread =
@@ -189,12 +190,10 @@ function scheduleOf(
 
 function timeOfDay(clock: Groups, dayPart: string | undefined): string {
   if (clock['named'] !== undefined) return clock['named'] === 'midnight' ? '00:00' : '12:00';
-  const [typed, minute, half, part] = [
-    Number(clock['hour']),
-    Number(clock['minute'] ?? 0),
-    clock['half'],
-    clock['part'] ?? dayPart,
-  ];
+  const typed = Number(clock['hour']);
+  const minute = Number(clock['minute'] ?? 0);
+  const half = clock['half'];
+  const part = clock['part'] ?? dayPart;
   if (minute > 59 || (half === undefined ? typed > 23 : typed < 1 || typed > 12))
     ask('at what time? Say for example "at 8:30".');
   const isLate = part === 'afternoon' || part === 'evening' || (part === 'night' && typed > 6 && typed < 12);

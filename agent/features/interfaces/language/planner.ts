@@ -266,7 +266,8 @@ export function messageOf({ message, choices, command }: Rejection): string {
 }
 
 export function faultOf(rejection: Rejection): Fault {
-  const [{ kind, choices }, message] = [rejection, messageOf(rejection)];
+  const { kind, choices } = rejection;
+  const message = messageOf(rejection);
   const offered = choices.map((choice, at) => `${String(at + 1)}. "${choice}"`).join('  ');
   const text =
     choices.length === 0 ? message : `${message}${/[.?]$/.test(message) ? '' : '.'} Did you mean: ${offered}`;

@@ -41,10 +41,8 @@ export function requestsIn(sentence: string, words: Words): readonly Request[] {
     .replace(OPENING, '')
     .replace(/[.!]+$/, '');
   return [...text.matchAll(SEPARATOR)].slice(0, 3).flatMap(({ 0: separator, index }) => {
-    const [first, second] = [
-      text.slice(0, index) + (separator.startsWith('?') ? '?' : ''),
-      text.slice(index + separator.length),
-    ];
+    const first = text.slice(0, index) + (separator.startsWith('?') ? '?' : '');
+    const second = text.slice(index + separator.length);
     return [requestAfter(first, second, words), requestAfter(second, first, words)].filter(
       (request) => request !== undefined,
     );
@@ -53,7 +51,8 @@ export function requestsIn(sentence: string, words: Words): readonly Request[] {
 
 function requestAfter(remark: string, request: string, words: Words): Request | undefined {
   const rest = remark.replaceAll(COMPLAINT, ' ');
-  const [isComplaint, isPersonal] = [rest !== remark, PERSONAL.test(remark)];
+  const isComplaint = rest !== remark;
+  const isPersonal = PERSONAL.test(remark);
   if (!(isComplaint || isPersonal) || NO_REMARK.test(rest.replace(/\b(seems|looks|feels) like\b/i, '').trim()))
     return undefined;
   const { time, others } = splitTime(rest.split(/[\s,]+/).filter(Boolean), words.now);

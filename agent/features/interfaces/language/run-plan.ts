@@ -85,7 +85,9 @@ async function runParts(run: Run, first: ApiCaller, report: Report): Promise<voi
       if (!(await runStages({ ...run, reading: part }, report)) && changesSomething(part)) return;
       continue;
     }
-    const [api, next, startedAt] = [at === 0 ? first : later, parts[at + 1], platform.clock.now().wall];
+    const api = at === 0 ? first : later;
+    const next = parts[at + 1];
+    const startedAt = platform.clock.now().wall;
     const output = await callByName(api, call, intent, () => context.principal.name);
     const { text, rows = [] } = await answerFor(intent, output, run.mesh, api, platform.features);
     const request = intent.isReadOnly ? null : requestIn(output);

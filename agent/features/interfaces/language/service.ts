@@ -95,7 +95,8 @@ function planOf(reading: PlanReading, { status, lexicon }: Mesh): SentencePlan {
 }
 
 function rejectionOf(rejection: Rejection): Interpretation {
-  const [{ kind, choices, isNotAnOrder }, message] = [rejection, messageOf(rejection)];
+  const { kind, choices, isNotAnOrder } = rejection;
+  const message = messageOf(rejection);
   if (choices.length > 0) return { kind: 'choices', message, choices };
   const reason =
     kind === 'refused'

@@ -69,7 +69,8 @@ function placeLast(words: readonly Word[], lexicon: Lexicon): readonly Word[] {
     findWords(words, GUARD) !== undefined
   )
     return words;
-  const [place, order] = [trim(words.slice(0, at)), words.slice(at)];
+  const place = trim(words.slice(0, at));
+  const order = words.slice(at);
   return [
     ...order,
     ...place.slice(/^(reboot|shut ?down|update|upgrade)$/.test(textOf(order)) && words[0]?.text === 'on' ? 1 : 0),
@@ -83,7 +84,8 @@ function split(words: readonly Word[], lexicon: Lexicon): readonly (readonly Wor
   for (let at = 1; at < words.length; at += 1) {
     const length = findWords(words.slice(at, at + 8), CONNECTOR)?.to ?? 0;
     if (length === 0 && !isGuard) continue;
-    const [head, rest] = [words.slice(0, at), words.slice(at + length)];
+    const head = words.slice(0, at);
+    const rest = words.slice(at + length);
     // "Nas, reboot" is one telegraphic clause.
     if (
       !isOrder &&

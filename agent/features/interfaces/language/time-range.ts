@@ -197,7 +197,8 @@ function spanOf(text: string, now: number): Span | undefined {
   if (ago !== undefined) return ago >= DAY ? part(Math.round(ago / DAY)) : [now - ago, now - ago];
   const [, start, end] = /^between (.+) and (.+)$/.exec(text) ?? [];
   if (start !== undefined && end !== undefined) {
-    const [from, to] = [spanOf(start, now)?.[0], spanOf(end, now)?.[1]];
+    const from = spanOf(start, now)?.[0];
+    const to = spanOf(end, now)?.[1];
     return from !== undefined && to !== undefined && from < to ? [from, to] : undefined;
   }
   const [, before, named, hour, minute = '0', half, after] = CLOCK.exec(text) ?? [];

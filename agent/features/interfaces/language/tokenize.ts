@@ -180,7 +180,8 @@ function joinNumbers(words: readonly Word[]): readonly Word[] {
   const result: Word[] = [];
   let value: number | undefined;
   for (const word of words) {
-    const [small, tens] = [SMALL_NUMBERS.indexOf(word.text), TENS.indexOf(word.text)];
+    const small = SMALL_NUMBERS.indexOf(word.text);
+    const tens = TENS.indexOf(word.text);
     const own = tens >= 0 ? (tens + 2) * 10 : small >= 0 ? small : word.text === 'hundred' ? 100 : undefined;
     const last = result.at(-1);
     const before = own === 100 && last?.text === 'a' ? 1 : value;

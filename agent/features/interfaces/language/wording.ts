@@ -120,7 +120,8 @@ export function summaryOf(graph: Graph, targets: readonly (readonly string[])[],
         : names.length === 0
           ? 'no node'
           : `${counted(names.length, 'node')}: ${listOf(names, 20)}`;
-    const [rank, filter] = [stepOf(stage, 'rank'), filterWords(stage, verbs, false)];
+    const rank = stepOf(stage, 'rank');
+    const filter = filterWords(stage, verbs, false);
     const acts = stepsOf(stage, 'act').map(({ action, words }) => actionWords(action, words));
     if (acts.length === 0) return `check the ${listOf(stepOf(stage, 'scatter')?.questions ?? [])} of ${nodes}`;
     const ranked =
@@ -134,7 +135,8 @@ export function summaryOf(graph: Graph, targets: readonly (readonly string[])[],
 
 /** The plan's time, then these phrases or summaries in turn. */
 export function summaryOfParts(graph: Graph, parts: readonly string[]): string {
-  const [schedule, wait] = [stepOf(graph, 'schedule'), stepOf(graph, 'wait')];
+  const schedule = stepOf(graph, 'schedule');
+  const wait = stepOf(graph, 'wait');
   const when =
     schedule === undefined ? (wait === undefined ? '' : `${waitWords(wait)}, `) : `${timingWords(schedule.timing)}, `;
   const steps = parts.map((part) =>

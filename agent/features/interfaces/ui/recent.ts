@@ -10,7 +10,8 @@ export function recent<Value>(maxAgeMs: number, read: () => Promise<Value>): () 
   let reading: Promise<void> | undefined;
   const refresh = async (): Promise<void> => {
     value = await read().catch(() => undefined);
-    [readAt, reading] = [performance.now(), undefined];
+    readAt = performance.now();
+    reading = undefined;
   };
   return async () => {
     if (performance.now() - readAt > maxAgeMs) await Promise.race([(reading ??= refresh()), setTimeout(WAIT_MS)]);

@@ -21,7 +21,8 @@ const EXITS: Partial<Record<ReplyKind, ExitCode>> = { 'not-understood': EXIT.bad
 
 export async function ask(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const { signal, env, output } = context;
-  const [input = '', out] = [invocation.argument(0), invocation.text('out')];
+  const input = invocation.argument(0) ?? '';
+  const out = invocation.text('out');
   const isDryRun = invocation.flag('dryRun');
   const samples = await readAudio(input, signal);
   if (out !== undefined)

@@ -99,7 +99,8 @@ async function configure(
   changes: Partial<UserSettings>,
   what: string,
 ): Promise<undefined> {
-  const [user, dryRun] = [userOf(invocation), invocation.flag('dryRun')];
+  const user = userOf(invocation);
+  const dryRun = invocation.flag('dryRun');
   const changed = await clientFor(invocation).call(
     'voice.configure',
     { user, changes, dryRun },

@@ -37,7 +37,9 @@ export async function apply(
 ): Promise<number | undefined> {
   const { output, signal } = context;
   const path = invocation.argument(0) ?? '';
-  const [file, folder, reason] = [await load(path, features), resolve(dirname(path)), invocation.text('reason')];
+  const file = await load(path, features);
+  const folder = resolve(dirname(path));
+  const reason = invocation.text('reason');
   const apps = [...file.apps].map(([name, { file: files, profiles, env_file: envFiles }]) =>
     deployable(
       readApp({ workingDirectory: folder, files, environment: context.env, name, profiles, envFiles }),

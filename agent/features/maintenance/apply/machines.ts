@@ -148,7 +148,8 @@ async function load(
   { path, source, content = '', mode, owner, restart }: MachineSections['files'][number],
   folder: string,
 ): Promise<Manifest['files'][number]> {
-  let [bytes, newMode] = [Buffer.from(content), '0644'];
+  let bytes = Buffer.from(content);
+  let newMode = '0644';
   if (source !== undefined) {
     const stats = await stat(resolve(folder, source)).catch(unusable);
     if (!stats.isFile() || stats.size > LIMITS.contentBytesMax)
@@ -156,7 +157,8 @@ async function load(
         printable(`${source} is not a file of at most ${formatBytes(LIMITS.contentBytesMax)}`),
         'Copy it with `robonet file put`.',
       );
-    [bytes, newMode] = [await readFile(resolve(folder, source)).catch(unusable), modeText(stats.mode)];
+    bytes = await readFile(resolve(folder, source)).catch(unusable);
+    newMode = modeText(stats.mode);
   }
   return { path, digest: hash('sha256', bytes), mode, owner, restart, newMode, content: bytes.toString('base64') };
 }

@@ -9,18 +9,21 @@ const SAMPLED_OFFSETS = [0, 148, 256, 508];
 /** Each chunk is valid until the next is requested. Files in an archive start at block boundaries, so no rolling hash is needed. */
 export async function* chunksOf(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const buffer = Buffer.allocUnsafe(CHUNK_BYTES_MAX);
-  let [length, end] = [0, CHUNK_BYTES_MIN];
+  let length = 0;
+  let end = CHUNK_BYTES_MIN;
   for await (const piece of archive)
     for (let at = 0; at < piece.length;) {
       const part = piece.subarray(at, at + CHUNK_BYTES_MAX - length);
       buffer.set(part, length);
-      [at, length] = [at + part.length, length + part.length];
+      at = at + part.length;
+      length = length + part.length;
       while (end <= length) {
         if (end < CHUNK_BYTES_MAX && !isBoundary(buffer, end - BLOCK_BYTES)) end += BLOCK_BYTES;
         else {
           yield buffer.subarray(0, end);
           buffer.copyWithin(0, end, length);
-          [length, end] = [length - end, CHUNK_BYTES_MIN];
+          length = length - end;
+          end = CHUNK_BYTES_MIN;
         }
       }
     }

@@ -27,7 +27,8 @@ import { BackupRun, type RunResult } from './run-backup.ts';
 import { referenceOf, VolumeBackup, volumesOfMesh } from './volume-backup.ts';
 
 export async function backup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0) ?? '';
   if (typed === '')
     throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
   const place = await placeOf(client, typed);
@@ -69,12 +70,14 @@ async function backUpTo(
   record: (outcome: Outcome) => Promise<boolean>,
 ): Promise<number | undefined> {
   const { output } = context;
-  const [client, path] = [clientFor(invocation), invocation.argument(0) ?? ''];
+  const client = clientFor(invocation);
+  const path = invocation.argument(0) ?? '';
   const folder = new BackupFolder(
     path,
     new StoreKey(Buffer.from(await client.call('objects.key', {}, patient(context)), 'hex')),
   );
-  const [found, disk] = [await folder.identify(), await locate(place.path)];
+  const found = await folder.identify();
+  const disk = await locate(place.path);
   const known = await client
     .call('backups.find', place)
     .catch((error: unknown) => (isFault(error, 'RN-AGENT-008') ? null : Promise.reject(error)));
@@ -146,7 +149,8 @@ async function backUpTo(
     bytes,
     keep: generation.keep,
   };
-  const [vanished, vanishedOfVolumes] = [await folder.vanished(), await folder.volumes().vanished()];
+  const vanished = await folder.vanished();
+  const vanishedOfVolumes = await folder.volumes().vanished();
   const lost = {
     lostGenerations: (await folder.countSetAside()) + (volumes?.lostGenerations ?? 0),
     lostVersions: rest.lost.length + (volumes?.lostChunks ?? 0),

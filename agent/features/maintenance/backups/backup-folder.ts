@@ -85,7 +85,8 @@ export class BackupFolder {
 
   /** The generations whose files are gone although no run has deleted them. Oldest first. */
   async vanished(): Promise<number[]> {
-    const [expected, found] = [await this.#names(EXPECTED), new Set(await this.numbers())];
+    const expected = await this.#names(EXPECTED);
+    const found = new Set(await this.numbers());
     return expected
       .flatMap((name) => (/^\d+$/.test(name) && !found.has(Number(name)) ? [Number(name)] : []))
       .sort((a, b) => a - b);
@@ -192,7 +193,8 @@ export class BackupFolder {
         for (let at = 0; at < piece.length;) {
           const part = piece.subarray(at, at + BLOCK_BYTES - (length % BLOCK_BYTES));
           block.set(part, length % BLOCK_BYTES);
-          [at, length] = [at + part.length, length + part.length];
+          at = at + part.length;
+          length = length + part.length;
           if (length % BLOCK_BYTES === 0) yield seal(length - BLOCK_BYTES, block);
         }
       if (length % BLOCK_BYTES > 0)

@@ -210,7 +210,8 @@ test('--as-of names a generation that it passes over because of a date in the fu
 });
 
 test('--as-of does not trust a generation that is dated before an earlier one', async () => {
-  const [folder, write] = [path('behind'), BackupFolder.prototype.writeGeneration];
+  const folder = path('behind');
+  const write = BackupFolder.prototype.writeGeneration;
   for (const days of [9, 2, 20]) {
     await put('doc', `${days}`);
     const dated = vi.spyOn(BackupFolder.prototype, 'writeGeneration').mockImplementation(function (generation) {
@@ -265,10 +266,12 @@ test('an object that is purged during a run is no failure', async () => {
 
 test('damaged and missing files are repaired, also those of older generations', async () => {
   const folder = path('damaged');
-  const [old, purged] = [await put('doc', 'first'), await put('purged', 'x')];
+  const old = await put('doc', 'first');
+  const purged = await put('purged', 'x');
   await store('backup', folder);
   await store('rm', '--purge', 'f/purged');
-  const [current, other] = [await put('doc', 'second'), await put('other', 'y')];
+  const current = await put('doc', 'second');
+  const other = await put('other', 'y');
   await store('backup', folder);
   for (const file of [
     `data/${old.version}`,
@@ -357,7 +360,8 @@ test('a vanished generation and a blank disk are warnings, and the return of a r
 });
 
 test('a restore names the retention that the backup had', async () => {
-  const [folder, write] = [path('retention'), BackupFolder.prototype.writeGeneration];
+  const folder = path('retention');
+  const write = BackupFolder.prototype.writeGeneration;
   await put('doc', 'x');
   vi.spyOn(BackupFolder.prototype, 'writeGeneration').mockImplementation(function (generation) {
     return write.call(this, {
@@ -371,11 +375,9 @@ test('a restore names the retention that the backup had', async () => {
 
 test('a backup restores on another mesh with its key, and names what is damaged', async () => {
   const folder = path('elsewhere');
-  const [rotten, absent] = [
-    await put('rotten', 'x'),
-    await put('absent', 'y'),
-    await put('large', 'z'.repeat(2 * 1024 * 1024 + 1)),
-  ];
+  const rotten = await put('rotten', 'x');
+  const absent = await put('absent', 'y');
+  await put('large', 'z'.repeat(2 * 1024 * 1024 + 1));
   await store('backup', folder);
   writeFileSync(path('key'), `\uFEFF# home\r\n${(await store('key')).out.toUpperCase().replace('-', '\r\n')}`);
   rmSync(join(folder, 'data', absent.version));

@@ -75,7 +75,8 @@ test('verification returns to old files although each run adds more than it read
     size: 1,
   });
   const range = (from, length) => Array.from({ length }, (_, index) => fileOf(from + index));
-  const [old, read] = [range(0, 10), []];
+  const old = range(0, 10);
+  const read = [];
   for (let run = 1; run <= 40; run += 1)
     read.push(...dueForVerification([...old, ...range(100 * run, 10)], read.at(-1)?.version ?? '', 5));
   for (const file of old) expect(read.slice(-50)).toContain(file);
@@ -106,6 +107,7 @@ test('chunks add up to the archive, however it arrives, and an inserted file cha
   expect(
     hashes(await cut(archive.subarray(0, 7), archive.subarray(7, 3_000_001), archive.subarray(3_000_001))),
   ).toEqual(hashes(whole));
-  const [kept, changed] = [hashes(whole), hashes(await cut(Buffer.alloc(1_536, 1), archive))];
+  const kept = hashes(whole);
+  const changed = hashes(await cut(Buffer.alloc(1_536, 1), archive));
   expect(changed.filter((each) => !kept.includes(each)).length).toBeLessThanOrEqual(2);
 });

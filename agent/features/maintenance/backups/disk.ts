@@ -32,7 +32,8 @@ const isInside = (path: string, folder: string): boolean =>
   `${path}${sep}`.startsWith(folder.endsWith(sep) ? folder : folder + sep);
 
 export async function locate(absolute: string): Promise<Place> {
-  let [existing, real] = [absolute, await ifExists(realpath(absolute))];
+  let existing = absolute;
+  let real = await ifExists(realpath(absolute));
   while (real === undefined && dirname(existing) !== existing)
     real = await ifExists(realpath((existing = dirname(existing))));
   let mountPoint = real ?? existing;

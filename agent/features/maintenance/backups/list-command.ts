@@ -59,7 +59,8 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     );
     return undefined;
   }
-  const [backups, now] = [await clientFor(invocation).call('backups.list', {}), Date.now()];
+  const backups = await clientFor(invocation).call('backups.list', {});
+  const now = Date.now();
   output.document('store-backups', { backups });
   if (backups.length === 0) {
     output.note('no backup is known; make one with `robonet store backup FOLDER`');

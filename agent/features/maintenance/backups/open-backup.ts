@@ -43,7 +43,9 @@ export async function chooseGeneration(
   wanted: number | undefined,
   asOf = Infinity,
 ): Promise<{ generation: Generation; skipped: Skipped[] }> {
-  const [numbers, vanished, skipped] = [await folder.numbers(), await folder.vanished(), [] as Skipped[]];
+  const numbers = await folder.numbers();
+  const vanished = await folder.vanished();
+  const skipped = [] as Skipped[];
   for (const number of [...numbers, ...vanished]
     .sort((a, b) => b - a)
     .filter((each) => wanted === undefined || each === wanted)) {

@@ -50,10 +50,8 @@ export class Registry {
   }
 
   find(where: Location): Destination | undefined {
-    const [planned, last] = [
-      this.#schedules.local.get(keyOf(where))?.value,
-      this.#results.local.get(keyOf(where))?.value,
-    ];
+    const planned = this.#schedules.local.get(keyOf(where))?.value;
+    const last = this.#results.local.get(keyOf(where))?.value;
     if (planned === undefined && last === undefined) return undefined;
     return {
       host: this.#platform.members.list().find(({ aid }) => aid === where.host)?.name ?? where.hostName,
@@ -100,7 +98,8 @@ export class Registry {
    */
   async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean): Promise<void> {
     const at = await this.#platform.use('status').then((status) => status.agreedWall());
-    const [where, known] = [location.parse(place), this.find(place)];
+    const where = location.parse(place);
+    const known = this.find(place);
     if (outcome === undefined) {
       if (known === undefined) await this.#results.put(keyOf(where), { ...where, lastGood: null, lastFailure: null });
     } else if ('good' in outcome) {
@@ -116,10 +115,8 @@ export class Registry {
         lastFailure: null,
       });
     } else if (known !== undefined) {
-      const [cause, next] = [
-        outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX),
-        outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX),
-      ];
+      const cause = outcome.failure.cause.slice(0, TEXT_CHARACTERS_MAX);
+      const next = outcome.failure.next.slice(0, TEXT_CHARACTERS_MAX);
       await this.#results.put(keyOf(where), { ...where, lastGood: known.lastGood, lastFailure: { cause, next, at } });
     }
     const byHand = this.#results.local

@@ -40,7 +40,8 @@ export function findingOf({ schedule, lastGood }: Destination): string | undefin
 
 export function problemOf(backup: Destination, now: Millis): Problem | undefined {
   const { host, path, schedule, lastGood, lastFailure } = backup;
-  const [what, last] = [`the backup to ${path} on ${host}`, `last good run: ${lastGoodText(backup, now)}`];
+  const what = `the backup to ${path} on ${host}`;
+  const last = `last good run: ${lastGoodText(backup, now)}`;
   const command = `robonet store backup ${shellWord(path)} --on ${host}`;
   const base = {
     scope: 'mesh',

@@ -26,7 +26,9 @@ import { restoreAbsentVolumes } from './volume-restore.ts';
 
 export async function restoreBackup(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
-  const [client, options, only] = [clientFor(invocation), patient(context), invocation.argument(0) ?? ''];
+  const client = clientFor(invocation);
+  const options = patient(context);
+  const only = invocation.argument(0) ?? '';
   const folder = await openBackup(invocation.text('from') ?? '', invocation, context);
   const { generation, skipped } = await chooseGeneration(
     folder,
@@ -51,7 +53,8 @@ export async function restoreBackup(invocation: Invocation, context: VerbContext
   for (const entry of entries)
     if (fallbacks.has(entry))
       output.note(printable(`${entry.name}: its last change is not in the backup; using the version before`));
-  const [isDryRun, onlyMissing] = [invocation.flag('dryRun'), invocation.flag('missing')];
+  const isDryRun = invocation.flag('dryRun');
+  const onlyMissing = invocation.flag('missing');
   const unknown = onlyMissing ? await unknownVersions(client, entries, context) : undefined;
   const would: string[] = [];
   collectBuffersEarly();

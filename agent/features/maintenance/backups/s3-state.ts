@@ -43,7 +43,8 @@ export async function restoreBuckets(
   isDryRun: boolean,
   context: VerbContext,
 ): Promise<{ readonly restored: string[]; readonly failed: TransferReport['failed'] }> {
-  const [restored, failed] = [[] as string[], [] as TransferReport['failed']];
+  const restored = [] as string[];
+  const failed = [] as TransferReport['failed'];
   const existing = new Map(
     (buckets.length === 0 ? [] : await bucketsOf(client, context)).map(({ name, settings }) => [name, settings]),
   );

@@ -24,12 +24,10 @@ const POLL_MS = 250;
 
 export async function schedule(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output } = context;
-  const [client, node, everyMs, dryRun] = [
-    clientFor(invocation),
-    invocation.text('on'),
-    invocation.number('every'),
-    invocation.flag('dryRun'),
-  ];
+  const client = clientFor(invocation);
+  const node = invocation.text('on');
+  const everyMs = invocation.number('every');
+  const dryRun = invocation.flag('dryRun');
   const path = (invocation.argument(0) ?? '').replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
   if (invocation.flag('off')) {
     const { request } = await client.call('backups.forget', {

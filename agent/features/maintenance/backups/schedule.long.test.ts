@@ -69,7 +69,8 @@ test('--on waits for a long run, reports one that began after the command, and t
     await backup('--keep', '100');
     expect((await backup('--on', 'a', '--every', '1d')).out).toContain('keeping 100 generations');
 
-    const [reading, released] = [Promise.withResolvers(), Promise.withResolvers()];
+    const reading = Promise.withResolvers();
+    const released = Promise.withResolvers();
     vi.spyOn(ObjectStore.prototype, 'read').mockImplementation(async function* (reference, ...rest) {
       if (reference.name === 'second') reading.resolve();
       await (reference.name === 'second' ? released.promise : sleep(reference.name === 'third' ? 31_000 : 0));

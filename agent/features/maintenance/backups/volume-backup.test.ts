@@ -11,7 +11,8 @@ import { VolumeBackup } from './volume-backup.ts';
 let folder, contents, removed;
 beforeEach(() => {
   folder = new BackupFolder(mkdtempSync(join(tmpdir(), 'volume-backup-')), new StoreKey(randomBytes(32)));
-  [contents, removed] = [{ data: 'one', files: 'two' }, []];
+  contents = { data: 'one', files: 'two' };
+  removed = [];
 });
 afterEach(() => rmSync(folder.path, { recursive: true }));
 

@@ -24,7 +24,8 @@ interface Outcome {
 /** `store restore --from FOLDER --volume NAME`, which replaces the present contents. */
 export async function restoreNamedVolumes(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
-  const [wanted, path] = [invocation.text('volume') ?? '', invocation.text('from')];
+  const wanted = invocation.text('volume') ?? '';
+  const path = invocation.text('from');
   if (path === undefined || invocation.argument(0) !== undefined)
     throw new Fault('RN-CLI-001', '--volume needs --from FOLDER, and no name of an object');
   const folder = (await openBackup(path, invocation, context)).volumes();
@@ -106,7 +107,8 @@ async function importAll(
   archives: readonly (readonly [string, readonly Entry[]])[],
   failed: Outcome['failed'],
 ): Promise<Outcome> {
-  const [client, dryRun] = [clientFor(invocation), invocation.flag('dryRun')];
+  const client = clientFor(invocation);
+  const dryRun = invocation.flag('dryRun');
   const restored: string[] = [];
   for (const [volume, entries] of archives) {
     const input = { volume, on: invocation.text('on'), isLocal: entries[0]?.etag === LOCAL };

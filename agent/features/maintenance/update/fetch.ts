@@ -95,7 +95,9 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
   const path = incomingPath(stateDirectory, offer);
   let offset = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (offset > 0) note(`resuming: ${formatBytes(offset)} of ${formatBytes(bytes)} already downloaded`);
-  let [turn, failures, toldAt] = [0, 0, performance.now()];
+  let turn = 0;
+  let failures = 0;
+  let toldAt = performance.now();
   const file = openForAppend(path);
   try {
     while (offset < bytes) {

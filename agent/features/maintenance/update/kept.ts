@@ -15,7 +15,8 @@ import { type Dated, type Offer, offerSchema, signedAt } from './offer.ts';
 
 /** In the state folder. */
 const FOLDER = 'release';
-const [FILE, DESCRIPTION] = ['signed', 'offer.json'];
+const FILE = 'signed';
+const DESCRIPTION = 'offer.json';
 const INCOMING = 'incoming-';
 
 /** The path of an incoming release. Other partial downloads are deleted. */

@@ -33,7 +33,8 @@ export interface Installation {
 
 /** Replaces the executable with the release at {@link freshPath}. Its trial begins at the next start. */
 export function placeRelease({ executable, stateDirectory, from, to, expected }: Installation): void {
-  const [previous, fresh] = [previousPath(executable), freshPath(executable)];
+  const previous = previousPath(executable);
+  const fresh = freshPath(executable);
   // It was private while it was unverified. The agent is also the command that every user runs.
   attempt('write', fresh, () => {
     chmodSync(fresh, 0o755);

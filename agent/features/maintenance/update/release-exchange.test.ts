@@ -28,7 +28,8 @@ function signer(id: string): { readonly key: ReleaseKey; readonly sign: (comment
     },
   };
 }
-const [trusted, stranger] = [signer('A1B2C3D4E5F60718'), signer('0011223344556677')];
+const trusted = signer('A1B2C3D4E5F60718');
+const stranger = signer('0011223344556677');
 const keys = [trusted.key];
 
 const bytes = randomBytes(1_700_000);

@@ -27,7 +27,8 @@ export function readTrial(text: string): TrialNote | undefined {
     const [, version, build] = new RegExp(`^${word} (\\S+) (\\S+)$`, 'm').exec(text) ?? [];
     return version === undefined || build === undefined ? undefined : { version, build };
   };
-  const [from, to] = [release('from'), release('to')];
+  const from = release('from');
+  const to = release('to');
   const expected = (['nothing', 'membership', 'peers'] as const).find((each) => text.includes(`\nexpects ${each}\n`));
   if (from === undefined || to === undefined || expected === undefined) return undefined;
   return {

@@ -58,7 +58,8 @@ export async function acknowledge(invocation: Invocation, { output, signal }: Ve
 }
 
 export async function silence(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const [dryRun, forMs] = [invocation.flag('dryRun'), invocation.number('for') ?? HOUR];
+  const dryRun = invocation.flag('dryRun');
+  const forMs = invocation.number('for') ?? HOUR;
   if (forMs < MINUTE || forMs > 365 * DAY) throw new Fault('RN-CLI-001', '--for must be between 1m and 365d');
   const created = await clientFor(invocation).call(
     'alerts.silence',

@@ -41,7 +41,8 @@ test('a notification reaches a webhook, ntfy and a command, once for each key', 
   ).toBe(0);
   expect(await c.robonet(['alerts', 'test'])).toMatchObject({ code: 0, out: 'Delivered to 3 of 3 receivers.\n' });
   const input = { source: 'backup', key: 'run 7', summary: '$(x) é', severity: 'critical' } as const;
-  const [first, second] = [await b.client.call('alerts.notify', input), await c.client.call('alerts.notify', input)];
+  const first = await b.client.call('alerts.notify', input);
+  const second = await c.client.call('alerts.notify', input);
   expect(second.id).toBe(first.id);
   await eventually(async () =>
     expect(await b.client.call('alerts.deliveries', { id: first.id })).toEqual({ pending: [] }),
@@ -81,7 +82,8 @@ test('a failing webhook shows in status on every node and is retried by the next
 }, 200_000);
 
 test('a watcher sees a silence and the resolution', async () => {
-  const [seen, done] = [[] as string[], new AbortController()];
+  const seen = [] as string[];
+  const done = new AbortController();
   const watching = (async () => {
     for await (const { state, silenced } of a.client.stream('alerts.watch', {}, { signal: done.signal }))
       seen.push(silenced ? 'silenced' : state);

@@ -106,7 +106,8 @@ export class Coordinator {
   }
 
   async #round(): Promise<void> {
-    const [store, mesh] = [this.#store, this.#mesh];
+    const store = this.#store;
+    const mesh = this.#mesh;
     mesh.refresh();
     const role = mesh.coordinator?.self !== true ? 'none' : mesh.hasLeader ? 'leader' : 'deputy';
     if (mesh.hasLeader && role !== this.#role && (role === 'leader' || store.unsaved.length > 0)) {
@@ -226,7 +227,8 @@ export class Coordinator {
     const { clock, log } = this.#platform;
     const failures = (this.#nextAttempt.get(key)?.failures ?? 0) + 1;
     this.#nextAttempt.set(key, { at: Number.POSITIVE_INFINITY, failures });
-    const [delivery, view] = [`${idOf(alert)} ${key}`, viewOf(alert, this.#store.silences, clock.now().wall)];
+    const delivery = `${idOf(alert)} ${key}`;
+    const view = viewOf(alert, this.#store.silences, clock.now().wall);
     const reached = this.#reached.get(delivery) ?? [];
     const failure = await send(this.#platform, this.#mesh.problems, receiver, view, failures - 1, reached);
     if (failure === null) {

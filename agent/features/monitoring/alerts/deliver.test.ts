@@ -141,7 +141,8 @@ test.each(['smtp', 'smtps'])(
 );
 
 test('an e-mail goes again only to the recipient who was rejected', async () => {
-  const [got, full] = [[], new Set(['b@x.test'])];
+  const got = [];
+  const full = new Set(['b@x.test']);
   const server = new SMTPServer({
     authOptional: true,
     disableReverseLookup: true,
@@ -167,7 +168,8 @@ test('a rejected recipient does not hold back the next state of an alert from th
     onData: (stream, _, done) => void text(stream).then((raw) => (got.push(/Message-ID: <(.*)@/.exec(raw)[1]), done())),
   });
   const { settings } = read(`{email: "me@x.test, typo@x.test", server: "127.0.0.1:${await listening(server)}"}`);
-  const [alerts, nothing] = [new Map(), async () => undefined];
+  const alerts = new Map();
+  const nothing = async () => undefined;
   const set = (each) => alerts.set(each.id, each);
   const store = {
     settings,

@@ -83,10 +83,8 @@ test('a second full disk on a node is news once it has been full for the time of
   ] as const;
   let alerts: Alert[] = [];
   const step = (second, index) => {
-    const [now, disk] = [
-      (index + 1) * 10_000,
-      Object.entries({ '/mnt/usb': 99, '/': second }).map(([name, value]) => ({ name, value })),
-    ];
+    const now = (index + 1) * 10_000;
+    const disk = Object.entries({ '/mnt/usb': 99, '/': second }).map(([name, value]) => ({ name, value }));
     const breaches = tracker.update(rules, { at: now, values: { disk: 99 } }, {}, { disk });
     const observe = ({ name }) =>
       breaches.filter(({ rule }) => rule === name).map((breach) => ({ ...breach, aid: 'a', name: 'a', ageMs: MINUTE }));

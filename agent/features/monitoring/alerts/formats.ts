@@ -33,7 +33,9 @@ export const titleOf = ({ mesh, alert }: Message): string =>
 
 export function httpMessage(receiver: HttpReceiver, message: Message): HttpMessage {
   const { mesh, alert, token } = message;
-  const [url, title, deliveryId] = [new URL(receiver.url), titleOf(message), deliveryIdOf(alert)];
+  const url = new URL(receiver.url);
+  const title = titleOf(message);
+  const deliveryId = deliveryIdOf(alert);
   const common = { 'Idempotency-Key': deliveryId, 'User-Agent': 'robonet' };
   const bearer = token === undefined ? {} : { Authorization: `Bearer ${token}` };
   const json = (body: object, headers: object = {}): HttpMessage => ({

@@ -36,7 +36,9 @@ export async function showRules(invocation: Invocation, { output, signal }: Verb
 
 export async function applyRules(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const [client, path, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const client = clientFor(invocation);
+  const path = invocation.argument(0) ?? '';
+  const dryRun = invocation.flag('dryRun');
   const file = readTextFile(path, LIMITS.fileBytesMax);
   if (file.kind === 'problem') throw new Fault(errors['RN-ALERT-001'], `cannot read ${path}: ${file.why}`);
   const pluginMetrics = file.text.includes('robonet_plugin')
@@ -63,7 +65,8 @@ export async function takeOver(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<undefined> {
-  const [client, dryRun] = [clientFor(invocation), invocation.flag('dryRun')];
+  const client = clientFor(invocation);
+  const dryRun = invocation.flag('dryRun');
   const { request = null, ...value } = await client.call(`alerts.${how}`, { dryRun }, { signal: context.signal });
   print(await approved(client, { request, value }, context), context.output);
   context.output.note(

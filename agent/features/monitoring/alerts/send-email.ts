@@ -17,7 +17,9 @@ export async function sendEmail(
 ): Promise<void> {
   const recipients = to.filter((address) => !reached.includes(address));
   const server = new URL(url);
-  const [host, secure, user] = [hostOf(server), server.protocol === 'smtps:', decodeURIComponent(server.username)];
+  const host = hostOf(server);
+  const secure = server.protocol === 'smtps:';
+  const user = decodeURIComponent(server.username);
   const port = Number(server.port || (secure ? 465 : user === '' ? 25 : 587));
   const timeout = AbortSignal.timeout(LIMITS.deliveryTimeoutMs);
   const tls = { secureContext: await systemTrust() };

@@ -28,7 +28,8 @@ function selectionOf(invocation: Invocation): {
   nodes: readonly string[];
   limit: number | undefined;
 } {
-  const [from, to] = [invocation.number('since'), invocation.number('until')];
+  const from = invocation.number('since');
+  const to = invocation.number('until');
   if (from !== undefined && to !== undefined && from > to)
     throw new Fault('RN-CLI-001', `--since (${formatLocal(from)}) is after --until (${formatLocal(to)})`);
   return { from, to, nodes: invocation.texts('on'), limit: invocation.number('limit') };
@@ -72,12 +73,14 @@ async function showUnit(
   output: Output,
   signal: AbortSignal,
 ): Promise<ExitCode> {
-  let [isEmpty, isComplete] = [true, true];
+  let isEmpty = true;
+  let isComplete = true;
   for await (const line of clientFor(invocation).stream('logs.unit', query, { signal })) {
     output.document('unit-line', line);
     if (line.isError) output.complain(printable(`no journal from ${line.node}: ${line.text}`));
     else output.line(format(line, line.node, output));
-    [isEmpty, isComplete] = [false, isComplete && !line.isError];
+    isEmpty = false;
+    isComplete = isComplete && !line.isError;
     await output.drained(signal);
   }
   if (isEmpty) output.note('No lines match. `systemctl list-units` on a node shows its units.');
@@ -85,7 +88,8 @@ async function showUnit(
 }
 
 export async function showTimeline(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const [selection, around] = [selectionOf(invocation), invocation.number('around')];
+  const selection = selectionOf(invocation);
+  const around = invocation.number('around');
   const period =
     around === undefined
       ? { from: selection.from ?? (selection.to ?? Date.now()) - HOUR }

@@ -41,7 +41,8 @@ test('a secret is masked, also in lines written and copied to a peer before it w
 
 test('following does not confirm a secret that only the asking node knows', async () => {
   a.platform('logs').redactor.add('tail-secret');
-  const [seen, done] = [[] as string[], new AbortController()];
+  const seen = [] as string[];
+  const done = new AbortController();
   const following = (async () => {
     for await (const item of a.client.stream('logs.follow', { text: 'tail-' }, { signal: done.signal }))
       if ('text' in item) seen.push(item.text);
@@ -72,7 +73,8 @@ test('a trace shows a task on both nodes and marks the slowest step', async () =
 }, 60_000);
 
 test('following continues after a node restarts, and its lines survive', async () => {
-  const [seen, done] = [[] as string[], new AbortController()];
+  const seen = [] as string[];
+  const done = new AbortController();
   const following = (async () => {
     for await (const item of a.client.stream('logs.follow', { text: 'ping' }, { signal: done.signal }))
       seen.push('text' in item ? item.text : `lost ${item.unreachable}`);

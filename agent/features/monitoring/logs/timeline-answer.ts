@@ -48,7 +48,8 @@ const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
 
 /** An event about a member, or an alert, does not concern the node that only recorded it. */
 function concerns(line: Line, node: string, members: Background['members']): boolean {
-  const [text, code] = [textOf(line), line.code ?? ''];
+  const text = textOf(line);
+  const code = line.code ?? '';
   const isNamed = (name: string): boolean =>
     new RegExp(`(?<![\\w-])${name.replaceAll(/[^\w-]/g, '\\$&')}(?![\\w-])`).test(text);
   if (code.startsWith('MEMBER_')) return text.startsWith(`${node} `);

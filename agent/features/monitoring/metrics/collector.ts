@@ -81,10 +81,8 @@ export function valuesBetween(before: Snapshot, after: Snapshot): Values {
       ? null
       : after[kind].reduce((sum, now) => sum + rate(earlier(now)[direction], now[direction]), 0);
   };
-  const [busy, idle] = [
-    rate(before.cpuSeconds?.busy, after.cpuSeconds?.busy ?? null),
-    rate(before.cpuSeconds?.idle, after.cpuSeconds?.idle ?? null),
-  ];
+  const busy = rate(before.cpuSeconds?.busy, after.cpuSeconds?.busy ?? null);
+  const idle = rate(before.cpuSeconds?.idle, after.cpuSeconds?.idle ?? null);
   const { memory, temperatureCelsius, underVoltage } = after.sensors;
   const fullest = fullestOf(after);
   const values: Record<MetricName, number | null> = {

@@ -43,7 +43,8 @@ export class Copies {
   }
 
   async accept(from: string, { stepMs, after, now, rows }: ParsedInputOf<Rpc['metrics.copy']>): Promise<number> {
-    const [key, series] = [`${from} ${String(stepMs)}`, { node: from, stepMs }];
+    const key = `${from} ${String(stepMs)}`;
+    const series = { node: from, stepMs };
     const known = this.#held.get(key);
     // The sender's clock may have been set back.
     let newest = known !== undefined && known <= now ? known : await this.#store.newest(series, now);

@@ -21,7 +21,8 @@ const readings = (from, count) =>
 function openStore(bytesMax?) {
   const directory = mkdtempSync(join(tmpdir(), 'history-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const [path, time] = [join(directory, 'features/metrics/data.sqlite'), { wall: START, mono: 0 }];
+  const path = join(directory, 'features/metrics/data.sqlite');
+  const time = { wall: START, mono: 0 };
   const platform = { state: stateIn(directory, 'metrics', { now: () => time }), log: () => undefined };
   return {
     store: new HistoryStore(platform as never, bytesMax),
@@ -70,7 +71,8 @@ test('samples survive a restart and expire after a day, while the means stay for
     [29 * DAY, [0, 1]],
     [31 * DAY, [0, 0]],
   ] as const) {
-    [time.wall, time.mono] = [START + ageMs, ageMs];
+    time.wall = START + ageMs;
+    time.mono = ageMs;
     await store.add(series, readings(time.wall, 1));
     await store.flush();
     expect(await counts()).toEqual(expected);

@@ -117,7 +117,8 @@ function counters(
   outputField: number,
   unit: number,
 ): readonly DeviceCounters[] {
-  const [input, output] = [fields[inputField], fields[outputField]];
+  const input = fields[inputField];
+  const output = fields[outputField];
   return input === undefined || output === undefined ? [] : [{ device, input: input * unit, output: output * unit }];
 }
 

@@ -21,7 +21,8 @@ const GAPS_SHOWN = 5;
 
 export async function showMetrics(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const [client, node] = [clientFor(invocation), invocation.argument(0)];
+  const client = clientFor(invocation);
+  const node = invocation.argument(0);
   if (invocation.flag('cost')) return showCost(invocation, context);
   if (invocation.flag('prometheus')) {
     const { text } = await client.call('metrics.prometheus', { node }, { signal });

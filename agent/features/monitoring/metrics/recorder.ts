@@ -70,7 +70,8 @@ export class Recorder {
     this.transfers = countTransfer(this.transfers, this.previous, snapshot);
     this.previous = snapshot;
     const plugins = pluginValuesOf(snapshot);
-    const [details, parts] = [detailsOf(snapshot), partsOf(snapshot)];
+    const details = detailsOf(snapshot);
+    const parts = partsOf(snapshot);
     for (const listener of this.listeners)
       listener({ ...reading, values: { ...reading.values, ...Object.fromEntries(plugins) } }, details, parts);
     reading.values = { ...reading.values, ...Object.fromEntries(plugins.slice(0, LIMITS.pluginSeriesMax)) };

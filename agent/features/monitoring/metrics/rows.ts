@@ -25,7 +25,8 @@ export function packRows(readings: readonly Reading[]): Uint8Array<ArrayBuffer> 
   }
   const names = pluginMetricsIn(readings).slice(0, 2 * LIMITS.pluginSeriesMax);
   if (names.length === 0) return new Uint8Array(view.buffer);
-  const [marker, numbers] = [Buffer.alloc(8), Buffer.alloc(4 * readings.length * names.length)];
+  const marker = Buffer.alloc(8);
+  const numbers = Buffer.alloc(4 * readings.length * names.length);
   marker.writeDoubleBE(Number.NaN);
   for (const [index, value] of readings.flatMap(({ values }) => names.map((name) => values[name])).entries())
     numbers.writeFloatBE(value ?? Number.NaN, 4 * index);
@@ -36,7 +37,8 @@ export function packRows(readings: readonly Reading[]): Uint8Array<ArrayBuffer> 
 
 function addPluginValues(rows: readonly Row[], bytes: Buffer): void {
   const end = bytes.indexOf(0);
-  const [names, numbers] = [bytes.toString('utf8', 0, end).split('\n'), bytes.subarray(end + 1)];
+  const names = bytes.toString('utf8', 0, end).split('\n');
+  const numbers = bytes.subarray(end + 1);
   if (end === -1 || numbers.length !== 4 * rows.length * names.length) return;
   for (const [row, { values }] of rows.entries())
     for (const [column, name] of names.entries()) {
@@ -50,7 +52,8 @@ export function unpackRows(bytes: Uint8Array): readonly Reading[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const readings: Row[] = [];
   for (let offset = 0; offset + HEADER_BYTES <= bytes.length;) {
-    const [at, count] = [view.getFloat64(offset), view.getUint8(offset + 8)];
+    const at = view.getFloat64(offset);
+    const count = view.getUint8(offset + 8);
     const end = offset + HEADER_BYTES + 4 * count;
     if (Number.isNaN(at)) addPluginValues(readings, Buffer.from(bytes.subarray(offset + 8)));
     if (end > bytes.length || !Number.isSafeInteger(at)) break;

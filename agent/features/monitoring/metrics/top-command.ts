@@ -22,7 +22,8 @@ const COLUMNS: readonly (readonly [heading: string, MetricName])[] = [
 ];
 const SORT_KEYS: Readonly<Record<string, string>> = { n: 'name', c: 'cpu', m: 'memory', d: 'disk', t: 'temperature' };
 /** The alternate screen, without cursor and line wrapping. */
-const [ENTER_SCREEN, LEAVE_SCREEN] = ['\u001b[?1049h\u001b[?25l\u001b[?7l', '\u001b[?7h\u001b[?25h\u001b[?1049l'];
+const ENTER_SCREEN = '\u001b[?1049h\u001b[?25l\u001b[?7l';
+const LEAVE_SCREEN = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 
 export async function showTop(
   invocation: Invocation,

@@ -69,7 +69,8 @@ export async function approved<Value>(
   const beganAt = performance.now();
   let told = '';
   let quorum: { readonly at: number; readonly words?: string } = { at: beganAt + QUIET_MS - QUORUM_POLL_MS };
-  let [steps, stepAt] = [0, beganAt];
+  let steps = 0;
+  let stepAt = beganAt;
   for (;;) {
     if (signal.aborted)
       throw new Fault('RN-CLI-003', 'interrupted', { effect: await withdraw(client, request, admin, context) });
@@ -79,8 +80,10 @@ export async function approved<Value>(
       return value;
     }
     if (!isPending(view)) throw failureOf(view);
-    if (view.phase === 'open' || view.outcomes.length > steps)
-      [steps, stepAt] = [view.outcomes.length, performance.now()];
+    if (view.phase === 'open' || view.outcomes.length > steps) {
+      steps = view.outcomes.length;
+      stepAt = performance.now();
+    }
     if (performance.now() - stepAt > patienceMs) {
       const text = printable(
         `gave up after ${formatDuration(patienceMs)} waiting for ${view.waitingFor ?? `${nextOf(view) ?? 'a node'} to finish`}`,

@@ -25,7 +25,8 @@ const WHAT_CHARACTERS_MAX = 72;
 const exportedLog = z.looseObject({ type: z.literal('robonet-log'), v: z.literal(1), entries: z.array(z.string()) });
 
 export async function showAudit(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
-  const [from, to] = [invocation.text('verify'), invocation.text('export')];
+  const from = invocation.text('verify');
+  const to = invocation.text('export');
   if (from !== undefined && to !== undefined)
     throw new Fault('RN-CLI-001', '--verify and --export cannot be used together');
   const entries = from === undefined ? await clientFor(invocation).call('log', {}, { signal }) : readLog(from);

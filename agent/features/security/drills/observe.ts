@@ -22,7 +22,8 @@ export async function observe(
   const watchTarget = async (): Promise<void> => {
     while (!isOverdue() && (performance.now() < end || measured.recovery === null)) {
       await sleep(LIMITS.probeMs, undefined, { signal });
-      const [now, target] = [performance.now(), members.find(node.aid)];
+      const now = performance.now();
+      const target = members.find(node.aid);
       if (now > begin && target.liveness === 'down') measured.detection ??= now - begin;
       const isBack =
         target.liveness === 'up' &&
@@ -32,7 +33,8 @@ export async function observe(
     }
   };
   const write = async (): Promise<void> => {
-    let [writtenAt, longestMs] = [begin, 0];
+    let writtenAt = begin;
+    let longestMs = 0;
     await sleep(LIMITS.leadMs - 2 * LIMITS.probeMs, undefined, { signal });
     while (!isOverdue()) {
       const isLast = performance.now() > end && measured.recovery !== null;

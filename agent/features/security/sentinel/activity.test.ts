@@ -50,7 +50,8 @@ test("an admin's undo is not a change by the node that it went through", async (
     alerts: 'rules: [{ name: busy, when: cpu > 99 }]',
     workflow: 'name: nightly\nsteps: { one: { run: echo one } }',
   };
-  const [file, empty] = [join(laptop.directory, 'input.yaml'), join(laptop.directory, 'empty.yaml')];
+  const file = join(laptop.directory, 'input.yaml');
+  const empty = join(laptop.directory, 'empty.yaml');
   for (const [command, text] of Object.entries(files)) {
     writeFileSync(file, text);
     await robonet(laptop, `${command} apply ${file}`);

@@ -93,10 +93,12 @@ export class Runner {
   sample(): void {
     const { node, clock } = this.#platform;
     const { observer } = this;
-    const [now, resets] = [performance.now(), tcpResetsSent()];
+    const now = performance.now();
+    const resets = tcpResetsSent();
     const length = Math.max(1, (now - this.#sampledAt) / LIMITS.windowMs) * clock.rate;
     const closedPorts = resets - this.#resets;
-    [this.#sampledAt, this.#resets] = [now, resets];
+    this.#sampledAt = now;
+    this.#resets = resets;
     const mesh = node.monitor?.sample();
     // The node has left its mesh.
     if (mesh === null) observer.peers = [];

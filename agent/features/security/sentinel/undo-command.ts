@@ -11,7 +11,8 @@ import type { UndoResult } from './contract.ts';
 
 export async function undo(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
-  const [node = '', sinceMs] = [invocation.argument(0), invocation.number('since')];
+  const node = invocation.argument(0) ?? '';
+  const sinceMs = invocation.number('since');
   if (sinceMs === undefined)
     throw new Fault('RN-CLI-001', 'say how far back to undo', {
       next: `Add --since, such as --since 2h; \`robonet sentinel explain ${node}\` shows the times.`,

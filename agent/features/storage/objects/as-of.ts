@@ -26,14 +26,13 @@ interface State {
 
 export async function stateAt(client: AgentClient, name: string, time: number, context: VerbContext): Promise<State> {
   const prefix = name === '/' ? '' : name;
-  const [all, purged] = [
-    await historyUnder(client, prefix, context.signal),
-    await purgedSince(client, prefix, time, context),
-  ];
+  const all = await historyUnder(client, prefix, context.signal);
+  const purged = await purgedSince(client, prefix, time, context);
   for (const each of purged.keys()) all.set(each, all.get(each) ?? []);
   const now = Date.now();
   const choose = (each: string): ReturnType<typeof versionAt<ObjectInfo>> => {
-    const [versions, hidden] = [all.get(each) ?? [], purged.get(each)];
+    const versions = all.get(each) ?? [];
+    const hidden = purged.get(each);
     const found = versionAt(versions, time, now);
     if (hidden === undefined || hidden.storedAt < (found.version?.storedAt ?? 0)) return found;
     const version = versions.find(({ etag }) => etag === hidden.etag);
@@ -101,7 +100,9 @@ export async function restoreAsOf(
   context: VerbContext,
   time: number,
 ): Promise<number | undefined> {
-  const [client, name, acceptRisk] = [clientFor(invocation), invocation.argument(0), invocation.flag('acceptRisk')];
+  const client = clientFor(invocation);
+  const name = invocation.argument(0);
+  const acceptRisk = invocation.flag('acceptRisk');
   if (name === undefined || name === '')
     throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object or a folder.' });
   const { objects, history, unknown } = await stateAt(client, name, time, context);
@@ -140,7 +141,8 @@ export async function restoreAsOf(
       ).object ?? object
     );
   });
-  const [failed, toDelete] = [report.failed.concat(unknown), report.failed.length === 0 ? gone : []];
+  const failed = report.failed.concat(unknown);
+  const toDelete = report.failed.length === 0 ? gone : [];
   if (isDryRun) {
     const would = report.done.map((object) => `restore version ${object.version} of ${object.name}`);
     return finishDryRun(context, would.concat(toDelete.map((object) => `delete ${object.name}`)), 'restore', failed);

@@ -18,12 +18,11 @@ const DELETIONS_AT_ONCE = 16;
 
 export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
-  const [purge, acceptRisk, isRecursive] = [
-    invocation.flag('purge'),
-    invocation.flag('acceptRisk'),
-    invocation.flag('recursive'),
-  ];
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0) ?? '';
+  const purge = invocation.flag('purge');
+  const acceptRisk = invocation.flag('acceptRisk');
+  const isRecursive = invocation.flag('recursive');
   if (typed === '') throw new Fault('RN-CLI-001', 'the name is empty');
   const found = (await latestUnder(client, typed, signal)).flatMap(({ name, deleted }) =>
     purge || !deleted ? [name] : [],
@@ -99,7 +98,9 @@ async function goneFrom(
 }
 
 export async function restore(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const [client, typed, isRecursive] = [clientFor(invocation), invocation.argument(0), invocation.flag('recursive')];
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0);
+  const isRecursive = invocation.flag('recursive');
   const input = {
     version: invocation.text('versionId'),
     acceptRisk: invocation.flag('acceptRisk'),

@@ -14,7 +14,9 @@ import { printable } from '#core/terminal/table.ts';
 import { patient, progressLine, rethrowLocal } from './transfer.ts';
 
 export async function disk(invocation: Invocation, context: VerbContext): Promise<number> {
-  const [client, typed, isSystem] = [clientFor(invocation), invocation.argument(0), invocation.flag('system')];
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0);
+  const isSystem = invocation.flag('system');
   if (isSystem && typed !== undefined) throw new Fault('RN-CLI-001', 'name a folder or --system, not both');
   if (!isSystem && typed === undefined && invocation.flag('replace'))
     throw new Fault('RN-CLI-001', '--replace needs a folder or --system');
@@ -53,7 +55,8 @@ async function grantAccess(path: string, isWritable: boolean, { output }: VerbCo
 }
 
 export async function rebuild(invocation: Invocation, context: VerbContext): Promise<number> {
-  const [acceptLoss, dryRun] = [invocation.flag('acceptLoss'), invocation.flag('dryRun')];
+  const acceptLoss = invocation.flag('acceptLoss');
+  const dryRun = invocation.flag('dryRun');
   const result = await clientFor(invocation).call(
     'objects.rebuild',
     { acceptLoss: acceptLoss && !dryRun },

@@ -112,7 +112,8 @@ export function differingAttributes(found: Stats | undefined, { mode, mtimeMs }:
 
 /** For a file whose content is current. */
 export async function updateAttributes(path: string, object: ObjectInfo): Promise<void> {
-  const [found, { mode }] = [await statIfExists(path), attributesOf(object)];
+  const found = await statIfExists(path);
+  const { mode } = attributesOf(object);
   if (found === undefined) return;
   if (!isSameTime(mtimeOf(object), found.mtimeMs))
     await lutimes(bytesOf(path), new Date(), timeOf(mtimeOf(object))).catch(ignoreUnsupported);

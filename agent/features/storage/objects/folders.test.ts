@@ -340,7 +340,9 @@ test.each([1, 2, 3])(
   async (first) => {
     let seed = first * 7_919;
     const pick = (choices) => choices[(seed = (seed * 48_271) % 2_147_483_647) % choices.length];
-    const [name, source, copy] = [`random${first}`, `random${first}`, `strict/copy${first}`];
+    const name = `random${first}`;
+    const source = `random${first}`;
+    const copy = `strict/copy${first}`;
     const somewhere = () => Array.from({ length: pick([1, 1, 2, 2, 3]) }, () => pick(['a', 'b', 'c'])).join('/');
     const clear = (at) => `room ${at}; rm -rf ${at}`;
     const edits = [
@@ -365,12 +367,12 @@ test.each([1, 2, 3])(
       sh(
         `${room}; cd ${source}; chmod -R u+w .\n${script}\nfind . -type d -name ${pick(['a', 'b', 'c', '.'])} -exec chmod 555 {} +`,
       );
-      const [up, down] = [
-        ['put', path(source), '--mirror'],
-        ['get', name, path(copy), '--mirror', ...pick([[], [], ['--force']])],
-      ];
-      const [upPlan, stored] = [(await json(...up, '--dry-run')).would, await json(...up)];
-      const [downPlan, fetched] = [(await json(...down, '--dry-run')).would, await json(...down)];
+      const up = ['put', path(source), '--mirror'];
+      const down = ['get', name, path(copy), '--mirror', ...pick([[], [], ['--force']])];
+      const upPlan = (await json(...up, '--dry-run')).would;
+      const stored = await json(...up);
+      const downPlan = (await json(...down, '--dry-run')).would;
+      const fetched = await json(...down);
       expect(
         [stored.failed, fetched.failed, fetched.kept, planned([...upPlan, ...downPlan], /^((?:fail|keep) .*)/)],
         script,
@@ -430,7 +432,8 @@ test('without --mirror, a folder replaces a stored file, and a file does not rep
 
 test('an error after the first change does not say that nothing was changed', async () => {
   sh('mkdir halfway; echo 1 > halfway/1; echo 2 > halfway/2; mkdir halfway/empty');
-  const [{ ObjectStore }, { Fault }] = [await import('./object-store.ts'), await import('#core/errors/fault.ts')];
+  const { ObjectStore } = await import('./object-store.ts');
+  const { Fault } = await import('#core/errors/fault.ts');
   const { put } = ObjectStore.prototype;
   const refusing = vi.spyOn(ObjectStore.prototype, 'put').mockImplementation(function (name, ...rest) {
     return name.endsWith('/')
@@ -463,7 +466,8 @@ test('a mirror keeps a local file whose stored version has no copy left', async 
 });
 
 test('a folder that S3 clients wrote goes down and up without losing their metadata and tags', async () => {
-  const [metadata, attributes] = [{ who: 'me' }, { tags: [['keep', '1']] }];
+  const metadata = { who: 'me' };
+  const attributes = { tags: [['keep', '1']] };
   await agent.client.call(
     'objects.put',
     { name: 'tagged/cat', metadata, attributes },

@@ -136,7 +136,8 @@ async function select(
   readonly objects: readonly ObjectInfo[];
   readonly unknown?: TransferReport['failed'];
 }> {
-  const [version, asOf] = [invocation.text('versionId'), invocation.number('asOf')];
+  const version = invocation.text('versionId');
+  const asOf = invocation.number('asOf');
   if (asOf !== undefined) {
     const { objects, isFolder, unknown } = await stateAt(client, name, asOf, context);
     return isFolder || objects[0] === undefined ? { objects, unknown } : { object: objects[0], objects };
@@ -160,7 +161,8 @@ async function getFolder(
   const isMirror = session.history !== undefined;
   if (!session.isForced) await content.load(target, prefix);
   const deletions = await mirrorDeletions(session, prefix, objects, target);
-  const [folders, folderNames] = [folderAttributes(objects), foldersOf(objects.map(({ name }) => name))];
+  const folders = folderAttributes(objects);
+  const folderNames = foldersOf(objects.map(({ name }) => name));
   const partsOf = (name: string): string[] =>
     name === prefix ? [] : safeParts(name.slice(prefix.length).replace(/\/$/, ''));
   const attributesAt = (parts: readonly string[]): ReturnType<typeof folders.get> =>
@@ -185,7 +187,8 @@ async function getFolder(
   const similar = new SimilarNames(objects.map(({ name }) => name));
   const getFile = async (object: ObjectInfo, advance: Advance): Promise<ObjectInfo | undefined> => {
     const parts = partsOf(object.name);
-    const [parents, path] = [parts.slice(0, -1), join(target, ...parts)];
+    const parents = parts.slice(0, -1);
+    const path = join(target, ...parts);
     if (folderNames.has(`${object.name}/`))
       throw new Fault(
         errors['RN-OBJECT-006'],
@@ -235,10 +238,8 @@ async function getFolder(
   await inTurn(deepestFirst, async ({ name, attributes }) => {
     try {
       // A target that existed is the user's own folder, and keeps its mode.
-      const [parts, wanted] = [
-        partsOf(name),
-        isNew || name !== prefix ? attributes : { ...attributes, mode: undefined },
-      ];
+      const parts = partsOf(name);
+      const wanted = isNew || name !== prefix ? attributes : { ...attributes, mode: undefined };
       if (!isDryRun) await setFolderAttributes(await create(parts), wanted);
       else if (!isCleared(parts)) {
         const path = await checkFolders(target, parts);

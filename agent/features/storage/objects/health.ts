@@ -50,7 +50,8 @@ export function fullStatusOf(node: Unlocked): StoreStatus {
 }
 
 function freeableOf(node: Unlocked): Freeable {
-  const [{ old, uploads }, expired] = [node.catalog.usage(), node.trash.totals(false)];
+  const { old, uploads } = node.catalog.usage();
+  const expired = node.trash.totals(false);
   const oldVersions = { versions: old.versions + expired.versions, bytes: old.bytes + expired.bytes };
   return { oldVersions, purged: node.trash.totals(true), uploads };
 }
@@ -117,10 +118,8 @@ export function statusOf(node: Unlocked): BasicStatus {
         const { hasKey, disk, usedBytes, freeBytes, writtenTodayBytes, dailyBytesMax, damaged, damagedAt } =
           report ?? NO_REPORT;
         const state = absentSince !== null || report === undefined ? 'offline' : isDraining ? 'draining' : report.state;
-        const [complete, unreferencedBytes] = [
-          (report?.index ?? 'complete') === 'complete',
-          report?.unreferencedBytes ?? 0,
-        ];
+        const complete = (report?.index ?? 'complete') === 'complete';
+        const unreferencedBytes = report?.unreferencedBytes ?? 0;
         const space = { usedBytes, freeBytes, ...(report?.shortage && { shortage: report.shortage }) };
         return {
           aid: id,

@@ -31,7 +31,8 @@ export function versionAt<Version extends Dated>(
   now: number,
 ): { readonly version?: Version; readonly whyUnknown?: string } {
   const index = versions.findIndex((each) => writtenAt(each, now) <= time);
-  const [version, later] = [versions[index], index < 0 ? versions : versions.slice(0, index)];
+  const version = versions[index];
+  const later = index < 0 ? versions : versions.slice(0, index);
   const next = later.at(-1);
   const replacedAt = next?.previousAt;
   if (replacedAt !== undefined && (version === undefined || (replacedAt > version.storedAt && replacedAt <= time)))

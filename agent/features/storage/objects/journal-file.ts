@@ -53,7 +53,8 @@ export class LocalJournalFile implements JournalFile {
     fstatSync(this.#descriptor);
     const descriptor = openSync(`${this.#path}.new`, O_RDWR | O_CREAT | O_TRUNC, STATE_FILE_MODE);
     this.close();
-    [this.#descriptor, this.#size] = [descriptor, 0];
+    this.#descriptor = descriptor;
+    this.#size = 0;
   }
 
   async endRewrite(): Promise<void> {

@@ -11,7 +11,8 @@ const KEY_FILE_BYTES_MAX = 65_536;
 const DATA_KEY_LABEL = '# data key:';
 
 export async function key(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const [client, file] = [clientFor(invocation), invocation.text('import')];
+  const client = clientFor(invocation);
+  const file = invocation.text('import');
   const secret = file === undefined ? await client.call('objects.key', {}, patient(context)) : readKey(file);
   // An older agent has no data keys, and knows neither the method nor the field.
   const none = (error: unknown): string[] | Promise<never> =>

@@ -76,10 +76,8 @@ export class LocalDisk implements Disk {
 
   async restoreBallast(): Promise<void> {
     const { totalBytes, freeBytes, isReadOnly } = this.space();
-    const [path, bytes] = [
-      join(this.description, BALLAST),
-      Math.floor(Math.min(LIMITS.ballastBytesMax, totalBytes * BALLAST_SHARE)),
-    ];
+    const path = join(this.description, BALLAST);
+    const bytes = Math.floor(Math.min(LIMITS.ballastBytesMax, totalBytes * BALLAST_SHARE));
     if (!isReadOnly && freeBytes > 2 * bytes + FULL_BYTES && !existsSync(path))
       await writeFile(path, zeros(bytes), { mode: STATE_FILE_MODE });
   }
@@ -129,10 +127,12 @@ export class LocalDisk implements Disk {
   }
 
   space(): ReturnType<Disk['space']> {
-    let [totalBytes, freeBytes] = [0, 0];
+    let totalBytes = 0;
+    let freeBytes = 0;
     try {
       const { blocks, bavail, bsize } = statfsSync(this.description);
-      [totalBytes, freeBytes] = [blocks * bsize, bavail * bsize];
+      totalBytes = blocks * bsize;
+      freeBytes = bavail * bsize;
       // After an error, ext4 may refuse writes while access(2) still allows them.
       closeSync(openSync(join(this.description, WRITE_AHEAD_LOG), 'r+'));
       return { totalBytes, freeBytes, isReadOnly: false };

@@ -52,8 +52,11 @@ export async function deleteExtra(
   options: MirrorOptions,
 ): Promise<Deletions> {
   const { isForced, isDryRun, content, readOnly } = options;
-  const [names, versions] = [new Set(objects.map(({ name }) => name)), new Set(objects.map(({ version }) => version))];
-  const [gone, abandoned, kept] = [[] as LocalEntry[], [] as LocalEntry[], [] as string[]];
+  const names = new Set(objects.map(({ name }) => name));
+  const versions = new Set(objects.map(({ version }) => version));
+  const gone = [] as LocalEntry[];
+  const abandoned = [] as LocalEntry[];
+  const kept = [] as string[];
   for (const file of tree.files.filter(({ name }) => !names.has(name))) {
     const partial = versionOfPartial(basename(file.path));
     if (partial !== undefined) abandoned.push(...(versions.has(partial) ? [] : [file]));
@@ -67,7 +70,8 @@ export async function deleteExtra(
       tree.files.filter(({ name }) => names.has(name)).length + gone.length,
     );
 
-  const [removed, failed] = [new Set<string>(), [...tree.unreadable]];
+  const removed = new Set<string>();
+  const failed = [...tree.unreadable];
   const remove = async ({ path, name }: LocalEntry, how: typeof unlink): Promise<void> => {
     try {
       if (!isDryRun) await readOnly.unlock(dirname(path)).then(() => how(bytesOf(path)));
@@ -77,7 +81,8 @@ export async function deleteExtra(
     }
   };
   for (const file of [...gone, ...abandoned]) await remove(file, unlink);
-  const [current, former] = [foldersOf(names), foldersOf(history.keys())];
+  const current = foldersOf(names);
+  const former = foldersOf(history.keys());
   for (const folder of tree.folders) {
     const { name, path } = folder;
     if (

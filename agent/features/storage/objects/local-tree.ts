@@ -37,7 +37,8 @@ export async function readTree(root: Pick<LocalEntry, 'path' | 'name' | 'stats'>
       return void (stats.isFile() || stats.isSymbolicLink() ? tree.files : tree.special).push(entry);
     const parents = [stats, ...entry.parents];
     for (const part of (await namesIn(entry.path).catch(fail(entry.name))) ?? []) {
-      const [path, name] = [join(entry.path, part), asFolder(entry.name) + part];
+      const path = join(entry.path, part);
+      const name = asFolder(entry.name) + part;
       const found = await lstat(bytesOf(path)).catch(fail(name));
       if (found !== undefined) await visit({ path, name, size: found.size, stats: found, parents });
     }

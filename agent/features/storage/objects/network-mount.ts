@@ -19,7 +19,8 @@ function networkMountAt(path: string): Mount | undefined {
 
 /** Follows links one part at a time. */
 export async function networkMountOnTheWay(path: string): Promise<Mount | undefined> {
-  let [at, links] = ['/', 0];
+  let at = '/';
+  let links = 0;
   for (const parts = path.split('/'); parts.length > 0 && links <= LINKS_MAX;) {
     const next = join(at, parts.shift() ?? '');
     const mount = networkMountAt(next);
@@ -28,7 +29,8 @@ export async function networkMountOnTheWay(path: string): Promise<Mount | undefi
     if (target === undefined) at = next;
     else {
       parts.unshift(...target.split('/'));
-      [at, links] = [isAbsolute(target) ? '/' : at, links + 1];
+      at = isAbsolute(target) ? '/' : at;
+      links = links + 1;
     }
   }
   // The final dot triggers an automount. The caller reports a path that is missing.

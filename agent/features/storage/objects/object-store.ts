@@ -365,7 +365,8 @@ export class ObjectStore {
 
   #describe(entries: readonly Entry[]): ObjectInfo[] {
     const { cluster, repair } = this.#node;
-    const [nodes, wanted] = [cluster.reachable(), cluster.copiesWanted()];
+    const nodes = cluster.reachable();
+    const wanted = cluster.copiesWanted();
     return entries.map((entry) => infoOf(entry, repair.copiesOf(entry, nodes), wanted));
   }
 

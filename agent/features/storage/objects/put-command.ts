@@ -71,10 +71,8 @@ export async function put(invocation: Invocation, context: VerbContext): Promise
   const isNamed = typed !== '' && !typed.endsWith('/');
   if (typedPath === '-' && !isNamed)
     throw new Fault('RN-CLI-001', 'standard input needs a name', { next: 'Run `robonet store put - NAME`.' });
-  const [path, name] = [
-    encodePath(typedPath),
-    isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath))),
-  ];
+  const path = encodePath(typedPath);
+  const name = isNamed ? typed : asFolder(typed) + encodePath(basename(resolve(typedPath)));
   validate(contract.api['objects.stat'].input, { name });
   collectBuffersEarly();
   if (stats?.isDirectory() === true) return putFolder(invocation, context, session, { path, name, stats });
@@ -113,7 +111,8 @@ async function putFolder(
   ]);
   const tree = { ...whole, files: whole.files.filter(({ path }) => versionOfPartial(basename(path)) === undefined) };
   for (const { path } of tree.special) session.note(`skipped ${path}: not a file, folder or link`);
-  const [isMirror, isDryRun] = [invocation.flag('mirror'), invocation.flag('dryRun')];
+  const isMirror = invocation.flag('mirror');
+  const isDryRun = invocation.flag('dryRun');
   const missing = isMirror ? deletedLocally(tree, stored) : [];
   if (missing.length > 0 && !invocation.flag('force'))
     refuseIfEmptied(root.path, tree.files.length, countFiles(stored));

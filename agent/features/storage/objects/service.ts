@@ -84,11 +84,9 @@ export function start(platform: Platform): Service<'objects'> {
       if (change.kind === 'purged' && change.source.kind === 'own') freeing.onOwnPurge(change.target.id);
     });
   });
-  const [freeing, mover, rotation] = [
-    new Freeing(platform, lifecycle),
-    new Mover(platform, lifecycle),
-    new KeyRotation(platform),
-  ];
+  const freeing = new Freeing(platform, lifecycle);
+  const mover = new Mover(platform, lifecycle);
+  const rotation = new KeyRotation(platform);
   const forWriting = async (principal?: Principal): Promise<ObjectStore> =>
     new ObjectStore(await lifecycle.openForWriting(), principal && authorOf(principal));
   const ifCreated = async (principal?: Principal): Promise<ObjectStore | undefined> => {
@@ -335,7 +333,8 @@ export function start(platform: Platform): Service<'objects'> {
     problems: () => {
       if (lifecycle.engine === undefined) return [];
       const { node, startedAt } = lifecycle.engine;
-      const [{ unlocked }, { wall, mono }] = [node, clock.now()];
+      const { unlocked } = node;
+      const { wall, mono } = clock.now();
       if (node.isComplete)
         return unlocked === undefined
           ? []

@@ -19,7 +19,9 @@ const KINDS = [
 ] as const;
 
 export async function prune(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const [client, name, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const client = clientFor(invocation);
+  const name = invocation.argument(0) ?? '';
+  const dryRun = invocation.flag('dryRun');
   const kinds = KINDS.filter(([flag]) => invocation.flag(flag));
   if (invocation.flag('unreferenced')) return pruneUnreferenced(invocation, context);
   if (kinds.length === 0)
@@ -61,7 +63,9 @@ async function pruneUnreferenced(invocation: Invocation, context: VerbContext): 
 
 export async function retention(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output } = context;
-  const [client, typed, duration] = [clientFor(invocation), invocation.argument(0), invocation.argument(1)];
+  const client = clientFor(invocation);
+  const typed = invocation.argument(0);
+  const duration = invocation.argument(1);
   const folder = typed?.replace(/\/$/, '');
   if (folder === '' || folder?.includes('/') === true)
     throw new Fault('RN-CLI-001', `"${typed ?? ''}" is not a top-level folder`, {

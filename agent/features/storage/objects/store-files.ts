@@ -47,7 +47,8 @@ export class StoreCopy {
     let bytes = 0;
     for await (const chunk of chunksIn(this.#from)) {
       signal?.throwIfAborted();
-      const [source, target] = [join(this.#from, CHUNKS, chunk), join(this.#to, CHUNKS, chunk)];
+      const source = join(this.#from, CHUNKS, chunk);
+      const target = join(this.#to, CHUNKS, chunk);
       const size = await sizeOfFile(source);
       if (size !== undefined && size !== (await sizeOfFile(target))) {
         // The chunk may be freed meanwhile. Any other failure ends the move, so that the old disk keeps what could not be copied.
@@ -62,7 +63,8 @@ export class StoreCopy {
 
   /** The store must be stopped. */
   async finish(): Promise<void> {
-    const [from, to] = [this.#from, this.#to];
+    const from = this.#from;
+    const to = this.#to;
     await this.copyChunks();
     for (const chunk of this.#copied)
       if (!existsSync(join(from, CHUNKS, chunk))) await rm(join(to, CHUNKS, chunk), { force: true });

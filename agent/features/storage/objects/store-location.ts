@@ -36,7 +36,8 @@ export class StoreLocation {
   /** Throws while the disk is missing. */
   folder(id: string): string {
     const { dataDisk } = this.#platform;
-    const [status, base] = [dataDisk.status(), dataDisk.folder('objects')];
+    const status = dataDisk.status();
+    const base = dataDisk.folder('objects');
     if (status.kind === 'unknown')
       throw new Fault(errors['RN-OBJECT-010'], "the record of this node's data disk is lost", {
         next: 'Run `sudo robonet store disk FOLDER` with the folder that you chose before, or `sudo robonet store disk --system --replace` if there was none.',
@@ -69,7 +70,8 @@ export class StoreLocation {
   async plan(id: string | undefined, path: string | null, replace: boolean): Promise<MovePlan> {
     const { dataDisk, stateDirectory } = this.#platform;
     if (path !== null) await this.#checkDisk(path);
-    const [from, to] = [this.folderIfPresent(id ?? '') ?? null, join(dataDisk.folderOn(path, 'objects'), id ?? '')];
+    const from = this.folderIfPresent(id ?? '') ?? null;
+    const to = join(dataDisk.folderOn(path, 'objects'), id ?? '');
     if (from === null && !replace && (path === null || !dataDisk.isPrepared(path))) this.folder(id ?? '');
     const isCopied = id !== undefined && from !== null && from !== to;
     const bytes = isCopied ? await sizeOfStore(from) : 0;

@@ -54,7 +54,8 @@ export async function transfer<Item extends { readonly name: string; readonly si
   atOnce: number = FILES_AT_ONCE,
 ): Promise<TransferReport> {
   const report: TransferReport = { done: [], unchanged: [], failed: [] };
-  const [total, startedAt] = [items.reduce((sum, { size }) => sum + size, 0), performance.now()];
+  const total = items.reduce((sum, { size }) => sum + size, 0);
+  const startedAt = performance.now();
   let bytes = 0;
   const draw = (): void => output.noteRaw(CLEAR_LINE + progressLine(bytes, total, performance.now() - startedAt));
   const timer = output.noteInteractive ? setInterval(draw, REDRAW_MS) : undefined;
@@ -62,7 +63,10 @@ export async function transfer<Item extends { readonly name: string; readonly si
     await forEachLimited(items, atOnce, async (item) => {
       let left = item.size;
       try {
-        const object = await work(item, (count) => void ([bytes, left] = [bytes + count, left - count]));
+        const object = await work(item, (count) => {
+          bytes += count;
+          left -= count;
+        });
         if (object === undefined) report.unchanged.push(item.name);
         else report.done.push(object);
       } catch (error) {

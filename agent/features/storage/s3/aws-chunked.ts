@@ -64,7 +64,8 @@ export class ChunkedDecoder {
     if (this.#expecting === 'size') {
       const [, size, signature = ''] = /^([0-9a-f]{1,10})(?:;chunk-signature=(\w+))?$/i.exec(text) ?? [];
       if (size === undefined) throw malformed();
-      [this.#left, this.#signature] = [Number.parseInt(size, 16), signature];
+      this.#left = Number.parseInt(size, 16);
+      this.#signature = signature;
       this.#expecting = this.#left === 0 ? 'trailers' : 'chunk-end';
       if (this.#left === 0) this.#endChunk();
     } else if (this.#expecting === 'chunk-end') {

@@ -16,11 +16,9 @@ export function requireBucket(store: ObjectStore, bucket: string): void {
 
 export function listBuckets(request: S3Request): Reply {
   const { store, query, signer } = request;
-  const [prefix, after = '', limit] = [
-    query.get('prefix'),
-    query.get('continuation-token'),
-    Math.max(1, request.count('max-buckets', 10_000)),
-  ];
+  const prefix = query.get('prefix');
+  const after = query.get('continuation-token') ?? '';
+  const limit = Math.max(1, request.count('max-buckets', 10_000));
   const created = new Map(
     store
       .list({ prefix: MARKERS, after: '', delimiter: '', limit: ALL })

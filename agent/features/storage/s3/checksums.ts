@@ -80,7 +80,8 @@ export class BodyChecksum {
 
   verify(trailers?: ReadonlyMap<string, string>): void {
     for (const { name, isStated, sum } of this.#sums) {
-      const [algorithm, value] = [name.slice(PREFIX.length), sum.digest().toString('base64')];
+      const algorithm = name.slice(PREFIX.length);
+      const value = sum.digest().toString('base64');
       if (isStated && value !== (trailers?.get(name) ?? this.#headers.get(name)))
         throw new S3Error('BadDigest', `The body does not match ${name}.`);
       if (algorithm === (this.#wanted ?? algorithm)) this.result = { algorithm, isComposite: false, value };
@@ -113,7 +114,7 @@ export function joinChecksums(
   const one = 1n << BigInt(8 * bytes - 1);
   const multiply = (a: bigint, b: bigint): bigint => {
     let product = 0n;
-    for (let [bit, term] = [one, b]; bit > 0n; bit >>= 1n, term = (term >> 1n) ^ ((term & 1n) * POLYNOMIALS[algorithm]))
+    for (let bit = one, term = b; bit > 0n; bit >>= 1n, term = (term >> 1n) ^ ((term & 1n) * POLYNOMIALS[algorithm]))
       if ((a & bit) !== 0n) product ^= term;
     return product;
   };
@@ -140,11 +141,13 @@ function nativeCrc32(): Checksum {
 
 /** Node has no such CRCs. The register is kept in two 32-bit halves, because BigInt is slow. */
 function reflectedCrc(polynomial: bigint, bytes: 4 | 8): () => Checksum {
-  const [highs, lows] = [new Int32Array(256), new Int32Array(256)];
+  const highs = new Int32Array(256);
+  const lows = new Int32Array(256);
   for (let index = 0; index < 256; index += 1) {
     let entry = BigInt(index);
     for (let bit = 0; bit < 8; bit += 1) entry = (entry >> 1n) ^ ((entry & 1n) * polynomial);
-    [highs[index], lows[index]] = [Number(entry >> 32n), Number(entry & 0xffffffffn)];
+    highs[index] = Number(entry >> 32n);
+    lows[index] = Number(entry & 0xffffffffn);
   }
   return () => {
     let register: readonly [number, number] = [bytes === 8 ? -1 : 0, -1];

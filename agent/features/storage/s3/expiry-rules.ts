@@ -64,11 +64,9 @@ function checkElements(parent: XmlElement): void {
 function ruleOf(rule: XmlElement): ExpiryRule {
   checkElements(rule);
   const part = (name: string, parent = rule): XmlElement => childrenOf(parent, name)[0] ?? parent;
-  const [filter, expiration, noncurrent] = [
-    part('And', part('Filter')),
-    part('Expiration'),
-    part('NoncurrentVersionExpiration'),
-  ];
+  const filter = part('And', part('Filter'));
+  const expiration = part('Expiration');
+  const noncurrent = part('NoncurrentVersionExpiration');
   const status = textOf(rule, 'Status');
   if (status !== 'Enabled' && status !== 'Disabled')
     throw new S3Error('MalformedXML', 'Status must be Enabled or Disabled.');

@@ -50,7 +50,9 @@ export async function postObject(
     refuseUnsupported(form);
     const store = await open(signer);
     requireBucket(store, bucket);
-    const [name, tagging, checksum] = [`${bucket}/${key}`, form.get('tagging'), new BodyChecksum(form)];
+    const name = `${bucket}/${key}`;
+    const tagging = form.get('tagging');
+    const checksum = new BodyChecksum(form);
     const given = {
       tags: tagging ? tagsOfXml(tagging) : undefined,
       isPublic: isPublicAcl(form.get('acl')) || undefined,
@@ -86,7 +88,8 @@ function readForm(
   });
   return new Promise((resolve, reject) => {
     const fields = new Map<string, string>();
-    let [length, file]: [number, BusboyFileStream | undefined] = [0, undefined];
+    let length: number = 0;
+    let file: BusboyFileStream | undefined = undefined;
     const fail = (): void => {
       source.unpipe();
       file?.destroy(malformed);
@@ -117,14 +120,16 @@ function checkPolicy(form: Form, now: number): readonly [number, number] {
   const { expiration, conditions } = policyOf(form.get('policy') ?? '');
   if (Date.parse(expiration) < now) throw new S3Error('AccessDenied', 'Invalid according to Policy: Policy expired.');
   const covered = new Set<string>();
-  let [min, max] = [0, Infinity];
+  let min = 0;
+  let max = Infinity;
   for (const condition of conditions) {
     const tests = Array.isArray(condition)
       ? [condition]
       : Object.entries(condition).map(([name, value]) => ['eq', `$${name}`, value] as const);
     for (const [operator, subject, wanted] of tests) {
       if (typeof subject === 'number') {
-        [min, max] = [Math.max(min, subject), Math.min(max, Number(wanted))];
+        min = Math.max(min, subject);
+        max = Math.min(max, Number(wanted));
         continue;
       }
       const name = subject.slice(1).toLowerCase();

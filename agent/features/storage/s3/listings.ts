@@ -23,7 +23,8 @@ class Listing {
 
   constructor(request: S3Request, marker: string, read: ObjectStore['list']) {
     const { bucket, query } = request;
-    const [prefix, delimiter] = [checkLength(query.get('prefix') ?? ''), checkLength(query.get('delimiter') ?? '')];
+    const prefix = checkLength(query.get('prefix') ?? '');
+    const delimiter = checkLength(query.get('delimiter') ?? '');
     const maxKeys = request.count('max-keys', OBJECT_LIMITS.pageEntriesMax);
     this.#root = `${bucket}/`;
     this.encode = keyEncoder(request);
@@ -74,7 +75,8 @@ export function listObjects(request: S3Request): Reply {
 export function listObjectsV2(request: S3Request): Reply {
   const { query, store } = request;
   if (query.get('list-type') !== '2') throw new S3Error('InvalidArgument', 'list-type must be 2.');
-  const [token, startAfter] = [query.get('continuation-token'), query.get('start-after')];
+  const token = query.get('continuation-token');
+  const startAfter = query.get('start-after');
   const listing = new Listing(
     request,
     token ? Buffer.from(token, 'base64url').toString() : (startAfter ?? ''),
@@ -96,7 +98,8 @@ export function listObjectsV2(request: S3Request): Reply {
 
 export function listVersions(request: S3Request): Reply {
   const { query, store } = request;
-  const [marker, versionMarker] = [query.get('key-marker') ?? '', query.get('version-id-marker') || undefined];
+  const marker = query.get('key-marker') ?? '';
+  const versionMarker = query.get('version-id-marker') || undefined;
   const listing = new Listing(request, marker, (page) => store.listVersions(page, versionMarker));
   const versions = (deleted: boolean): Fields[] =>
     listing.page.objects

@@ -57,7 +57,9 @@ export async function uploadPart(request: S3Request): Promise<Reply> {
 
 export async function copyPart(request: S3Request): Promise<Reply> {
   const { store, headers } = request;
-  const [id, source, range] = [uploadOf(request), copySource(request), headers.get('x-amz-copy-source-range')];
+  const id = uploadOf(request);
+  const source = copySource(request);
+  const range = headers.get('x-amz-copy-source-range');
   const [, first = NaN, last = NaN] =
     range === undefined ? [0, 0, source.size - 1] : (/^bytes=(\d+)-(\d+)$/.exec(range) ?? []).map(Number);
   if (range !== undefined && !(first <= last))
@@ -188,7 +190,8 @@ export async function abortUpload(request: S3Request): Promise<Reply> {
 
 export function listParts(request: S3Request): Reply {
   const id = uploadOf(request);
-  const [marker, limit] = [request.count('part-number-marker', 0), pageSize(request, 'max-parts')];
+  const marker = request.count('part-number-marker', 0);
+  const limit = pageSize(request, 'max-parts');
   const rest = request.store.parts(id).filter(({ number }) => number > marker);
   const parts = rest.slice(0, limit);
   return xmlReply('ListPartsResult', {
@@ -219,7 +222,8 @@ export function listUploads(request: S3Request): Reply {
     'key-marker',
     'upload-id-marker',
   ].map((name) => checkKey(query.get(name) ?? ''));
-  const [encode, limit] = [keyEncoder(request), pageSize(request, 'max-uploads')];
+  const encode = keyEncoder(request);
+  const limit = pageSize(request, 'max-uploads');
   const rest = store
     .uploads(`${bucket}/${prefix}`)
     .map(({ name, upload, startedAt }) => {

@@ -27,7 +27,8 @@ export function givenAttributes({ headers }: S3Request): Attributes {
 
 export async function putObject(request: S3Request): Promise<Reply> {
   const { store, name, headers } = request;
-  const [given, checksum] = [givenAttributes(request), new BodyChecksum(headers)];
+  const given = givenAttributes(request);
+  const checksum = new BodyChecksum(headers);
   const stored = { metadata: metadataOf(headers), verify: request.verifyMd5, useReserve: mayUseReserve(store, name) };
   const object = await writeVersion(
     store,
@@ -71,7 +72,8 @@ function partOf(
   readonly checksum: StoredChecksum | undefined;
 } {
   if (request.headers.has('range')) throw new S3Error('InvalidRequest', 'Give either Range or partNumber.');
-  const [parts, { checksum }] = [partsOf(attributes, size), attributes];
+  const parts = partsOf(attributes, size);
+  const { checksum } = attributes;
   const part = parts[request.count('partNumber', 0) - 1];
   if (part === undefined) throw new S3Error('InvalidPart', `The object has ${parts.length} parts.`);
   if (attributes.partSizes === undefined) return { ...part, checksum };
@@ -86,10 +88,8 @@ export function getObjectAttributes(request: S3Request): Reply {
   const { store, name, query, headers } = request;
   const object = find(store, name, query.get('versionId'));
   const attributes = attributesOf(store, object);
-  const [marker, limit] = [
-    Number(headers.get('x-amz-part-number-marker')) || 0,
-    Number(headers.get('x-amz-max-parts')) || 1_000,
-  ];
+  const marker = Number(headers.get('x-amz-part-number-marker')) || 0;
+  const limit = Number(headers.get('x-amz-max-parts')) || 1_000;
   const parts = partsOf(attributes, object.size).map(({ length, checksum }, index) => ({
     PartNumber: index + 1,
     Size: length,
@@ -127,7 +127,8 @@ export async function copyObject(request: S3Request): Promise<Reply> {
       throw new S3Error('InvalidArgument', `x-amz-${what}-directive must be COPY or REPLACE.`);
     return directive === 'REPLACE';
   };
-  const [given, algorithm] = [givenAttributes(request), askedAlgorithm(headers)];
+  const given = givenAttributes(request);
+  const algorithm = askedAlgorithm(headers);
   const isChanged =
     replaces('metadata') ||
     replaces('tagging') ||
@@ -183,7 +184,8 @@ export async function deleteObjects(request: S3Request): Promise<Reply> {
     throw new S3Error('MalformedXML', `A batch has 1 to ${LIMITS.deleteKeysMax} objects.`);
   if (items.some((item) => childrenOf(item).some(({ name }) => name !== 'Key' && name !== 'VersionId')))
     throw notImplemented('conditional deletes');
-  const [deleted, failed]: [Fields[], Fields[]] = [[], []];
+  const deleted: Fields[] = [];
+  const failed: Fields[] = [];
   await forEachLimited(items, DELETIONS_AT_ONCE, async (item) => {
     const asked = { Key: textOf(item, 'Key') ?? '', VersionId: textOf(item, 'VersionId') };
     try {

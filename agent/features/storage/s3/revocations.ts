@@ -38,17 +38,19 @@ export class RevocationCheck {
       try {
         // Any linearizable read brings the whole local copy up to date.
         await store.get('trusted/generation');
-        [this.#checkedAt, this.#hasFailed, this.#hasSucceeded] = [askedAt, false, true];
+        this.#checkedAt = askedAt;
+        this.#hasFailed = false;
+        this.#hasSucceeded = true;
         return;
       } catch (error) {
         if (this.#startWaitMs() > 0 && !signal.aborted) await sleep(RETRY_MS);
         else {
           if (!this.#hasFailed)
             log('warning', `S3 keys are checked against this node's copy, which may be outdated: ${messageOf(error)}`);
-          [this.#checkedAt, this.#hasFailed] = [
-            this.#platform.members.online().some(({ leader }) => leader) ? performance.now() : -Infinity,
-            true,
-          ];
+          this.#checkedAt = this.#platform.members.online().some(({ leader }) => leader)
+            ? performance.now()
+            : -Infinity;
+          this.#hasFailed = true;
           return;
         }
       }

@@ -27,7 +27,8 @@ export function shellVariables(url: string | undefined, { accessKeyId, secretAcc
 
 export async function s3(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);
-  const [isDryRun, rotate] = [invocation.flag('dryRun'), invocation.flag('rotate')];
+  const isDryRun = invocation.flag('dryRun');
+  const rotate = invocation.flag('rotate');
   if (invocation.flag('off')) {
     if (isDryRun) return sayWould({ output }, 'stop the S3 endpoint');
     output.document('store-s3', await client.call('s3.disable', {}, { signal }));

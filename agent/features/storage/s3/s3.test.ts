@@ -18,7 +18,8 @@ const errorOf = (request) => request.then(String, (error) => error.name);
 beforeAll(async () => {
   mesh = await startAgents(['a', 'b']);
   access = await enable(mesh.agents[0]);
-  [s3, other] = [connect(access), connect(await enable(mesh.agents[1]))];
+  s3 = connect(access);
+  other = connect(await enable(mesh.agents[1]));
   await s3.createBucket({ Bucket });
 });
 afterAll(() => mesh.stop());

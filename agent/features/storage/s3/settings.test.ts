@@ -78,7 +78,8 @@ test('a named key reaches only its buckets, and nothing once it is removed', asy
   await Promise.all([bucket('own', 'x'), bucket('other', 'x')]);
   const add = async (...words) =>
     connect(JSON.parse((await agent.robonet(['store', 's3-key', 'add', ...words, '--json'])).out));
-  const [app, reader] = [await add('app', '--bucket', 'own'), await add('reader', '--read-only')];
+  const app = await add('app', '--bucket', 'own');
+  const reader = await add('reader', '--read-only');
   await app.putObject({ Bucket: 'own', Key: 'y', Body: 'y' });
   await reader.headObject({ Bucket: 'other', Key: 'x' });
   expect((await app.listBuckets({})).Buckets.map(({ Name }) => Name)).toEqual(['own']);
@@ -206,11 +207,10 @@ test('expiry rules delete what they choose, once the node has run that long', as
 });
 
 test('restores keep tags, checksums and parts, and a backup brings back a deleted bucket with its settings, as a private one', async () => {
-  const [Bucket, folder] = [await bucket('saved'), `${mesh.folder}/backup`];
-  const [small, big] = [
-    { Bucket, Key: 'small' },
-    { Bucket, Key: 'big' },
-  ];
+  const Bucket = await bucket('saved');
+  const folder = `${mesh.folder}/backup`;
+  const small = { Bucket, Key: 'small' };
+  const big = { Bucket, Key: 'big' };
   const store = (...words) => agent.robonet(['store', ...words]);
   await s3.putObject({
     ...small,

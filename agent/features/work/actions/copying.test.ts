@@ -31,7 +31,8 @@ const [attic, shed] = ['attic', 'shed'].map((name) => ({
 const status = { nodes: [attic, shed], self: attic } as unknown as StatusView; // as much as is looked at
 
 let folder: string;
-let [from, to] = ['', ''];
+let from = '';
+let to = '';
 let events: string[];
 let copying: Performer;
 /** Called with each verb before shed answers. */
@@ -40,7 +41,8 @@ let before: (verb: string) => void;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'copying-'));
   chmodSync(folder, 0o755);
-  [from, to] = [join(folder, 'from'), join(folder, 'to')];
+  from = join(folder, 'from');
+  to = join(folder, 'to');
   for (const path of [from, to]) mkdirSync(path, { mode: 0o755 });
   events = [];
   before = () => undefined;

@@ -235,7 +235,8 @@ function short({ id }: Pick<AskedAnswer, 'id'>): string {
 }
 
 function refusalOf({ to, job, why }: AskedAnswer): Fault {
-  const [mesh, what] = [`the mesh "${printable(to.name)}"`, `the job "${printable(job)}"`];
+  const mesh = `the mesh "${printable(to.name)}"`;
+  const what = `the job "${printable(job)}"`;
   const effect = 'The job did not run.';
   switch (why ?? '') {
     case 'not-exported':

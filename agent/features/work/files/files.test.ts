@@ -109,7 +109,8 @@ describe('a file that is brought (Q-28)', () => {
     'touches nothing else, whatever the owner of the folder exchanges meanwhile',
     async () => {
       const home = join(folder, 'home');
-      const [victim, away] = [join(folder, 'victim'), join(folder, 'away')];
+      const victim = join(folder, 'victim');
+      const away = join(folder, 'away');
       const exchange = `for new in ${home}/.robonet-*; do rm -f "$new"; ln -s ${victim} "$new"; done`;
       for (const [program, does] of [
         ['mktemp', `new=$(/usr/bin/mktemp "$@"); cd ${home}; rm -f "$new"; ln -s ${victim} "$new"; echo "$new"`],
@@ -147,7 +148,8 @@ describe('a file that is brought (Q-28)', () => {
       const staging = new StagingArea(join(folder, 'arrivals'));
       staging.take({ digest, size: 1_000, offset: 0, data }, 'rn1shed');
       const performer = placeFile({ ...thisMachine(), hasSystemd: false }, staging);
-      const [place, other] = [join(folder, "it's $HOME"), join(folder, 'other')];
+      const place = join(folder, "it's $HOME");
+      const other = join(folder, 'other');
       writeFileSync(other, 'old', { mode: 0o600 });
       symlinkSync('/etc', join(folder, 'etc'));
       expect(await performer.look([place, digest, '0755'])).toEqual({ can: true, text: `creates ${place}` });

@@ -37,7 +37,8 @@ describe.each([
   });
 
   it.each([0, 1_100_000])('get copies %i bytes, and a refusal leaves the target alone', async (size) => {
-    const [to, digest] = [join(mesh.folder, 'got'), sha256(data.subarray(0, size))];
+    const to = join(mesh.folder, 'got');
+    const digest = sha256(data.subarray(0, size));
     writeFileSync(path, data.subarray(0, size));
     expect(JSON.parse((await attic.robonet(['file', 'get', `shed:${path}`, to, '--json'])).out)).toMatchObject({
       size,

@@ -46,7 +46,8 @@ function isInputRedirected(): boolean {
 
 export async function ask(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output, signal } = context;
-  const [file, size] = [invocation.text('file'), invocation.number('jury')];
+  const file = invocation.text('file');
+  const size = invocation.number('jury');
   // Reading it unasked would take the lines of a `while read` loop.
   if (file === undefined && isInputRedirected())
     output.note('Standard input is not part of the prompt; `--file -` adds it.');
@@ -64,7 +65,9 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
     isMidLine = false;
   };
   // Text in a file or pipe cannot be taken back, so it is held until the end if a failover would start again.
-  let [holds, held, hasWritten] = [false, '', false];
+  let holds = false;
+  let held = '';
+  let hasWritten = false;
   const write = (text: string): void => output.passOn('stdout', Buffer.from(withoutControls(text)));
   for await (const event of clientFor(invocation).stream('forge.chat', input, { signal })) {
     if (event.kind === 'done') {
@@ -134,7 +137,8 @@ export async function batch(invocation: Invocation, { output, signal }: VerbCont
     printable(`Batch ${id} has ${String(prompts.length)} prompts. After an interruption, add --resume ${id}.`),
   );
   const body = Readable.from([Buffer.from(prompts.map((prompt) => JSON.stringify(prompt)).join('\n'))]);
-  let [failures, shownAt] = [0, performance.now()];
+  let failures = 0;
+  let shownAt = performance.now();
   for await (const item of clientFor(invocation).stream(
     'forge.batch',
     { ...optionsOf(invocation), id },

@@ -30,7 +30,8 @@ export function serveModelFiles({ api, log }: Platform, configs: () => readonly 
 
 /** Runs in the service's folder. Leaves `VERSION.gguf` there, resuming a partial copy and deleting other versions. */
 export async function fetchModelFile(version: string, size: number): Promise<undefined> {
-  const [whole, part] = [`${version}.gguf`, `${version}.gguf.part`];
+  const whole = `${version}.gguf`;
+  const part = `${version}.gguf.part`;
   for (const name of readdirSync('.'))
     if (/\.gguf(?:\.part)?$/.test(name) && name !== whole && name !== part) rmSync(name);
   const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;

@@ -9,7 +9,8 @@ import { ResponseWriter } from './responses-api.ts';
 const models = [{ name: 'big', remote_host: 'https://cloud.invalid' }, { name: 'bge' }, { name: 'small' }];
 const chats = [];
 let mesh, a, openai, server, url, breaksOff;
-let [context, isLoaded] = [4_096, true];
+let context = 4_096;
+let isLoaded = true;
 
 /** Answers as Ollama 0.24 does, with one token for each character. */
 async function ollama(request, response) {
@@ -106,9 +107,11 @@ test('input beyond the loaded context is refused', async () => {
 });
 
 test('a restart with a smaller context cuts no prompt', async () => {
-  [context, isLoaded] = [512, false];
+  context = 512;
+  isLoaded = false;
   const { code, err } = await forge('ask', '1'.repeat(700));
-  [context, isLoaded] = [4_096, true];
+  context = 4_096;
+  isLoaded = true;
   expect([code === 0, err]).toEqual([false, expect.stringContaining('does not fit')]);
 });
 

@@ -90,7 +90,8 @@ export class Router {
           usage = { promptTokens: Math.max(0, prompt - resumedTokens), completionTokens: resumedTokens + completion };
           break;
         } catch (error) {
-          const [failed, why] = [chosen.striker, this.#note(error, chosen, attempts, routing)];
+          const failed = chosen.striker;
+          const why = this.#note(error, chosen, attempts, routing);
           if (partial.tokens > 0) attempts.needs = { ...attempts.needs, model: chosen.model.id };
           chosen = await this.#choose(attempts, routing, why);
           const canContinue =
@@ -140,7 +141,8 @@ export class Router {
     if (inputs.length > LIMITS.embeddingInputsMax)
       throw new Fault(errors['RN-FORGE-007'], `a request has at most ${String(LIMITS.embeddingInputsMax)} inputs`);
     const data: unknown[] = [];
-    let [model, promptTokens] = [request.model, 0];
+    let model = request.model;
+    let promptTokens = 0;
     let last: Candidate | undefined;
     try {
       while (data.length < inputs.length) {
@@ -153,7 +155,8 @@ export class Router {
             index: offset + (item.index ?? at),
           })),
         );
-        [last, model] = [chosen, chosen.model.id];
+        last = chosen;
+        model = chosen.model.id;
         promptTokens += response.usage?.prompt_tokens ?? 0;
       }
     } finally {
@@ -251,7 +254,8 @@ export class Router {
   async *#open({ striker, release }: Chosen, work: Work, signal: AbortSignal): AsyncGenerator<WorkerEvent> {
     try {
       const { streams } = this.#platform;
-      const [json, options] = [JSON.stringify(work), { signal, idleTimeoutMs: LIMITS.silenceMsMax }];
+      const json = JSON.stringify(work);
+      const options = { signal, idleTimeoutMs: LIMITS.silenceMsMax };
       if (Buffer.byteLength(json) <= LIMITS.requestBytesMax)
         yield* streams.open(striker.aid, 'forge.work', work, options);
       else yield* streams.open(striker.aid, 'forge.work-large', {}, { ...options, upload: [Buffer.from(json)] });

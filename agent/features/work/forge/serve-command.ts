@@ -126,7 +126,8 @@ function upload(
   { output, signal }: VerbContext,
 ): Promise<ObjectInfo> {
   async function* body(): AsyncGenerator<Uint8Array> {
-    let [sent, shownAt] = [0, -Infinity];
+    let sent = 0;
+    let shownAt = -Infinity;
     for await (const chunk of createReadStream(path, { highWaterMark: 256 * 1024 }) as AsyncIterable<Buffer>) {
       if (performance.now() - shownAt > 5 * SECOND) {
         output.note(printable(`Storing ${name}: ${formatBytes(sent)} of ${formatBytes(size)}`));

@@ -3,7 +3,8 @@ import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { streamChat } from './server-client.ts';
 
-const [OSLO, LIMA] = ['{"city":"Oslo"}', '{"city":"Lima"}'];
+const OSLO = '{"city":"Oslo"}';
+const LIMA = '{"city":"Lima"}';
 const part = (index, id, name, text) => ({ index, id, function: { name, arguments: text } });
 
 async function endOf(parts, finishReason) {

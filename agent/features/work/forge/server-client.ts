@@ -47,7 +47,8 @@ export async function fetchIfOffered(
 ): Promise<unknown> {
   try {
     const response = await open(server, path, body, signal);
-    const [status = 0, text] = [response.statusCode, await textOf(response)];
+    const status = response.statusCode ?? 0;
+    const text = await textOf(response);
     if (status === 200) return jsonOf(text);
     if (body === undefined || [401, 403, 404, 405, 501].includes(status)) return undefined;
     throw refusal(status, text);

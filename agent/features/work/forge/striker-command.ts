@@ -71,7 +71,8 @@ export function printStrikers(strikers: readonly StrikerView[], context: VerbCon
 export async function remove(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const client = clientFor(invocation);
-  const [name = '', on] = [invocation.argument(0), invocation.text('on')];
+  const name = invocation.argument(0) ?? '';
+  const on = invocation.text('on');
   const { strikers } = await client.call('forge.list', {}, { signal });
   const [striker, ...others] = strikers.filter((each) => each.name === name && (on ?? each.node) === each.node);
   if (striker === undefined)

@@ -86,7 +86,8 @@ export function rowPasses(row: Row, { column, is, value, match = {} }: Condition
 
 /** Whole words, in any case. A version also matches its longer forms: "6.1" is in "6.1.21-v8", but not in "6.12". */
 function containsWords(text: string, words: string): boolean {
-  const [spaced, wanted] = [` ${text.toLowerCase().replaceAll(/[\s,()]+/g, ' ')} `, ` ${words.toLowerCase()}`];
+  const spaced = ` ${text.toLowerCase().replaceAll(/[\s,()]+/g, ' ')} `;
+  const wanted = ` ${words.toLowerCase()}`;
   return (/^\d/.test(words) ? [' ', '.', '-', '+'] : [' ']).some((end) => spaced.includes(`${wanted}${end}`));
 }
 

@@ -58,11 +58,13 @@ describe('the next time', () => {
     expect(next(daily('02:30'), '2026-10-24T12:00:00Z')).toBe('2026-10-25T00:30:00.000Z');
     expect(next(daily('02:30'), '2026-10-25T00:30:00Z')).toBe('2026-10-26T01:30:00.000Z');
     for (const timing of [daily('00:00'), daily('02:00'), daily('03:00'), daily('23:59')]) {
-      let [at, count] = [Date.parse('2026-01-01T12:00:00Z'), 0];
+      let at = Date.parse('2026-01-01T12:00:00Z');
+      let count = 0;
       while (at < Date.parse('2027-01-01T12:00:00Z')) {
         const then = nextTime(timing, at);
         expect(Math.abs(then - at - DAY)).toBeLessThanOrEqual(count === 0 ? DAY : HOUR);
-        [at, count] = [then, count + 1];
+        at = then;
+        count = count + 1;
       }
       expect(count).toBeGreaterThanOrEqual(365);
     }

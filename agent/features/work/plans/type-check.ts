@@ -63,7 +63,9 @@ function findingFault(graph: Graph, { questions }: Verbs): string | undefined {
   const asked = stepOf(graph, 'scatter')?.questions ?? [];
   const unknown = asked.find((name) => named(questions, name) === undefined);
   if (unknown !== undefined) return `unknown query "${unknown}"`;
-  const [filter, rank, tell] = [stepOf(graph, 'filter'), stepOf(graph, 'rank'), stepOf(graph, 'tell')];
+  const filter = stepOf(graph, 'filter');
+  const rank = stepOf(graph, 'rank');
+  const tell = stepOf(graph, 'tell');
   if (filter !== undefined && conditionsOf(graph).length === 0) return 'its filter has no condition';
   if (rank !== undefined && !(Number.isInteger(rank.count) && rank.count > 0))
     return `${String(rank.count)} is not a valid number of nodes`;

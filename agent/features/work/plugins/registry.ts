@@ -45,10 +45,8 @@ export class Registry {
     const { release, needsApproval } = await this.#plan(staged, before, targets);
     const refusal = refusals.find((each) => each !== undefined);
     if (refusal !== undefined) throw refusal;
-    const [nodes, offline] = [
-      targets.map((node) => node.name),
-      targets.filter((node) => !online.includes(node)).map((node) => node.name),
-    ];
+    const nodes = targets.map((node) => node.name);
+    const offline = targets.filter((node) => !online.includes(node)).map((node) => node.name);
     return {
       release,
       installed: before?.value.releases[0] ?? null,

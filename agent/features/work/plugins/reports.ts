@@ -57,7 +57,8 @@ export class Reports {
       const nodes = named.length > 0 ? named : this.#nodesOf(this.#records.find(name).value);
       const fresh = await Promise.all(
         nodes.map(async ({ aid, name: node }) => {
-          const [all, last] = [await this.#tail(aid, name, signal), seen.get(aid)];
+          const all = await this.#tail(aid, name, signal);
+          const last = seen.get(aid);
           const newest = all.at(-1);
           if (newest !== undefined) seen.set(aid, newest);
           // Sequence numbers start again when the agent restarts.

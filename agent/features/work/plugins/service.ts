@@ -19,7 +19,8 @@ import type { Parts } from './runtime/supervisor.ts';
 
 export async function start(platform: Platform): Promise<Service<'plugins'>> {
   const { store, config, rpc, streams } = platform;
-  const [records, cache] = [new Records(platform), new PackageCache(platform)];
+  const records = new Records(platform);
+  const cache = new PackageCache(platform);
   const parts: Parts = { platform, records, cache, launcher: new Launcher(platform) };
   const registry = new Registry(platform, records, cache);
   const local = new LocalPlugins(parts);

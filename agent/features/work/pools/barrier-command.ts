@@ -11,7 +11,8 @@ import { POOL_LIMITS as LIMITS } from './limits.ts';
 export async function wait(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
   const [name = '', count = ''] = invocation.arguments;
-  const [parties, timeoutMs] = [Number(count), invocation.number('timeout') ?? 0];
+  const parties = Number(count);
+  const timeoutMs = invocation.number('timeout') ?? 0;
   if (!/^\d+$/.test(count) || parties < 1 || parties > LIMITS.partiesMax)
     throw new Fault('RN-CLI-001', `'${count}' is not a number of parties from 1 to ${String(LIMITS.partiesMax)}`);
   if (invocation.flag('dryRun')) return sayWould(context, `wait at barrier ${name} for ${count} parties`);

@@ -6,13 +6,15 @@ const ITEM_WEIGHT = 32;
 
 /** Splits items into batches that fit one message. `weigh` returns an item's characters. */
 export function* batchesOf<Item>(items: Iterable<Item>, weigh: (item: Item) => number): Generator<Item[]> {
-  let [batch, weight]: [Item[], number] = [[], 0];
+  let batch: Item[] = [];
+  let weight: number = 0;
   for (const item of items) {
     batch.push(item);
     weight += ITEM_WEIGHT + weigh(item);
     if (weight < BATCH_WEIGHT_MAX) continue;
     yield batch;
-    [batch, weight] = [[], 0];
+    batch = [];
+    weight = 0;
   }
   if (batch.length > 0) yield batch;
 }

@@ -130,7 +130,8 @@ test('map numbers its items, and resumes one whose file changed while it ran', a
 });
 
 test('map says which resumed results are older than its script or variables', async () => {
-  const [script, source] = [join(mesh.folder, 'say.sh'), join(mesh.folder, "-it's {} $x*\n.txt")];
+  const script = join(mesh.folder, 'say.sh');
+  const source = join(mesh.folder, "-it's {} $x*\n.txt");
   writeFileSync(source, 'odd');
   const map = async (text: string, variable: string) => {
     writeFileSync(script, text);

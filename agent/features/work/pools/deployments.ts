@@ -139,10 +139,8 @@ export class Deployments {
       const deployed = { revision, draining: new AbortController(), stopping: new AbortController() };
       this.#deployed.set(pool, deployed);
       this.#run(pool, value, deployed).catch((error: unknown) => {
-        const [text, next] = [
-          `the worker of pool ${pool} stopped: ${messageOf(error)}`,
-          `Remove the cause, then deploy it again with \`robonet worker start ${pool}\`.`,
-        ];
+        const text = `the worker of pool ${pool} stopped: ${messageOf(error)}`;
+        const next = `Remove the cause, then deploy it again with \`robonet worker start ${pool}\`.`;
         if (this.#deployed.get(pool) === deployed)
           health.raise(`worker ${pool}`, { code: 'BACKGROUND_FAILING', severity: 'warning', text, next });
       });

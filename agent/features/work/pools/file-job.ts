@@ -125,7 +125,8 @@ export async function runFileJob(
   const id = task?.id ?? '';
   const returned = new Returned(targets);
   const results = new ResultFiles(id, outputs, returned);
-  let [stdout, stderr] = [Buffer.alloc(0), Buffer.alloc(0)];
+  let stdout = Buffer.alloc(0);
+  let stderr = Buffer.alloc(0);
   const keep = (data: Uint8Array): void => {
     if (stdout.length <= LIMITS.outputBytesMax) stdout = Buffer.concat([stdout, data]);
   };

@@ -231,8 +231,10 @@ export class Pool {
     if (record.outcome !== undefined) this.#finished[record.outcome] -= 1;
     this.#finished[outcome] += 1;
     job.ticket = undefined;
-    if ((outcome === 'succeeded' || outcome === 'cancelled') && record.input !== undefined)
-      [record.inputDigest, record.input] = [inputDigestOf(record.input), undefined];
+    if ((outcome === 'succeeded' || outcome === 'cancelled') && record.input !== undefined) {
+      record.inputDigest = inputDigestOf(record.input);
+      record.input = undefined;
+    }
     Object.assign(record, { outcome, finishedAt: this.#host.wall(), output, stderr });
     this.#host.save(job, false);
   }

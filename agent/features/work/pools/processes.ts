@@ -86,7 +86,8 @@ export function launchInSandbox(
 /** Every member can read results. */
 function masked(child: Spawned, secrets: readonly string[]): Spawned {
   if (secrets.length === 0) return child;
-  const [stdout, stderr] = [child.stdout.pipe(secretMask(secrets)), child.stderr.pipe(secretMask(secrets))];
+  const stdout = child.stdout.pipe(secretMask(secrets));
+  const stderr = child.stderr.pipe(secretMask(secrets));
   const flushed = Promise.allSettled([finished(stdout), finished(stderr)]);
   return { ...child, stdout, stderr, exited: child.exited.then((code) => flushed.then(() => code)) };
 }

@@ -72,7 +72,8 @@ export function listSemaphores({ store }: Platform): SemaphoreView[] {
   return [...Map.groupBy(store.at(PREFIX, claim).local.list('').entries, ({ key }) => splitKey(key)[0])].map(
     ([name, entries]) => {
       const claims = byArrival(entries).map(({ value }) => value);
-      const [limit, holders] = [claims[0]?.limit ?? 0, claims.map(({ holder }) => holder)];
+      const limit = claims[0]?.limit ?? 0;
+      const holders = claims.map(({ holder }) => holder);
       return { name, limit, holders: holders.slice(0, limit), waiting: holders.slice(limit) };
     },
   );

@@ -85,7 +85,8 @@ const request = { question: 'ports', needs: '', deadlineMs: 30_000 } as const;
 
 describe('ports of a node (K-24)', () => {
   it('are what the one who asks reaches, beside what the machine lists; nothing stays open after a probe', async () => {
-    const [listed, hidden] = [await listen('0.0.0.0'), await listenWellKnown('127.0.0.1')];
+    const listed = await listen('0.0.0.0');
+    const hidden = await listenWellKnown('127.0.0.1');
     let met = 0;
     for (const server of [listed, hidden]) server.on('connection', () => (met += 1));
     const members = mesh(['attic', 'shed']);

@@ -109,7 +109,8 @@ export class Questions {
 
   /** One outcome per selected node, sorted by name. */
   async ask({ question: typed, needs, on, subject, ...request }: AskRequest): Promise<readonly Outcome[]> {
-    const [question, { source }] = [questionOf(typed), this];
+    const question = questionOf(typed);
+    const { source } = this;
     const installed = source?.questions().find(({ name }) => name === typed);
     const { deadlineMs = ((question ?? installed)?.tookMsMax ?? 0) + QUESTION_LIMITS.slackMs } = request;
     const askAll = (wanted: string, answerOf: (node: NodeView) => Promise<AnswerRows>): Promise<readonly Outcome[]> => {

@@ -92,7 +92,8 @@ export async function awaitResult(task: Task, signal: AbortSignal): Promise<Task
     signal.throwIfAborted();
   }
   const { transcript } = task;
-  const [stdout, stderr]: [Uint8Array[], Uint8Array[]] = [[], []];
+  const stdout: Uint8Array[] = [];
+  const stderr: Uint8Array[] = [];
   new TranscriptReader((stream, data) => (stream === 1 ? stdout : stderr).push(data)).push(
     transcript.read(0, transcript.length),
   );

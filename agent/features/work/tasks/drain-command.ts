@@ -54,7 +54,8 @@ export async function drainNode(invocation: Invocation, context: VerbContext): P
   if (view.stage === 'done') {
     const held = view.account === null ? await holdingsOn(client, node, signal) : (view.account.held ?? []);
     // What would block a drain has left the node by now, and is still starting elsewhere.
-    const [leaving, staying] = [held.filter(({ blocks }) => blocks), held.filter(({ blocks }) => !blocks)];
+    const leaving = held.filter(({ blocks }) => blocks);
+    const staying = held.filter(({ blocks }) => !blocks);
     output.line(
       `${name} is safe to unplug.`,
       ...leaving.map(holdingLine),

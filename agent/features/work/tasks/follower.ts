@@ -36,7 +36,8 @@ export async function follow(
   let bytesMax = peers.pieceBytes(source);
   for (let reads = 0; !isSettled(); reads += 1) {
     try {
-      const [start, askedAt] = [task.transcript.length, performance.now()];
+      const start = task.transcript.length;
+      const askedAt = performance.now();
       for await (const { task: view, output } of peers.follow(
         source,
         id,

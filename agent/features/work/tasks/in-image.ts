@@ -16,7 +16,9 @@ export function withImages(launch: Launch, platform: Platform): Launch {
     if (image === undefined) return launch(spec);
     // An approval names the command, but not the image.
     if (grant !== undefined) throw new Fault('RN-TASK-003', 'a task with an image takes no grant or secret');
-    const [stdin, stdout, stderr] = [spec.hasInput ? new PassThrough() : null, new PassThrough(), new PassThrough()];
+    const stdin = spec.hasInput ? new PassThrough() : null;
+    const stdout = new PassThrough();
+    const stderr = new PassThrough();
     const stopped = Promise.withResolvers<undefined>();
     let child: Spawned | undefined;
     const load = async (): Promise<string> => {

@@ -25,7 +25,8 @@ test('output and files arrive whole in chunks of any size', () => {
   );
   expect(status).toBe(3);
   for (let size = 1; size <= stdout.length; size += 1) {
-    const [folder, parts] = [fresh(), []];
+    const folder = fresh();
+    const parts = [];
     const files = new ResultFiles('id', wanted, folder);
     for (let at = 0; at < stdout.length; at += size) parts.push(...files.push(stdout.subarray(at, at + size)));
     expect([parts, files.end().isComplete]).toEqual([[97, 255], true]);
@@ -61,7 +62,8 @@ test('neither an unwanted nor a cut-off file is saved', () => {
 });
 
 test('a link is sent if it is named, and reported if it is in a folder', () => {
-  const [folder, wanted] = [fresh(), ['out', 'named']];
+  const folder = fresh();
+  const wanted = ['out', 'named'];
   const { stdout, stderr, status } = run(
     'mkdir out; head -c 70000 /dev/zero > out/a; ln -s a out/link; ln -s out/a named',
     wanted,

@@ -116,7 +116,9 @@ export class ResultFiles {
       isComplete: this.#phase === 'done' || this.#wanted.length === 0,
     };
     this.#file?.abort();
-    [this.#phase, this.#left, this.#file] = ['output', 0, undefined];
+    this.#phase = 'output';
+    this.#left = 0;
+    this.#file = undefined;
     return result;
   }
 

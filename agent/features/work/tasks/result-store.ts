@@ -62,7 +62,8 @@ export class ResultStore {
       if (name.endsWith('.new')) this.#remove(name);
       const id = FILE.exec(name)?.[1];
       if (id === undefined) continue;
-      const [view, { size, mtimeMs }] = [readTaskLine(firstLine(join(folder, name))), statSync(join(folder, name))];
+      const view = readTaskLine(firstLine(join(folder, name)));
+      const { size, mtimeMs } = statSync(join(folder, name));
       if (view?.id !== id) this.#setAside(name, size);
       else {
         this.#kept.set(id, { ...view, outputBytes: size - lineBytes(view) });
@@ -229,7 +230,8 @@ export class ResultStore {
   /** Forgets what has expired. Beyond the limits, the owner who uses the most of them loses the oldest result. */
   sweep(cutoff: number = this.#storage.state.retention.cutoff(LIMITS.keptMs)): void {
     const shares = new Map<string, { readonly views: TaskView[]; bytes: number }>();
-    let [count, bytes] = [0, 0];
+    let count = 0;
+    let bytes = 0;
     for (const [id, at] of this.#keptAt) {
       const view = this.#fresh.get(id)?.view ?? this.#kept.get(id);
       if (view === undefined || !isOver(view)) continue;
@@ -242,7 +244,8 @@ export class ResultStore {
       shares.set(owner, share);
       share.views.push(view);
       share.bytes += view.outputBytes;
-      [count, bytes] = [count + 1, bytes + view.outputBytes];
+      count = count + 1;
+      bytes = bytes + view.outputBytes;
     }
     for (; count > LIMITS.keptMax || bytes > LIMITS.keptBytesMax; count -= 1) {
       const isOverBytes = bytes > LIMITS.keptBytesMax;

@@ -20,7 +20,8 @@ export function secretMask(
   const needles = [...new Set(forms)].map((form) => Buffer.from(form).toString('latin1'));
   /** The end of the output that may begin a secret, as it was written and as masked so far. */
   let held = { plain: '', masked: Buffer.alloc(0) };
-  let [passed, isInFiles] = ['', false];
+  let passed = '';
+  let isInFiles = false;
   return new Transform({
     transform(chunk: Buffer, _encoding, done) {
       const plain = held.plain + chunk.toString('latin1');

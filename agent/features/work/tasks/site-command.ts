@@ -72,7 +72,9 @@ export async function runForSite(
       attempt: 1,
     });
   const written = { 1: [] as Uint8Array[], 2: [] as Uint8Array[] };
-  let [room, moreBytes, offset] = [OUTPUT_BYTES_MAX, 0, 0];
+  let room = OUTPUT_BYTES_MAX;
+  let moreBytes = 0;
+  let offset = 0;
   const reader = new TranscriptReader((stream, data) => {
     const part = data.slice(0, room);
     written[stream].push(part);

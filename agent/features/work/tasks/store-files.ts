@@ -60,7 +60,8 @@ export async function attachStore(api: ApiCaller, order: TaskOrder): Promise<Sto
 }
 
 function connect(api: ApiCaller, order: TaskOrder, inputs: readonly ObjectInfo[], child: Execution): Execution {
-  const [stdin, stderr] = [order.input ? new PassThrough() : null, new PassThrough()];
+  const stdin = order.input ? new PassThrough() : null;
+  const stderr = new PassThrough();
   const say = (text: string): void => void (stderr.writable && stderr.write(`robonet: ${text}\n`));
   let hasFailed = false;
   const fail = (what: string) => (error: unknown) => {

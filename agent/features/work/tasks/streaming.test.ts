@@ -114,7 +114,8 @@ it('lists a task as interrupted on both nodes after both have lost power', async
   const id = await detach('sleep', '600');
   for (const agent of [attic, shed]) await eventually(() => JSON.parse(readFileSync(recordOf(agent, id), 'utf8')));
   for (const agent of [attic, shed]) {
-    const [folder, before] = [join(agent.directory, 'state/tasks'), join(agent.directory, 'before')];
+    const folder = join(agent.directory, 'state/tasks');
+    const before = join(agent.directory, 'before');
     cpSync(folder, before, { recursive: true });
     await agent.stop();
     rmSync(folder, { recursive: true });

@@ -435,7 +435,8 @@ describe('a node that is lost while it runs something', () => {
         repeatable: true,
         command: ['sh', '-c', `echo x >> ${folder}/t; [ $(wc -l < ${folder}/t) = 2 ] || exec sleep 60`],
       };
-      const [first, second] = [(await at('attic').run(once)).task!, (await at('attic').run(again)).task!];
+      const first = (await at('attic').run(once)).task!;
+      const second = (await at('attic').run(again)).task!;
       await expect.poll(() => readFileSync(join(folder, 't'), 'utf8')).toBe('x\n');
       await at(name).close();
       open(name);
@@ -580,10 +581,8 @@ describe('a command of another mesh', () => {
     const marker = join(folder, 'times');
     const request = { id, command: ['sh', '-c', `echo once >> ${marker}; sleep 0.3; cat ${marker}`] };
     expect(await runForSite(at('cellar'), { ...request, mayHaveBegun: true })).toBe('unknown-outcome');
-    const [first, second] = [
-      runForSite(at('attic'), { ...request, mayHaveBegun: false }),
-      new Promise((resolve) => setTimeout(resolve, 150)),
-    ];
+    const first = runForSite(at('attic'), { ...request, mayHaveBegun: false });
+    const second = new Promise((resolve) => setTimeout(resolve, 150));
     await second;
     const followed = await runForSite(at('cellar'), { ...request, mayHaveBegun: true });
     expect(followed).toEqual(await first);

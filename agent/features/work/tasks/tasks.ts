@@ -134,7 +134,9 @@ export class Tasks {
     );
     this.#log = log;
     this.#options = options;
-    const [peers, runner, results] = [this.#peers, this.runner, this.#results];
+    const peers = this.#peers;
+    const runner = this.runner;
+    const results = this.#results;
     this.server = new TaskServer({
       peers,
       runner,

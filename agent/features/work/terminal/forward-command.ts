@@ -18,7 +18,8 @@ import { errors } from './contract.ts';
 
 export async function forward(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const [client, target] = [clientFor(invocation), invocation.argument(0) ?? ''];
+  const client = clientFor(invocation);
+  const target = invocation.argument(0) ?? '';
   const members = membersOf(await client.call('status', {}, { signal }));
   const services = members.some(({ name }) => name === target)
     ? []
@@ -95,7 +96,8 @@ function portsOf(text: string | undefined, service: ServiceView | undefined): re
     service?.spec.port ?? publishedPorts(service?.spec.containers).find(({ protocol }) => protocol === 'tcp')?.port;
   if (text === undefined && known !== undefined) return [known < 1_024 ? 0 : known, known];
   const [, first, second = first] = /^(\d{1,5})(?::(\d{1,5}))?$/.exec(text ?? '') ?? [];
-  const [local, remote] = [Number(first), Number(second)];
+  const local = Number(first);
+  const remote = Number(second);
   if (!(local <= 65_535 && remote >= 1 && remote <= 65_535))
     throw new Fault('RN-CLI-001', 'give a port from 1 to 65535, as in 8080 or 8080:80');
   return [local, remote];

@@ -109,7 +109,8 @@ export function start(platform: Platform): Service<'terminal'> {
         open.connections += 1;
         try {
           await once(socket, 'connect').catch(() => Promise.reject(refused(`nothing listens on port ${String(port)}`)));
-          const [key, { mono }] = [`${describePrincipal(principal)} ${String(port)}`, clock.now()];
+          const key = `${describePrincipal(principal)} ${String(port)}`;
+          const { mono } = clock.now();
           if (mono - (recordedAt.get(key) ?? -Infinity) > HOUR) {
             recordedAt.set(key, mono);
             authority.record(principal, {

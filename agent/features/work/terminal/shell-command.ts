@@ -12,7 +12,9 @@ import { printable } from '#core/terminal/table.ts';
 
 export async function openShell(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { signal, output } = context;
-  const [client, user, command] = [clientFor(invocation), invocation.text('user'), invocation.arguments.slice(1)];
+  const client = clientFor(invocation);
+  const user = invocation.text('user');
+  const command = invocation.arguments.slice(1);
   if (output.json && !invocation.flag('dryRun'))
     throw new Fault('RN-CLI-001', 'a terminal has no JSON output', { next: 'Use `robonet run --json`.' });
   const {

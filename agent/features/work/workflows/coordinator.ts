@@ -46,7 +46,8 @@ export class Coordinator {
 
   /** Until `signal` aborts. */
   async lead(signal: AbortSignal, fence: readonly Check[]): Promise<void> {
-    const [platform, repository] = [this.#platform, this.#repository];
+    const platform = this.#platform;
+    const repository = this.#repository;
     const pruning = new Wakeup();
     const onStalled = (reason: string | null): void => {
       this.stalled = reason;

@@ -277,10 +277,8 @@ export class Executor {
   }
 
   #countItems(count: number, { step }: Vertex): void {
-    const [itemsMax, held] = [
-      step.compensate === undefined ? LIMITS.batchedItemsMax : LIMITS.itemsMax,
-      Math.min(count, LIMITS.itemsMax),
-    ];
+    const itemsMax = step.compensate === undefined ? LIMITS.batchedItemsMax : LIMITS.itemsMax;
+    const held = Math.min(count, LIMITS.itemsMax);
     if (count > itemsMax || this.#items + held > LIMITS.runItemsMax) {
       const limit =
         count > itemsMax

@@ -107,10 +107,8 @@ export function textTestsOf(source: string): readonly TextTest[] {
     if (node.type !== 'BinaryExpression') return [];
     const sides = [node.left, node.right];
     if (node.operator !== '==' && node.operator !== '!=') return sides.flatMap((side) => visit(side, isNegated));
-    const [path, text] = [
-      sides.map(pathOf).find((found) => found !== undefined),
-      sides.find(({ type }) => type === 'Literal')?.['value'],
-    ];
+    const path = sides.map(pathOf).find((found) => found !== undefined);
+    const text = sides.find(({ type }) => type === 'Literal')?.['value'];
     return path === undefined || typeof text !== 'string'
       ? []
       : [{ path, text, wantsEqual: (node.operator === '==') !== isNegated }];

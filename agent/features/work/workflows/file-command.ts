@@ -81,7 +81,8 @@ export async function runWorkflow(invocation: Invocation, context: VerbContext):
 
 export async function retryRun(invocation: Invocation, context: VerbContext): Promise<ExitCode> {
   const client = clientFor(invocation);
-  const [path, from] = [invocation.text('file'), invocation.text('from')];
+  const path = invocation.text('file');
+  const from = invocation.text('from');
   const definition = path === undefined ? undefined : await load(path, client, context);
   const input = {
     run: invocation.argument(0) ?? '',

@@ -7,7 +7,9 @@ import { printable } from '#core/terminal/table.ts';
 import type { RunView } from './contract.ts';
 import { detailOf, graphLines, headline, isItem, reportLines, stateOf } from './run-text.ts';
 
-const [WRAP_OFF, WRAP_ON, CLEAR_BELOW] = ['\u001B[?7l', '\u001B[?7h', '\u001B[J'];
+const WRAP_OFF = '\u001B[?7l';
+const WRAP_ON = '\u001B[?7h';
+const CLEAR_BELOW = '\u001B[J';
 
 export function printRun(run: RunView, output: Output): ExitCode {
   const report = reportLines(run);

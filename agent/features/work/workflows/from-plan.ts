@@ -27,7 +27,9 @@ export type Act = Extract<PlanStep, { readonly kind: 'act' }>;
 
 /** `readScript` is needed for a plan that runs a script. */
 export function workflowOfPlan(name: string, plan: Graph, readScript?: (path: string) => Activity): Workflow {
-  const [schedule, act, call] = [stepOf(plan, 'schedule'), stepOf(plan, 'act'), stepOf(plan, 'call')];
+  const schedule = stepOf(plan, 'schedule');
+  const act = stepOf(plan, 'act');
+  const call = stepOf(plan, 'call');
   const { steps } = compilePlan(plan, (one) => commandOf(one, readScript), false);
   if (stepOf(plan, 'tell') !== undefined) steps['notify'] = notification('query' in steps, act !== undefined);
   // A reboot that was wanted at night is not wanted at noon.
@@ -80,7 +82,8 @@ export function compilePlan(
       continue;
     }
     const acts = stepsOf(stage, 'act').map((act) => ({ act, command: toCommand(act) }));
-    const [selection, query] = [selectorKeys(stage), queryOf(stage)];
+    const selection = selectorKeys(stage);
+    const query = queryOf(stage);
     const hasQuery = query !== undefined || alwaysQuery || acts.some(({ command }) => command !== undefined);
     const queries = hasQuery ? [add({ query: query ?? {}, ...selection })] : [];
     if (hasQuery) after = queries;
@@ -134,12 +137,10 @@ function commandOf({ action, words }: Act, readScript?: (path: string) => Activi
 }
 
 function queryOf(plan: Graph): Query | undefined {
-  const [scatter, filter, rank, synthesize] = [
-    stepOf(plan, 'scatter'),
-    stepOf(plan, 'filter'),
-    stepOf(plan, 'rank'),
-    stepOf(plan, 'synthesize'),
-  ];
+  const scatter = stepOf(plan, 'scatter');
+  const filter = stepOf(plan, 'filter');
+  const rank = stepOf(plan, 'rank');
+  const synthesize = stepOf(plan, 'synthesize');
   const tell = stepOf(plan, 'act') === undefined ? stepOf(plan, 'tell') : undefined;
   return (
     scatter && {

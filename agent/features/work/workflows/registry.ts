@@ -160,11 +160,9 @@ export class Registry {
   ): Promise<WorkflowView> {
     const repository = this.#repository;
     const { authority, clock, members } = this.#platform;
-    const [now, version, isPrivileged] = [
-      Math.round(clock.now().wall),
-      versionOf(workflow),
-      await this.#isPrivileged(workflow),
-    ];
+    const now = Math.round(clock.now().wall);
+    const version = versionOf(workflow);
+    const isPrivileged = await this.#isPrivileged(workflow);
     const author = authority.sign(isPrivileged ? authority.forAdminWork(caller) : caller, subjectOf(version));
     const record = { ...kept, version, origin: members.self().aid, savedAt: now, author };
     if (isPrivileged && !dryRun) this.#authorizations.allowTriggers(workflow, author);

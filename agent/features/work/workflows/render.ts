@@ -73,7 +73,8 @@ export function withoutScript(activity: Activity): Activity {
 function withAttachments(activity: Activity, isScript: boolean): Rendered {
   const { stdin, ...rest } = activity;
   const attachments: Record<string, string> = {};
-  const [run, env] = [[...listOf(activity.run)], { ...activity.env }];
+  const run = [...listOf(activity.run)];
+  const env = { ...activity.env };
   for (const [name, value] of Object.entries(env)) {
     if (!isScript || !name.startsWith('ROBONET_VALUE_') || value.length <= TASK_LIMITS.variableCharactersMax) continue;
     attachments[`.${name}`] = value;

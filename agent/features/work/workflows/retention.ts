@@ -29,7 +29,8 @@ export function expiredRuns(
       return { run, rank: counts.get(run.workflow) ?? 0 };
     })
     .sort((a, b) => a.rank - b.rank);
-  let [kept, bytes] = [0, 0];
+  let kept = 0;
+  let bytes = 0;
   return ranked.flatMap(({ run, rank }) => {
     const isSurplus = rank > LIMITS.historyPerWorkflowMax && Math.abs(now - (run.endedAt ?? 0)) > RECENT_MS;
     if (isSurplus || kept >= LIMITS.historyRunsMax || (kept > 0 && bytes + run.bytes > bytesMax)) return [run.id];

@@ -78,13 +78,15 @@ export async function printLogs(invocation: Invocation, { output, signal }: Verb
     { run: invocation.argument(0) ?? '', step: invocation.argument(1) },
     { signal },
   );
-  let [heading, isLineOpen] = ['', false];
+  let heading = '';
+  let isLineOpen = false;
   for await (const log of logs) {
     output.document('workflow-log', log);
     const source = `== ${log.step}${log.attempt > 1 ? `, attempt ${String(log.attempt)}` : ''}${log.node === null ? '' : ` on ${printable(log.node)}`}`;
     if (source !== heading) output.line(`${isLineOpen ? '\n' : ''}${output.palette.dim(source)}`);
     output.passOn('stdout', Buffer.from(output.interactive ? log.text.replaceAll(/[^\n\t]+/g, printable) : log.text));
-    [heading, isLineOpen] = [source, !log.text.endsWith('\n')];
+    heading = source;
+    isLineOpen = !log.text.endsWith('\n');
     await output.drained(signal);
   }
   if (isLineOpen) output.line('');

@@ -150,7 +150,8 @@ export async function finishTask(
   const streamed = STREAMS.upload in upload ? uploads.open(STREAMS.upload) : undefined;
   const bytesMax = isOutputUsed === true ? LIMITS.storedOutputBytesMax : LIMITS.outputBytesMax;
   const stdout: Uint8Array[] = [];
-  let [bytes, stderr] = [0, Buffer.alloc(0)];
+  let bytes = 0;
+  let stderr = Buffer.alloc(0);
   const keep = (data: Uint8Array): void => {
     if (streamed !== undefined) streamed.write(data);
     else if ((bytes += data.length) <= bytesMax) stdout.push(data);
@@ -167,7 +168,8 @@ export async function finishTask(
     let last: TaskView | undefined;
     let isTruncated = false;
     for await (const { task, output, truncated } of api.stream('tasks.output', { task: id })) {
-      [last, isTruncated] = [task, truncated === true];
+      last = task;
+      isTruncated = truncated === true;
       reader.push(Buffer.from(output, 'base64'));
       await uploads.drained();
     }

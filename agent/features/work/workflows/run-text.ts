@@ -69,7 +69,8 @@ export function graphLines(
   steps: readonly StepView[] = run.steps,
 ): readonly string[] {
   const rows = steps.map((step) => {
-    const [first, last] = [step.attempts[0], step.attempts.at(-1)];
+    const first = step.attempts[0];
+    const last = step.attempts.at(-1);
     const tookMs = first === undefined || last?.endedAt == null ? null : last.endedAt - first.startedAt;
     const indent = ' '.repeat(Math.min(step.depth, INDENT_MAX) + (isItem(step) ? 2 : 0));
     const paint = (text: string): string => palette[COLOURS[step.state]](text);

@@ -104,7 +104,12 @@ async function restart(change: () => void = () => undefined) {
 
 beforeAll(async () => void (mesh = await startAgents(['attic', 'shed'], { features })), 60_000);
 afterAll(() => mesh.stop());
-beforeEach(() => void ([shed, asked, ordered, phase] = [50, 0, [], 'done']));
+beforeEach(() => {
+  shed = 50;
+  asked = 0;
+  ordered = [];
+  phase = 'done';
+});
 afterEach(async () => {
   for (const { id } of await api().call('schedules', {})) await api().call('schedule-remove', { schedule: id });
 });

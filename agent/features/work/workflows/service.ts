@@ -50,7 +50,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     pragmas: 'PRAGMA synchronous = FULL',
     salvages: true,
   });
-  const [replicated, local] = [new Repository(store), new Repository(new LocalStore(database))];
+  const replicated = new Repository(store);
+  const local = new Repository(new LocalStore(database));
   const repositories = [local, replicated];
   const authorizations = new Authorizations(platform, database, repositories);
   const history = new History(platform, replicated, authorizations);
@@ -62,7 +63,8 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const runs = new Runs(platform, replicated, registry);
   const localSchedules = new LocalSchedules(platform, local, replicated, authorizations);
   const schedules = new Schedules(platform, repositories, localSchedules, registry, history);
-  const [coordinator, localCoordinator] = [new Coordinator(platform, replicated), new Coordinator(platform, local)];
+  const coordinator = new Coordinator(platform, replicated);
+  const localCoordinator = new Coordinator(platform, local);
   const logFailure = (error: unknown): void =>
     log(isFault(error) ? 'debug' : 'error', `schedules: ${messageOf(error)}`);
 

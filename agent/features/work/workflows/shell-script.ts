@@ -109,14 +109,13 @@ class Scanner {
   /** Up to and including `closer`. */
   commands(closer: '' | ')'): void {
     const script = this.#script;
-    let [cases, isInTest] = [0, false];
+    let cases = 0;
+    let isInTest = false;
     while (this.#at < this.#end) {
       const at = this.#at;
-      const [character = '', ahead, before] = [
-        script[at],
-        script.slice(at, at + 300),
-        script.slice(Math.max(0, at - 40), at),
-      ];
+      const character = script[at] ?? '';
+      const ahead = script.slice(at, at + 300);
+      const before = script.slice(Math.max(0, at - 40), at);
       const startsWord = /(?:^|[\s;&|(`])$/.test(before) && this.code[at - 1] !== MASK;
       const startsCommand =
         startsWord && /(?:^|[\n;&|({!`]|\b(?:then|do|else|if|elif|while|until|for))\s*$/.test(before);
@@ -221,7 +220,8 @@ class Scanner {
   /** With a value inside, it becomes the `$(…)` that means the same, because backslashes would change the quoting around the value. */
   #backquoted(isQuoted: boolean): void {
     const [, body = ''] = /^`((?:\\[^]|[^`\\])*)/.exec(this.#script.slice(this.#at, this.#end)) ?? [];
-    const [start, end] = [this.#at, this.#at + 1 + body.length];
+    const start = this.#at;
+    const end = this.#at + 1 + body.length;
     if (body.includes(VALUE)) {
       if (end >= this.#end) this.#refuse('this ` is not closed');
       const inner = new Scanner(
@@ -300,10 +300,8 @@ class Scanner {
       const delimiter = word.replaceAll(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3');
       const lines = script.slice(this.#at, this.#end).split('\n');
       const count = lines.findIndex((line) => (stripsTabs ? line.replace(/^\t+/, '') : line) === delimiter);
-      const [outer, end] = [
-        this.#end,
-        count === -1 ? this.#end : lines.slice(0, count).reduce((at, line) => at + line.length + 1, this.#at),
-      ];
+      const outer = this.#end;
+      const end = count === -1 ? this.#end : lines.slice(0, count).reduce((at, line) => at + line.length + 1, this.#at);
       const next = end + (lines[count]?.length ?? 0);
       this.#end = end;
       if (word === delimiter) this.#expanded('');
@@ -315,7 +313,8 @@ class Scanner {
         for (let at = this.#at; at < end; at += 1) this.output[at] = (script[at] ?? '').replace(/[\\$`]/, '\\$&');
         this.#literal(end, () => this.#value('', ''));
       }
-      [this.#at, this.#end] = [next + 1, outer];
+      this.#at = next + 1;
+      this.#end = outer;
       if (next < script.length) this.code[next] = '\n';
     }
   }

@@ -71,7 +71,8 @@ export function missedStatus(
 ): Status {
   const why = SKIP_REASONS[reason];
   const text = `the run at ${new Date(at).toISOString()} was skipped, because ${why}`;
-  const [id, skipped] = [String(at), { count: (before.skipped?.count ?? 0) + 1, at, why }];
+  const id = String(at);
+  const skipped = { count: (before.skipped?.count ?? 0) + 1, at, why };
   if (schedule === undefined)
     return { ...before, skipped, event: { id, code: 'WORKFLOW_MISSED', text: `${name}: ${text}`, at: now } };
   const told =
@@ -105,7 +106,8 @@ function queryEnd(records: Records, { told, last }: Status): RunEnd {
 }
 
 function actionEnd(records: Records, hasTell: boolean): RunEnd {
-  const [query, action] = [records.get('query'), records.get('action')];
+  const query = records.get('query');
+  const action = records.get('action');
   if (query?.state === 'failed') return ended('failed', query.note ?? '');
   const output = action?.output as ActionOutput | undefined;
   if (action?.state === 'failed')

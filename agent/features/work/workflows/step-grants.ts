@@ -129,7 +129,8 @@ export class StepGrants {
   ): Promise<string | null> {
     const workflow = definition as Workflow;
     const { run, step, role, activity } = request;
-    const [digest, inputs] = [digestOf(workflow, given), { ...defaultsOf(workflow), ...given }];
+    const digest = digestOf(workflow, given);
+    const inputs = { ...defaultsOf(workflow), ...given };
     const written = withoutScript(activityOf(workflow.steps[step] ?? {}, role) ?? {});
     const isAsApproved =
       isGranted(written) && ([2, 1] as const).some((rules) => isAsWritten(written, activity, { inputs, rules }));

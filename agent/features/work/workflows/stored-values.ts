@@ -14,8 +14,11 @@ import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
 import type { StepRecord, StoredValue } from './records.ts';
 
 const PREFIX = '.workflow-values/';
-const [UNKNOWN_FILE_MS, KNOWN_FILE_MS, POLL_MS] = [2_000, 30_000, 100];
-const [LINKS_MAX, LINK_BYTES_MAX] = [8, 4_096];
+const UNKNOWN_FILE_MS = 2_000;
+const KNOWN_FILE_MS = 30_000;
+const POLL_MS = 100;
+const LINKS_MAX = 8;
+const LINK_BYTES_MAX = 4_096;
 
 export async function storeText(api: ApiCaller, text: string): Promise<StoredValue> {
   const bytes = Buffer.from(text);

@@ -79,7 +79,8 @@ export function toInteger(value: unknown): string {
 
 /** Two texts are equal only as text, so that version 3.10 is not 3.1. */
 export function isEqual(left: unknown, right: unknown, rules: Rules): boolean {
-  const [a, b] = [toText(left), toText(right)];
+  const a = toText(left);
+  const b = toText(right);
   const sides = [left, right];
   if (a === b) return true;
   if (rules === 2 && sides.some((side) => typeof side === 'boolean') && TRUTH_WORD.test(a) && TRUTH_WORD.test(b))
@@ -90,7 +91,8 @@ export function isEqual(left: unknown, right: unknown, rules: Rules): boolean {
 
 /** Negative if `left` comes first. NaN if they have no order, as with the output of a skipped step. */
 export function order(left: unknown, right: unknown, rules: Rules): number {
-  const [a, b] = [toText(left), toText(right)];
+  const a = toText(left);
+  const b = toText(right);
   const numbers = [a, b].filter((text) => NUMBER[rules].test(text)).length;
   if (numbers === 2) return difference(a, b);
   if (a === b) return 0;
@@ -98,10 +100,8 @@ export function order(left: unknown, right: unknown, rules: Rules): number {
     if (left === null || right === null) return Number.NaN;
     if ([a, b].every((text) => /^v?\d+(\.\d+)*$/.test(text)))
       return a.replace('v', '').localeCompare(b.replace('v', ''), 'en', { numeric: true });
-    const [units, amounts] = [
-      [a, b].map((text) => /^-?[\d.]+ ?([%°a-z]+)$/i.exec(text)?.[1]),
-      [a, b].map(Number.parseFloat),
-    ];
+    const units = [a, b].map((text) => /^-?[\d.]+ ?([%°a-z]+)$/i.exec(text)?.[1]);
+    const amounts = [a, b].map(Number.parseFloat);
     if (units[0] !== undefined && units[0] === units[1]) return (amounts[0] ?? 0) - (amounts[1] ?? 0);
     if (numbers === 1 || units.some((unit) => unit !== undefined))
       throw new Error(`cannot compare ${show(left)} with ${show(right)}; use plain numbers`);

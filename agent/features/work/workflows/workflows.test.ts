@@ -301,10 +301,8 @@ steps:
       clock: platform.clock,
     };
     const activity = { run: ['cat'], download: { '/dev/stdin': broken }, upload: { '/dev/stdout': `${broken}.copy` } };
-    const [request, { signal }] = [
-      { run: 'r', key: 'k', number: 1, activity, timeoutMs: 60_000 },
-      new AbortController(),
-    ];
+    const request = { run: 'r', key: 'k', number: 1, activity, timeoutMs: 60_000 };
+    const { signal } = new AbortController();
     const { id, input } = await startTask(faulty, request, signal, () => null);
     const { error } = await finishTask(faulty, id, request, signal);
     expect([error, await input].join(' ')).toMatch(/holders are offline|lost on the way/);
@@ -467,7 +465,8 @@ steps:
   });
 
   it('runs a saved script on the nodes that its sentence selects', async () => {
-    const [script, path] = [join(mesh.folder, 'hi.sh'), join(mesh.folder, 'hi.yaml')];
+    const script = join(mesh.folder, 'hi.sh');
+    const path = join(mesh.folder, 'hi.yaml');
     writeFileSync(script, "#!/bin/sh\necho '${{ hi }}'\n");
     expect(
       await mesh.agents[0].robonet(['do', `run the script ${script} on all nodes except attic`, '--save', path]),

@@ -51,7 +51,8 @@ export class Ext4Disk {
   /** Takes every block that is left; how many bytes that were. */
   fillUp(): number {
     const file = openSync(join(this.#mountPoint, BALLAST), 'a');
-    let [bytes, confirmed] = [0, -1];
+    let bytes = 0;
+    let confirmed = -1;
     try {
       // What was set aside for blocks on their way is free again when they are on the disk.
       while (bytes > confirmed) {

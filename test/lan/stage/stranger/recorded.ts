@@ -19,7 +19,8 @@ export function handshakesIn(pcap: Buffer): readonly RecordedHandshake[] {
   const directions = tcpDirections(pcap);
   return directions.flatMap((asked) => {
     const answered = directions.find((other) => other.from === asked.to && other.to === asked.from);
-    const [mine, theirs] = [framesOf(asked), answered === undefined ? [] : framesOf(answered)];
+    const mine = framesOf(asked);
+    const theirs = answered === undefined ? [] : framesOf(answered);
     const isInitiator =
       mine[0]?.[3] === frameTypes.hello && mine[1]?.[3] === frameTypes.hs1 && mine[2]?.[3] === frameTypes.hs3;
     if (!isInitiator || theirs.length < 2) return [];

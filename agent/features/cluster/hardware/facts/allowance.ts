@@ -69,7 +69,8 @@ function bytes(text: string | null): readonly number[] {
 }
 
 function share(quota: string | undefined, period: string | undefined): readonly number[] {
-  const [allowed, of] = [Number(quota), Number(period)];
+  const allowed = Number(quota);
+  const of = Number(period);
   return Number.isInteger(allowed) && Number.isInteger(of) && allowed > 0 && of > 0 ? [allowed / of] : [];
 }
 

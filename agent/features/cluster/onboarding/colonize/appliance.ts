@@ -18,7 +18,8 @@ const failureSchema = z.object({ error: z.object({ message: z.string(), next: z.
 
 /** The service's current state. */
 export function applianceFacts(): ApplianceFacts {
-  const [ownUnit, isPackaged] = [textAt(OWN_UNIT_PATH), existsSync(PACKAGED_APPLIANCE.unit)];
+  const ownUnit = textAt(OWN_UNIT_PATH);
+  const isPackaged = existsSync(PACKAGED_APPLIANCE.unit);
   const holds = (question: string): boolean =>
     (isPackaged || ownUnit !== null) &&
     hasSystemd() &&

@@ -31,7 +31,8 @@ export function readDotenv(
 ): void {
   const text = source.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
   const lookup: Lookup = (name) => outer(name) ?? (variables.has(name) ? textOf(variables.get(name)) : undefined);
-  let [position, line] = [0, 1];
+  let position = 0;
+  let line = 1;
   const take = (pattern: RegExp): RegExpExecArray | null => {
     pattern.lastIndex = position;
     const match = pattern.exec(text);

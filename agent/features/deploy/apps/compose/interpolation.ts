@@ -13,7 +13,8 @@ export function substitute(template: string, lookup: Lookup, at: Position, findi
     new FieldError(at, 'a ${ starts no valid variable; write ${NAME} or ${NAME:-default}, or $$ for a dollar sign');
   if (depth > DEPTH_MAX) throw invalid();
   const pattern = /\$(?:(\$)|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
-  let [result, position] = ['', 0];
+  let result = '';
+  let position = 0;
   for (let match = pattern.exec(template); match !== null; match = pattern.exec(template)) {
     const [, dollar, bare, braced, operator = '}'] = match;
     const name = bare ?? braced;
@@ -49,10 +50,14 @@ export function substitute(template: string, lookup: Lookup, at: Position, findi
 
 /** The matching brace on this line, or else the line's last one. */
 function closingBrace(template: string, start: number): number {
-  let [open, last] = [1, -1];
+  let open = 1;
+  let last = -1;
   for (let index = start; index < template.length && template[index] !== '\n' && open > 0; index++) {
     if (template[index] === '{') open++;
-    if (template[index] === '}') [open, last] = [open - 1, index];
+    if (template[index] === '}') {
+      open = open - 1;
+      last = index;
+    }
   }
   return last;
 }

@@ -92,7 +92,8 @@ function discover({ host, lookup }: Context, folder: string): readonly string[] 
   if (listed) return listed.split(lookup('COMPOSE_PATH_SEPARATOR') ?? ':').map((path) => resolvePath(folder, path));
   const find = (names: readonly string[]): string | undefined =>
     names.map((name) => join(folder, name)).find((path) => host.kindOf(path) === 'file');
-  const [file, override] = [find(FILE_NAMES), find(OVERRIDE_NAMES)];
+  const file = find(FILE_NAMES);
+  const override = find(OVERRIDE_NAMES);
   if (file === undefined)
     throw new FieldError(startOf(folder), 'this folder has no compose.yaml or docker-compose.yml; name the file');
   return override === undefined ? [file] : [file, override];

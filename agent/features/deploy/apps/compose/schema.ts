@@ -280,7 +280,8 @@ function shared(forms: Readonly<Record<string, Form>>): Form {
 
 /** The `device` of a volume that binds a folder is a path. */
 const localBind: Form = (field, scope, key) => {
-  const [options, device] = [child(field, 'driver_opts'), child(field, 'driver_opts', 'device')];
+  const options = child(field, 'driver_opts');
+  const device = child(field, 'driver_opts', 'device');
   if (
     options === undefined ||
     device === undefined ||

@@ -22,14 +22,13 @@ export function expandPorts(field: Field): readonly Json[] {
     new FieldError(field.at, `${why}; write a port as 8080:80, 127.0.0.1:8080:80 or 53:53/udp`);
   const parts = textOf(field).split(':');
   const [targets = '', typed = ''] = (parts.pop() ?? '').split('/');
-  const [published, address, protocol] = [
-    parts.pop() ?? '',
-    parts.join(':').replace(/^\[(.*)\]$/, '$1'),
-    typed.toLowerCase() || 'tcp',
-  ];
+  const published = parts.pop() ?? '';
+  const address = parts.join(':').replace(/^\[(.*)\]$/, '$1');
+  const protocol = typed.toLowerCase() || 'tcp';
   if (address !== '' && isIP(address) === 0) throw invalid('the address is not valid');
   if (!['tcp', 'udp', 'sctp'].includes(protocol)) throw invalid('the protocol is not known');
-  const [inner, outer] = [portRange(targets), published === '' ? null : portRange(published)];
+  const inner = portRange(targets);
+  const outer = published === '' ? null : portRange(published);
   if (inner === undefined || outer === undefined) throw invalid('expected a port from 1 to 65535');
   if (outer !== null && inner.count > 1 && inner.count !== outer.count)
     throw invalid('the two ranges differ in length');

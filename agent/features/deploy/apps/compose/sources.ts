@@ -102,9 +102,11 @@ function decode({ host, findings, lookup }: Context, file: Field, directory: str
 function extend(context: Context, root: Field, service: Field, chain: readonly string[]): Field {
   const reference = child(service, 'extends');
   if (reference === undefined) return service;
-  const [name, file] = [textOf(child(reference, 'service')), textOf(child(reference, 'file'))];
+  const name = textOf(child(reference, 'service'));
+  const file = textOf(child(reference, 'file'));
   const source = file === '' ? root : decode(context, parseFile(context.host, file, reference.at), dirname(file));
-  const [base, id] = [child(source, 'services', name), `${source.at.file ?? ''} ${name}`];
+  const base = child(source, 'services', name);
+  const id = `${source.at.file ?? ''} ${name}`;
   if (base === undefined)
     throw new FieldError(reference.at, `extends: there is no service '${name}' in ${file || 'this file'}`);
   if (chain.includes(id))

@@ -122,10 +122,8 @@ function timestamp(typed: string): Pick<Field, 'value' | 'spelling'> | undefined
     TIMESTAMP.exec(typed) ?? [];
   if (year === undefined || (separator === ' ') !== (zone === undefined)) return undefined;
   const pad = (parts: readonly string[]): string[] => parts.map((part) => part.padStart(2, '0'));
-  const [date, time] = [
-    pad([year, month, day]).join('-'),
-    pad([hour, minute, second]).join(':') + fraction.replace(/\.?0*$/, ''),
-  ];
+  const date = pad([year, month, day]).join('-');
+  const time = pad([hour, minute, second]).join(':') + fraction.replace(/\.?0*$/, '');
   if (new Date(`${date}T${time}Z`).getUTCDate() !== Number(day)) return undefined;
   const offset = zone === undefined || zone === 'Z' ? undefined : zone.replace(':', '');
   return {

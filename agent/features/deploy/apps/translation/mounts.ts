@@ -82,11 +82,9 @@ export class Mounts {
 
   #mount(service: string, item: Field): ContainerMount {
     const draft = this.#draft;
-    const [type, source, target] = [
-      textOf(draft.take(item, 'type')),
-      draft.take(item, 'source'),
-      textOf(draft.take(item, 'target')),
-    ];
+    const type = textOf(draft.take(item, 'type'));
+    const source = draft.take(item, 'source');
+    const target = textOf(draft.take(item, 'target'));
     const access = { target, readOnly: draft.take(item, 'read_only') && true };
     // Neither has an effect on Debian, with Docker or without.
     for (const keys of [['consistency'], ['bind', 'selinux']]) draft.take(item, ...keys);
@@ -106,11 +104,9 @@ export class Mounts {
     const key = textOf(source);
     const volume = child(draft.project.model, 'volumes', key);
     const [driver, options, external] = ['driver', 'driver_opts', 'external'].map((each) => draft.take(volume, each));
-    const [kind, flags, device] = [
-      textOf(child(options, 'type')),
-      textOf(child(options, 'o')),
-      child(options, 'device'),
-    ];
+    const kind = textOf(child(options, 'type'));
+    const flags = textOf(child(options, 'o'));
+    const device = child(options, 'device');
     if (device !== undefined && /\br?bind\b/.test(flags)) return this.#bind(item, device, access);
     if (kind === 'tmpfs') return this.#tmpfs(options ?? item, target, flags);
     const foreign = options ?? (driver?.value === 'local' ? undefined : driver);
@@ -144,7 +140,8 @@ export class Mounts {
       const propagation = draft.take(item, 'bind', 'propagation')?.value as 'shared' | undefined;
       return { type: 'host', source: path, ...access, propagation };
     }
-    const [kind, shown] = [host.kindOf(path), relative(project.directory, path) || '.'];
+    const kind = host.kindOf(path);
+    const shown = relative(project.directory, path) || '.';
     if (draft.take(item, 'bind', 'create_host_path') !== undefined && kind === 'missing')
       throw new FieldError(item.at, `${shown} does not exist; create it`);
     if (kind === 'file') {
@@ -183,7 +180,8 @@ export class Mounts {
 
   #tmpfs(item: Field, target: string, flags: string): ContainerMount {
     const options = new Map(flags.split(',').map((option) => splitOnce(option, '=')));
-    const [sizeBytes, mode] = [bytesOf(options.get('size') ?? ''), options.get('mode')];
+    const sizeBytes = bytesOf(options.get('size') ?? '');
+    const mode = options.get('mode');
     const others = [...options.keys()].filter(
       (key) => !['', 'rw', 'mode', 'nosuid', 'nodev'].includes(key) && (key !== 'size' || sizeBytes === undefined),
     );

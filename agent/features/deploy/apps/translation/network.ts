@@ -38,11 +38,9 @@ export function aliasesOf(draft: Draft, name: string, service: Field): readonly 
 /** Consecutive ports become one range. */
 export function portsOf(draft: Draft, items: readonly Field[]): readonly Port[] {
   const ports = items.map((item): Port => {
-    const [published, protocol, address] = [
-      textOf(draft.take(item, 'published')),
-      textOf(draft.take(item, 'protocol')).toLowerCase(),
-      textOf(draft.take(item, 'host_ip')),
-    ];
+    const published = textOf(draft.take(item, 'published'));
+    const protocol = textOf(draft.take(item, 'protocol')).toLowerCase();
+    const address = textOf(draft.take(item, 'host_ip'));
     // These only describe the port, or matter only in a swarm.
     for (const key of ['mode', 'name', 'app_protocol']) draft.take(item, key);
     const range = portRange(published || '0');

@@ -3,7 +3,10 @@ import type { JSX } from 'preact';
 import type { Graph } from '#agent/platform/panel.ts';
 import { layOutSteps } from './layout.ts';
 
-const [WIDTH, HEIGHT, GAP_X, GAP_Y] = [180, 84, 48, 16];
+const WIDTH = 180;
+const HEIGHT = 84;
+const GAP_X = 48;
+const GAP_Y = 16;
 
 export function GraphView({ graph: { title, steps } }: { graph: Graph }): JSX.Element {
   const isChain = steps.every(({ needs }, index) => needs.join() === (steps[index - 1]?.id ?? ''));
@@ -26,9 +29,12 @@ export function GraphView({ graph: { title, steps } }: { graph: Graph }): JSX.El
   const width = Math.max(...[...corners.values()].map(({ left }) => left)) + WIDTH;
   const height = Math.max(...[...corners.values()].map(({ top }) => top)) + HEIGHT;
   const edge = (from: string, to: string): string => {
-    const [start, end] = [corners.get(from), corners.get(to)];
+    const start = corners.get(from);
+    const end = corners.get(to);
     if (start === undefined || end === undefined) return '';
-    const [y0, y1, bend] = [start.top + HEIGHT / 2, end.top + HEIGHT / 2, end.left - GAP_X / 2];
+    const y0 = start.top + HEIGHT / 2;
+    const y1 = end.top + HEIGHT / 2;
+    const bend = end.left - GAP_X / 2;
     return `M${start.left + WIDTH} ${y0}H${end.left - GAP_X}C${bend} ${y0} ${bend} ${y1} ${end.left - 4} ${y1}m-4 -4l5 4l-5 4`;
   };
   const labels = new Map(steps.map(({ id, label }) => [id, label]));

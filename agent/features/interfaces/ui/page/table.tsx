@@ -17,7 +17,8 @@ function sortKey(cell: Cell | undefined = null): string | number | null {
 
 /** Missing values come last in both directions. */
 function compare(a: Cell | undefined, b: Cell | undefined, direction: number): number {
-  const [left, right] = [sortKey(a), sortKey(b)];
+  const left = sortKey(a);
+  const right = sortKey(b);
   if (left === null || right === null) return Number(left === null) - Number(right === null);
   return (
     direction *

@@ -62,7 +62,8 @@ const byName = new Intl.Collator('en', { numeric: true }).compare;
 
 function row(node: NodeView, values: NodeMetrics['values'], hasSensor: boolean): readonly Cell[] {
   const cell = (name: string, unit: Unit): Cell => ({ value: values[name] ?? null, unit });
-  const [received, sent = 0] = [values['network_in'], values['network_out']];
+  const received = values['network_in'];
+  const sent = values['network_out'] ?? 0;
   return [
     nodeLink(node.name),
     stateOf(node),

@@ -106,7 +106,8 @@ test('on a busy machine, late echo is not taken for speech, and a slow tone hide
 });
 
 test('once the echo is measured, a louder voice interrupts and the echo does not', () => {
-  const [guard, endpointer] = [new EchoGuard(), new Endpointer([10])];
+  const guard = new EchoGuard();
+  const endpointer = new Endpointer([10]);
   const hears = (samples) => {
     for (let at = 0; at < samples.length; at += FRAME_SAMPLES) {
       const frame = samples.subarray(at, at + FRAME_SAMPLES);

@@ -11,10 +11,8 @@ const COSINES = Float64Array.from({ length: SIZE }, (_, index) => Math.cos((2 * 
 
 export function denoise(samples: Int16Array): Float64Array {
   const frames = Array.from({ length: Math.max(0, Math.floor((samples.length - SIZE) / HOP) + 1) }, (_, index) => {
-    const [real, imaginary] = [
-      WINDOW.map((weight, at) => weight * (samples[index * HOP + at] ?? 0)),
-      new Float64Array(SIZE),
-    ];
+    const real = WINDOW.map((weight, at) => weight * (samples[index * HOP + at] ?? 0));
+    const imaginary = new Float64Array(SIZE);
     fft(real, imaginary);
     const power = real.map((value, bin) => value ** 2 + (imaginary[bin] ?? 0) ** 2);
     return { real, imaginary, power, energy: power.reduce((sum, value) => sum + value) };
@@ -48,12 +46,17 @@ function fft(real: Float64Array, imaginary: Float64Array): void {
     for (; reversed & bit; bit >>= 1) reversed ^= bit;
     reversed ^= bit;
     if (index < reversed)
-      for (const part of [real, imaginary]) [part[index], part[reversed]] = [part[reversed] ?? 0, part[index] ?? 0];
+      for (const part of [real, imaginary]) {
+        const value = part[index] ?? 0;
+        part[index] = part[reversed] ?? 0;
+        part[reversed] = value;
+      }
   }
   for (let half = 1; half < SIZE; half *= 2)
     for (let offset = 0; offset < half; offset++) {
       const angle = (offset * SIZE) / (2 * half);
-      const [cosine, sine] = [COSINES[angle] ?? 0, COSINES[angle + SIZE / 4] ?? 0];
+      const cosine = COSINES[angle] ?? 0;
+      const sine = COSINES[angle + SIZE / 4] ?? 0;
       for (let a = offset, b = a + half; a < SIZE; a += 2 * half, b += 2 * half) {
         const x = (real[b] ?? 0) * cosine - (imaginary[b] ?? 0) * sine;
         const y = (real[b] ?? 0) * sine + (imaginary[b] ?? 0) * cosine;

@@ -64,7 +64,8 @@ export class Endpointer {
 
   /** Ends the current utterance now. */
   finish(): Utterance | undefined {
-    const [kept, speechFrames] = [this.#kept, this.#speechFrames];
+    const kept = this.#kept;
+    const speechFrames = this.#speechFrames;
     this.#kept = [];
     this.#speechFrames = 0;
     if (speechFrames < SPEECH_FRAMES_MIN) return undefined;

@@ -12,7 +12,10 @@ export interface AudioFormat {
 }
 
 export const PCM = 1;
-const [FLOAT, A_LAW, MU_LAW, EXTENSIBLE] = [3, 6, 7, 0xfffe];
+const FLOAT = 3;
+const A_LAW = 6;
+const MU_LAW = 7;
+const EXTENSIBLE = 0xfffe;
 /** Programs that write to a pipe cannot know the length. They declare about 2 or 4 GiB, or zero. */
 const UNKNOWN_LENGTH_MIN = 0x7fff_0000;
 
@@ -25,7 +28,8 @@ const SAMPLE_READERS: Readonly<Record<string, (data: Buffer, at: number) => numb
   [`${FLOAT}/64`]: (data, at) => data.readDoubleLE(at),
   [`${A_LAW}/8`]: (data, at) => {
     const code = data.readUInt8(at) ^ 0x55;
-    const [exponent, mantissa] = [(code >> 4) & 7, ((code & 15) << 4) + 8];
+    const exponent = (code >> 4) & 7;
+    const mantissa = ((code & 15) << 4) + 8;
     return ((code & 0x80 ? 1 : -1) * (exponent === 0 ? mantissa : (mantissa + 256) << (exponent - 1))) / 2 ** 15;
   },
   [`${MU_LAW}/8`]: (data, at) => {
@@ -68,13 +72,17 @@ export function decodeSamples(data: Buffer, { encoding, rate, channels, bits }: 
   if (frames / rate > VOICE_LIMITS.fileSecondsMax)
     return problem(`it is longer than ${VOICE_LIMITS.fileSecondsMax} seconds`);
   // The loudest channel is used: a mix would cancel out where one channel is inverted.
-  let [loudest, energyMax] = [new Float32Array(0), -1];
+  let loudest = new Float32Array(0);
+  let energyMax = -1;
   for (let channel = 0; channel < channels; channel++) {
     const samples = new Float32Array(frames).map((_, frame) =>
       Math.max(-1, Math.min(1, read(data, (frame * channels + channel) * width) || 0)),
     );
     const energy = samples.reduce((sum, value) => sum + value * value, 0);
-    if (energy > energyMax) [loudest, energyMax] = [samples, energy];
+    if (energy > energyMax) {
+      loudest = samples;
+      energyMax = energy;
+    }
   }
   return parsed(resample(loudest, rate));
 }

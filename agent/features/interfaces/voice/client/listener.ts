@@ -144,7 +144,8 @@ export class Listener {
   }
 
   #onUtterance(utterance: Utterance): void {
-    const [wasAddressed, question] = [this.#isAddressed, this.#session.state.pending];
+    const wasAddressed = this.#isAddressed;
+    const question = this.#session.state.pending;
     this.#isAwake = false;
     this.#enqueue(async () => {
       const { pending } = this.#session.state;

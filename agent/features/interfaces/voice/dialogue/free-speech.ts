@@ -30,7 +30,8 @@ export async function chooseTranscript(
   if (free === undefined || phrasebook.isPersonalPhrase(text)) return { text, confidence };
   const freeText = phrasebook.afterWakePhrase(free.text) ?? free.text;
   const gain = free.confidence - confidence;
-  const [[freeRequest], [request]] = [phrasebook.requestsIn(freeText), phrasebook.requestsIn(text)];
+  const [freeRequest] = phrasebook.requestsIn(freeText);
+  const [request] = phrasebook.requestsIn(text);
   const onlyReads = async (one: Request): Promise<boolean> =>
     one.command === 'sentence'
       ? dialogue.isQuestion(one.text)

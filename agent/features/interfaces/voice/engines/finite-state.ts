@@ -37,7 +37,8 @@ export function toFsg({ templates, lists, prefix, unprefixed = [] }: Grammar): s
   );
 
   // The automaton has no cycle, so states with the same transitions are the same. State 0 is the final one.
-  const [bySet, byTransitions] = [new Map<string, number>(), new Map([['*', 0]])];
+  const bySet = new Map<string, number>();
+  const byTransitions = new Map([['*', 0]]);
   const lines: string[] = [];
   const stateOf = (reached: readonly Position[]): number => {
     const closure = new Set(reached);

@@ -13,7 +13,8 @@ export const WYOMING_SKILLS = { 'speech-recognition': 'wyoming-stt', 'speech-syn
 export const OFFER_FILE = 'offered';
 
 export function localSkills({ config }: Pick<Platform, 'config'>): string[] {
-  const [hasStt, hasTts] = [config.raw('sttServer') !== undefined, config.raw('ttsServer') !== undefined];
+  const hasStt = config.raw('sttServer') !== undefined;
+  const hasTts = config.raw('ttsServer') !== undefined;
   return [
     ...(hasStt || hasPocketsphinx() ? ['speech-recognition'] : []),
     ...(hasTts || hasProgram('espeak-ng') ? ['speech-synthesis'] : []),

@@ -275,7 +275,8 @@ export class Catalog {
       const folder = folderOf(rows[inFolder]?.name ?? '');
       if (folder !== undefined) {
         items.push(...rows.slice(0, inFolder), folder);
-        [last, step] = [folder + HIGHEST, 4];
+        last = folder + HIGHEST;
+        step = 4;
       } else if (rows.length < step || items.length + rows.length > limit) {
         items.push(...rows);
         break;

@@ -84,7 +84,8 @@ export class FreeLists {
   }
 
   async #store(ids: readonly string[]): Promise<string> {
-    const [database, digest] = [this.#database, digestOf(ids)];
+    const database = this.#database;
+    const digest = digestOf(ids);
     await database.commit(() => {
       for (const [position, id] of ids.entries())
         database.run('INSERT OR IGNORE INTO free_lists VALUES (?, ?, ?)', digest, position, id);

@@ -235,7 +235,8 @@ export class Holder {
 
   /** Finishes interrupted removals, and keeps every other file that the index does not know. Returns whether there was such a file. */
   async adoptStrayFiles(): Promise<boolean> {
-    const [database, { disk }] = [this.#database, this.#env];
+    const database = this.#database;
+    const { disk } = this.#env;
     for (const { chunk } of database.all<{ chunk: string }>('SELECT chunk FROM removals'))
       this.#removeIfUnclaimed(chunk);
     const isStray = (chunk: string): boolean =>
@@ -288,13 +289,10 @@ export class Holder {
     if (record === NO_RECORD) this.#database.whenDurable(() => (this.#unreferencedBytes += size));
     if (isAdopted) {
       this.#database.run('DELETE FROM claims WHERE chunk = ? AND record = ?', chunk, NO_RECORD);
-      this.#database.whenDurable(
-        () =>
-          ([this.#unreferencedBytes, this.#usedBytes] = [
-            this.#unreferencedBytes - adoptedSize,
-            this.#usedBytes + size - adoptedSize,
-          ]),
-      );
+      this.#database.whenDurable(() => {
+        this.#unreferencedBytes -= adoptedSize;
+        this.#usedBytes += size - adoptedSize;
+      });
     }
     return true;
   }

@@ -86,8 +86,10 @@ export class Journal {
    */
   async replay(onAdded: () => void): Promise<boolean> {
     const checkpoint = this.#database.readState<Checkpoint>('journal') ?? START;
-    let [isDamaged, hasAdded] = [this.#file.size() < checkpoint.bytes, false];
-    [this.#seq, this.#isComplete] = [checkpoint.seq, checkpoint.isComplete];
+    let isDamaged = this.#file.size() < checkpoint.bytes;
+    let hasAdded = false;
+    this.#seq = checkpoint.seq;
+    this.#isComplete = checkpoint.isComplete;
     const batch: SealedRecord[] = [];
     const apply = async (): Promise<void> => {
       const records = batch.splice(0);
@@ -122,7 +124,9 @@ export class Journal {
     if (this.#state === 'closed') return false;
     if (this.#state === 'stale') {
       this.#file.beginRewrite();
-      [this.#state, this.#seq, this.#isComplete] = ['rewriting', 0, false];
+      this.#state = 'rewriting';
+      this.#seq = 0;
+      this.#isComplete = false;
     }
     const frames: Frame[] = this.#seq < this.#log.durableSeq ? this.#log.since(this.#seq, RECORDS_PER_WRITE) : [];
     const isCurrent = frames.length < RECORDS_PER_WRITE;

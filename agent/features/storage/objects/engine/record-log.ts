@@ -90,7 +90,10 @@ export class RecordLog {
           }
           return { last: rows.at(-1)?.seq ?? after, count: rows.length };
         })
-        .then(({ last, count }) => ([after, isDone] = [last, count < INDEX_BATCH]));
+        .then(({ last, count }) => {
+          after = last;
+          isDone = count < INDEX_BATCH;
+        });
   }
 
   stateOf(id: string): 'unknown' | 'live' | 'purged' {

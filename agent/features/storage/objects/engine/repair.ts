@@ -77,7 +77,8 @@ export class Repair {
   /** Audited versions with fewer copies than wanted, and those of them with none. */
   shortfall(): { readonly degraded: number; readonly unavailable: number } {
     const wanted = this.#context.cluster.copiesWanted();
-    let [degraded, unavailable] = [0, 0];
+    let degraded = 0;
+    let unavailable = 0;
     for (const value of this.#health) {
       if ((value & TRASHED) !== 0) continue;
       const copies = (value & ~UNSETTLED) - 1;
@@ -93,12 +94,16 @@ export class Repair {
     const topology = this.#currentTopology();
     const isFull = topology !== this.#topology || env.elapsed() - this.#auditedAt > LIMITS.auditMs;
     const isRetry = env.elapsed() >= this.#retry.at;
-    const [known, until] = [this.#auditedSeq, log.durableSeq];
+    const known = this.#auditedSeq;
+    const until = log.durableSeq;
     if (!isFull && !isRetry && known === until) return;
     const isChosen = ({ seq }: Entry): boolean => isFull || seq > known || (this.#health[seq] ?? 0) >= UNSETTLED;
     const after = isFull || isRetry ? 0 : known;
-    if (isFull)
-      [this.#topology, this.#auditedAt, this.#retry] = [topology, env.elapsed(), { at: env.elapsed(), delay: 0 }];
+    if (isFull) {
+      this.#topology = topology;
+      this.#auditedAt = env.elapsed();
+      this.#retry = { at: env.elapsed(), delay: 0 };
+    }
     // Counting comes first, so that listings and progress are right while a long repair runs.
     const pendingBytes = await this.#audit(after, isChosen, async () => undefined);
     this.pendingBytes = (after === 0 ? 0 : this.pendingBytes) + pendingBytes;
@@ -206,7 +211,8 @@ export class Repair {
       // The nodes may change and change back before the next step, which must then audit again.
       if (this.#topology !== this.#currentTopology()) this.#topology = '';
       for (const { seq, id, placements } of group) {
-        let [copies, unsettled] = [cluster.copiesWanted(), 0];
+        let copies = cluster.copiesWanted();
+        let unsettled = 0;
         for (const placement of placements) {
           const { missing, surplus } = this.#plan(placement, nodes);
           copies = Math.min(copies, placement.holders.size);
@@ -220,7 +226,8 @@ export class Repair {
         else if (trash.byId(id)?.seq === seq)
           this.#setHealth(seq, (copies + 1) | TRASHED | (copies > 0 ? unsettled : 0));
       }
-      [group, claims] = [[], 0];
+      group = [];
+      claims = 0;
     };
     for (let seq = after; ;) {
       const both = [...catalog.chunkedSince(seq, VERSIONS_PER_STEP), ...trash.since(seq, VERSIONS_PER_STEP)];

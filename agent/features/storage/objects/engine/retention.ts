@@ -36,10 +36,11 @@ type Parts = Pick<Context, 'env' | 'database' | 'catalog' | 'trash' | 'log'>;
 
 /** These tombstones are not pushed. Other nodes pull them in order, so a deleted object never reappears. */
 export async function freeExpired({ env, database, catalog, trash, log }: Parts): Promise<void> {
-  const [policy, now] = [env.policy(), env.elapsed()];
+  const policy = env.policy();
+  const now = env.elapsed();
   await database.commit(() => catalog.startRetention(now));
   const shortest = Math.min(policy.keepMs, LIMITS.uploadMsMax, ...policy.folderKeepMs.values());
-  for (let [after, isDone] = [0, false]; !isDone;)
+  for (let after = 0, isDone = false; !isDone;)
     [after, isDone] = await database.commit((): [number, boolean] => {
       const rows = catalog.retiredBy(now - shortest, after, PURGES_PER_COMMIT);
       for (const { seq, id, name, since } of rows)
@@ -51,7 +52,7 @@ export async function freeExpired({ env, database, catalog, trash, log }: Parts)
           log.free(id);
       return [rows.at(-1)?.seq ?? after, rows.length < PURGES_PER_COMMIT];
     });
-  for (let [after, isDone] = [0, false]; !isDone;)
+  for (let after = 0, isDone = false; !isDone;)
     [after, isDone] = await database.commit((): [number, boolean] => {
       const rows = trash.ages(after, PURGES_PER_COMMIT);
       for (const row of rows) if (now >= dueAt(policy, row)) log.free(row.id);

@@ -66,7 +66,8 @@ export async function planRevert(
       });
     const hidden = trashed.filter((entry) => isPurged(entry) || entry.purge === undefined);
     const all = [...live, ...hidden].sort((a, b) => (isLater(a, b) ? -1 : 1));
-    const [current, before] = [live[0], all.find((entry) => !isWritten(entry))];
+    const current = live[0];
+    const before = all.find((entry) => !isWritten(entry));
     if (current !== undefined && current === before) {
       if (isUnsigned(current)) {
         const reason = `${current.writerName} states that ${current.statedOperator ?? ''} asked for it; if that is false, add --unverified`;

@@ -95,7 +95,8 @@ export class StorageNode {
 
   /** Background work runs until the environment stops its timers. Only the node that creates the store knows that it is empty. */
   async start(keys: KeyRing | undefined, isCreator = false): Promise<void> {
-    const [database, env] = [this.#database, this.#env];
+    const database = this.#database;
+    const env = this.#env;
     if (database.readState('epoch') === undefined)
       await database.commit(() => {
         database.writeState('epoch', this.#epoch);
@@ -236,15 +237,18 @@ export class StorageNode {
   }
 
   #startBackgroundWork(): void {
-    const [database, env] = [this.#database, this.#env];
+    const database = this.#database;
+    const env = this.#env;
     const stepMs = (): number => LIMITS.syncMs / 3;
     const syncMs = (): number => Math.max(LIMITS.syncMs, SYNC_MS_PER_NODE * env.members().length);
-    const [collectMs, auditMs] = [(): number => LIMITS.collectMs, (): number => LIMITS.auditMs];
+    const collectMs = (): number => LIMITS.collectMs;
+    const auditMs = (): number => LIMITS.auditMs;
     this.#repeat("copying the store's records", syncMs, async () => {
       this.report();
       void this.replicator.pullAll();
       for (const { id, report } of this.cluster.reachable()) {
-        const [key, value] = [`had key ${id}`, report.keys ?? []];
+        const key = `had key ${id}`;
+        const value = report.keys ?? [];
         if (report.hasKey && JSON.stringify(database.readState(key)) !== JSON.stringify(value))
           await database.commit(() => database.writeState(key, value));
       }
@@ -322,7 +326,8 @@ export class StorageNode {
     },
     fetch: ({ ids }) => {
       const records: SealedRecord[] = [];
-      let [count, bytes] = [0, 0];
+      let count = 0;
+      let bytes = 0;
       for (; count < ids.length && bytes < BATCH_BYTES; count += 1) {
         const record = this.#log.read(ids[count] ?? '');
         if (record !== undefined) records.push(record);

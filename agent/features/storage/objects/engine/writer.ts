@@ -87,14 +87,17 @@ export class Writer {
       const chunks: ChunkReference[] = [];
       const inFlight: Promise<number>[] = [];
       let pending: Uint8Array[] = [];
-      let [size, pendingBytes, copies] = [0, 0, this.#context.cluster.copiesWanted()];
+      let size = 0;
+      let pendingBytes = 0;
+      let copies = this.#context.cluster.copiesWanted();
       const flush = async (): Promise<void> => {
         if (chunks.length === 0 && !useReserve) await this.#admit('accepting', acceptRisk);
         if (inFlight.length >= LIMITS.uploadChunksMax) copies = Math.min(copies, (await inFlight.shift()) ?? copies);
         await this.#slots.acquire();
         const chunk = this.#seal(pending, pendingBytes);
         chunks.push({ id: chunk.id, size: pendingBytes });
-        [pending, pendingBytes] = [[], 0];
+        pending = [];
+        pendingBytes = 0;
         const placing = this.#place([id, chunk.id], chunk.data, needed, [], useReserve).finally(() =>
           this.#slots.release(),
         );

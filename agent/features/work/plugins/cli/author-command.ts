@@ -16,7 +16,8 @@ import { templateFiles } from './templates.ts';
 
 export function newPlugin(invocation: Invocation, context: VerbContext): undefined {
   const typed = invocation.argument(0) ?? '';
-  const [name, folder] = [basename(typed), isAbsolute(typed) || typed.startsWith('.') ? typed : `./${typed}`];
+  const name = basename(typed);
+  const folder = isAbsolute(typed) || typed.startsWith('.') ? typed : `./${typed}`;
   const problem = pluginName.safeParse(name).error?.issues[0]?.message;
   if (problem !== undefined)
     throw new Fault(errors['RN-PLUGIN-002'], printable(`'${name}' cannot be a plugin's name: ${problem}`), {

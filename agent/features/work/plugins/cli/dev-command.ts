@@ -16,14 +16,16 @@ const POLL_MS = 500;
 
 export async function develop(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const { output, signal } = context;
-  const [client, folder] = [clientFor(invocation), invocation.argument(0) ?? ''];
+  const client = clientFor(invocation);
+  const folder = invocation.argument(0) ?? '';
   const { name } = packageOf(readFiles(folder)).manifest;
   const { self } = await client.call('status', {}, { signal });
   const isInstalled = async (): Promise<boolean> =>
     (await client.call('plugins.manifests', {})).some((manifest) => manifest.name === name);
   const wasInstalled = await isInstalled();
   const on = invocation.texts('on').length > 0 || wasInstalled ? invocation.texts('on') : [self.aid];
-  let [lastDigest, lastProblem] = ['', ''];
+  let lastDigest = '';
+  let lastProblem = '';
   let logs: Promise<void> | undefined;
   const report = (error: unknown): void => {
     if (signal.aborted) return;
@@ -40,7 +42,8 @@ export async function develop(invocation: Invocation, context: VerbContext): Pro
     try {
       const files = readFiles(folder);
       if (digestOf(files) === lastDigest) continue;
-      [lastDigest, lastProblem] = [digestOf(files), ''];
+      lastDigest = digestOf(files);
+      lastProblem = '';
       const edited = packageOf([...files].filter(([file]) => file !== SIGNATURE_FILE));
       if (edited.manifest.name !== name)
         output.complain(`The plugin's name changed from ${name}. Start this command again.`);

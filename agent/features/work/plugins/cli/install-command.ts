@@ -86,14 +86,17 @@ export async function changePlugin(
   invocation: Invocation,
   context: VerbContext,
 ): Promise<number | undefined> {
-  const [client, name, dryRun] = [clientFor(invocation), invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const client = clientFor(invocation);
+  const name = invocation.argument(0) ?? '';
+  const dryRun = invocation.flag('dryRun');
   const release = await client.call(`plugins.${verb}`, { name, dryRun }, { signal: context.signal });
   if (dryRun) return sayWould(context, `run ${name} ${release.manifest.version}`);
   return awaitNodes(client, release, context, () => Promise.resolve('It stays installed.'));
 }
 
 export async function removePlugin(invocation: Invocation, context: VerbContext): Promise<undefined> {
-  const [name, dryRun] = [invocation.argument(0) ?? '', invocation.flag('dryRun')];
+  const name = invocation.argument(0) ?? '';
+  const dryRun = invocation.flag('dryRun');
   const { nodes } = await clientFor(invocation).call(
     'plugins.remove',
     { name, on: invocation.texts('on'), dryRun },
@@ -111,7 +114,8 @@ function describePlan({ release, installed }: Plan): readonly string[] {
     installed === null || describe(installed) === describe(release)
       ? describe(release)
       : `${describe(installed)} -> ${describe(release)}`;
-  const [before, after] = [listPermissions((installed ?? release).manifest), listPermissions(release.manifest)];
+  const before = listPermissions((installed ?? release).manifest);
+  const after = listPermissions(release.manifest);
   const permissions = [
     ...after.map((each) => (before.includes(each) ? each : `+ ${each} (new)`)),
     ...before.filter((each) => !after.includes(each)).map((each) => `- ${each} (dropped)`),
@@ -164,7 +168,8 @@ async function awaitNodes(
       ({ node, state, isCurrent }) =>
         state !== 'unreachable' && !(isCurrent && state === 'running' && routable.includes(node)),
     );
-    const [names, waitedMs] = [printable(waiting.map(({ node }) => node).join(', ')), performance.now() - startedAt];
+    const names = printable(waiting.map(({ node }) => node).join(', '));
+    const waitedMs = performance.now() - startedAt;
     if (waiting.length === 0) return report(view, context);
     if (waitedMs > WAIT_MS_MAX)
       throw new Fault(errors['RN-PLUGIN-005'], `${name} is not available on ${names} yet`, {

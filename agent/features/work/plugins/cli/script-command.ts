@@ -25,7 +25,8 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
   const client = clientFor(invocation);
   const nodes = targetsOf(await client.call('status', {}, { signal }), invocation);
   const text = await readScript(invocation.argument(0) ?? '-');
-  const [names, ids] = [nodes.map(({ name }) => name).join(', '), nodes.map(({ aid }) => aid)];
+  const names = nodes.map(({ name }) => name).join(', ');
+  const ids = nodes.map(({ aid }) => aid);
   const script = {
     digest: sha256(text),
     nodes: names.slice(0, 2 * EXCERPT_CHARACTERS),
@@ -57,7 +58,8 @@ export async function runScript(invocation: Invocation, context: VerbContext): P
 }
 
 function targetsOf(status: StatusView, invocation: Invocation): readonly NodeView[] {
-  const [members, on] = [membersOf(status), invocation.texts('on')];
+  const members = membersOf(status);
+  const on = invocation.texts('on');
   if (on.length === 0 && !invocation.flag('all'))
     throw new Fault('RN-CLI-001', 'say where to run it', { next: 'Add --on NODE or --all.' });
   const isReady = ({ self, liveness, capabilities }: NodeView): boolean =>

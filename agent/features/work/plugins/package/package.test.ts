@@ -26,7 +26,8 @@ const signerOf = (seed) => {
   const key = crypto.signKey(new Uint8Array(32).fill(seed));
   return { publicKey: key.publicKey, sign: async (message) => crypto.sign(key, message) };
 };
-const [ada, eve] = [signerOf(1), signerOf(2)];
+const ada = signerOf(1);
+const eve = signerOf(2);
 const key = formatPublicKey(ada.publicKey);
 const signed = async (files, expires: Date | null = null, signer = ada) =>
   new Map([...files, ['plugin.sig', await signFiles(files, signer, 'ada', expires)]]) as Map<string, Uint8Array>;
@@ -114,7 +115,8 @@ describe('admission', () => {
   test('needs no signature at tier 3, a known author at tier 2, and a pinned one at tier 1', async () => {
     expect(admitted(filesOf(), null).signer).toBeNull();
     expect(() => admitted(filesOf('tier: 2'))).toThrow(/^signature check failed.*unsigned/);
-    const [two, one] = [await signed(filesOf('tier: 2')), await signed(filesOf('tier: 1'))];
+    const two = await signed(filesOf('tier: 2'));
+    const one = await signed(filesOf('tier: 1'));
     expect(admitted(two, 'known').signer).toEqual({ name: 'Ada', key });
     expect(() => admitted(two, null)).toThrow(/^author check failed.*unknown author "ada"/);
     expect(() => admitted(one, 'known')).toThrow('not a trusted author');

@@ -63,6 +63,7 @@ export function isAuthentic(signature: Signature): boolean {
 
 /** The files that were changed, added or removed after signing. */
 export function alteredFiles(signature: Signature, files: Files): readonly string[] {
-  const [signed, found] = [new Map(signature.files), new Map(signedHashes(files))];
+  const signed = new Map(signature.files);
+  const found = new Map(signedHashes(files));
   return [...new Set([...signed.keys(), ...found.keys()])].filter((name) => signed.get(name) !== found.get(name));
 }

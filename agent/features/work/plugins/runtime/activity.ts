@@ -32,7 +32,10 @@ export class Activity {
 
   /** Each version has its own record. */
   observe(digest: string): void {
-    if (digest !== this.#digest) [this.#digest, this.behaviour] = [digest, noBehaviour()];
+    if (digest !== this.#digest) {
+      this.#digest = digest;
+      this.behaviour = noBehaviour();
+    }
   }
 
   log(text: string): void {

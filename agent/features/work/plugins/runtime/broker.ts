@@ -29,10 +29,12 @@ export type Broker = (method: string, input: unknown, signal: AbortSignal) => Pr
 
 /** Returns a function that throws when the rate is exceeded. */
 function tokenBucket(intervalMs: number, burst: number, what: string): () => void {
-  let [tokens, at] = [burst, performance.now()];
+  let tokens = burst;
+  let at = performance.now();
   return () => {
     const now = performance.now();
-    [tokens, at] = [Math.min(burst, tokens + (now - at) / intervalMs), now];
+    tokens = Math.min(burst, tokens + (now - at) / intervalMs);
+    at = now;
     if (tokens < 1) throw new Error(`too many ${what}; the limit is ${String(SECOND / intervalMs)} a second`);
     tokens -= 1;
   };

@@ -29,10 +29,8 @@ export function executableRuntime(
       const chunks: Buffer[] = [];
       const tooLong = new AbortController();
       const limited = outputLimit(LIMITS.payloadBytesMax, () => tooLong.abort());
-      const [stdout, stderr] = [
-        limited((chunk) => chunks.push(chunk)),
-        limited((chunk) => activity.log(chunk.toString())),
-      ];
+      const stdout = limited((chunk) => chunks.push(chunk));
+      const stderr = limited((chunk) => activity.log(chunk.toString()));
       const code = await run(['query', name], {
         stdin: Readable.from([]),
         stdout,

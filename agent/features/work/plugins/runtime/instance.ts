@@ -106,7 +106,8 @@ export class Instance {
 
 /** Whether a tier-1 plugin's state folder is over its limits. */
 export function isOverQuota(folder: string): boolean {
-  let [files, bytes] = [0, 0];
+  let files = 0;
+  let bytes = 0;
   const folders = [folder];
   for (const each of folders)
     refusalOf(() => {

@@ -128,7 +128,8 @@ export class LocalPlugins {
   /** Tells the other nodes about a suspension or a disabled plugin. Without a quorum, the next round tries again. */
   async #publish(self: string): Promise<void> {
     const { platform, records } = this.#parts;
-    const [key, { suspension }] = [`${self}/suspended`, this];
+    const key = `${self}/suspended`;
+    const { suspension } = this;
     if (records.suspensions.local.get(key)?.value !== suspension)
       await (suspension === undefined ? records.suspensions.delete(key) : records.suspensions.put(key, suspension));
     for (const { entry, disabledFor: reason } of this.supervisors.values()) {

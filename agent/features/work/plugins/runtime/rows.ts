@@ -35,10 +35,8 @@ export function metricNamesOf({ queries }: Manifest): readonly string[] {
 /** Names the first row that has no number at all, as from a sensor that gave no reading. */
 export function missingValue({ columns }: Query, rows: readonly Row[]): string | undefined {
   const names = Object.keys(columns);
-  const [subject, numeric] = [
-    names.find((column) => columns[column] === 'text'),
-    names.filter((column) => columns[column] !== 'text'),
-  ];
+  const subject = names.find((column) => columns[column] === 'text');
+  const numeric = names.filter((column) => columns[column] !== 'text');
   const empty =
     numeric.length === 0 ? undefined : rows.find((row) => !numeric.some((column) => Number.isFinite(row[column])));
   return empty && `${subject === undefined ? 'a row' : String(empty[subject])} has no value`;

@@ -33,7 +33,9 @@ export function asExecution(
   hasInput: boolean,
   run: (call: SkillCall) => Promise<number>,
 ): Execution {
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const stopping = new AbortController();
   if (!hasInput) stdin.end();
   const exited = run({ args, stdin, stdout, stderr, signal: stopping.signal })

@@ -70,10 +70,8 @@ export class Scripts {
       limit.abort(`it wrote more than ${formatBytes(LIMITS.scriptOutputBytesMax)}`),
     );
     try {
-      const [stdout, stderr] = [
-        limited((chunk) => call.stdout.write(chunk)),
-        limited((chunk) => call.stderr.write(chunk)),
-      ];
+      const stdout = limited((chunk) => call.stdout.write(chunk));
+      const stderr = limited((chunk) => call.stderr.write(chunk));
       const code = await attach(prepared.execute('script', []), {
         ...call,
         stdout,

@@ -68,7 +68,10 @@ export class Supervisor {
     if (entry.revision !== this.entry.revision) {
       if (this.tampering !== undefined) this.#parts.cache.setAside(this.#alteredDigest);
       this.#starting?.abort.abort();
-      [this.tampering, this.disabledFor, this.#crashTimes, this.#startAt] = [undefined, undefined, [], 0];
+      this.tampering = undefined;
+      this.disabledFor = undefined;
+      this.#crashTimes = [];
+      this.#startAt = 0;
       this.#set('starting', null);
     }
     this.entry = entry;
@@ -197,7 +200,8 @@ export class Supervisor {
   }
 
   #countCrash(text: string): void {
-    const [now, reason] = [performance.now(), printable(text)];
+    const now = performance.now();
+    const reason = printable(text);
     // Crashes disable a plugin on every node, so they do not count while this node's disk fails.
     const fault = diskFaultOf(this.#parts.platform);
     if (fault !== undefined) {
@@ -256,7 +260,8 @@ export class Supervisor {
   }
 
   #set(state: NodeReport['state'], detail: string | null): void {
-    [this.state, this.detail] = [state, detail];
+    this.state = state;
+    this.detail = detail;
   }
 
   #record(code: `PLUGIN_${string}`, severity: 'info' | 'warning', text: string): void {

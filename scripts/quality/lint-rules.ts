@@ -1,0 +1,42 @@
+/** The project's own oxlint rules. `.oxlintrc.json` loads this file as the plugin `robonet`. */
+
+/** The fields of an ESTree node that the rules read. */
+interface SyntaxNode {
+  readonly type: string;
+  readonly id?: SyntaxNode;
+  readonly init?: SyntaxNode | null;
+  readonly left?: SyntaxNode;
+  readonly right?: SyntaxNode;
+  readonly expression?: SyntaxNode;
+  readonly elements?: readonly (SyntaxNode | null)[];
+}
+
+interface Context {
+  report(problem: { node: SyntaxNode; message: string }): void;
+}
+
+type Visitor = Record<string, (node: SyntaxNode) => void>;
+
+/** A literal with a spread element has no fixed value for each position, so it is a list and not a group of values. */
+function isListOfValues(node: SyntaxNode | null | undefined): boolean {
+  if (node?.type === 'TSAsExpression' || node?.type === 'TSSatisfiesExpression') return isListOfValues(node.expression);
+  return node?.type === 'ArrayExpression' && !node.elements?.some((element) => element?.type === 'SpreadElement');
+}
+
+function noArrayLiteralDestructuring(context: Context): Visitor {
+  function check(target: SyntaxNode | undefined, value: SyntaxNode | null | undefined): void {
+    if (target?.type !== 'ArrayPattern' || !isListOfValues(value)) return;
+    context.report({ node: target, message: 'Declare or assign each variable in a statement of its own.' });
+  }
+  return {
+    VariableDeclarator: (node) => check(node.id, node.init),
+    AssignmentExpression: (node) => check(node.left, node.right),
+  };
+}
+
+export default {
+  meta: { name: 'robonet' },
+  rules: {
+    'no-array-literal-destructuring': { create: noArrayLiteralDestructuring },
+  },
+};
