@@ -64,7 +64,8 @@ async function argv(): Promise<readonly string[]> {
 }
 
 test('PHYS-04 seven of ten join although one has another password, one is dropped mid-copy and one has an old CPU', async () => {
-  const [laptop, dropped] = [lan.host('laptop'), lan.host('dropped')];
+  const laptop = lan.host('laptop');
+  const dropped = lan.host('dropped');
   await dropped.limitRate('40mbit');
   const startedAt = performance.now();
   const running = await laptop.start(await argv(), { timeoutMs: 240_000 });
