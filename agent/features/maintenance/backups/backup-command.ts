@@ -22,6 +22,7 @@ import type { Failure, Outcome, Place } from './contract.ts';
 import { diskFault, locate, lockFolder, readFstab, whyUnmounted } from './disk.ts';
 import { errors } from './errors.ts';
 import { totalBytes } from './generations.ts';
+import { refuseRemoteAddress } from './remote-address.ts';
 import { findingOf, shellWord } from './report.ts';
 import { BackupRun, type RunResult } from './run-backup.ts';
 import { referenceOf, VolumeBackup, volumesOfMesh } from './volume-backup.ts';
@@ -30,6 +31,7 @@ export async function backup(invocation: Invocation, context: VerbContext): Prom
   const [client, typed] = [clientFor(invocation), invocation.argument(0) ?? ''];
   if (typed === '')
     throw new Fault('RN-CLI-001', 'the folder is empty', { next: 'Name a folder, such as /mnt/usb/backup.' });
+  refuseRemoteAddress(typed);
   const place = await placeOf(client, typed);
   const record = async (outcome: Outcome): Promise<boolean> =>
     client.call('backups.record', { ...place, outcome }).then(

@@ -2,7 +2,7 @@ import { hash, randomBytes } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { StoreKey } from '#agent/features/storage/objects/engine/store-key.ts';
 import { startAgents } from '#test/kit/agents.ts';
 import { BackupFolder } from './backup-folder.ts';
@@ -401,5 +401,53 @@ test('a folder with other files, or one that another run uses, is refused', asyn
   mkdirSync(path('busy'));
   const unlock = await lockFolder(path('busy'));
   expect(await store('backup', path('busy')).finally(unlock)).toMatchObject({ code: 75 });
+  expect(await a.client.call('backups.list', {})).toEqual([]);
+});
+
+function enterNewFolder(name) {
+  const before = process.cwd();
+  mkdirSync(path(name));
+  process.chdir(path(name));
+  onTestFinished(() => process.chdir(before));
+}
+
+test.each(['s3://bucket/home', 'sftp://admin@127.0.0.1:9/home', 'admin@nas:home', 'remote:home'])(
+  'every command and method refuses the remote address %s',
+  async (address) => {
+    enterNewFolder(hash('sha1', address));
+    await put('note', 'precious');
+    for (const words of [
+      ['backup', address],
+      ['backup', address, '--dry-run'],
+      ['backup', address, '--off'],
+      ['backup', address, '--on', 'a'],
+      ['backup', address, '--on', 'a', '--every', '1d'],
+      ['backups', address],
+      ['restore', '--from', address],
+      ['restore', '--from', address, '--volume', 'db'],
+    ])
+      expect((await json(...words)).error, words.join(' ')).toMatchObject({
+        code: 'RN-CLI-001',
+        message: expect.stringContaining(`${address} is a remote address`),
+        next: expect.stringContaining('put ./ before it'),
+      });
+    for (const method of ['backups.find', 'backups.record', 'backups.forget'])
+      await expect(a.client.call(method, { path: address })).rejects.toThrow('not a remote address');
+    await expect(a.client.call('backups.run', { node: 'a', path: address })).rejects.toThrow('not a remote address');
+    await expect(
+      a.client.call('backups.schedule', { node: 'a', path: address, everyMs: 86_400_000, keep: 1, systemDisk: false }),
+    ).rejects.toThrow('expected an absolute path');
+    expect(readdirSync('.')).toEqual([]);
+    expect(await a.client.call('backups.list', {})).toEqual([]);
+  },
+);
+
+test('a local folder that is named like an address is written and restored with ./', async () => {
+  enterNewFolder('colons');
+  await put('note', 'precious');
+  await store('backup', './s3://bucket/home');
+  expect(readdirSync('.')).toEqual(['s3:']);
+  expect(await restored('./s3://bucket/home')).toEqual({ note: 'precious' });
+  await store('backup', './s3://bucket/home', '--off');
   expect(await a.client.call('backups.list', {})).toEqual([]);
 });

@@ -5,11 +5,19 @@ import { nodeReference } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { bucket } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
+import { isRemoteAddress } from './remote-address.ts';
 
 export const VERSIONS_PER_CALL = 1_000;
 
 const count = z.int().min(0);
-const path = z.string().min(1).max(4_096);
+/** The client may run on Windows. */
+const path = z
+  .string()
+  .min(1)
+  .max(4_096)
+  .refine((text) => !isRemoteAddress(text, true), {
+    error: 'expected a folder, not a remote address; mount the remote storage and name its folder',
+  });
 const time = z.number().describe('milliseconds since 1970');
 const hostPath = z
   .string()

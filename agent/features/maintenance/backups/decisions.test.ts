@@ -4,6 +4,7 @@ import { DAY, HOUR } from '#core/time/time.ts';
 import { chunksOf } from './archive-chunks.ts';
 import { whyUnmounted } from './disk.ts';
 import { dueForVerification, expired, keepOfSchedule } from './generations.ts';
+import { isRemoteAddress } from './remote-address.ts';
 import { problemOf } from './report.ts';
 
 const FSTAB =
@@ -108,4 +109,12 @@ test('chunks add up to the archive, however it arrives, and an inserted file cha
   ).toEqual(hashes(whole));
   const [kept, changed] = [hashes(whole), hashes(await cut(Buffer.alloc(1_536, 1), archive))];
   expect(changed.filter((each) => !kept.includes(each)).length).toBeLessThanOrEqual(2);
+});
+
+test('a colon before the first separator makes an address, except after a drive of Windows', () => {
+  const addresses = ['s3://bucket/home', 'pi@nas:backup', 'pi@[fe80::1]:/srv', 'drive:', 'b2:home', ':sftp:home'];
+  const folders = ['backup', './odd:name', '../odd:name', '/mnt/usb/10:30', 'usb/10:30', '\\\\?\\C:\\backup'];
+  for (const mayHaveDrive of [false, true])
+    expect([...addresses, ...folders].filter((text) => isRemoteAddress(text, mayHaveDrive))).toEqual(addresses);
+  expect([isRemoteAddress('e:/backup', false), isRemoteAddress('E:\\backup', true)]).toEqual([true, false]);
 });

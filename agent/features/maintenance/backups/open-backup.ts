@@ -10,8 +10,10 @@ import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { BackupFolder } from './backup-folder.ts';
 import type { Generation } from './generations.ts';
+import { refuseRemoteAddress } from './remote-address.ts';
 
 export async function openBackup(path: string, invocation: Invocation, context: VerbContext): Promise<BackupFolder> {
+  refuseRemoteAddress(path);
   const keyFile = invocation.text('keyFile');
   const secret =
     keyFile === undefined ? await clientFor(invocation).call('objects.key', {}, patient(context)) : readKey(keyFile);

@@ -16,6 +16,7 @@ import { SECOND } from '#core/time/time.ts';
 import { placeOf } from './backup-command.ts';
 import type { Destination } from './contract.ts';
 import { keepOfSchedule } from './generations.ts';
+import { refuseRemoteAddress } from './remote-address.ts';
 import { findingOf, problemOf } from './report.ts';
 
 /** How long a new schedule's first run is followed: long enough to see a wrong folder or a missing disk. */
@@ -30,7 +31,9 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     invocation.number('every'),
     invocation.flag('dryRun'),
   ];
-  const path = (invocation.argument(0) ?? '').replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
+  const typed = invocation.argument(0) ?? '';
+  refuseRemoteAddress(typed);
+  const path = typed.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
   if (invocation.flag('off')) {
     const { request } = await client.call('backups.forget', {
       ...(node === undefined ? await placeOf(client, path) : { node, path }),
