@@ -15,6 +15,7 @@ import { BackendConnections } from './backend-connections.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Outcome, Pool, Target } from './pool.ts';
 import { clientOf, limitConnect, splice } from './port-proxy.ts';
+import { hostOf } from './request-host.ts';
 import type { ResponseHead } from './response-parser.ts';
 
 const HOP_BY_HOP = new Set([
@@ -76,8 +77,10 @@ export class HttpProxy {
   }
 
   #route(request: IncomingMessage, refuse: Refuse, attempt: (pool: Pool, target: Target) => Promise<Outcome>): void {
-    const { socket, headers } = request;
-    const pool = this.#find((headers.host ?? '').toLowerCase().replace(/\.?(?::\d+)?$/, ''));
+    const { socket, url = '', rawHeaders } = request;
+    const host = hostOf(url, rawHeaders);
+    if (host === undefined) return refuse(400, 'the host is ambiguous; send one valid Host field that matches the URL');
+    const pool = this.#find(host);
     if (pool === undefined) return refuse(404, 'nothing is published under this host name; see `robonet name list`');
     if (!pool.admits(clientOf(socket))) return refuse(403, 'this name is served only to local networks');
     pool
@@ -127,7 +130,7 @@ export class HttpProxy {
           }
           if (isLast) response.end(body);
           else if (body === undefined) {
-            if (head !== undefined) response.flushHeaders();
+            if (head !== undefined) flushHead(response);
           } else if (!response.write(body)) {
             response.once('drain', exchange.resume);
             return false;
@@ -181,7 +184,7 @@ export class HttpProxy {
         isAnswered = true;
         resolve(null);
         if (!relayHead(answer, response, refuse, abort)) return;
-        if (answer.headers['content-length'] === undefined) response.flushHeaders();
+        if (answer.headers['content-length'] === undefined) flushHead(response);
         answer.on('error', () => response.destroy()).pipe(response);
       });
     });
@@ -285,17 +288,28 @@ function relayHead(
   }
 }
 
-/** Takes and returns names and values in turn. */
+/** `flushHeaders` would encode the head as UTF-8, although each of its characters stands for one byte. */
+function flushHead(response: ServerResponse): void {
+  response.write('', 'latin1');
+}
+
+/**
+ * Takes and returns names and values in turn.
+ * Content-Length comes last, because `node:http` decodes a Content-Disposition that follows it as UTF-8.
+ */
 function endToEnd(headers: readonly string[], dropped: RegExp): string[] {
   const kept: string[] = [];
+  const length: string[] = [];
   let named = '';
   for (let at = 0; at < headers.length; at += 2) {
     const name = headers[at] ?? '';
     const value = headers[at + 1] ?? '';
     const key = name.toLowerCase();
     if (key === 'connection' && value !== 'keep-alive') named += `,${value}`;
-    if (!HOP_BY_HOP.has(key) && !dropped.test(key)) kept.push(name, value);
+    if (key === 'content-length') length.push(name, value);
+    else if (!HOP_BY_HOP.has(key) && !dropped.test(key)) kept.push(name, value);
   }
+  kept.push(...length);
   if (named === '') return kept;
   const options = new Set(named.split(',').map((each) => each.trim().toLowerCase()));
   for (const name of FRAMING) options.delete(name);

@@ -279,3 +279,74 @@ test('TCP keeps a half-closed connection, and UDP replies reach their client', a
   client.send('query', listener.address().port, '127.0.0.1');
   expect(String((await once(client, 'message'))[0])).toBe('got query');
 });
+
+/** Sends and returns one character for each byte. */
+async function exchangeBytes(port, message) {
+  return (await buffer(connect(port, '127.0.0.1').end(message, 'latin1'))).toString('latin1');
+}
+
+const HIGH_BYTES = String.fromCharCode(...Array.from({ length: 128 }, (_, index) => 128 + index));
+const UTF8_NAME = Buffer.from('Grüße 日本.pdf').toString('latin1');
+const HIGH_FIELDS = [`Content-Disposition: attachment; filename="${UTF8_NAME}"\r\n`, `Note: ${HIGH_BYTES}\r\n`];
+const FRAMINGS = {
+  length: ['Content-Length: 2\r\n', 'ok'],
+  chunks: ['Transfer-Encoding: chunked\r\n', '2\r\nok\r\n0\r\n\r\n'],
+};
+
+test.each(
+  [
+    ['GET', 'no body', '', ''],
+    ['GET', 'an upgrade', 'Connection: Upgrade\r\nUpgrade: websocket\r\n', ''],
+    ['POST', 'a length', ...FRAMINGS.length],
+    ['POST', 'chunks', ...FRAMINGS.chunks],
+  ].flatMap(([method, kind, ...sent]) => Object.keys(FRAMINGS).map((framing) => [method, kind, framing, ...sent])),
+)('header bytes above 127 pass both ways: %s with %s, answered with %s', async (method, _, framing, field, body) => {
+  const fields = HIGH_FIELDS.join('');
+  const [answerField, answerBody] = FRAMINGS[framing];
+  let received = '';
+  const backend = createTcpServer((socket) =>
+    socket.once('data', (bytes) => {
+      received = bytes.toString('latin1');
+      socket.write(`HTTP/1.1 200 ${UTF8_NAME}\r\n${answerField}${fields}\r\n`, 'latin1');
+      // The proxy has another code path for a head that arrives before its body.
+      setTimeout(() => socket.end(answerBody), 20);
+    }),
+  );
+  const { port } = await proxyFor([backend]);
+  const answer = await exchangeBytes(port, `${method} / HTTP/1.1\r\nHost: web.local\r\n${field}${fields}\r\n${body}`);
+  expect(answer).toContain(`HTTP/1.1 200 ${UTF8_NAME}\r\n`);
+  expect(answer).toContain('ok');
+  for (const each of HIGH_FIELDS) {
+    expect(received).toContain(each);
+    expect(answer).toContain(each);
+  }
+});
+
+test.each([
+  ['GET', ''],
+  ['POST', 'Content-Length: 0\r\n'],
+  ['GET', 'Connection: Upgrade\r\nUpgrade: websocket\r\n'],
+])('a %s with %j and an ambiguous host gets 400 and reaches no backend', async (method, field) => {
+  const backend = rawBackend(() => `${OK}<close>`);
+  const { port } = await proxyFor([backend]);
+  const statusOf = async ([target, host]) =>
+    (await exchangeBytes(port, `${method} ${target} HTTP/1.1\r\nHost: ${host}\r\n${field}\r\n`)).split(' ')[1];
+  for (const ambiguous of [
+    ['/', 'web.local\r\nhOST: other.local'],
+    ['/', 'web.local\r\nHost: web.local'],
+    ['/', 'web.local, other.local'],
+    ['/', 'other.local@web.local'],
+    ['http://other.local/', 'web.local'],
+    ['http://web.local@other.local/', 'web.local'],
+    ['http://web.local/', 'other.local'],
+  ])
+    expect(await statusOf(ambiguous), ambiguous.join(' ')).toBe('400');
+  expect(backend.connectionCount).toBe(0);
+  for (const clear of [
+    ['HTTP://Web.local:80/a', 'web.local.'],
+    ['/?next=http://other.local/', 'web.local\r\nNote: host'],
+    ['*', 'web.local'],
+  ])
+    expect(await statusOf(clear), clear.join(' ')).toBe('200');
+  expect(await statusOf(['/', '[::1]:80'])).toBe('404');
+});
