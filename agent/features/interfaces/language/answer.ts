@@ -5,6 +5,7 @@ import { conditionsOf, type Graph, stepOf } from '#agent/features/work/plans/gra
 import { named, type Verbs } from '#agent/features/work/plans/verbs.ts';
 import { COMPARED_MIN } from '#agent/features/work/queries/compare.ts';
 import type { Question, Row } from '#agent/features/work/queries/declarations/question.ts';
+import { OUTDATED } from '#agent/features/work/queries/declarations/watch.ts';
 import { cell } from '#agent/features/work/queries/values.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/health/verdict.ts';
 import { counted, listOf } from '#agent/platform/answers.ts';
@@ -102,10 +103,11 @@ function unknownClauses(
     )
     .map((one) => one.conditions.map((condition) => predicateOf(condition, verbs, false)).join(' and '));
   const subject = `no ${(found ?? []).length > 0 ? 'other ' : ''}node${silent.length + failed.length > 0 ? ' that answered' : ''}`;
-  const groups = Map.groupBy(
-    nodes,
-    ({ missing }) => `${listOf(missing)} ${missing.length > 1 || missing[0]?.endsWith('s') === true ? 'are' : 'is'}`,
-  );
+  const updates = conditionsOf(stage).find(({ match }) => match?.['finding'] === OUTDATED);
+  const groups = Map.groupBy(nodes, ({ missing }) => {
+    const names = missing.map((question) => (question === updates?.question ? 'pending updates' : question));
+    return `${listOf(names)} ${names.length > 1 || names[0]?.endsWith('s') === true ? 'are' : 'is'}`;
+  });
   return [
     ...(ruledOut.length > 0 ? [`${subject} ${ruledOut.join(' or ')}`] : []),
     ...[...groups].map(([values, group]) => `${values} unknown for ${listOf(group.map(({ name }) => name))}`),

@@ -172,6 +172,17 @@ describe('robonet do', () => {
     expect((await said('which nodes are hot or low on disk?')).out.split('\n')[0]).toBe(answer);
   });
 
+  it('does not call a node without package lists up to date', async () => {
+    const saved = { ...values };
+    onTestFinished(() => void Object.assign(values, saved));
+    values['security'] = [
+      [{ finding: 'outdated packages', what: 'unknown without package lists', count: null }],
+      [],
+      [],
+    ];
+    expect((await said('is attic up to date?')).out).toBe('Pending updates are unknown for attic.\n');
+  });
+
   it('names problems from the checked status, without a total', async () => {
     onTestFinished(() => void (problems = []));
     problems = [

@@ -203,6 +203,15 @@ describe('installing updates', () => {
     expect(await act(actions, 'package-update', ['openssl'], true)).toMatch(/^2 packages updated/);
   });
 
+  it('counts no updates in advance without package lists', async () => {
+    const lookWith = (script) => withApt(script).look('update-packages', []);
+    expect(await lookWith('echo "0 upgraded"')).toEqual({ can: true, text: expect.stringContaining('unknown') });
+    expect(await lookWith('[ "$1" != indextargets ] || echo Packages')).toEqual({
+      can: true,
+      text: '0 updates available',
+    });
+  });
+
   it('fails when the package lists cannot be fetched, and names what is kept back', async () => {
     await expect(
       act(withApt('case "$*" in *Error-Mode=any) echo "E: Failed to fetch"; exit 100;; esac'), 'package-update', []),

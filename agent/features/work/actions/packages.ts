@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { withVariables } from '#agent/platform/sandbox/become.ts';
 import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
 import { Fault } from '#core/errors/fault.ts';
+import { hasPackageLists } from '#core/node/package-lists.ts';
 import { SECOND } from '#core/time/time.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
 import { lastLine, type Machine } from './machine.ts';
@@ -59,6 +60,8 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
       await pause(POLL_MS);
     }
   };
+  const aptGet = async (words: readonly string[]): Promise<string> =>
+    (await run(['apt-get', ...words], LIMITS.lookMsMax)).text;
   return {
     look: async (packages) => {
       const { code, text } = await run(
@@ -68,6 +71,8 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
       if (code === null) return { can: false, text: 'apt is not installed' };
       if (code !== 0) return { can: false, text: lastLine(text) };
       const count = text.split('\n').filter((line) => line.startsWith('Inst ')).length;
+      if (count === 0 && !(await hasPackageLists(aptGet)))
+        return { can: true, text: 'updates are unknown until the package lists are fetched' };
       return { can: true, text: `${String(count)} update${count === 1 ? '' : 's'} available` };
     },
     act: async (packages) => {

@@ -4,6 +4,7 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { FactsRoot } from '#agent/features/cluster/hardware/facts/facts-root.ts';
+import { hasPackageLists } from '#core/node/package-lists.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 import { QUESTION_LIMITS as LIMITS } from '../declarations/limits.ts';
 import type { Row } from '../declarations/question.ts';
@@ -17,15 +18,9 @@ const SEARCHED = ['/bin', '/sbin', '/usr', '/etc', '/opt', '/srv', '/var', '/hom
 const RANDOM_PORT_FIRST = 32_768;
 
 export const security: Answerer = async ({ facts, subject }) => {
-  if (subject === OUTDATED)
-    return (await outdatedPackages()) ?? [{ finding: OUTDATED, what: 'unknown without apt', count: null }];
+  if (subject === OUTDATED) return outdatedPackages();
   const searches = await Promise.all([riskyFiles(), outdatedPackages()]);
-  return [
-    ...openPorts(facts),
-    ...sshSettings(facts),
-    ...failedLogins(Date.now()),
-    ...searches.flatMap((rows) => rows ?? []),
-  ];
+  return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(Date.now()), ...searches.flat()];
 };
 
 /** Ports that may be reachable, named from `/etc/services`. This and the other checks are exported for tests. */
@@ -121,10 +116,15 @@ export async function riskyFiles(folders: readonly string[] = SEARCHED): Promise
   return [...named('s', 'setuid file'), ...named('w', 'file that all may change')];
 }
 
-/** Undefined without apt. */
-async function outdatedPackages(): Promise<readonly Row[] | undefined> {
-  const lines = (await outputOf('apt-get', ['-s', '-o', 'Debug::NoLocking=1', 'upgrade']))?.split('\n');
-  if (lines === undefined) return undefined;
-  const count = lines.filter((line) => line.startsWith('Inst ')).length;
-  return count === 0 ? [] : [{ finding: OUTDATED, what: 'all', count }];
+/** No row means that the node is up to date, and a row without a count that this is unknown. */
+export async function outdatedPackages(aptOptions: readonly string[] = []): Promise<readonly Row[]> {
+  const aptGet = (words: readonly string[]): Promise<string | null> => outputOf('apt-get', [...aptOptions, ...words]);
+  const unknown = (why: string): readonly Row[] => [{ finding: OUTDATED, what: `unknown ${why}`, count: null }];
+  const plan = await aptGet(['-s', '-o', 'Debug::NoLocking=1', 'upgrade']);
+  if (plan === null) return unknown('without apt');
+  const count = plan.split('\n').filter((line) => line.startsWith('Inst ')).length;
+  if (count > 0) return [{ finding: OUTDATED, what: 'all', count }];
+  const hasSummary = /^\d+ upgraded, /m.test(plan);
+  if (!hasSummary) return unknown('because apt failed');
+  return (await hasPackageLists(aptGet)) ? [] : unknown('without package lists; run `apt-get update`');
 }
