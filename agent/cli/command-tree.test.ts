@@ -42,6 +42,19 @@ test('every command is listed under exactly one topic, and under all', async () 
   expect(all).toMatch(/--socket[^]*130 {2}interrupted/);
 });
 
+test('every command shows its own help', async () => {
+  for (const { name } of commands)
+    for (const words of [
+      [name, '--help'],
+      [name, '-h'],
+      ['help', name],
+    ])
+      expect(await robonet(...words), words.join(' ')).toMatchObject({
+        code: 0,
+        out: expect.stringContaining(`Usage: robonet ${name}`),
+      });
+});
+
 test('no command hides a topic', () => {
   expect(
     commands

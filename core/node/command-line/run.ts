@@ -21,7 +21,9 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
   const chosen: Chosen[] = [];
   let help = '';
   try {
-    if (io.argv[0] === 'complete' || io.argv[0] === 'completion') {
+    // The help of `completion` comes from the table of verbs, like any other.
+    const wantsScript = io.argv[0] === 'completion' && !io.argv.some((word) => word === '--help' || word === '-h');
+    if (io.argv[0] === 'complete' || wantsScript) {
       const { runCompletion } = await import('#core/node/command-line/completion.ts');
       return await runCompletion(spec, io);
     }
