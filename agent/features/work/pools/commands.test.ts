@@ -293,3 +293,16 @@ test('a barrier passes all parties or fails all, and can be used again', async (
     ),
   ).toEqual([0, 0, 0, 0, 0, 0]);
 });
+
+test('a map with more output than the pools can keep leaves the results of a larger pool', async () => {
+  const pools = await attic.platform('pools').use('pools');
+  const worker = pools.work('unread', () => 'x'.repeat(36_000), { concurrency: 8 });
+  const jobs = Array.from({ length: 80 }, (_, index) => ({ id: String(index) }));
+  await Promise.all(jobs.map((job) => pools.run('unread', job)));
+  await worker.drain();
+  pipeIn('item\n'.repeat(100));
+  const { code, out } = await attic.robonet(['map', '--', 'printf', '%36000s\\n']);
+  expect([code, out.length]).toEqual([0, 100 * 36_001]);
+  const { pools: views } = await attic.client.call('pools.status', { pool: 'unread' });
+  expect(views[0].jobs.succeeded).toBe(80);
+}, 120_000);

@@ -171,7 +171,7 @@ export class Coordinator {
     const [pool, id] = splitKey(key);
     const job = this.#pools.get(pool)?.jobs.get(id);
     if (job === undefined) subscriber.send(key, { id, state: 'unknown' });
-    else if (job.isCommitted && job.ticket === undefined) subscriber.send(key, job.status);
+    else if (job.isCommitted && job.ticket === undefined) this.#deliver(subscriber, job, job.status);
     else subscriber.keys.add(key);
   }
 
@@ -256,9 +256,14 @@ export class Coordinator {
     for (const pool of this.#pools.values()) this.#dispatch(pool);
   }
 
-  #publish({ id, record }: Job, status: JobStatus): void {
-    const key = jobKey(record.pool, id);
-    for (const subscriber of this.subscribers) if (subscriber.keys.delete(key)) subscriber.send(key, status);
+  #publish(job: Job, status: JobStatus): void {
+    const key = jobKey(job.record.pool, job.id);
+    for (const subscriber of this.subscribers) if (subscriber.keys.delete(key)) this.#deliver(subscriber, job, status);
+  }
+
+  #deliver(subscriber: Subscriber, job: Job, status: JobStatus): void {
+    subscriber.send(jobKey(job.record.pool, job.id), status);
+    this.#retention.noteDelivery(job);
   }
 
   #dispatch(pool: Pool): void {
