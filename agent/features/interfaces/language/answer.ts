@@ -6,6 +6,7 @@ import { named, type Verbs } from '#agent/lib/plans/verbs.ts';
 import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
 import type { Question, Row } from '#agent/lib/queries/question.ts';
 import { cell } from '#agent/lib/queries/values.ts';
+import { OUTDATED } from '#agent/lib/queries/watch.ts';
 import type { ListedProblem } from '#agent/features/cluster/status/health/verdict.ts';
 import { counted, listOf } from '#agent/platform/answers.ts';
 import { describeNodes } from './describe.ts';
@@ -102,10 +103,11 @@ function unknownClauses(
     )
     .map((one) => one.conditions.map((condition) => predicateOf(condition, verbs, false)).join(' and '));
   const subject = `no ${(found ?? []).length > 0 ? 'other ' : ''}node${silent.length + failed.length > 0 ? ' that answered' : ''}`;
-  const groups = Map.groupBy(
-    nodes,
-    ({ missing }) => `${listOf(missing)} ${missing.length > 1 || missing[0]?.endsWith('s') === true ? 'are' : 'is'}`,
-  );
+  const updates = conditionsOf(stage).find(({ match }) => match?.['finding'] === OUTDATED);
+  const groups = Map.groupBy(nodes, ({ missing }) => {
+    const names = missing.map((question) => (question === updates?.question ? 'pending updates' : question));
+    return `${listOf(names)} ${names.length > 1 || names[0]?.endsWith('s') === true ? 'are' : 'is'}`;
+  });
   return [
     ...(ruledOut.length > 0 ? [`${subject} ${ruledOut.join(' or ')}`] : []),
     ...[...groups].map(([values, group]) => `${values} unknown for ${listOf(group.map(({ name }) => name))}`),
