@@ -1,0 +1,111 @@
+import { expect, test, vi } from 'vitest';
+import { Standby } from './standby.ts';
+
+/** The standby `b` of the holder `a` in epoch 2. */
+function standbyOf(changes = {}, { members = ['a', 'b', 'c'], snapshots = ['2-1-10'], freeBytes = 1_000 } = {}) {
+  const record = {
+    epoch: 2,
+    holder: 'a',
+    standbys: ['b', 'c'],
+    base: null,
+    waitMs: 0,
+    isPinned: false,
+    isPaused: false,
+    isDegraded: false,
+    loss: null,
+    ...changes,
+  };
+  const entry = { value: record, revision: 7 };
+  const swap = vi.fn();
+  const receive = async (snapshot, stream, confirm) => {
+    await Array.fromAsync(stream);
+    confirm();
+    snapshots.push(snapshot);
+  };
+  const standby = new Standby({
+    service: 'db',
+    self: 'b',
+    damage: [],
+    record,
+    entry,
+    read: async () => entry,
+    swap,
+    recheckDamage: vi.fn(),
+    parts: {
+      platform: {
+        members: { list: () => members.map((aid) => ({ aid, name: aid })) },
+        clock: { now: () => ({ wall: 60_000 }) },
+        node: { record: vi.fn(), credentials: { findRemoved: () => undefined } },
+      },
+      pool: { measure: async () => ({ freeBytes, reserveBytes: 100 }) },
+    },
+    lease: { beforeTakeover: () => 0 },
+    copy: { snapshots, load: vi.fn(), receive },
+    disk: { run: (work) => work() },
+  });
+  return { standby, record, snapshots, swap };
+}
+
+async function* upload(whileSending = () => undefined) {
+  yield Buffer.from('changes');
+  whileSending();
+}
+
+const next = { epoch: 2, snapshot: '2-2-20', ageMs: 0 };
+
+test("a standby stores the holder's snapshot", async () => {
+  const { standby, snapshots } = standbyOf();
+  await standby.receive('a', next, upload());
+  expect(snapshots).toEqual(['2-1-10', '2-2-20']);
+});
+
+test.each([
+  ['from another standby', 'c', next, {}],
+  ['that the holder sent in an earlier epoch', 'a', { ...next, epoch: 1 }, {}],
+  ['that the holder sent in an epoch that is not in the record', 'a', { ...next, epoch: 3 }, {}],
+  ['that was taken in another epoch', 'a', { ...next, snapshot: '1-9-20' }, {}],
+  ['of unreplicated changes', 'a', { ...next, snapshot: '2-2-20-unreplicated' }, {}],
+  ['once it is no standby', 'a', next, { standbys: ['c'] }],
+])('a node refuses a snapshot %s', async (_, from, request, changes) => {
+  const { standby, snapshots } = standbyOf(changes);
+  await expect(standby.receive(from, request, upload())).rejects.toThrow(`b takes no snapshots of db from ${from}`);
+  expect(snapshots).toEqual(['2-1-10']);
+});
+
+test('a standby drops a snapshot whose sender is replaced during the transfer', async () => {
+  const { standby, record, snapshots } = standbyOf();
+  const replaced = upload(() => Object.assign(record, { holder: 'c', epoch: 3 }));
+  await expect(standby.receive('a', next, replaced)).rejects.toThrow('takes no snapshots');
+  expect(snapshots).toEqual(['2-1-10']);
+});
+
+test("a refused sender does not interrupt the holder's transfer", async () => {
+  const { standby, snapshots } = standbyOf();
+  const transfer = standby.receive('a', next, upload());
+  await expect(standby.receive('c', next, upload())).rejects.toThrow('takes no snapshots');
+  await transfer;
+  expect(snapshots).toEqual(['2-1-10', '2-2-20']);
+});
+
+test('a standby keeps the reserve of its disk free', async () => {
+  const { standby, snapshots } = standbyOf({}, { freeBytes: 99 });
+  await expect(standby.receive('a', next, upload())).rejects.toThrow(/b has only .* free/);
+  expect(snapshots).toEqual(['2-1-10']);
+});
+
+test.each([
+  ['a pinned volume', { isPinned: true }, {}, 'db is pinned to a'],
+  ['a volume that has just moved', { holder: 'c', epoch: 3 }, {}, 'have just moved to c'],
+  ['without a snapshot', {}, { snapshots: [] }, 'b has no copy'],
+  ['once it is no standby', { standbys: ['c'] }, {}, 'b has no copy'],
+])('a node does not take over %s', async (_, changes, options, message) => {
+  const { standby, swap } = standbyOf(changes, options);
+  await expect(standby.takeOver(2)).rejects.toThrow(message);
+  expect(swap).not.toHaveBeenCalled();
+});
+
+test('a standby takes over a pinned volume once its holder is no member', async () => {
+  const { standby, swap } = standbyOf({ isPinned: true }, { members: ['b', 'c'] });
+  await standby.takeOver(2);
+  expect(swap.mock.calls).toMatchObject([[7, { holder: 'b', epoch: 3, base: '2-1-10', isPinned: false }]]);
+});
