@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import { takenOver, withLoss } from './lease.ts';
+import { swapFor } from './record-writes.ts';
+
+const record = {
+  id: '0123456789ab',
+  epoch: 1,
+  holder: 'a',
+  base: null,
+  standbys: ['b'],
+  waitMs: 0,
+  isPinned: false,
+  isPaused: false,
+  isDegraded: false,
+  volumes: { data: 'replicated' },
+  loss: null,
+};
+
+/** The leader's answer to a node that asks to take over from `a`: the new revision. */
+function requestTakeover({
+  from = 'b',
+  isPinned = false,
+  members = ['a', 'b', 'c'],
+  isHolderOnline = false,
+  mayHost = true,
+  isAllowed = true,
+}) {
+  const before = { ...record, isPinned };
+  const nodes = members.map((aid) => ({ aid, name: aid, access: { rights: { host: mayHost } } }));
+  const parts = {
+    platform: {
+      members: { list: () => nodes, online: () => nodes.filter(({ aid }) => aid !== 'a' || isHolderOnline) },
+      rpc: { call: async () => ({ failure: null }) },
+    },
+    sets: {
+      get: async () => ({ value: before, revision: 7 }),
+      transact: async () => ({ succeeded: true, revision: 8 }),
+    },
+    demandOf: () => ({ allows: () => isAllowed }),
+  };
+  const value = withLoss(takenOver(before, from, '1-1-0'), { node: 'a', since: 0, maxMs: 1 });
+  return swapFor(parts, from, 'db', { revision: 7, value });
+}
+
+test('the leader writes a takeover from an offline holder, and of a pinned volume once its holder is no member', async () => {
+  expect(await requestTakeover({})).toBe(8);
+  expect(await requestTakeover({ isPinned: true, members: ['b', 'c'] })).toBe(8);
+});
+
+test.each([
+  ['from a holder that works', { isHolderOnline: true }, 'a still holds them'],
+  ['of a pinned volume whose holder is offline', { isPinned: true }, 'a still holds them'],
+  ['by a node that is no standby', { from: 'c' }, 'c may not make this change'],
+  ['by a node that may host no work', { mayHost: false }, 'b may not make this change'],
+  ['by a node that the service excludes', { isAllowed: false }, 'b may not make this change'],
+])('the leader refuses a takeover %s', async (_, situation, message) => {
+  await expect(requestTakeover(situation)).rejects.toThrow(message);
+});
