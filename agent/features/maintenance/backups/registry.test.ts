@@ -2,6 +2,9 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { DAY } from '#core/time/time.ts';
 import { eventually, startAgents } from '#test/kit/agents.ts';
 
+const place = { computer: 'laptop', path: '/mnt/backup' };
+const good = { mountPoint: '/mnt', generation: 1, objects: 1, bytes: 1 };
+
 test("a run is dated by the majority's clock if its node's clock is wrong", async () => {
   const mesh = await startAgents(['a', 'b', 'c']);
   onTestFinished(() => mesh.stop());
@@ -12,8 +15,28 @@ test("a run is dated by the majority's clock if its node's clock is wrong", asyn
   const status = await a.platform('backups').use('status');
   await eventually(async () => expect(clock.now().wall - (await status.agreedWall())).toBeGreaterThan(29 * DAY));
 
-  const good = { mountPoint: '/mnt', generation: 1, objects: 1, bytes: 1 };
-  await a.client.call('backups.record', { computer: 'laptop', path: '/mnt/backup', outcome: { good } });
+  await a.client.call('backups.record', { ...place, outcome: { good } });
   const [{ lastGood }] = await a.client.call('backups.list', {});
   expect(Math.round((clock.now().wall - lastGood.at) / DAY)).toBe(30);
+});
+
+test("a backup is not scheduled on a node that does not get the store's key", async () => {
+  const mesh = await startAgents(['a', 'b'], { join: 'token' });
+  onTestFinished(() => mesh.stop());
+  const [a] = mesh.agents;
+  const settings = { path: place.path, everyMs: DAY, keep: 3, systemDisk: true, dryRun: true };
+  expect(await a.client.call('backups.schedule', { ...settings, node: 'a' })).toEqual({ request: null });
+  await expect(a.client.call('backups.schedule', { ...settings, node: 'b' })).rejects.toThrow(
+    "b does not get the store's key",
+  );
+});
+
+test('a failed run keeps the record of the last good one', async () => {
+  const mesh = await startAgents(['a']);
+  onTestFinished(() => mesh.stop());
+  const [a] = mesh.agents;
+  const failure = { cause: 'the disk is full', next: 'Free some space.' };
+  await a.client.call('backups.record', { ...place, outcome: { good } });
+  await a.client.call('backups.record', { ...place, outcome: { failure } });
+  expect(await a.client.call('backups.list', {})).toMatchObject([{ lastGood: good, lastFailure: failure }]);
 });
