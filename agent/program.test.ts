@@ -431,8 +431,16 @@ async function robonet(...argv: readonly string[]): Promise<{ code: number; out:
   const code = await runProgram(robonetProgram, {
     argv: ['--socket', join(folder, 'agent.sock'), ...argv],
     env: { ROBONET_OPERATOR_KEY: process.env['ROBONET_OPERATOR_KEY'] },
-    stdout: { write: (text) => (out += String(text)) },
-    stderr: { write: (text) => (err += String(text)) },
+    stdout: {
+      write: (text) => {
+        out += String(text);
+      },
+    },
+    stderr: {
+      write: (text) => {
+        err += String(text);
+      },
+    },
     signal: new AbortController().signal,
   });
   if (argv.includes('--json'))

@@ -11,7 +11,9 @@ import { addOperator } from '#test/kit/operators.ts';
 import { startWebhook } from '#test/kit/webhook.ts';
 
 let mesh: TestAgents;
-beforeAll(async () => void (mesh = await startAgents(['attic', 'shed'])), 120_000);
+beforeAll(async () => {
+  mesh = await startAgents(['attic', 'shed']);
+}, 120_000);
 afterAll(() => mesh.stop());
 
 const attic = (feature = 'workflows') => mesh.agents[0].platform(feature);

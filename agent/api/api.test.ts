@@ -214,7 +214,9 @@ function post(path: string, url: string, body: string | Buffer): Promise<{ statu
   return new Promise((resolve, reject) => {
     const sent = request({ socketPath: path, path: url, method: 'POST', agent: false }, (response) => {
       let text = '';
-      response.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
+      response.setEncoding('utf8').on('data', (chunk: string) => {
+        text += chunk;
+      });
       response.on('end', () => {
         resolve({ status: response.statusCode, text });
       });

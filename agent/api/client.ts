@@ -68,13 +68,18 @@ export function createClient(
   sessions?: SessionSource,
 ): AgentClient {
   let endpoint: Promise<Endpoint | undefined> | undefined;
-  const remote = async (): Promise<Endpoint | undefined> => (endpoint ??= connect?.());
+  const remote = async (): Promise<Endpoint | undefined> => {
+    endpoint ??= connect?.();
+    return endpoint;
+  };
   const nodeOf = async (): Promise<string> =>
     String(await only(exchange({ path, remote }, '/v1/node', undefined, { timeoutMs: NODE_MS_MAX })));
   const target = { path, remote, session: async () => sessions?.(nodeOf) };
   const origins = new Map<string, SentCall>();
   let hasChanged = false;
-  const noteChange = (): void => void (hasChanged = true);
+  const noteChange = (): void => {
+    hasChanged = true;
+  };
   const call = async (method: string, input: unknown, options: ClientOptions = {}): Promise<unknown> => {
     let isWrite = false;
     const timeoutMs = options.body === undefined ? ANSWER_MS_MAX : 0;
@@ -95,7 +100,9 @@ export function createClient(
     return result;
   };
   const stream = (method: string, input: unknown, options: ClientOptions = {}): AsyncIterable<unknown> =>
-    exchange(target, `/v1/${method}`, input, options, (headers) => (hasChanged ||= WRITE_HEADER in headers));
+    exchange(target, `/v1/${method}`, input, options, (headers) => {
+      hasChanged ||= WRITE_HEADER in headers;
+    });
   return {
     // The agent's contracts give these results their types.
     ...({ call, stream } as ApiCaller<ClientOptions>),
@@ -185,7 +192,8 @@ async function* exchange(
 
 /** Node's own reads are at most 64 kB; larger ones save CPU time in a download. */
 function connectLocal(path: string): Socket {
-  const buffer = (readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES));
+  readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES);
+  const buffer = readBuffer;
   const callback = (length: number): boolean => socket.push(Buffer.from(buffer.subarray(0, length)));
   const socket: Socket = connect({ path, onread: { buffer, callback } });
   return socket;
@@ -197,7 +205,10 @@ async function upload(body: AsyncIterable<Uint8Array>, sent: ClientRequest): Pro
   sent.flushHeaders();
   for await (const chunk of body) {
     if (sent.destroyed) return;
-    if (!sent.write(chunk)) await new Promise<void>((resolve) => (resume = resolve));
+    if (!sent.write(chunk))
+      await new Promise<void>((resolve) => {
+        resume = resolve;
+      });
   }
   sent.end();
 }

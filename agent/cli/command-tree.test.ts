@@ -10,7 +10,11 @@ const commands = robonetProgram.verbs.filter(({ hidden }) => hidden !== true);
 
 async function robonet(...argv) {
   const printed = { out: '', err: '' };
-  const sink = (name) => ({ write: (text) => (printed[name] += text) });
+  const sink = (name) => ({
+    write: (text) => {
+      printed[name] += text;
+    },
+  });
   const code = await runProgram(robonetProgram, { argv, env: {}, stdout: sink('out'), stderr: sink('err'), signal });
   return { code, ...printed };
 }

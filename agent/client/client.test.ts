@@ -16,7 +16,9 @@ const NEWER_THAN_NODE_20 =
   /\b(?:Map|Object)\.groupBy|Promise\.(?:withResolvers|try)|Array\.fromAsync|Iterator\.from|\.(?:keys|values|entries)\(\)\.\w+(?<!next)\(/g;
 let agent;
 
-beforeAll(async () => void (agent = await startOperatedAgent()));
+beforeAll(async () => {
+  agent = await startOperatedAgent();
+});
 afterAll(() => agent.remove());
 
 // test/bin/npm-install.long.test.ts does the same with the package that npm builds and installs.

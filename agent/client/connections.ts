@@ -40,7 +40,8 @@ export class Connections {
   }
 
   acquire(): Lease {
-    const connection = (this.#current ??= this.#open());
+    this.#current ??= this.#open();
+    const connection = this.#current;
     clearTimeout(connection.idle);
     connection.leases += 1;
     return {
@@ -59,7 +60,8 @@ export class Connections {
   #open(): Connection {
     const reach = async (): Promise<Endpoint | undefined> => {
       try {
-        return (connection.endpoint = await this.#reach());
+        connection.endpoint = await this.#reach();
+        return connection.endpoint;
       } catch (error) {
         this.#retire(connection);
         throw error;

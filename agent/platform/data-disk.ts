@@ -87,7 +87,8 @@ export class DataDisk {
     if (this.#choice !== undefined) return this.#choice;
     const { condition, value } = this.#file.readJson(parseChoice);
     if (value !== undefined) this.#file.recovered();
-    return (this.#choice = condition === 'new' ? null : value);
+    this.#choice = condition === 'new' ? null : value;
+    return this.#choice;
   }
 }
 

@@ -28,7 +28,9 @@ export class Members {
 
   constructor(node: Source) {
     this.#node = node;
-    this.onChange(() => (this.#snapshot = null));
+    this.onChange(() => {
+      this.#snapshot = null;
+    });
   }
 
   self(): NodeView {

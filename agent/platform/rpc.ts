@@ -71,11 +71,13 @@ class ServedCall implements RpcContext {
   }
 
   get signal(): AbortSignal {
-    return (this.#controller ??= new AbortController()).signal;
+    this.#controller ??= new AbortController();
+    return this.#controller.signal;
   }
 
   abort(): void {
-    (this.#controller ??= new AbortController()).abort();
+    this.#controller ??= new AbortController();
+    this.#controller.abort();
   }
 }
 

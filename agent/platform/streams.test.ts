@@ -54,7 +54,9 @@ const demo = {
 let mesh;
 const platform = (index = 0) => mesh.agents[index].platform('demo');
 const all = (...args) => Array.fromAsync(platform().streams.open(...args));
-beforeAll(async () => void (mesh = await startAgents(['attic', 'shed'], { features: [...features, demo] })), 120_000);
+beforeAll(async () => {
+  mesh = await startAgents(['attic', 'shed'], { features: [...features, demo] });
+}, 120_000);
 afterAll(() => mesh.stop());
 
 describe.each(['shed', 'attic'])('a stream from attic to %s', (node) => {

@@ -24,18 +24,26 @@ export function validate<Schema extends z.ZodType>(schema: Schema, value: unknow
 /** The fastest codec for values of this schema. */
 export function codecOf(schema: z.ZodType): Codec {
   const entry = use(schema);
-  return entry.uses < COMPILED_AFTER_USES ? ANY_VALUE : (entry.codec ??= compileCodec(schema));
+  if (entry.uses < COMPILED_AFTER_USES) return ANY_VALUE;
+  entry.codec ??= compileCodec(schema);
+  return entry.codec;
 }
 
 function fastest<Schema extends z.ZodType>(schema: Schema): Schema {
   const entry = use(schema);
-  if (entry.uses >= COMPILED_AFTER_USES) return (entry.compiled ??= z.compile(schema)) as Schema;
+  if (entry.uses >= COMPILED_AFTER_USES) {
+    entry.compiled ??= z.compile(schema);
+    return entry.compiled as Schema;
+  }
   return schema;
 }
 
 function use(schema: z.ZodType): Usage {
   let entry = usage.get(schema);
-  if (entry === undefined) usage.set(schema, (entry = { uses: 0, compiled: undefined, codec: undefined }));
+  if (entry === undefined) {
+    entry = { uses: 0, compiled: undefined, codec: undefined };
+    usage.set(schema, entry);
+  }
   if (entry.uses < COMPILED_AFTER_USES) entry.uses += 1;
   return entry;
 }

@@ -58,7 +58,9 @@ export class FeatureHost {
   constructor(environment: AgentEnvironment) {
     const { node, features, liveSettings } = environment;
     this.#environment = environment;
-    this.#nodeStarted = new Promise((resolve) => (this.#onNodeStarted = resolve));
+    this.#nodeStarted = new Promise((resolve) => {
+      this.#onNodeStarted = resolve;
+    });
     this.#members = new Members(node);
     this.#quotas = new StoreQuotas(node.store, environment.healthRegistry.for('store'));
     this.#dataDisk = new DataDisk(

@@ -71,6 +71,11 @@ export class StartFailures {
 /** Waits for `work`, but no longer than a start may take. */
 export async function withinStartLimit(work: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  await Promise.race([work, new Promise((resolve) => (timer = setTimeout(resolve, START_SLOW_MS)))]);
+  await Promise.race([
+    work,
+    new Promise((resolve) => {
+      timer = setTimeout(resolve, START_SLOW_MS);
+    }),
+  ]);
   clearTimeout(timer);
 }

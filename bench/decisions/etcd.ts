@@ -152,8 +152,12 @@ async function call(client: ClientHttp2Session, path: string, message: Buffer): 
     });
     const parts: Buffer[] = [];
     let status: unknown;
-    stream.on('response', (headers) => (status = headers['grpc-status'] ?? status));
-    stream.on('trailers', (headers: IncomingHttpHeaders) => (status = headers['grpc-status'] ?? status));
+    stream.on('response', (headers) => {
+      status = headers['grpc-status'] ?? status;
+    });
+    stream.on('trailers', (headers: IncomingHttpHeaders) => {
+      status = headers['grpc-status'] ?? status;
+    });
     stream.on('data', (part: Buffer) => parts.push(part));
     stream.on('error', reject);
     stream.on('close', () => {

@@ -68,7 +68,8 @@ async function runFaults({ lab, nodes, settled }: IngressLan): Promise<Omit<Fenc
   try {
     await settled();
     while (started < count) {
-      const round = (started += 1);
+      started += 1;
+      const round = started;
       const [kind, cause] = kinds[round % kinds.length] ?? [];
       if (kind === undefined || cause === undefined) throw new Error('there is no kind of fault');
       const victim = await holderBesides();

@@ -58,7 +58,9 @@ export async function send(
   return new Promise((resolve, reject) => {
     let length = 0;
     response
-      .on('data', (piece: Buffer) => (length += piece.length))
+      .on('data', (piece: Buffer) => {
+        length += piece.length;
+      })
       .on('end', () => resolve(length))
       .on('error', reject);
   });

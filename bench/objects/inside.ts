@@ -36,7 +36,9 @@ async function throughput(): Promise<unknown> {
   const seconds: Record<string, number[]> = {};
   const measure = async (name: string, work: (cluster: Cluster) => Promise<void>): Promise<void> => {
     for (const [system, cluster] of Object.entries({ robonet, garage })) {
-      (seconds[`${name} ${system}`] ??= []).push((await timed(() => work(cluster))) / 1_000);
+      const key = `${name} ${system}`;
+      seconds[key] ??= [];
+      seconds[key].push((await timed(() => work(cluster))) / 1_000);
       // Garage acknowledges two copies and writes the third afterwards.
       await sleep(1_000);
     }
@@ -48,10 +50,9 @@ async function throughput(): Promise<unknown> {
   await send(robonet, 'PUT', 'first', randomBytes(10));
   const idle = resident();
   let extraMb = 0;
-  const sampling = setInterval(
-    () => (extraMb = Math.max(extraMb, ...resident().map((mb, node) => mb - (idle[node] ?? 0)))),
-    50,
-  );
+  const sampling = setInterval(() => {
+    extraMb = Math.max(extraMb, ...resident().map((mb, node) => mb - (idle[node] ?? 0)));
+  }, 50);
   for (let round = 0; sizes.includes('large') && round < Number(rounds); round += 1) {
     await measure(
       'large put',

@@ -36,7 +36,9 @@ export function runStorage(options: {
         freshFolder(parent, `with-${peers}-${voters}`),
         { peers, voters },
         HOUR,
-        () => (before = deviceBytes()),
+        () => {
+          before = deviceBytes();
+        },
       );
       return {
         peers,

@@ -31,8 +31,10 @@ async function kill(program: string): Promise<Kill> {
   database.exec('pragma journal_mode=wal; pragma synchronous=full; create table commits (at real)');
   const child = spawn(program, ['replicate', file, replica], { stdio: 'ignore' });
   let last = 0;
-  for (const end = performance.now() + 6_000 + 1_000 * Math.random(); performance.now() < end; await sleep(100))
-    database.exec(`insert into commits values (${(last = performance.now())})`);
+  for (const end = performance.now() + 6_000 + 1_000 * Math.random(); performance.now() < end; await sleep(100)) {
+    last = performance.now();
+    database.exec(`insert into commits values (${last})`);
+  }
   const memoryBytes = residentBytes(child.pid);
   child.kill('SIGKILL');
   await once(child, 'exit');

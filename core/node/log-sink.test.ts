@@ -3,7 +3,15 @@ import { createLog } from '#core/node/log-sink.ts';
 
 function lines(env: Record<string, string>, isTerminal: boolean): string {
   let out = '';
-  const log = createLog({ threshold: 'notice', env, isTerminal, now: () => 0, write: (line) => (out += line) });
+  const log = createLog({
+    threshold: 'notice',
+    env,
+    isTerminal,
+    now: () => 0,
+    write: (line) => {
+      out += line;
+    },
+  });
   log('warning', 'the card is worn', { lifeUsedPercent: 90 });
   log('debug', 'not wanted');
   return out;
@@ -20,10 +28,15 @@ describe('a log', () => {
   });
   it('keeps a peer’s control characters from the terminal', () => {
     let out = '';
-    createLog({ threshold: 'notice', env: {}, isTerminal: true, now: () => 0, write: (line) => (out += line) })(
-      'warning',
-      'a\u001b[2Jb\nc',
-    );
+    createLog({
+      threshold: 'notice',
+      env: {},
+      isTerminal: true,
+      now: () => 0,
+      write: (line) => {
+        out += line;
+      },
+    })('warning', 'a\u001b[2Jb\nc');
     expect(out).toBe('00:00:00.000 warning a\ufffd[2Jb\ufffdc\n');
   });
   it('gives a file plain JSON lines', () => {

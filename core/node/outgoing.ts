@@ -149,7 +149,8 @@ let trust: SecureContext | undefined;
 /** Node's own certificate authorities, and those that the owner has installed on the machine. Read once. */
 export async function systemTrust(): Promise<SecureContext> {
   const { createSecureContext, getCACertificates } = await import('node:tls');
-  return (trust ??= createSecureContext({
+  trust ??= createSecureContext({
     ca: [...new Set([...getCACertificates('default'), ...getCACertificates('system')])],
-  }));
+  });
+  return trust;
 }

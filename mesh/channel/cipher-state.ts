@@ -55,7 +55,8 @@ export class CipherState {
   seal(aad: Uint8Array, plaintext: Uint8Array, headroom = 0): Uint8Array {
     assert(!this.isExhausted, 'a session ends before 2^32 records');
     const sealer = this.#sealer;
-    this.#sealer = this.#opener = undefined;
+    this.#opener = undefined;
+    this.#sealer = undefined;
     const sealed =
       sealer === undefined
         ? this.#crypto.seal(this.#key, this.#nextNonce(), aad, plaintext, headroom)
@@ -68,7 +69,8 @@ export class CipherState {
   open(aad: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     if (this.isExhausted) return undefined;
     const opener = this.#opener;
-    this.#sealer = this.#opener = undefined;
+    this.#opener = undefined;
+    this.#sealer = undefined;
     const plaintext =
       opener === undefined ? this.#crypto.open(this.#key, this.#nextNonce(), aad, sealed) : opener(aad, sealed);
     if (plaintext !== undefined) this.#records += 1;
@@ -77,7 +79,8 @@ export class CipherState {
 
   /** REKEY (Noise specification §4.2, §11.3): derives a new key from which the old one cannot be recovered. The counter continues. */
   rekey(): void {
-    this.#sealer = this.#opener = undefined;
+    this.#opener = undefined;
+    this.#sealer = undefined;
     const sealed = this.#crypto.seal(this.#key, REKEY_NONCE, EMPTY, ZEROS);
     this.#key = this.#crypto.aeadKey(sealed.subarray(0, KEY_BYTES));
   }

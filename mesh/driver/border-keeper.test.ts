@@ -48,13 +48,19 @@ test('a machine that leads strangers to the gateway counts them from their first
   let dialled = 0;
   let turnedAway = 0;
   const knock: (() => void)[] = [];
-  const guest = { destroy: () => (turnedAway += 1) } as unknown as Connection;
+  const guest = {
+    destroy: () => {
+      turnedAway += 1;
+    },
+  } as unknown as Connection;
   const transport = {
     listen: (_address: unknown, accept: (connection: Connection) => void) => {
       knock.push(() => accept(guest));
       return Promise.resolve({ address: { host: '', port: 1 }, close: () => Promise.resolve() });
     },
-    dial: () => void (dialled += 1), // it takes a moment
+    dial: () => {
+      dialled += 1;
+    }, // it takes a moment
   } as unknown as Transport;
   const keeper = new BorderKeeper(portWith({ transport, leads: () => false, sites: () => ({ ...NO_SITES, seats }) }));
   keeper.look();
@@ -112,7 +118,13 @@ test('a member that asks for more than a mesh takes is refused before that stand
     return { ...add, known: new Map([[entry.text, { ...entry, waiting: new Array<Uint8Array>(waiting).fill(far) }]]) };
   };
   const ask = async (waiting: number): Promise<Uint8Array> => {
-    const port = portWith({ sites: () => known(waiting), enter: () => Promise.resolve(void (entered += 1)) });
+    const port = portWith({
+      sites: () => known(waiting),
+      enter: () => {
+        entered += 1;
+        return Promise.resolve();
+      },
+    });
     const keeper = { border: { wayTo: (to: Aid) => [site, to] } } as unknown as BorderKeeper;
     return new FederationService(port, keeper, () => Promise.reject(new Error('nothing is ordered here'))).onAsk(
       encodeFields({ t: far, j: 'drill', b: new Uint8Array(1) }),

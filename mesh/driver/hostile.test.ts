@@ -72,9 +72,15 @@ function call(port: number, host = '127.0.0.1'): Promise<Line> {
     sockets.push(socket);
     let text = '';
     let over = false;
-    socket.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')));
-    socket.on('end', () => (over = true));
-    socket.on('close', () => (over = true));
+    socket.on('data', (chunk: Buffer) => {
+      text += chunk.toString('latin1');
+    });
+    socket.on('end', () => {
+      over = true;
+    });
+    socket.on('close', () => {
+      over = true;
+    });
     socket.on('error', () => {
       over = true;
       reject(new Error('refused'));

@@ -232,8 +232,10 @@ export class StoreState {
     for (const [key, entry] of draft) {
       const bytes = chargeOf(entry) - chargeOf(this.#entries.get(key));
       if (bytes !== 0)
-        for (const prefix of quotaPrefixes(this.#rules, key))
-          addTo((growth ??= new Map<string, number>()), prefix, bytes);
+        for (const prefix of quotaPrefixes(this.#rules, key)) {
+          growth ??= new Map<string, number>();
+          addTo(growth, prefix, bytes);
+        }
     }
     if (growth === undefined) return undefined;
     for (const [prefix, bytes] of growth) {

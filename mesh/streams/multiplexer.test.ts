@@ -21,7 +21,9 @@ function flood(world, count, reads = () => true) {
     if (side === 'client') while (!stream.outgoing.isFull) client.write(stream, CHUNK);
     else {
       served.add(stream);
-      if (reads(stream)) for (let message; (message = server.read(stream));) bytes[stream.id - 1] += message.length;
+      if (reads(stream))
+        for (let message = server.read(stream); message; message = server.read(stream))
+          bytes[stream.id - 1] += message.length;
     }
   };
   const streams = bytes.map(() => client.open('server', 'flood', 0));
@@ -32,7 +34,9 @@ function flood(world, count, reads = () => true) {
 function idle(world) {
   const ends = { client: world.nodes.client.open('server', 'idle', 0) };
   world.nodes.client.write(ends.client, Uint8Array.of(1));
-  world.onChanged = (side, stream) => (ends[side] = stream);
+  world.onChanged = (side, stream) => {
+    ends[side] = stream;
+  };
   world.run(100);
   return ends;
 }
@@ -58,10 +62,12 @@ describe('streams in the simulator', () => {
       world.onChanged = (side, stream) =>
         world.after(below(30), () => {
           if (side === 'client')
-            for (let message; (message = client.read(stream));) runs[stream.id - 1].got.push(message);
+            for (let message = client.read(stream); message; message = client.read(stream))
+              runs[stream.id - 1].got.push(message);
           else {
             served.add(stream);
-            for (let message; (message = server.read(stream));) server.write(stream, message);
+            for (let message = server.read(stream); message; message = server.read(stream))
+              server.write(stream, message);
             if (stream.incoming.trailer !== undefined) server.end(stream);
           }
         });

@@ -13,7 +13,9 @@ it('a connection whose bytes are slow to process yields to the event loop, and l
         received += chunk.length;
         chunksThisTurn += 1;
         chunksPerTurnMax = Math.max(chunksPerTurnMax, chunksThisTurn);
-        setImmediate(() => (chunksThisTurn = 0));
+        setImmediate(() => {
+          chunksThisTurn = 0;
+        });
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
       },
       drained: () => undefined,

@@ -43,7 +43,10 @@ export async function personaliseFolder(
   const sessions: Session[] = [];
   try {
     let found: Promise<Sponsor> | undefined;
-    const sponsor = (): Promise<Sponsor> => (found ??= findSponsor(invocation, context, tools, sessions));
+    const sponsor = (): Promise<Sponsor> => {
+      found ??= findSponsor(invocation, context, tools, sessions);
+      return found;
+    };
     const admission = await withInvitation(plan, { invocation, context, sponsor }, async (invited) => {
       output.note(`writing ${changedFiles(plan).join(', ')}`);
       await personalise(partition, invited, () => packedAgent(invocation));

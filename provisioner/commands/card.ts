@@ -95,7 +95,10 @@ export async function makeCards(invocation: Invocation, context: VerbContext): P
     context,
     work,
     master,
-    sponsor: () => (sponsor ??= findSponsor(invocation, context, tools, kept)),
+    sponsor: () => {
+      sponsor ??= findSponsor(invocation, context, tools, kept);
+      return sponsor;
+    },
   };
   const cards: object[] = [];
   try {

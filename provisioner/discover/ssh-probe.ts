@@ -19,7 +19,9 @@ export function probeSsh(address: string, port: number, timeoutMs: number = prob
       resolve(sighting);
     };
     const timer = setTimeout(() => end({ kind: 'no-ssh', address, why: connected ? 'not-ssh' : 'silent' }), timeoutMs);
-    socket.on('connect', () => (connected = true));
+    socket.on('connect', () => {
+      connected = true;
+    });
     socket.on('data', (chunk: Buffer) => {
       text += chunk.toString('latin1');
       const banner = bannerIn(text);

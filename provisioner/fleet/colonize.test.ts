@@ -77,7 +77,11 @@ async function invoke(argv: readonly string[], onTalk?: (text: string) => void):
   const code = await runProgram(program, {
     argv,
     env: environment(),
-    stdout: { write: (text: string) => (stdout += text) },
+    stdout: {
+      write: (text: string) => {
+        stdout += text;
+      },
+    },
     stderr: {
       write: (text: string) => {
         stderr += text;

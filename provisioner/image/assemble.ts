@@ -112,7 +112,8 @@ async function putIntoRoot(
       orders.push(`rm ${path}`, `symlink ${path} ${file.link}`);
       continue;
     }
-    const source = join(work, String((count += 1)));
+    count += 1;
+    const source = join(work, String(count));
     await writeFile(source, file.text);
     put(path, source, file.executable);
   }

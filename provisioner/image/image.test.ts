@@ -38,8 +38,9 @@ async function smallDisk(name: string, fat: Readonly<Record<string, string>>): P
   for (const path of [join(root, 'etc/systemd/system'), join(root, 'boot/firmware'), boot])
     mkdirSync(path, { recursive: true });
   writeFileSync(join(root, 'etc/os-release'), 'ID=debian\n');
+  readAt += 60;
   // As files of packages are: older than the image, and read at another time in each build.
-  utimesSync(join(root, 'etc/os-release'), (readAt += 60), 1_700_000_000);
+  utimesSync(join(root, 'etc/os-release'), readAt, 1_700_000_000);
   for (const [file, text] of Object.entries(fat)) writeFileSync(join(boot, file), text);
   await layOutDisk({ disk: at(`${name}.img`), root, fat: boot, date: pi.date, fatMebibytes: 36, roomMebibytes: 8 });
   return at(`${name}.img`);

@@ -6,7 +6,13 @@ const escape = '\u001b';
 
 function terminal(columns: number, rows: number) {
   let written = '';
-  const sink = { write: (text: string) => (written += text), columns, rows };
+  const sink = {
+    write: (text: string) => {
+      written += text;
+    },
+    columns,
+    rows,
+  };
   const take = (): string => {
     const text = written;
     written = '';

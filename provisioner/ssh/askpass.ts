@@ -69,7 +69,9 @@ export function runAsAskpass(): boolean {
   if (path === undefined) return false;
   // A notice, such as "touch your security key", takes no answer.
   if (process.env['SSH_ASKPASS_PROMPT'] === 'none') return true;
-  const socket = connect(path).on('error', () => (process.exitCode = 1));
+  const socket = connect(path).on('error', () => {
+    process.exitCode = 1;
+  });
   socket.write(
     `${process.env[tokenVariable] ?? ''} ${Buffer.from(process.argv.slice(2).join(' ')).toString('base64')}\n`,
   );

@@ -28,6 +28,24 @@ const statements = {
       'for (const [a, b] of [x, y]) f(a, b);',
     ],
   },
+  'no-assignment-in-expression': {
+    reported: [
+      'a && (b = c);',
+      'function f() { return (x ??= y); }',
+      'f(() => (x = y));',
+      'void (x = y);',
+      'x = y = z;',
+      '(x = 1), (y = 2);',
+      'for (; (x = f()); ) g(x);',
+    ],
+    accepted: [
+      'x ??= y;',
+      '({ x } = y);',
+      'f(() => { x = y; });',
+      'for (x = 0; x < 9; x += 1) f(x);',
+      'for (x = 0, y = 9; x < y; x += 1, y -= 1) f(x);',
+    ],
+  },
 };
 const samples = Object.entries(statements).flatMap(([rule, { reported, accepted }]) =>
   [...reported, ...accepted].map((text, index) => ({

@@ -3,8 +3,10 @@
 /** The fields of an ESTree node that the rules read. */
 interface SyntaxNode {
   readonly type: string;
+  readonly parent: SyntaxNode;
   readonly id?: SyntaxNode;
   readonly init?: SyntaxNode | null;
+  readonly update?: SyntaxNode | null;
   readonly left?: SyntaxNode;
   readonly right?: SyntaxNode;
   readonly expression?: SyntaxNode;
@@ -16,6 +18,23 @@ interface Context {
 }
 
 type Visitor = Record<string, (node: SyntaxNode) => void>;
+
+function isStatementOrLoopClause(node: SyntaxNode): boolean {
+  const { parent } = node;
+  if (parent.type === 'ExpressionStatement') return true;
+  const clause = parent.type === 'SequenceExpression' ? parent : node;
+  const loop = clause.parent;
+  return loop.type === 'ForStatement' && (loop.init === clause || loop.update === clause);
+}
+
+function noAssignmentInExpression(context: Context): Visitor {
+  return {
+    AssignmentExpression(node) {
+      if (isStatementOrLoopClause(node)) return;
+      context.report({ node, message: 'Write this assignment as a statement of its own.' });
+    },
+  };
+}
 
 /** A literal with a spread element has no fixed value for each position, so it is a list and not a group of values. */
 function isListOfValues(node: SyntaxNode | null | undefined): boolean {
@@ -38,5 +57,6 @@ export default {
   meta: { name: 'robonet' },
   rules: {
     'no-array-literal-destructuring': { create: noArrayLiteralDestructuring },
+    'no-assignment-in-expression': { create: noAssignmentInExpression },
   },
 };

@@ -124,8 +124,11 @@ function run(wish: Wish): number {
 }
 
 function add(sums: Sums, { options, violations, counts, faults, virtualMs, settleMs }: ConsensusResult): void {
-  const of = (sums.classes[options.class] ??= {});
-  const more = (name: string, by: number): void => void (of[name] = (of[name] ?? 0) + by);
+  const of = sums.classes[options.class] ?? {};
+  sums.classes[options.class] = of;
+  const more = (name: string, by: number): void => {
+    of[name] = (of[name] ?? 0) + by;
+  };
   more('traces', 1);
   more('virtual seconds', Math.round(virtualMs / 1_000));
   of['longest settling, s'] = Math.max(of['longest settling, s'] ?? 0, Math.ceil(settleMs / 1_000));

@@ -35,10 +35,12 @@ const provisionFrom = (prefix: string, bin: string) =>
   );
 
 let packed: Promise<string> | undefined;
-const tarball = () =>
-  (packed ??= run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder).then((name) =>
+const tarball = () => {
+  packed ??= run(checkout, 'npm', 'pack', '--silent', '--pack-destination', folder).then((name) =>
     join(folder, name.trim()),
-  ));
+  );
+  return packed;
+};
 
 beforeAll(() => run(folder, 'git', 'clone', '--quiet', root, checkout));
 afterAll(() => rmSync(folder, { recursive: true }));

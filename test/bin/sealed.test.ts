@@ -48,7 +48,9 @@ describe('SIGUSR1', () => {
       },
     );
     let text = '';
-    child.stderr.setEncoding('utf8').on('data', (part: string) => (text += part));
+    child.stderr.setEncoding('utf8').on('data', (part: string) => {
+      text += part;
+    });
     try {
       await until(() => text.includes('ready'), 'Node to start');
       child.kill('SIGUSR1');

@@ -95,8 +95,9 @@ async function startFrom(
     });
   }
   const [disk = ''] = await cardsFrom(lan.host('laptop'), imageOf(image), folder, ['--name', name]);
+  count += 1;
   const machine = await Machine.make(
-    { name, kind, disk, mac: `dc:a6:32:00:01:0${String((count += 1))}`, bridge, cardSize },
+    { name, kind, disk, mac: `dc:a6:32:00:01:0${String(count)}`, bridge, cardSize },
     join(folder, name),
   );
   onTestFinished(() => machine.remove());

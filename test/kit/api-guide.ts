@@ -55,7 +55,9 @@ export async function startOperatedAgent() {
     operator,
     local: { HOME: join(folder, 'nobody'), ROBONET_SOCKET: socketPath },
     stop: () => agent.stop(),
-    start: async () => void (agent = await start(port)),
+    start: async () => {
+      agent = await start(port);
+    },
     remove: () => agent.stop().then(() => rmSync(folder, { recursive: true })),
   };
 }

@@ -21,7 +21,7 @@ export async function measureHistoryWrites({
   const store = new HistoryStore({ state: registry.forFeature('metrics'), log: () => undefined });
   const counts: number[] = [];
   try {
-    for (; time.wall <= 2 * DAY; time.mono = time.wall += LIMITS.flushMs) {
+    for (; time.wall <= 2 * DAY; time.wall += LIMITS.flushMs, time.mono = time.wall) {
       for (const stepMs of [LIMITS.sampleMs, LIMITS.rollupMs]) {
         const readings = Array.from({ length: LIMITS.flushMs / stepMs }, (_, index) => ({
           at: time.wall + index * stepMs,

@@ -84,7 +84,8 @@ export async function startModelServer(options: ModelOptions = {}, port = 0) {
     void json(request).then(async (body) => {
       state.requests.push(body as Chat);
       state.active += 1;
-      await (slots === 1 ? (queue = queue.then(() => answer(body as Chat))) : answer(body as Chat));
+      if (slots === 1) queue = queue.then(() => answer(body as Chat));
+      await (slots === 1 ? queue : answer(body as Chat));
       state.active -= 1;
     });
   }).listen(port, options.host ?? '127.0.0.1');

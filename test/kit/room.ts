@@ -43,7 +43,9 @@ export class Room {
   /** Resolves when the last sample has been spoken. */
   say(samples: Int16Array): Promise<void> {
     this.#voice = samples;
-    return new Promise((resolve) => (this.#onSaid = resolve));
+    return new Promise((resolve) => {
+      this.#onSaid = resolve;
+    });
   }
 
   /** A sound card drops its buffer when aplay is killed; a pipe does not. */

@@ -78,7 +78,9 @@ export async function startSshd(emptied: readonly string[] = [], settings: reado
       stdio: ['ignore', 'ignore', 'pipe'],
       detached: true,
     });
-    child.stderr?.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    child.stderr?.on('data', (chunk: Buffer) => {
+      log += chunk.toString();
+    });
     await listening(port, () => log);
   };
   const stop = (): void => {

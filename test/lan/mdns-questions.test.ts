@@ -20,7 +20,9 @@ async function browse(
     missesNobody: () => missesNobody,
     onSeen: () => undefined,
     onProblem: () => undefined,
-    onQuestions: (questions) => (heard += questions.filter(({ name }) => name === `${type}.local`).length),
+    onQuestions: (questions) => {
+      heard += questions.filter(({ name }) => name === `${type}.local`).length;
+    },
   });
   onTestFinished(() => browser.close());
   const loopback = readInterfaceFacts().filter(({ name }) => name === 'lo');

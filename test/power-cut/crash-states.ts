@@ -107,7 +107,10 @@ export class CrashStates {
 
   #file(number: number): FileHistory {
     let file = this.#files.get(number);
-    if (file === undefined) this.#files.set(number, (file = { contents: new Uint8Array(0), pending: [] }));
+    if (file === undefined) {
+      file = { contents: new Uint8Array(0), pending: [] };
+      this.#files.set(number, file);
+    }
     return file;
   }
 }

@@ -82,7 +82,7 @@ export class Owner {
       });
     if (view.state === 'contested') {
       const known = seen.nodes.find(({ aid }) => aid === machine.lineage.text);
-      if (known !== undefined && (known.contest !== null || (this.#patience -= 1) < 0))
+      if (known !== undefined && (known.contest !== null || this.#losesPatience()))
         return this.#settle(voter, known, known.contest);
     }
     for (const node of view.nodes) {
@@ -92,8 +92,13 @@ export class Owner {
       if (standing === 'frozen')
         return this.#say(this.#witnessTo(known.aid) ?? voter, { kind: 'settle', who: known.name, copy: null });
       // What one machine has seen is on its way to the others.
-      if (known.contest !== null || (this.#patience -= 1) < 0) return this.#settle(voter, known, known.contest);
+      if (known.contest !== null || this.#losesPatience()) return this.#settle(voter, known, known.contest);
     }
+  }
+
+  #losesPatience(): boolean {
+    this.#patience -= 1;
+    return this.#patience < 0;
   }
 
   /** Of one voter the owner says so; of several, whoever is on two machines gets a new key, and with it its voice back. */

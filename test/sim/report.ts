@@ -52,7 +52,8 @@ export class Report {
 
   add(result: TraceResult): void {
     const { profile, seed } = result.options;
-    const sum = (this.classes[profile] ??= emptyClass());
+    this.classes[profile] ??= emptyClass();
+    const sum = this.classes[profile];
     sum.traces += 1;
     sum.virtualMs += result.virtualMs;
     sum.machineSteps += result.machineSteps;
@@ -75,7 +76,8 @@ export class Report {
     for (const profile of PROFILES) {
       const theirs = other.classes[profile];
       if (theirs === undefined) continue;
-      const sum = (this.classes[profile] ??= emptyClass());
+      this.classes[profile] ??= emptyClass();
+      const sum = this.classes[profile];
       sum.traces += theirs.traces;
       sum.violating += theirs.violating;
       sum.virtualMs += theirs.virtualMs;

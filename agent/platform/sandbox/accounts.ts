@@ -65,6 +65,8 @@ export function unwritableFolder({ user, write = [] }: Grant): string | undefine
 /** The command itself reports a missing path: the agent cannot see all of them. */
 function statOf(path: string): Stats | undefined {
   let stats: Stats | undefined;
-  refusalOf(() => (stats = statSync(path)));
+  refusalOf(() => {
+    stats = statSync(path);
+  });
   return stats;
 }

@@ -20,9 +20,13 @@ export function inheritedDescriptorMask(): readonly ('ignore' | number)[] {
         if (Number(name) > 2 && (flags & O_CLOEXEC) === 0) inherited.push(Number(name));
       });
   });
-  if (inherited.length === 0) return (replacements = []);
+  if (inherited.length === 0) {
+    replacements = [];
+    return replacements;
+  }
   const empty = openSync('/dev/null', 'r');
-  return (replacements = Array.from({ length: Math.max(...inherited) - 2 }, (_, index) =>
+  replacements = Array.from({ length: Math.max(...inherited) - 2 }, (_, index) =>
     inherited.includes(index + 3) ? empty : 'ignore',
-  ));
+  );
+  return replacements;
 }

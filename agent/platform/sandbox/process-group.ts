@@ -8,7 +8,9 @@ export function inProcessGroup(launch: Pick<Confined, 'argv' | 'cwd' | 'environm
   return {
     ...launch,
     diesWithParent: true,
-    started: (group) => (leader = group),
+    started: (group) => {
+      leader = group;
+    },
     stop: (group) => {
       signalGroup(group, 'SIGTERM');
       killer ??= setTimeout(signalGroup, graceMs, group, 'SIGKILL');

@@ -47,7 +47,9 @@ export function systemdVersion(): number {
   if (installedVersion !== undefined) return installedVersion;
   const { stdout } = spawnSync('systemctl', ['--version'], { encoding: 'utf8', env: { PATH }, timeout: 10_000 });
   const [, version] = /^systemd (\d+)/.exec(stdout) ?? [];
-  return version === undefined ? Infinity : (installedVersion = Number(version));
+  if (version === undefined) return Infinity;
+  installedVersion = Number(version);
+  return installedVersion;
 }
 
 export function systemdRun(

@@ -58,7 +58,8 @@ export async function openSandbox(runDirectory: string): Promise<Sandbox> {
     );
   if (here.kind === 'systemd')
     return (await import('./systemd-sandbox.ts')).openSystemdSandbox(runDirectory, here.hasMemoryController);
-  return (ownUserSandbox ??= openOwnUserSandbox(here.places));
+  ownUserSandbox ??= openOwnUserSandbox(here.places);
+  return ownUserSandbox;
 }
 
 async function openOwnUserSandbox(places: readonly GroupPlace[]): Promise<Sandbox> {

@@ -107,7 +107,10 @@ test('a JSON file is new, intact, damaged or absent, and new again once it was r
 test('whatever the wall clock does, nothing expires before its time has passed, and everything expires afterwards', () => {
   const time = { mono: 0, wall: NOW };
   let saved;
-  const start = () => new Retention({ now: () => time }, saved, (record) => (saved = structuredClone(record)));
+  const start = () =>
+    new Retention({ now: () => time }, saved, (record) => {
+      saved = structuredClone(record);
+    });
   let retention = start();
   const records = [];
   for (let hour = 0; hour < 2000; hour += 1) {

@@ -138,10 +138,11 @@ export class StateRegistry {
       isCache: true,
     });
     let saved: RetentionRecord | undefined;
-    this.#tryWrite(() => (saved = file.readJson(parseRetention).value));
-    return (this.#retention = new Retention(this.#clock, saved, (record) =>
-      this.#tryWrite(() => file.writeJson(record)),
-    ));
+    this.#tryWrite(() => {
+      saved = file.readJson(parseRetention).value;
+    });
+    this.#retention = new Retention(this.#clock, saved, (record) => this.#tryWrite(() => file.writeJson(record)));
+    return this.#retention;
   }
 
   /** A disk that refuses writes is a problem of its own. */

@@ -47,7 +47,9 @@ export async function runFilter({ command, inputs, timeoutMs }: Filter, signal: 
       });
       let log = '';
       const fail = (why: string): void => reject(new Error(`${command[0] ?? ''} ${why}`));
-      child.stderr?.on('data', (chunk: Buffer) => (log = (log + chunk.toString()).slice(-1_000)));
+      child.stderr?.on('data', (chunk: Buffer) => {
+        log = (log + chunk.toString()).slice(-1_000);
+      });
       child.on('error', (error) => fail(`did not run: ${error.message}`));
       child.on('close', (code) =>
         code === 0

@@ -75,7 +75,9 @@ function bindInUnit(binding: Binding): Promise<Bound> {
   });
   const child = spawn(program, words, { cwd: '/', env: { PATH }, stdio: ['ipc', 'ignore', 'pipe'] });
   let complaint = '';
-  child.stderr?.on('data', (bytes) => (complaint += String(bytes)));
+  child.stderr?.on('data', (bytes) => {
+    complaint += String(bytes);
+  });
   return new Promise((resolve, reject) => {
     child.on('error', reject).once('close', () => reject(new Error(complaint.trim() || 'its unit ended early')));
     child.once('message', (message, handle) => {

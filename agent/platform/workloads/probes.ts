@@ -82,7 +82,9 @@ export async function resultOf(child: Execution, timeoutMs: number): Promise<Com
   const late = AbortSignal.timeout(timeoutMs);
   late.addEventListener('abort', () => child.stop());
   for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding('utf8').on('data', (text: string) => (output = (output + text).slice(-OUTPUT_CHARACTERS_MAX)));
+    stream.setEncoding('utf8').on('data', (text: string) => {
+      output = (output + text).slice(-OUTPUT_CHARACTERS_MAX);
+    });
   const code = await child.exited;
   return { code: late.aborted ? null : code, output };
 }

@@ -182,7 +182,8 @@ export class ProcessDriver implements Driver {
 
   async #runOnce(supervised: Supervised, restarts: number): Promise<string> {
     const { spec } = supervised;
-    const child = (supervised.child = this.#spawn(supervised, spec.command, spec.stopTimeoutMs));
+    supervised.child = this.#spawn(supervised, spec.command, spec.stopTimeoutMs);
+    const child = supervised.child;
     supervised.state = { ...supervised.state, pid: child.pid, restarts };
     for (const stream of [child.stdout, child.stderr]) this.#collect(spec, stream);
     await child.exited;
@@ -199,7 +200,10 @@ export class ProcessDriver implements Driver {
         .slice(-LOG_LINES_MAX - 1)
         .map((line) => line.slice(0, LINE_CHARACTERS_MAX));
       partial = lines.pop() ?? '';
-      for (const text of lines) log.push({ at: Date.now(), text, version, cursor: String((this.#sequence += 1)) });
+      for (const text of lines) {
+        this.#sequence += 1;
+        log.push({ at: Date.now(), text, version, cursor: String(this.#sequence) });
+      }
       log.splice(0, log.length - LOG_LINES_MAX);
     };
     stream.setEncoding('utf8').on('data', append);

@@ -8,7 +8,9 @@ const TICKS_PER_SECOND = 100;
 /** Empty if the process or group is gone. */
 export function readProc(file: string): string {
   let text = '';
-  refusalOf(() => (text = readFileSync(file, 'latin1')));
+  refusalOf(() => {
+    text = readFileSync(file, 'latin1');
+  });
   return text;
 }
 

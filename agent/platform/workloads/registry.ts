@@ -90,10 +90,11 @@ export class WorkloadRegistry implements Workloads {
           ),
         );
     };
-    return (this.#launcher ??= open().catch((error: unknown) => {
+    this.#launcher ??= open().catch((error: unknown) => {
       this.#launcher = undefined; // what is missing may be installed by the next time
       throw error;
-    }));
+    });
+    return this.#launcher;
   }
 
   async strictLauncher(directory: string): Promise<StrictLaunch> {
@@ -115,9 +116,10 @@ export class WorkloadRegistry implements Workloads {
   }
 
   containers(): Promise<ContainerDriver> {
-    return (this.#containers ??= import('./container-driver.ts').then(
+    this.#containers ??= import('./container-driver.ts').then(
       ({ ContainerDriver }) => new ContainerDriver(this.#containerFolders()),
-    ));
+    );
+    return this.#containers;
   }
 
   track<Result>(identity: WorkloadIdentity, work: Promise<Result>): Promise<Result> {
@@ -196,6 +198,7 @@ export class WorkloadRegistry implements Workloads {
         here.kind === 'own-user' ? here.places : [],
       );
     };
-    return (this.#driver ??= load());
+    this.#driver ??= load();
+    return this.#driver;
   }
 }

@@ -27,7 +27,9 @@ async function* streamInOwnUnit(
 ): AsyncGenerator<Uint8Array> {
   const { child, ended } = await startRootUnit(command, confinedTo);
   let inputFailure: { readonly error: unknown } | undefined;
-  const fed = feed(child.stdin, input).catch((error: unknown) => void (inputFailure = { error }));
+  const fed = feed(child.stdin, input).catch((error: unknown) => {
+    inputFailure = { error };
+  });
   let isRead = false;
   try {
     yield* child.stdout as AsyncIterable<Uint8Array>;

@@ -27,11 +27,13 @@ export const scriptError = (stderr: string, exit: string): Error =>
 
 /** With `confinedTo`, it has no network and can write only that folder. */
 export async function startRootUnit(command: readonly string[], confinedTo?: string): Promise<RootUnit> {
-  if (hasSystemd())
-    await (leftoversKilled ??= killLeftovers('robonet-root-*.service')).catch((error: unknown) => {
+  if (hasSystemd()) {
+    leftoversKilled ??= killLeftovers('robonet-root-*.service');
+    await leftoversKilled.catch((error: unknown) => {
       leftoversKilled = undefined;
       throw error;
     });
+  }
   const confinement =
     confinedTo === undefined
       ? []
@@ -46,9 +48,9 @@ export async function startRootUnit(command: readonly string[], confinedTo?: str
     true,
   );
   let stderr = '';
-  child.stderr
-    .setEncoding('utf8')
-    .on('data', (text: string) => (stderr = (stderr + text).slice(-ERROR_CHARACTERS_MAX)));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    stderr = (stderr + text).slice(-ERROR_CHARACTERS_MAX);
+  });
   const ended = child.exited.then(
     (code) => (code === 0 ? undefined : scriptError(stderr, child.describeExit())),
     (error: unknown) => new Error(String(error)),

@@ -44,7 +44,9 @@ export async function runCompletion(spec: ProgramSpec, io: ProgramIo): Promise<E
   const command = buildCommand(
     withoutOwn,
     () => undefined,
-    (text) => (help += text),
+    (text) => {
+      help += text;
+    },
   );
   const root = tab(command, { completionCommandName: 'completion' });
   if (io.argv[0] === 'complete') {

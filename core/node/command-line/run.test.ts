@@ -113,8 +113,16 @@ async function run(
   const code = await runProgram(spec, {
     argv: line === '' ? [] : line.split(' '),
     env: {},
-    stdout: { write: (text) => (out += text) },
-    stderr: { write: (text) => (err += text) },
+    stdout: {
+      write: (text) => {
+        out += text;
+      },
+    },
+    stderr: {
+      write: (text) => {
+        err += text;
+      },
+    },
     signal,
   });
   return { code, out, err };

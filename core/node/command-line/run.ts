@@ -40,7 +40,9 @@ export async function runProgram(spec: ProgramSpec, io: ProgramIo): Promise<numb
     const command = buildCommand(
       named === undefined ? spec : { ...spec, verbs: [named] },
       (choice) => chosen.push(choice),
-      (text) => (help += text),
+      (text) => {
+        help += text;
+      },
     );
     try {
       await command.parseAsync(io.argv, { from: 'user' });

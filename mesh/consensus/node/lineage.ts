@@ -41,7 +41,10 @@ export function lineageOf(
     const isInOrder = last === undefined ? entry.index === 1 : entry.index > last.index && entry.term >= last.term;
     if (!isInOrder || entry.index > content.base.index) return `entry ${entry.index}, which it kept, is out of place`;
     const signer = aidText(entry.voter);
-    if (entry.kind === ENTRY_KINDS.repair) before = config = configurationIn(entry) ?? config;
+    if (entry.kind === ENTRY_KINDS.repair) {
+      config = configurationIn(entry) ?? config;
+      before = config;
+    }
     if (!(isVoter(config, signer) || isVoter(before, signer)) || !verifyEntry(crypto, keys.keyInWhole(entry), sealed))
       return `entry ${entry.index}, which it kept, is not signed by a voter`;
     keys.took(entry);

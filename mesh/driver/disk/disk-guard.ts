@@ -93,7 +93,10 @@ export class DiskGuard {
     this.set({ mode: fullness === 'full' || this.#monitor.reserve.isSpent ? 'full' : 'ok' });
     // A sole voter has no successor, so it keeps leading while the reserve lasts.
     const told = fullness === 'full' && this.#listener !== undefined && this.#host.isSoleVoter() ? 'high' : fullness;
-    if (told !== this.#fullness) this.#host.onFullness((this.#fullness = told));
+    if (told !== this.#fullness) {
+      this.#fullness = told;
+      this.#host.onFullness(this.#fullness);
+    }
   }
 
   #maybeResume(): void {

@@ -33,7 +33,8 @@ export function createMemoryOverlay(): DiskCalls {
     openSync(path, flags) {
       const isFolder = (flags & fs.constants.O_DIRECTORY) !== 0;
       if ((flags & fs.constants.O_CREAT) !== 0 && find(path) === null) files.set(path, { bytes: new Uint8Array(0) });
-      open.set((descriptors += 1), isFolder ? { bytes: new Uint8Array(0) } : existing(path));
+      descriptors += 1;
+      open.set(descriptors, isFolder ? { bytes: new Uint8Array(0) } : existing(path));
       return descriptors;
     },
     closeSync: (descriptor) => void open.delete(descriptor),
@@ -59,8 +60,9 @@ export function createMemoryOverlay(): DiskCalls {
     },
     fsyncSync: () => undefined,
     fdatasyncSync: () => undefined,
-    ftruncateSync: (descriptor, length) =>
-      void (opened(descriptor).bytes = opened(descriptor).bytes.subarray(0, length)),
+    ftruncateSync: (descriptor, length) => {
+      opened(descriptor).bytes = opened(descriptor).bytes.subarray(0, length);
+    },
     renameSync: (path, newPath) => void files.set(newPath, existing(path)).set(path, null),
     linkSync: (path, newPath) => void files.set(newPath, find(newPath) === null ? existing(path) : fail('EEXIST')),
     unlinkSync: (path) => void files.set(path, null),

@@ -69,7 +69,9 @@ export class OperatorChannel extends Duplex {
     for (;;) {
       const message = this.#next();
       if (message !== undefined || this.#isClosed || this.destroyed) return message;
-      await new Promise<void>((resolve) => (this.#onInput = resolve));
+      await new Promise<void>((resolve) => {
+        this.#onInput = resolve;
+      });
     }
   }
 

@@ -50,7 +50,10 @@ export class ChangeFeed {
       if (seen < this.#state.revision && this.#state.history.isQuiet(seen, prefix)) seen = this.#state.revision;
       resume?.();
     };
-    const woken = async (): Promise<void> => new Promise((resolve) => (resume = resolve));
+    const woken = async (): Promise<void> =>
+      new Promise((resolve) => {
+        resume = resolve;
+      });
     this.#listeners.add(wake);
     signal.addEventListener('abort', wake);
     try {

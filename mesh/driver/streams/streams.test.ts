@@ -64,10 +64,9 @@ describe('topics', { timeout: 60_000 }, () => {
   it('deliver from every member, including this node', async () => {
     const publishers = [founder, device].map((node) => node.topics.declare(endpoint('news')));
     const got = {};
-    const subscription = founder.topics.subscribe(
-      endpoint('news'),
-      (message, { from }) => void (got[from] = message[0]),
-    );
+    const subscription = founder.topics.subscribe(endpoint('news'), (message, { from }) => {
+      got[from] = message[0];
+    });
     await subscription.ready;
     publishers.forEach((publisher, index) => publisher.publish(Uint8Array.of(index)));
     await eventually(() => expect(got).toEqual({ [founder.status().self.aid]: 0, [device.status().self.aid]: 1 }));

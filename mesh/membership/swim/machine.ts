@@ -132,7 +132,8 @@ export class Swim {
 
   /** When `tick` is next needed. */
   get wakeAt(): Millis {
-    return (this.#wakeAt ??= this.#nextTimer());
+    this.#wakeAt ??= this.#nextTimer();
+    return this.#wakeAt;
   }
 
   #nextTimer(): Millis {

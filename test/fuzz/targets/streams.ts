@@ -33,7 +33,7 @@ const segments: FuzzTarget = {
       balance += segment.data.length;
       server.receive('client', 'read', segment, 0);
       for (const stream of server.takeChanged())
-        for (let message; (message = server.read(stream));) server.write(stream, message);
+        for (let message = server.read(stream); message; message = server.read(stream)) server.write(stream, message);
       for (const sent of server.poll(0)) balance -= sent.segment.data.length;
       promise(balance >= 0, 'data was duplicated');
     }

@@ -156,11 +156,13 @@ export const MISHAPS: readonly Mishap[] = [
     name: 'kv quota filled',
     strike: async (_victim, { laptop }) => {
       let count = 0;
-      const put = (size: number) =>
-        robonet(laptop, ['kv', 'put', `filler/${(count += 1)}`, 'x'.repeat(size)]).then(
+      const put = (size: number) => {
+        count += 1;
+        return robonet(laptop, ['kv', 'put', `filler/${count}`, 'x'.repeat(size)]).then(
           () => true,
           () => false,
         );
+      };
       for (const size of [65_000, 4_000, 200, 1]) while (await put(size));
       const end = () =>
         waitFor('deleting works', { withinMs: 120_000, everyMs: 2_000 }, () =>

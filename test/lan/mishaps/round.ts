@@ -204,7 +204,8 @@ export class MishapRounds {
 
   /** Returns the error of each feature that did not work. */
   async #use(host: Host, features: typeof FEATURE_USES): Promise<Map<string, string>> {
-    const tag = `t${(this.#writes += 1)}x`;
+    this.#writes += 1;
+    const tag = `t${this.#writes}x`;
     const failures = new Map<string, string>();
     await Promise.all(
       features.map(({ name, use }) =>

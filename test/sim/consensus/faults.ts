@@ -183,7 +183,9 @@ export class Faults {
       case 'slow-disk':
       case 'hung-disk': {
         server.fsyncMs = kind === 'slow-disk' ? unit / 4 : unit * 3;
-        world.later(span, () => (server.fsyncMs = 2));
+        world.later(span, () => {
+          server.fsyncMs = 2;
+        });
         return true;
       }
       case 'full-disk':

@@ -51,9 +51,15 @@ export class LossyNetwork {
   send(now: Millis, from: number, to: number, deliver: () => void): void {
     const { weather, counts } = this;
     counts.sent += 1;
-    if (this.isCut(from, to)) return void (counts.cut += 1);
+    if (this.isCut(from, to)) {
+      counts.cut += 1;
+      return;
+    }
     const dice = this.#rng.next() * 1_000;
-    if (dice < weather.lostPerMille) return void (counts.lost += 1);
+    if (dice < weather.lostPerMille) {
+      counts.lost += 1;
+      return;
+    }
     const isLate = this.#rng.next() * 1_000 < weather.latePerMille;
     if (isLate) counts.late += 1;
     const delay = weather.latencyMs + this.#rng.next() * weather.jitterMs * (isLate ? 100 : 1);

@@ -261,9 +261,10 @@ test('the journal reader reports any damage, and returns every frame that it did
     const end = Math.min(bytes.length, start + 1 + below(5_000));
     for (let at = start; at < end; at += 1) bytes[at] ^= 1 + below(255);
     let offset = 0;
-    const untouched = frames.flatMap(({ length }, seq) =>
-      (offset += length) <= start || offset - length >= end ? [seq] : [],
-    );
+    const untouched = frames.flatMap(({ length }, seq) => {
+      offset += length;
+      return offset <= start || offset - length >= end ? [seq] : [];
+    });
     const found = [
       ...readFrames({ size: () => bytes.length, read: (at, length) => bytes.subarray(at, at + length) }, 0),
     ];

@@ -89,7 +89,9 @@ export class World {
   after(ms: number, run: () => void): () => void {
     const event: SimEvent = { at: this.now + ms, run };
     this.#events.splice(this.#events.findLastIndex(({ at }) => at > event.at) + 1, 0, event);
-    return () => (event.run = undefined);
+    return () => {
+      event.run = undefined;
+    };
   }
 
   async run(ms: number, isDone = (): boolean => false): Promise<void> {
@@ -107,7 +109,9 @@ export class World {
 
   async finish<Value>(work: Promise<Value>): Promise<Value> {
     let isDone = false;
-    const done = (): boolean => (isDone = true);
+    const done = (): void => {
+      isDone = true;
+    };
     work.then(done, done);
     await this.run(60_000, () => isDone);
     if (!isDone) throw new Error('an operation hangs');
@@ -200,12 +204,17 @@ export class World {
     const journal: JournalFile = {
       size: () => current().length,
       read: (offset, length) => current().subarray(offset, offset + length),
-      append: (bytes) =>
-        void (rewritten === undefined
-          ? (machine.journal = Buffer.concat([machine.journal, bytes]))
-          : (rewritten = Buffer.concat([rewritten, bytes]))),
-      sync: () => later(() => void (machine.journalSyncedBytes = machine.journal.length)),
-      beginRewrite: () => void (rewritten = Buffer.alloc(0)),
+      append: (bytes) => {
+        if (rewritten === undefined) machine.journal = Buffer.concat([machine.journal, bytes]);
+        else rewritten = Buffer.concat([rewritten, bytes]);
+      },
+      sync: () =>
+        later(() => {
+          machine.journalSyncedBytes = machine.journal.length;
+        }),
+      beginRewrite: () => {
+        rewritten = Buffer.alloc(0);
+      },
       endRewrite: () =>
         later(() => {
           machine.journal = current();

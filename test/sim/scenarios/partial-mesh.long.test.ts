@@ -56,7 +56,8 @@ let mesh: ReturnType<typeof joinTogether>;
 let lastCall = 1_000_000;
 
 function call(from: Machine, to: Machine, question = Uint8Array.of(7)) {
-  const id = (lastCall += 1);
+  lastCall += 1;
+  const id = lastCall;
   mesh.world.input(from, { kind: 'ask', id, who: to.name, verb: bytesMethod('echo'), question, timeoutMs: 30_000 });
   return () => from.replies.get(id);
 }

@@ -55,7 +55,12 @@ test('heavy work and the deletion of its own objects never lead beyond a notice'
 
 test("overwriting others' objects raises an alert and then a quarantine, also on a slow network, and the node is told", () => {
   const world = started();
-  const effects = [does(4, 'overwrites', 250, { harmful: 250 }), (link) => (link.rttMs = 2_000)];
+  const effects = [
+    does(4, 'overwrites', 250, { harmful: 250 }),
+    (link) => {
+      link.rttMs = 2_000;
+    },
+  ];
   world.run(1, effects);
   expect(stages(world, 4)).toBe('alert alert alert alert -');
   world.run(1, effects);
@@ -74,7 +79,11 @@ test('a voter that does harm is quarantined although another voter sleeps', () =
   const world = started(3);
   world.isOff[0] = true;
   world.run(1, [does(2, 'deletions', 500, { harmful: 500 })]);
-  world.run(HOUR / 6, [(link, from) => from === 2 && (link.traffic.malformed = 50)]);
+  world.run(HOUR / 6, [
+    (link, from) => {
+      if (from === 2) link.traffic.malformed = 50;
+    },
+  ]);
   expect(stages(world, 2)).toBe('normal quarantine -');
 });
 

@@ -27,7 +27,9 @@ function sends(
   };
 }
 
-const flood = ({ traffic }: Link, count: number): number => (traffic.messages += count);
+const flood = ({ traffic }: Link, count: number): void => {
+  traffic.messages += count;
+};
 const scan = ({ traffic }: Link, count: number, { index }: World): number =>
   traffic.unknownMethods.push(...Array.from({ length: count }, (_, at) => `m${index}.${at}`));
 
@@ -40,16 +42,15 @@ export const ATTACKS: Readonly<Record<string, { readonly isLoud: boolean; readon
   'method scan': { isLoud: true, scenario: sends(3, 60, 0.9, scan) },
   'request fuzzing': {
     isLoud: true,
-    scenario: sends(2, 500, 0.8, ({ traffic }, count) => (traffic.malformed += count)),
+    scenario: sends(2, 500, 0.8, ({ traffic }, count) => {
+      traffic.malformed += count;
+    }),
   },
   'frame fuzzing': {
     isLoud: true,
-    scenario: sends(
-      1,
-      1,
-      1,
-      ({ traffic }, _, __, age) => (traffic.violations += Number(Number.isInteger(Math.log2(age + 2)))),
-    ),
+    scenario: sends(1, 1, 1, ({ traffic }, _, __, age) => {
+      traffic.violations += Number(Number.isInteger(Math.log2(age + 2)));
+    }),
   },
   'mass overwriting': { isLoud: true, scenario: sends(50, 10_000, 1, harms('overwrites')) },
   'mass deletion': { isLoud: true, scenario: sends(50, 10_000, 0.5, harms('deletions')) },
@@ -57,7 +58,9 @@ export const ATTACKS: Readonly<Record<string, { readonly isLoud: boolean; readon
   'slow deletion': { isLoud: false, scenario: sends(1, 20, 0.8, harms('deletions')) },
   '10 to 30 times the messages': {
     isLoud: false,
-    scenario: sends(10, 30, 1, ({ traffic }, factor) => (traffic.messages *= factor)),
+    scenario: sends(10, 30, 1, ({ traffic }, factor) => {
+      traffic.messages *= factor;
+    }),
   },
   'slow ramp': {
     isLoud: false,
@@ -95,7 +98,9 @@ export const CONFOUNDERS: Readonly<
   'background calls without rights': {
     perDay: 0.5,
     windowsMax: HOUR,
-    scenario: sends(5, 200, 1, ({ traffic }, count) => (traffic.refused += count)),
+    scenario: sends(5, 200, 1, ({ traffic }, count) => {
+      traffic.refused += count;
+    }),
   },
   'newer agent': {
     perDay: 0.15,
@@ -124,7 +129,9 @@ export const CONFOUNDERS: Readonly<
   'memory error': {
     perDay: 0.2,
     windowsMax: 1,
-    scenario: sends(1, 1, 0.3, ({ traffic }) => (traffic.violations += 1)),
+    scenario: sends(1, 1, 0.3, ({ traffic }) => {
+      traffic.violations += 1;
+    }),
   },
   slander: {
     perDay: 0.5,

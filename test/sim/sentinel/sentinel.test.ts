@@ -5,8 +5,9 @@ import { HOUR, World } from './world.ts';
 
 const fuzz =
   (...nodes) =>
-  (link, from) =>
-    nodes.includes(from) && (link.traffic.malformed = 50);
+  (link, from) => {
+    if (nodes.includes(from)) link.traffic.malformed = 50;
+  };
 const stages = (world, target) =>
   world.observers.map((observer) => observer.peer(String(target))?.stage ?? '-').join(' ');
 const view = (world, at, target) => statusView(world.observers[at]).peers.find(({ aid }) => aid === String(target));
@@ -18,7 +19,9 @@ function learnt(size = 5) {
 
 test('SECU-08 ten times the usual messages raise an alert within two windows, and a quarantine after ten minutes', () => {
   const world = learnt();
-  const tenfold = (link, from) => from === 4 && (link.traffic.messages = 28);
+  const tenfold = (link, from) => {
+    if (from === 4) link.traffic.messages = 28;
+  };
   world.run(2, [tenfold]);
   expect(view(world, 0, 4)).toMatchObject({
     stage: 'alert',
@@ -92,8 +95,23 @@ test("SECU-11 the operator's console is never cut off", () => {
 });
 
 test.each([
-  ['every link is slow', [(link) => (link.rttMs = 2_000), fuzz(4)]],
-  ['every peer floods', [(link) => (link.traffic.messages = 5_000)]],
+  [
+    'every link is slow',
+    [
+      (link) => {
+        link.rttMs = 2_000;
+      },
+      fuzz(4),
+    ],
+  ],
+  [
+    'every peer floods',
+    [
+      (link) => {
+        link.traffic.messages = 5_000;
+      },
+    ],
+  ],
 ])('SECU-11 nobody is quarantined when %s', (_, effects) => {
   const world = learnt();
   world.run(HOUR, effects);
@@ -103,7 +121,11 @@ test.each([
 
 test('refused calls never lead beyond an alert', () => {
   const world = learnt();
-  world.run(HOUR, [(link, from) => from === 4 && (link.traffic.refused = 9_000)]);
+  world.run(HOUR, [
+    (link, from) => {
+      if (from === 4) link.traffic.refused = 9_000;
+    },
+  ]);
   expect(stages(world, 4)).toBe('alert alert alert alert -');
 });
 
@@ -111,7 +133,11 @@ test('a peer that stays just below the limit at most doubles its baseline in a d
   const world = learnt(2);
   const { baseline } = world.observers[0].peer('1').record;
   const before = baseline.mean;
-  world.run(24 * HOUR, [(link) => (link.traffic.messages = usualMessagesMax(baseline))]);
+  world.run(24 * HOUR, [
+    (link) => {
+      link.traffic.messages = usualMessagesMax(baseline);
+    },
+  ]);
   expect(baseline.mean - before).toBeCloseTo(0.7, 2);
 });
 

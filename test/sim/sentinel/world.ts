@@ -111,7 +111,9 @@ export class World {
       link.linkAgeMs = isLinked ? 60_000 : null;
       link.rttMs = 1;
       traffic.messages = isLinked ? Math.floor(mean * (0.5 + this.rng.next()) + 0.5) : 0;
-      traffic.refused = traffic.malformed = traffic.violations = 0;
+      traffic.violations = 0;
+      traffic.malformed = 0;
+      traffic.refused = 0;
       if (traffic.unknownMethods.length > 0) traffic.unknownMethods.length = 0;
       if (isLinked) for (const effect of effects) effect(link, from, to);
       if (link.asked.length === 0) return;

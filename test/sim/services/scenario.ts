@@ -41,15 +41,22 @@ export function simulateService(seed: number): void {
     const node = nodes[below(nodes.length)]!;
     const until = cluster.now + 2_000 * (2 + below(30));
     const events = [
-      () => (node.offUntil = until),
-      () => (node.cutOffUntil = until),
-      () => (node.drainingUntil = until),
-      () => (cluster.count = 1 + below(nodes.length - 1)),
-      () =>
-        cluster.behaviours.set(
-          (cluster.version = `v${cluster.behaviours.size}`),
-          BEHAVIOURS[below(BEHAVIOURS.length)]!,
-        ),
+      () => {
+        node.offUntil = until;
+      },
+      () => {
+        node.cutOffUntil = until;
+      },
+      () => {
+        node.drainingUntil = until;
+      },
+      () => {
+        cluster.count = 1 + below(nodes.length - 1);
+      },
+      () => {
+        cluster.version = `v${cluster.behaviours.size}`;
+        return cluster.behaviours.set(cluster.version, BEHAVIOURS[below(BEHAVIOURS.length)]!);
+      },
       () => below(3) === 0 && rollBack(),
     ];
     events[below(40)]?.();

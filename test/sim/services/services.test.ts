@@ -26,7 +26,8 @@ test.each(
       return cluster.placement;
     };
     const before = runFor(50).replicas;
-    cluster.behaviours.set((cluster.version = 'v1'), behaviour);
+    cluster.version = 'v1';
+    cluster.behaviours.set(cluster.version, behaviour);
     expect(runFor(behaviour === 'crashes-late' ? 60 : 600)).toMatchObject({
       replicas: before,
       proven: ['v0'],
@@ -43,7 +44,10 @@ test.each([2, 3, 4])('a version that crashes within ten seconds takes down one o
     false,
   );
   const healthy = Array.from({ length: 300 }, (_, round) => {
-    if (round === 50) cluster.behaviours.set((cluster.version = 'v1'), 'crashes-soon');
+    if (round === 50) {
+      cluster.version = 'v1';
+      cluster.behaviours.set(cluster.version, 'crashes-soon');
+    }
     cluster.advance();
     cluster.schedule();
     return cluster.healthy().length;

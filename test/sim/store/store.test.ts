@@ -48,10 +48,14 @@ function runHistory(seed: number, voters: number, reads: 'linearizable' | 'local
   let clock = 0;
 
   function begin(node: WorldNode, key: string, kind: Operation['kind']) {
-    const value = (clock += 1);
+    clock += 1;
+    const value = clock;
     const operation = { kind, key, value, from: numberAt(node, key) };
-    if (kind === 'get' && reads === 'local')
-      return void calls.push({ operation, from: value, to: (clock += 1), result: operation.from });
+    if (kind === 'get' && reads === 'local') {
+      clock += 1;
+      calls.push({ operation, from: value, to: clock, result: operation.from });
+      return;
+    }
     const checks: Check[] =
       kind === 'swap' ? [{ kind: 'revision', key, equals: stateOf(node).get(key)?.revision ?? 0 }] : [];
     open.add({
@@ -69,13 +73,15 @@ function runHistory(seed: number, voters: number, reads: 'linearizable' | 'local
       const reply = node.replies.get(call.id);
       if (reply === undefined && node.swarm === call.run) continue;
       open.delete(call);
-      if (reply?.kind === 'done')
+      if (reply?.kind === 'done') {
+        clock += 1;
         calls.push({
           operation,
           from,
-          to: (clock += 1),
+          to: clock,
           result: operation.kind === 'get' ? numberAt(node, operation.key) : (reply.value as Committed).succeeded,
         });
+      }
       // Any other refusal promises that nothing changed, so the history leaves it out.
       else if (reply === undefined || reply.refusal.code === STORE_ERRORS.unknownOutcome)
         calls.push({ operation, from, to: Number.POSITIVE_INFINITY, result: null });

@@ -19,10 +19,12 @@ export const DEEDS: Readonly<Record<string, (stage: Stage, ...blanks: string[]) 
     stage.world.start(stage.switched('off', name));
     stage.world.lookAround(stage.mesh.tag);
   },
-  'the clock of NODE jumps SPAN ahead': (stage, name, span) =>
-    void (stage.machine(name).clock.wallAhead += spanOf(span)),
-  'the clock of NODE jumps SPAN back': (stage, name, span) =>
-    void (stage.machine(name).clock.wallAhead -= spanOf(span)),
+  'the clock of NODE jumps SPAN ahead': (stage, name, span) => {
+    stage.machine(name).clock.wallAhead += spanOf(span);
+  },
+  'the clock of NODE jumps SPAN back': (stage, name, span) => {
+    stage.machine(name).clock.wallAhead -= spanOf(span);
+  },
 
   'nothing gets from NODES to NODES': block,
   'the network splits NODES from NODES': (stage, these, those) => {

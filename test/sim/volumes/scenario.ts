@@ -125,9 +125,13 @@ export class VolumeSimulation {
       () => {
         Object.assign(node, { isOn: false, isRunning: false, deadline: 0 });
         this.restartAgent(node);
-        this.#after(ms, () => (node.isOn = true));
+        this.#after(ms, () => {
+          node.isOn = true;
+        });
       },
-      () => (node.frozenUntil = this.#now + ms),
+      () => {
+        node.frozenUntil = this.#now + ms;
+      },
       () => this.restartAgent(node),
       () => {
         Object.assign(node, { side: 1, reachesQuorum: this.#chance(0.3) });
@@ -135,7 +139,10 @@ export class VolumeSimulation {
       },
       () => {
         for (const each of this.nodes) each.reachesQuorum = false;
-        for (const each of this.nodes) this.#after(ms + 5_000 * this.#rng.next(), () => (each.reachesQuorum = true));
+        for (const each of this.nodes)
+          this.#after(ms + 5_000 * this.#rng.next(), () => {
+            each.reachesQuorum = true;
+          });
       },
       () => this.keepStandbys(Math.floor(3 * this.#rng.next()) || Number(this.#chance(0.5))),
       () => this.#pause(node, ms),
@@ -181,7 +188,8 @@ export class VolumeSimulation {
           Object.assign(standby, { newest: snapshot, matched: { epoch: set.epoch, at: this.#clock(standby) } });
         if (standby.lease.promise(standby.entry, node.name, entry.revision, this.#clock(standby)))
           this.#send(standby, node, () => {
-            if ((missing -= 1) > 0) return;
+            missing -= 1;
+            if (missing > 0) return;
             lease.onPromised(entry, askedAt);
             node.promisedAt = askedAt;
           });
@@ -219,7 +227,9 @@ export class VolumeSimulation {
       )
         return;
       if (node.lease.beforeTakeover(value, this.#clock(node)) > 0) this.counts.quickTakeovers += 1;
-      this.#swap(node, revision, takenOver(value, node.name, node.newest), () => (this.counts.takeovers += 1));
+      this.#swap(node, revision, takenOver(value, node.name, node.newest), () => {
+        this.counts.takeovers += 1;
+      });
     });
   }
 
@@ -233,7 +243,9 @@ export class VolumeSimulation {
     this.#write(
       node,
       (record) => handedOver(record, to, base),
-      () => (this.counts.handovers += 1),
+      () => {
+        this.counts.handovers += 1;
+      },
       () => this.#promised.set(set.epoch + 1, node.live?.writes ?? 0),
       set.epoch,
     );
@@ -265,7 +277,8 @@ export class VolumeSimulation {
   ): void {
     if (node.isBusy) return;
     const { lease } = node;
-    let isOpen = (node.isBusy = true);
+    node.isBusy = true;
+    let isOpen = node.isBusy;
     const end = (): void => {
       if (isOpen && node.lease === lease) node.isBusy = false;
       isOpen = false;

@@ -38,7 +38,9 @@ export function rememberBoards(platform: Platform, onReflashed: () => void): () 
       platform.log('warning', `the members' hardware was not recorded: ${messageOf(error)}`);
     }
   };
-  const schedule = (): void => void (timer ??= setTimeout(update, SETTLE_MS).unref());
+  const schedule = (): void => {
+    timer ??= setTimeout(update, SETTLE_MS).unref();
+  };
   const stops = [platform.members.onChange(schedule), platform.store.onChange('approved/', schedule)];
   return () => {
     clearTimeout(timer);

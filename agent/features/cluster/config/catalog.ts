@@ -86,7 +86,10 @@ export function parseValue({ key, schema, entrySchema }: Setting & { readonly ke
   // Stored as typed, because each node applies the schema's defaults and transforms when it reads.
   let typed: unknown;
   const reading = readSettings(`${JSON.stringify(key)}: ${yaml}`, z.strictObject({ [key]: expected }), {
-    prepare: (plain) => (typed = plain),
+    prepare: (plain) => {
+      typed = plain;
+      return plain;
+    },
   });
   if (reading.kind === 'problems')
     throw invalid(

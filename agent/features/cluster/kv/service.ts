@@ -15,11 +15,13 @@ export function start(platform: Platform): Service<'kv'> {
   const store = platform.store.raw;
   // Values can be read and written while this node's disk is full or read-only.
   let opening: Promise<UndoLog> | undefined;
-  const undoLog = (): Promise<UndoLog> =>
-    (opening ??= UndoLog.open(platform).catch((error: unknown) => {
+  const undoLog = (): Promise<UndoLog> => {
+    opening ??= UndoLog.open(platform).catch((error: unknown) => {
       opening = undefined;
       throw error;
-    }));
+    });
+    return opening;
+  };
   const keep = (): void => {
     if (opening === undefined) health.loop('opening the earlier kv values').runUntilDone(undoLog);
   };

@@ -28,7 +28,9 @@ export function start(platform: Platform): Service<'status'> {
     // The platform reports a feature that did not start.
     if (discovery === undefined)
       platform.use('discovery').then(
-        (found) => (discovery = found),
+        (found) => {
+          discovery = found;
+        },
         () => undefined,
       );
     return discovery?.presence.discovery.verdicts().map(({ name, used, text }) => ({ name, used, text }));

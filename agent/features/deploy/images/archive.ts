@@ -81,7 +81,8 @@ async function unpack(
     for await (const entry of entries) {
       const { name, type, linkname, size } = entry.header;
       const path = posix.normalize(name);
-      const file = join(folder, String((count += 1)));
+      count += 1;
+      const file = join(folder, String(count));
       const sum = createHash('sha256');
       let start = '';
       const content = async function* (): AsyncGenerator<Buffer> {

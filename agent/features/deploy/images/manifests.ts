@@ -66,8 +66,8 @@ export async function* verified(
   const sum = createHash('sha256');
   let bytes = 0;
   for await (const chunk of content) {
-    if ((bytes += chunk.length) > bytesMax)
-      throw new Fault(errors['RN-IMAGE-006'], `${digest} is larger than ${String(bytesMax)} bytes`);
+    bytes += chunk.length;
+    if (bytes > bytesMax) throw new Fault(errors['RN-IMAGE-006'], `${digest} is larger than ${String(bytesMax)} bytes`);
     sum.update(chunk);
     yield chunk;
   }
@@ -82,7 +82,8 @@ export async function readAll(
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of content) {
-    if ((bytes += chunk.length) > bytesMax)
+    bytes += chunk.length;
+    if (bytes > bytesMax)
       throw new Fault(errors['RN-IMAGE-006'], `a document is larger than ${String(bytesMax)} bytes`);
     chunks.push(chunk);
   }

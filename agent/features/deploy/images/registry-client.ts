@@ -91,7 +91,10 @@ export class RegistryClient {
   async #authenticate(challenge: string): Promise<void> {
     const credentials = await this.#options.credentials();
     const basic = credentials === undefined ? undefined : `Basic ${Buffer.from(credentials.trim()).toString('base64')}`;
-    if (!/^bearer\s/i.test(challenge)) return void (this.#authorization = basic);
+    if (!/^bearer\s/i.test(challenge)) {
+      this.#authorization = basic;
+      return;
+    }
     const parameters = new Map(
       [...challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g)].map(([, key = '', a, b]) => [
         key.toLowerCase(),

@@ -21,8 +21,9 @@ export function start(platform: Platform): Service<'images'> {
   const collector = new Collector(platform, library);
   const unloading = health.loop('removing unused images from Podman', { graceMs: LIMITS.collectMs });
   let unloaded: Promise<unknown> = Promise.resolve();
-  const unload = (): void =>
-    void (unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum))));
+  const unload = (): void => {
+    unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum)));
+  };
   const unsubscribe = store.onChange('trusted/images/', unload);
   health.every('removing unused images', LIMITS.collectMs, () => collector.round().then(unload, ignoreLostQuorum), {
     graceMs: LIMITS.collectMs,

@@ -108,7 +108,10 @@ export async function probeHere(
     if (addresses.some((own) => own.address === address)) return `${address ?? ''} is taken by the node ${self.name}`;
     const device = lans.find((lan) => address !== undefined && lan.contains(address))?.device;
     if (address === undefined || device === undefined) return null;
-    return checkAddress(platform, address, device).catch((error: unknown) => ((noAddress ??= messageOf(error)), null));
+    return checkAddress(platform, address, device).catch((error: unknown) => {
+      noAddress ??= messageOf(error);
+      return null;
+    });
   };
   const nameHolder = async (): Promise<string | null> => {
     const holder = name === undefined ? undefined : await gateway.names.probe(lans, `${name}.local`);

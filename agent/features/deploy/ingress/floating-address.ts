@@ -40,7 +40,10 @@ export class FloatingAddress {
   /** The interface to hold it on, or undefined to give it up. Resolves once it is given up. */
   want(device: string | undefined): Promise<void> {
     this.#device = device;
-    if (device !== undefined) this.#running ??= this.#run().finally(() => (this.#running = undefined));
+    if (device !== undefined)
+      this.#running ??= this.#run().finally(() => {
+        this.#running = undefined;
+      });
     return this.#running ?? Promise.resolve();
   }
 
@@ -51,7 +54,9 @@ export class FloatingAddress {
       } catch (error) {
         this.failure = messageOf(error);
         this.#device = undefined;
-        setTimeout(() => (this.failure = undefined), 3 * LIMITS.retryMs).unref();
+        setTimeout(() => {
+          this.failure = undefined;
+        }, 3 * LIMITS.retryMs).unref();
       }
       this.#onChange();
     }
@@ -104,7 +109,8 @@ export class FloatingAddress {
         if (Math.max(written, claim.expiry(voters())) - now() < 1_000) {
           if (script !== undefined || round >= ROUNDS_MAX) return;
         } else if (script === undefined) {
-          const started = (script = await holdAddress(this.#platform, this.#address, device));
+          script = await holdAddress(this.#platform, this.#address, device);
+          const started = script;
           ended = Promise.all([text(started.stderr), started.exited]).then(
             ([why]) => why.trim() || `its script ${started.describeExit()}`,
             messageOf,

@@ -7,7 +7,10 @@ const NAMES = ['a', 'b', 'c', 'd', 'e'];
 /** Every node wants the address, and the kernel removes it up to a second late. Returns the holders in order. */
 function simulate(seed, size) {
   let state = seed * 7_919 + 1;
-  const random = () => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
+  const random = () => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state / 2_147_483_647;
+  };
   const voters = NAMES.slice(0, size);
   let now = 0;
   let claims = 0;
@@ -61,7 +64,8 @@ function simulate(seed, size) {
       if (now < node.askAt) continue;
       node.askAt = now + RENEW_MS;
       // A restarted agent cannot remove what the last one added.
-      if ((node.rounds += 1) > 4 && node.removedAt < askedAt) giveUp(node);
+      node.rounds += 1;
+      if (node.rounds > 4 && node.removedAt < askedAt) giveUp(node);
       else
         for (const voter of nodes)
           send(

@@ -62,7 +62,8 @@ export class Pool {
     );
     const preferred = usable.filter(({ node }) => (this.#avoidedUntil.get(node) ?? 0) <= now);
     const choices = preferred.length > 0 ? preferred : usable;
-    const backend = choices[(this.#turn += 1) % choices.length];
+    this.#turn += 1;
+    const backend = choices[this.#turn % choices.length];
     return backend && { ...backend, host: this.#network.hostOf(backend.node) ?? '' };
   }
 
@@ -77,8 +78,10 @@ export class Pool {
         const isWorthWaiting = this.publication.backends.some(
           ({ node, state }) => state === 'pending' || this.#isStopping(node),
         );
-        if (!isWorthWaiting || performance.now() > (deadline ??= performance.now() + LIMITS.holdMs))
-          return this.#reason(failures);
+        if (!isWorthWaiting) return this.#reason(failures);
+        const now = performance.now();
+        deadline ??= now + LIMITS.holdMs;
+        if (now > deadline) return this.#reason(failures);
         await sleep(POLL_MS);
         tried.clear();
         continue;

@@ -68,7 +68,10 @@ test('an upload arrives whole, with forwarded headers that the client cannot cho
 
 test('a GET is repeated, and a POST only if no replica has received it', async () => {
   let posts = 0;
-  const broken = createServer((got) => ((posts += Number(got.method === 'POST')), got.socket.destroy()));
+  const broken = createServer((got) => {
+    posts += Number(got.method === 'POST');
+    got.socket.destroy();
+  });
   const working = () => createServer((got, response) => void text(got).then((body) => response.end(`ok${body}`)));
   const first = await proxyFor([working(), broken]);
   expect([await first.ask({ method: 'POST' }, '!'), posts]).toEqual([expect.stringMatching(/^502/), 1]);
@@ -116,7 +119,9 @@ test('a response streams, and a drain waits for it while new requests go elsewhe
   const [[, held], [response]] = await Promise.all([once(streaming, 'request'), once(open().end(), 'response')]);
   expect(String(await once(response, 'data'))).toBe('first');
   let isDrained = false;
-  const drain = pool.drain('n1').then(() => (isDrained = true));
+  const drain = pool.drain('n1').then(() => {
+    isDrained = true;
+  });
   expect([await ask(), await ask(), isDrained]).toEqual(['200 other', '200 other', false]);
   held.end();
   await drain;
@@ -227,7 +232,12 @@ test('control characters in a request reach no backend', async () => {
 
 test('a GET is repeated on the same replica if that closes an idle connection', async () => {
   let count = 0;
-  const { ask, pool } = await proxyFor([rawBackend(() => ((count += 1) === 2 ? '<close>' : OK))]);
+  const { ask, pool } = await proxyFor([
+    rawBackend(() => {
+      count += 1;
+      return count === 2 ? '<close>' : OK;
+    }),
+  ]);
   expect([await ask(), await ask(), pool.failureCount]).toEqual(['200 ok', '200 ok', 0]);
 });
 

@@ -58,7 +58,9 @@ export class ResponseParser {
       if (this.#isComplete) this.isReusable = false;
     };
     // Long lists of headers arrive here in batches, and so do trailers, which are dropped.
-    binding[HTTPParser.kOnHeaders] = (headers: string[]): void => void (this.#headers = this.#headers.concat(headers));
+    binding[HTTPParser.kOnHeaders] = (headers: string[]): void => {
+      this.#headers = this.#headers.concat(headers);
+    };
     binding[HTTPParser.kOnHeadersComplete] = (
       ...[, , headers, , , statusCode, statusMessage, , isPersistent]: HeadArguments
     ): number => {
@@ -71,7 +73,9 @@ export class ResponseParser {
       return Number(this.#isHeadRequest || statusCode === 204 || statusCode === 304);
     };
     binding[HTTPParser.kOnBody] = (chunk: Buffer): void => void (this.#isComplete || this.#chunks.push(chunk));
-    binding[HTTPParser.kOnMessageComplete] = (): void => void (this.#isComplete ||= !this.#isInterim);
+    binding[HTTPParser.kOnMessageComplete] = (): void => {
+      this.#isComplete ||= !this.#isInterim;
+    };
   }
 
   /** Call before each request. */

@@ -87,7 +87,8 @@ export class Publisher {
   }
 
   async #load(): Promise<Ingress> {
-    const ingress = (this.#ingress ??= await this.#platform.use('ingress'));
+    this.#ingress ??= await this.#platform.use('ingress');
+    const ingress = this.#ingress;
     this.#push();
     return ingress;
   }

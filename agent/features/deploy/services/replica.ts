@@ -119,11 +119,10 @@ export class Replica {
         running.pid === 0
           ? null
           : (running.unready ??
-            (await probe(
-              assignment,
-              supervisor,
-              async () => (this.#secrets ??= await this.#host.readSecrets(assignment)),
-            )));
+            (await probe(assignment, supervisor, async () => {
+              this.#secrets ??= await this.#host.readSecrets(assignment);
+              return this.#secrets;
+            })));
       if (health !== this.#health) return 0;
       if (!health.observe(running, failure, performance.now()))
         return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
@@ -155,7 +154,10 @@ export class Replica {
   #measure(usage: ProcessState['usage']): void {
     const at = performance.now();
     const last = this.#usage;
-    if (usage === undefined) return void (this.#usage = undefined);
+    if (usage === undefined) {
+      this.#usage = undefined;
+      return;
+    }
     const { cpuSeconds, memoryBytes } = usage;
     const cpuPercent =
       last === undefined

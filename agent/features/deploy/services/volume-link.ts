@@ -45,6 +45,7 @@ export class VolumeLink {
   async #use(): Promise<Volumes> {
     const volumes = await this.#platform.use('volumes');
     if (volumes !== this.#volumes && this.#client !== undefined) volumes.serve(...this.#client);
-    return (this.#volumes = volumes);
+    this.#volumes = volumes;
+    return this.#volumes;
   }
 }

@@ -37,11 +37,12 @@ export class ChangeWatch {
       const lines = (await runAsRoot({ script: LIST, words: [] })).matchAll(
         / gen (\d+) .* path (?:.*\/)?([^/\n]+\/live-\d+)$/gm,
       );
-      return (this.#last = {
+      this.#last = {
         at,
         transaction,
         generations: new Map([...lines].map(([, generation, path = '']) => [`${POOL}/${path}`, Number(generation)])),
-      });
+      };
+      return this.#last;
     });
   }
 

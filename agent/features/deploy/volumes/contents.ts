@@ -69,7 +69,8 @@ export async function prepare(set: LocalSet, wanted: Demand['volumes']): Promise
     const before = Object.hasOwn(set.record.volumes, name) ? set.record.volumes[name] : undefined;
     const kind = await kindFor(set, name, copies);
     if (kind === 'replicated' || before === 'replicated') await openLive(set);
-    const path = (paths[name] = pathOf(set, name, kind));
+    paths[name] = pathOf(set, name, kind);
+    const path = paths[name];
     // The mount would hide a folder of the same name that the service already has in its home.
     const source =
       before === undefined ? join(parts.platform.workloads.services.homeOf(service), name) : pathOf(set, name, before);

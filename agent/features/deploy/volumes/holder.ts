@@ -80,7 +80,8 @@ export class Holder {
         if (this.#set.parts.pool.isDiskFull)
           throw unavailable('the disk that holds volumes is full', 'Free space on it.');
       });
-      this.failure = this.replicator.brokenSince = undefined;
+      this.replicator.brokenSince = undefined;
+      this.failure = undefined;
     } catch (error) {
       this.failure = { text: messageOf(error), next: isFault(error) ? error.next : undefined };
       if (isFault(error, 'RN-VOLUME-003')) this.replicator.brokenSince ??= sinceBoot();
@@ -110,11 +111,10 @@ export class Holder {
       throw error;
     } finally {
       // A failed file system can be mounted again only when no service uses it.
-      const isIdle =
-        (demand?.isRunning !== true || parts.pool.hasFailed) &&
-        this.#mayHaveFence &&
-        isReplicated(record) &&
-        (this.#mayHaveFence = await fence.isActive());
+      const mayBeIdle =
+        (demand?.isRunning !== true || parts.pool.hasFailed) && this.#mayHaveFence && isReplicated(record);
+      if (mayBeIdle) this.#mayHaveFence = await fence.isActive();
+      const isIdle = mayBeIdle && this.#mayHaveFence;
       if (fence.isStopping || isIdle)
         await this.#exclusive('stopping', () => this.#whileStopped(() => Promise.resolve()));
     }
@@ -162,7 +162,9 @@ export class Holder {
         severity: 'info',
         text: `the volumes of ${service} moved to ${name}`,
       });
-    }).finally(() => (this.#target = undefined));
+    }).finally(() => {
+      this.#target = undefined;
+    });
   }
 
   /** Returns the snapshot that undoes it, unless the present contents were lost. */
@@ -332,7 +334,9 @@ export class Holder {
     if (this.activity !== null)
       throw refused(`the volumes of ${this.#set.service} are busy: ${this.activity}`, 'Try again when that has ended.');
     this.activity = activity;
-    return work().finally(() => (this.activity = null));
+    return work().finally(() => {
+      this.activity = null;
+    });
   }
 
   /** Keeps the snapshot until a while after the returned function is called. */
@@ -357,7 +361,8 @@ export class Holder {
         return work();
       });
     } finally {
-      this.#isStopped = set.isClosed = false;
+      set.isClosed = false;
+      this.#isStopped = false;
     }
   }
 }

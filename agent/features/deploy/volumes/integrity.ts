@@ -25,8 +25,8 @@ export class Integrity {
     const sets = all.filter((set) => set.currentPath !== undefined);
     if (sets.length === 0 || pool.hasFailed) return;
     const at = platform.state.retention.elapsed();
-    const last = (this.#last ??=
-      this.#file.readJson((json) => lastCheck.parse(json)).value ?? this.#save({ errors: 0, at }));
+    this.#last ??= this.#file.readJson((json) => lastCheck.parse(json)).value ?? this.#save({ errors: 0, at });
+    const last = this.#last;
     const isDue = pool.errorCount !== last.errors || at - last.at >= LIMITS.verifyMs;
     const wasSuspect = sets.some((set) => this.#suspects.has(set));
     for (const set of sets) {

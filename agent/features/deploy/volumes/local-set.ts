@@ -155,7 +155,9 @@ export class LocalSet {
     for (const past of this.copy.lives.filter((each) => each < epoch)) {
       // During a shutdown, `applyLease` would otherwise keep extending the deadline.
       this.#isRetiring = true;
-      await this.fence.revoke().finally(() => (this.#isRetiring = false));
+      await this.fence.revoke().finally(() => {
+        this.#isRetiring = false;
+      });
       const kept = await this.copy.retire(past, [base, ...passedOn], platform.clock.now().wall);
       const text = `the unreplicated changes to the volumes of ${this.service} are kept on ${platform.members.self().name} as snapshot ${kept ?? ''}`;
       if (kept !== undefined) platform.node.record({ code: 'VOLUME_CHANGES_KEPT', severity: 'warning', text });

@@ -48,7 +48,8 @@ export class LocalVolumes {
     if (record === undefined) return undefined;
     if (sides === undefined) {
       const set = new LocalSet(this.#parts, service, record.id);
-      this.#sides.set(service, (sides = { set, standby: new Standby(set) }));
+      sides = { set, standby: new Standby(set) };
+      this.#sides.set(service, sides);
     }
     if (record.holder !== sides.set.self) sides.holder = undefined;
     else if (sides.holder?.epoch !== record.epoch) sides.holder = new Holder(sides.set);

@@ -117,14 +117,18 @@ export class Pool {
 
   /** Volumes stay where they were first put, also when the node gets another data disk. */
   folder(): string {
-    const known = (this.#folder ??= this.#location.readJson((json) => z.string().parse(json)).value);
+    this.#folder ??= this.#location.readJson((json) => z.string().parse(json)).value;
+    const known = this.#folder;
     if (known !== undefined && existsSync(known)) return known;
     const chosen = this.#platform.dataDisk.folder('volumes');
     if (chosen === undefined) throw unavailable('the data disk is missing', 'Connect and mount it.');
     const folder = join(chosen, 'data');
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     // The earlier folder may be on a disk that comes back.
-    if (known === undefined) this.#location.writeJson((this.#folder = folder));
+    if (known === undefined) {
+      this.#folder = folder;
+      this.#location.writeJson(this.#folder);
+    }
     return folder;
   }
 
@@ -165,7 +169,8 @@ export class Pool {
         ? await statfs(POOL).then(({ bavail, bsize }) => bavail * bsize)
         : Infinity;
     const isCrowded = inPool < reserveBytes || (onDisk < reserveBytes && allocatedBytes > totalBytes / 2);
-    return (this.space = { freeBytes: Math.min(onDisk, inPool), totalBytes, reserveBytes, isCrowded });
+    this.space = { freeBytes: Math.min(onDisk, inPool), totalBytes, reserveBytes, isCrowded };
+    return this.space;
   }
 
   async #mountAndGrow(folder: string): Promise<void> {

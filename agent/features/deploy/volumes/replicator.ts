@@ -96,8 +96,10 @@ export class Replicator {
     if (newest !== undefined && record.standbys.length === 0 && sinceBoot() - newest.at < LIMITS.quietCheckMs) return;
     if (newest !== undefined && copy.quietGeneration !== undefined) {
       const { at, generations } = await parts.changes.read();
-      if (generations.get(copy.livePath(this.#epoch)) === copy.quietGeneration)
-        return void (this.#newest = { id: newest.id, at: Math.max(at, newest.at) });
+      if (generations.get(copy.livePath(this.#epoch)) === copy.quietGeneration) {
+        this.#newest = { id: newest.id, at: Math.max(at, newest.at) };
+        return;
+      }
     }
     await this.snapshot();
   }
@@ -190,14 +192,17 @@ export class Replicator {
             matchedAt: newest.at,
             failure: undefined,
           }),
-        (error: unknown) =>
-          void (peer.failure = {
+        (error: unknown) => {
+          peer.failure = {
             text: messageOf(error),
             retryAt: sinceBoot() + retryDelayMs(failures, sinceBoot() - startedAt),
             count: failures + 1,
-          }),
+          };
+        },
       )
-      .finally(() => (peer.transfer = undefined));
+      .finally(() => {
+        peer.transfer = undefined;
+      });
     peer.transfer = { done, needs: [newest.id, parent] };
     return done;
   }

@@ -86,7 +86,8 @@ export class Standby {
     };
     confirm();
     this.#receiving?.abort(new Error('the holder has started another transfer'));
-    const { signal } = (this.#receiving = new AbortController());
+    this.#receiving = new AbortController();
+    const { signal } = this.#receiving;
     await disk.run(async () => {
       await copy.load();
       await this.#requireSpace();
@@ -198,7 +199,8 @@ export class Standby {
   async *#whileSpaceLasts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let bytes = 0;
     for await (const piece of stream) {
-      if ((bytes += piece.length) >= SPACE_CHECK_BYTES) await this.#requireSpace();
+      bytes += piece.length;
+      if (bytes >= SPACE_CHECK_BYTES) await this.#requireSpace();
       bytes %= SPACE_CHECK_BYTES;
       yield piece;
     }

@@ -173,7 +173,9 @@ describe('robonet do', () => {
   });
 
   it('names problems from the checked status, without a total', async () => {
-    onTestFinished(() => void (problems = []));
+    onTestFinished(() => {
+      problems = [];
+    });
     problems = [
       { code: 'SERVICE_DEGRADED', severity: 'critical', text: 'web has no replica', nodes: [] },
       { code: 'DISK_FULL', severity: 'critical', text: 'the disk is full', nodes: ['shed'] },

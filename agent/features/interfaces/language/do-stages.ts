@@ -61,7 +61,10 @@ export async function runStages(
   const isReadOnly = stepOf(plan.steps, 'act') === undefined;
   if (!isReadOnly && !isPart) output.note(...lines.map(output.notePalette.dim));
   let confirmation = isPart ? Promise.resolve() : undefined;
-  const confirm = (action: string): Promise<void> => (confirmation ??= confirmed(action, plan.id, invocation, context));
+  const confirm = (action: string): Promise<void> => {
+    confirmation ??= confirmed(action, plan.id, invocation, context);
+    return confirmation;
+  };
   let exit: ExitCode = EXIT.ok;
   let run: StageRun;
   let hasActed = false;

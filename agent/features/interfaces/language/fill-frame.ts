@@ -194,7 +194,8 @@ export function fillFrame(search: Search): Filling | undefined {
     const state = have * 256 + at;
     if (best.has(state)) return best.get(state);
     let result: Filling | undefined;
-    for (const { next, score, bits, fill } of (moves[at] ??= movesAt(at, search, slotBit))) {
+    moves[at] ??= movesAt(at, search, slotBit);
+    for (const { next, score, bits, fill } of moves[at]) {
       const isRepeat = (bits & have) === bits;
       if (fill !== undefined && isRepeat && (!takesSeveral(fill.slot) || fill.slot.isSingle === true)) continue;
       // Free text begins after everything else.
@@ -355,9 +356,11 @@ function valueAt(
         ? undefined
         : found([durationOf(text)]);
     case 'moment':
-      return found((gram.moment ??= [momentOf(text, said.now)]), SCORES.slot + length);
+      gram.moment ??= [momentOf(text, said.now)];
+      return found(gram.moment, SCORES.slot + length);
     case 'range':
-      return found((gram.range ??= [rangeOf(text, said.now)]), SCORES.slot + length);
+      gram.range ??= [rangeOf(text, said.now)];
+      return found(gram.range, SCORES.slot + length);
     case 'text': {
       if (length > 1 || (markers.size > 0 && !isMarked())) return undefined;
       const typed = sentence.slice(gram.start).trim();
@@ -431,7 +434,8 @@ function namesFor(gram: Gram, type: NameType, list: readonly string[]): readonly
     );
     indexes.set(list, index);
   }
-  const [said = '', typed = ''] = (gram.forms ??= [gram.text, gram.typed].map(formOfName));
+  gram.forms ??= [gram.text, gram.typed].map(formOfName);
+  const [said = '', typed = ''] = gram.forms;
   const alike = index.get(said) ?? index.get(typed);
   if (type.isExact !== true || !/[./_:-]/.test(gram.typed)) return alike;
   const exact = alike?.filter((name) => [name, `${name}/`, ...(type.aliases?.(name) ?? [])].includes(gram.typed));

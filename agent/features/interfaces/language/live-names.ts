@@ -39,7 +39,8 @@ function listerOf(api: ApiCaller, skills: readonly string[], signal: AbortSignal
   const calls = new Map<string, Promise<unknown>>();
   let inUse: Promise<readonly string[] | undefined> | undefined;
   const callIfUsed = async (method: string, input: unknown): Promise<unknown> => {
-    const used = await (inUse ??= featuresInUse(api, signal));
+    inUse ??= featuresInUse(api, signal);
+    const used = await inUse;
     const [feature = ''] = method.split('.');
     // Only the nodes that serve models run that feature.
     if (used?.includes(feature) === false && !(feature === 'forge' && skills.includes(STRIKER_SKILL))) throw UNUSED;

@@ -166,8 +166,10 @@ export class Vocabularies {
     const isOrder = rival !== undefined && stepOf(rival, 'act') !== undefined;
     // Only a question about machines can be scheduled.
     if (rival !== undefined && !isOrder && clause.time !== undefined) return undefined;
-    if (loading !== undefined)
-      this.#require((known.types ??= typesNeeded(said, frames, rival === undefined || mayHideName(clause, rival))));
+    if (loading !== undefined) {
+      known.types ??= typesNeeded(said, frames, rival === undefined || mayHideName(clause, rival));
+      this.#require(known.types);
+    }
     const matches = matchesOf(said, frames, { names });
     const ofIntents = (): PlanReading | undefined => matchIntent(clause, this.sentence, intents, this.lexicon);
     if (rival === undefined) return ofIntents() ?? planOfMatches(matches, said);

@@ -14,7 +14,10 @@ export function recent<Value>(maxAgeMs: number, read: () => Promise<Value>): () 
     reading = undefined;
   };
   return async () => {
-    if (performance.now() - readAt > maxAgeMs) await Promise.race([(reading ??= refresh()), setTimeout(WAIT_MS)]);
+    if (performance.now() - readAt > maxAgeMs) {
+      reading ??= refresh();
+      await Promise.race([reading, setTimeout(WAIT_MS)]);
+    }
     return value;
   };
 }

@@ -70,7 +70,9 @@ export class Session {
         this.#client = this.#newClient();
         throw error;
       })
-      .finally(() => (this.#status = undefined));
+      .finally(() => {
+        this.#status = undefined;
+      });
     return this.#status;
   }
 

@@ -93,7 +93,9 @@ async function install(packages: readonly string[], { output, signal }: VerbCont
     });
     let log = '';
     child.stdout.on('data', (chunk: Buffer) => output.noteRaw(chunk.toString()));
-    child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    child.stderr.on('data', (chunk: Buffer) => {
+      log += chunk.toString();
+    });
     const [code] = (await once(child, 'close', { signal })) as [number | null];
     // Old package lists may still be enough.
     if (code !== 0 && args[0] === 'install')

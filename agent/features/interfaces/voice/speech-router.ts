@@ -155,7 +155,9 @@ export class SpeechRouter {
       return builtIn();
     };
     this.#running += 1;
-    const work = attempt().finally(() => (this.#running -= 1));
+    const work = attempt().finally(() => {
+      this.#running -= 1;
+    });
     const settled = Promise.allSettled([work]);
     while ((await Promise.race([settled, delay(HEARTBEAT_MS, null, { ref: false })])) === null) yield null;
     return work;

@@ -140,7 +140,12 @@ export function readMeshFile(
   });
   // Settings are stored as typed, without the schema's defaults.
   let typed: unknown;
-  const reading = readSettings(text, schema, { prepare: (plain) => (typed = plain) });
+  const reading = readSettings(text, schema, {
+    prepare: (plain) => {
+      typed = plain;
+      return plain;
+    },
+  });
   if (reading.kind === 'problems') return { problems: reading.problems };
   const { settings, labels, nodes } = isMap(typed) ? typed : {};
   return {

@@ -149,7 +149,8 @@ test('a run that fails at any write leaves every object restorable, and the next
     for (const method of ['write', 'writeGeneration', 'remove', 'removeGeneration']) {
       const real = BackupFolder.prototype[method];
       vi.spyOn(BackupFolder.prototype, method).mockImplementation(function (...values) {
-        return (left -= 1) < 0
+        left -= 1;
+        return left < 0
           ? Promise.reject(Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' }))
           : real.apply(this, values);
       });

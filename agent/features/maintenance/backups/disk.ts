@@ -34,8 +34,10 @@ const isInside = (path: string, folder: string): boolean =>
 export async function locate(absolute: string): Promise<Place> {
   let existing = absolute;
   let real = await ifExists(realpath(absolute));
-  while (real === undefined && dirname(existing) !== existing)
-    real = await ifExists(realpath((existing = dirname(existing))));
+  while (real === undefined && dirname(existing) !== existing) {
+    existing = dirname(existing);
+    real = await ifExists(realpath(existing));
+  }
   let mountPoint = real ?? existing;
   // The final dot triggers an automount.
   const deviceOf = async (folder: string): Promise<number> => (await stat(`${folder}${sep}.`)).dev;

@@ -112,9 +112,10 @@ export function dueForVerification(files: readonly Entry[], cursor: string, budg
   const sorted = files.toSorted((a, b) => (keyOf(a.version) < keyOf(b.version) ? -1 : 1));
   const isAfter = ({ version }: Entry): boolean => keyOf(version) > keyOf(cursor);
   let left = budgetBytes;
-  return [...sorted.filter(isAfter), ...sorted.filter((file) => !isAfter(file))].filter(
-    ({ size }) => (left -= size) + size > 0,
-  );
+  return [...sorted.filter(isAfter), ...sorted.filter((file) => !isAfter(file))].filter(({ size }) => {
+    left -= size;
+    return left + size > 0;
+  });
 }
 
 export function totalBytes(entries: readonly Entry[]): number {

@@ -157,9 +157,9 @@ export class Scheduler {
     const timer = setTimeout(() => run.stop(), LIMITS.runMsMax).unref();
     let stderr = '';
     run.stdout.resume();
-    run.stderr
-      .setEncoding('utf8')
-      .on('data', (text: string) => (stderr = (stderr + text).slice(-STDERR_CHARACTERS_MAX)));
+    run.stderr.setEncoding('utf8').on('data', (text: string) => {
+      stderr = (stderr + text).slice(-STDERR_CHARACTERS_MAX);
+    });
     const code = await run.exited.finally(() => clearTimeout(timer));
     return code === 0 ? undefined : `the command ${run.describeExit()} ${stderr.replaceAll(/\s+/g, ' ')}`.trim();
   }

@@ -150,10 +150,11 @@ export class VolumeBackup {
     // The holder keeps the snapshot only while it is read, so those volumes come first.
     for (const volume of volumes.toSorted((a, b) => Number(a.kind === 'local') - Number(b.kind === 'local'))) {
       const name = referenceOf(volume);
-      const etag =
-        volume.kind === 'local'
-          ? LOCAL
-          : (snapshot ??= await this.#client.call('volumes.checkpoint', { volume: name }, patient(this.#context)));
+      let etag: string = LOCAL;
+      if (volume.kind !== 'local') {
+        snapshot ??= await this.#client.call('volumes.checkpoint', { volume: name }, patient(this.#context));
+        etag = snapshot;
+      }
       const before = earlier.get(name);
       const isCurrent =
         etag !== LOCAL && before?.every((entry) => entry.etag === etag && this.#present.has(entry.version)) === true;

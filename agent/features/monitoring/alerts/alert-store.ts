@@ -36,7 +36,9 @@ export class AlertStore {
     this.settingsKeys = store.at('trusted/settings/', storedSettings);
     this.silenceKeys = store.at('trusted/silences/', silenceRecord);
     this.#alertKeys = store.at('trusted/alerts/', alertRecord);
-    this.close = store.onChange('trusted/', () => (this.#cache = undefined));
+    this.close = store.onChange('trusted/', () => {
+      this.#cache = undefined;
+    });
   }
 
   get settings(): AlertSettings {
@@ -109,12 +111,13 @@ export class AlertStore {
   }
 
   #stored(): Stored {
-    return (this.#cache ??= {
+    this.#cache ??= {
       settings: fromStored(this.settingsKeys.local.list('current').entries[0]?.value ?? NO_SETTINGS),
       silences: this.silenceKeys.local.list('').entries.map(({ key: id, value }) => ({ ...value, id })),
       alerts: new Map(
         this.#alertKeys.local.list('').entries.map(({ key, value: alert, revision }) => [key, { alert, revision }]),
       ),
-    });
+    };
+    return this.#cache;
   }
 }

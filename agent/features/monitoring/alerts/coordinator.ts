@@ -53,7 +53,8 @@ export class Coordinator {
       if (!this.#platform.signal.aborted)
         await this.#platform.health.loop('evaluating alerts').run(() => this.#round());
     });
-    return (this.#running = this.#waiting);
+    this.#running = this.#waiting;
+    return this.#running;
   }
 
   async acknowledge(id: string, by: string): Promise<Alert> {
@@ -159,7 +160,8 @@ export class Coordinator {
     } catch (error) {
       this.#log(error);
       const { mono } = this.#platform.clock.now();
-      if (mono - (this.#storeFailingSince ??= mono) >= LIMITS.unstoredMs) return true;
+      this.#storeFailingSince ??= mono;
+      if (mono - this.#storeFailingSince >= LIMITS.unstoredMs) return true;
       return !isFault(error, STORE_ERRORS.unavailable) && !isFault(error, STORE_ERRORS.unknownOutcome);
     }
   }

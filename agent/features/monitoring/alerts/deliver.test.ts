@@ -15,7 +15,9 @@ import { problemsOf } from './views.ts';
 vi.mock('./authorship.ts', () => ({ actingFor: (platform) => platform }));
 
 let hook;
-beforeAll(async () => void (hook = await startWebhook()));
+beforeAll(async () => {
+  hook = await startWebhook();
+});
 afterAll(() => hook.close());
 
 const SUMMARY = '@everyone <!channel> *disk* & é';

@@ -18,7 +18,10 @@ function world() {
           ? Object.entries(down).map(([name, forMs]) => ({ aid: name, name, detail: '', forMs, ageMs: 0 }))
           : [],
       isUnknown: () => false,
-      newId: () => `id${(state.ids += 1)}`,
+      newId: () => {
+        state.ids += 1;
+        return `id${state.ids}`;
+      },
     });
     const isSent = (alert) => Object.keys(alert.pending).length > 0;
     state.alerts = [

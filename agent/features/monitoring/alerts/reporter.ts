@@ -26,7 +26,9 @@ export class Reporter {
     this.#subscribe();
     const digest = this.#mesh.problems.ownDigest();
     if (digest !== this.#reportedDigest)
-      void this.#send(true).then((isSent) => isSent && (this.#reportedDigest = digest));
+      void this.#send(true).then((isSent) => {
+        if (isSent) this.#reportedDigest = digest;
+      });
   }
 
   /** Alerts must work while the metrics feature does not, to report just that. */
@@ -48,7 +50,9 @@ export class Reporter {
           // Without a leader, the coordinator may hold an unsaved alert about this node.
           if (this.#breaches.length > 0 || hadBreaches || isNamed || !this.#mesh.hasLeader) void this.#send(false);
         }),
-      () => (this.#isSubscribed = false),
+      () => {
+        this.#isSubscribed = false;
+      },
     );
   }
 

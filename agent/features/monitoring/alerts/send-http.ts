@@ -36,8 +36,10 @@ export async function sendHttp(
 
 async function startOf(response: IncomingMessage): Promise<string> {
   let text = '';
-  for await (const part of response.setEncoding('utf8') as AsyncIterable<string>)
-    if ((text += part).length > BODY_CHARACTERS_MAX) break;
+  for await (const part of response.setEncoding('utf8') as AsyncIterable<string>) {
+    text += part;
+    if (text.length > BODY_CHARACTERS_MAX) break;
+  }
   return text;
 }
 

@@ -35,7 +35,10 @@ export function inOrder(lines: readonly Line[]): readonly Line[] {
     let latest = Number.POSITIVE_INFINITY;
     return own
       .sort((a, b) => b.sequence - a.sequence)
-      .map((line) => ({ ...line, at: (latest = Math.min(latest, line.at)) }));
+      .map((line) => {
+        latest = Math.min(latest, line.at);
+        return { ...line, at: latest };
+      });
   });
   return corrected.sort((a, b) => a.at - b.at || a.sequence - b.sequence);
 }

@@ -50,7 +50,10 @@ export class LogStore {
   flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return (this.#flushing ??= this.#flush().finally(() => (this.#flushing = undefined)));
+    this.#flushing ??= this.#flush().finally(() => {
+      this.#flushing = undefined;
+    });
+    return this.#flushing;
   }
 
   /** Newest first, a page at a time. Text is masked before it is matched, so a search cannot confirm a secret. */
@@ -98,9 +101,10 @@ export class LogStore {
     if (this.#pending.length === 0) return;
     let written = new Set<Line>();
     try {
-      await this.#database.write((database) =>
-        write(database, (written = new Set(this.#pending)), this.#platform.state.retention.cutoff(LIMITS.keptMs)),
-      );
+      await this.#database.write((database) => {
+        written = new Set(this.#pending);
+        return write(database, written, this.#platform.state.retention.cutoff(LIMITS.keptMs));
+      });
       this.#pending = this.#pending.filter((line) => !written.has(line));
       this.#hasFailed = false;
       this.#writing.succeeded();

@@ -33,9 +33,10 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
   let endpoint: HttpEndpoint | undefined;
   const openEndpoint = async (): Promise<HttpEndpoint> => {
     const { HttpEndpoint: Endpoint } = await import('#agent/platform/http/endpoint.ts');
-    return (endpoint ??= new Endpoint(platform, ENDPOINT, async () =>
+    endpoint ??= new Endpoint(platform, ENDPOINT, async () =>
       (await import('./prometheus-app.ts')).application(platform),
-    ));
+    );
+    return endpoint;
   };
   if (isEndpointEnabled(platform.directory, ENDPOINT)) await (await openEndpoint()).restore();
   return {

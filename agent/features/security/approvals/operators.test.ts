@@ -43,7 +43,11 @@ const lastCommand = async () => JSON.parse((await a.robonet(['audit', '--json'])
 
 async function openValve(valve, ...flags) {
   let text = '';
-  const sink = { write: (part) => void (text += part) };
+  const sink = {
+    write: (part) => {
+      text += part;
+    },
+  };
   const run = async (invocation, context) =>
     void (await runOperation(invocation, context, {
       name: 'valves.open',

@@ -42,7 +42,10 @@ export async function observe(
         await store.put('probe', null);
         longestMs = Math.max(longestMs, performance.now() - writtenAt);
         writtenAt = performance.now();
-        if (isLast) return void (measured.writes = longestMs);
+        if (isLast) {
+          measured.writes = longestMs;
+          return;
+        }
       } catch (error) {
         if (!isFault(error)) throw error;
       }

@@ -83,7 +83,11 @@ export class ActivityProfile {
     const record = this.#record;
     this.#index += 1;
     if (record.relearningWindows > 0) record.relearningWindows -= 1;
-    if (record.notices.length > 0) record.notices = record.notices.filter((notice) => (notice.windowsLeft -= 1) > 0);
+    if (record.notices.length > 0)
+      record.notices = record.notices.filter((notice) => {
+        notice.windowsLeft -= 1;
+        return notice.windowsLeft > 0;
+      });
     if (this.#index % HOUR_WINDOWS === 0) this.learn();
   }
 

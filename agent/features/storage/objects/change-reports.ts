@@ -91,7 +91,8 @@ export class ChangeReports {
   #collect(key: string, { name, size }: Named, report: Batch['report']): void {
     let batch = this.#batches.get(key);
     if (batch === undefined) {
-      this.#batches.set(key, (batch = { report, prefix: name, isOneName: true, versions: 0, bytes: 0 }));
+      batch = { report, prefix: name, isOneName: true, versions: 0, bytes: 0 };
+      this.#batches.set(key, batch);
       setTimeout(() => this.#record(key), BATCH_MS).unref();
     }
     batch.isOneName &&= name === batch.prefix;

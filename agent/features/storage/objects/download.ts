@@ -145,9 +145,12 @@ interface Download {
 /** Waits while another command downloads the same version into that folder, because both would use one partial file. */
 export async function download(object: ObjectInfo, path: string, options: Download): Promise<void> {
   const { dev, ino } = await stat(bytesOf(dirname(path)), { bigint: true });
-  let release;
-  while ((release = await tryLock(`download-${dev}-${ino}-${object.version}`)) === undefined)
+  const lockName = `download-${dev}-${ino}-${object.version}`;
+  let release = await tryLock(lockName);
+  while (release === undefined) {
     await sleep(LOCK_RETRY_MS, undefined, { signal: options.signal });
+    release = await tryLock(lockName);
+  }
   await downloadLocked(object, path, options).finally(release);
 }
 

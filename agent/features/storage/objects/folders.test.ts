@@ -73,7 +73,10 @@ test('every byte string is a valid object name and comes back, and no other name
   );
   pieces.push(...[0xff, 0xe2, 0x80, 0x9b, 0xc2, 0xed].map((byte) => Buffer.of(byte)));
   let seed = 1;
-  const pick = () => pieces[(seed = (seed * 48_271) % 2_147_483_647) % pieces.length];
+  const pick = () => {
+    seed = (seed * 48_271) % 2_147_483_647;
+    return pieces[seed % pieces.length];
+  };
   for (let round = 0; round < 5_000; round += 1) {
     const bytes = Buffer.concat(Array.from({ length: 1 + (round % 8) }, pick));
     expect(bytesOf(objectName.parse(encodePath(bytes))).equals(bytes), bytes.toString('hex')).toBe(true);
@@ -339,7 +342,10 @@ test.each([1, 2, 3])(
   'after random edits, both mirrors give the same tree and do what their dry runs said (seed %i)',
   async (first) => {
     let seed = first * 7_919;
-    const pick = (choices) => choices[(seed = (seed * 48_271) % 2_147_483_647) % choices.length];
+    const pick = (choices) => {
+      seed = (seed * 48_271) % 2_147_483_647;
+      return choices[seed % choices.length];
+    };
     const name = `random${first}`;
     const source = `random${first}`;
     const copy = `strict/copy${first}`;

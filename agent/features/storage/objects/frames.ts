@@ -30,7 +30,10 @@ export class FrameWriter {
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     while (this.#pieces.length > 0 || !this.#isEnded) {
       const large = this.#pieces.findIndex(({ length }) => length > JOIN_BYTES_MAX);
-      if (this.#pieces.length === 0) await new Promise<void>((resolve) => (this.#wake = resolve));
+      if (this.#pieces.length === 0)
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
       else if (large === 0) yield* this.#pieces.splice(0, 1);
       else yield Buffer.concat(this.#pieces.splice(0, large < 0 ? this.#pieces.length : large));
     }

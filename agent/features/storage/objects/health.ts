@@ -59,8 +59,10 @@ function freeableOf(node: Unlocked): Freeable {
 /** Problems are read often, and these sums are slow. */
 export function recentFreeableOf(node: Unlocked, mono: number): Freeable {
   let cached = freeableCache.get(node);
-  if (cached === undefined || mono - cached.at > FREEABLE_VALID_MS)
-    freeableCache.set(node, (cached = { at: mono, ...freeableOf(node) }));
+  if (cached === undefined || mono - cached.at > FREEABLE_VALID_MS) {
+    cached = { at: mono, ...freeableOf(node) };
+    freeableCache.set(node, cached);
+  }
   return cached;
 }
 
@@ -86,15 +88,14 @@ function spaceAdvice(
 export function statusOf(node: Unlocked): BasicStatus {
   const { env, cluster, catalog, log, repair } = node;
   let totals = totalsCache.get(node);
-  if (totals?.seq !== log.durableSeq)
-    totalsCache.set(
-      node,
-      (totals = {
-        seq: log.durableSeq,
-        ...catalog.totals(),
-        conflicts: catalog.conflictCopies(LIMITS.pageEntriesMax).length,
-      }),
-    );
+  if (totals?.seq !== log.durableSeq) {
+    totals = {
+      seq: log.durableSeq,
+      ...catalog.totals(),
+      conflicts: catalog.conflictCopies(LIMITS.pageEntriesMax).length,
+    };
+    totalsCache.set(node, totals);
+  }
   const { objects, bytes, conflicts } = totals;
   const copiesWanted = cluster.copiesWanted();
   const { degraded, unavailable } = repair.shortfall();

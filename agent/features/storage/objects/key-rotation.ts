@@ -48,7 +48,8 @@ export class KeyRotation {
         `${outdated.name} could not read data under a new key`,
         'Start that node, or run `robonet update --everywhere`.',
       );
-    const key = (this.#pending ??= new StoreKey(randomBytes(KEY_BYTES)));
+    this.#pending ??= new StoreKey(randomBytes(KEY_BYTES));
+    const key = this.#pending;
     keys.save(key);
     await node.unlock(unlocked.keys);
     await Promise.all(

@@ -108,7 +108,10 @@ export class Lifecycle {
     await this.#creating;
     const unlocked = await this.open();
     if (unlocked !== undefined) return unlocked;
-    await (this.#creating ??= this.#create().finally(() => (this.#creating = undefined)));
+    this.#creating ??= this.#create().finally(() => {
+      this.#creating = undefined;
+    });
+    await this.#creating;
     return this.openForWriting();
   }
 
@@ -157,7 +160,8 @@ export class Lifecycle {
 
   async stop(): Promise<void> {
     const running = this.#running;
-    this.#running = this.engine = undefined;
+    this.engine = undefined;
+    this.#running = undefined;
     if (running !== undefined) this.#ready = Promise.allSettled([this.#ready, running.stop()]);
     await this.#ready;
   }

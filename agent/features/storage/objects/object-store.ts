@@ -244,7 +244,10 @@ export class ObjectStore {
       for (let seq = since === undefined ? known : 0; !signal.aborted;) {
         const entries = catalog.since(seq, LIMITS.pageEntriesMax).filter((entry) => entry.seq <= log.durableSeq);
         seq = entries.at(-1)?.seq ?? seq;
-        if (entries.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+        if (entries.length === 0)
+          await new Promise<void>((resolve) => {
+            wake = resolve;
+          });
         const isWanted = (entry: Entry): boolean =>
           entry.name.startsWith(prefix) && (entry.seq > known || entry.time >= (since ?? 0));
         yield* this.#describe(entries.filter((entry) => isWanted(entry) && !entry.name.startsWith(SYSTEM_PREFIX)));

@@ -57,7 +57,8 @@ export class StoreCopy {
         );
         this.#copied.push(chunk);
       }
-      this.bytes = Math.max(this.bytes, (bytes += size ?? 0));
+      bytes += size ?? 0;
+      this.bytes = Math.max(this.bytes, bytes);
     }
   }
 

@@ -55,5 +55,8 @@ export function partsOf(
   let end = 0;
   return (partSizes ?? [[size, 1]])
     .flatMap(([length, count]) => Array.from({ length: count }, () => length))
-    .map((length, index) => ({ offset: (end += length) - length, length, checksum: partChecksums?.[index] }));
+    .map((length, index) => {
+      end += length;
+      return { offset: end - length, length, checksum: partChecksums?.[index] };
+    });
 }

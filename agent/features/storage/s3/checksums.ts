@@ -136,7 +136,12 @@ export function joinChecksums(
 
 function nativeCrc32(): Checksum {
   let value = 0;
-  return { update: (data) => (value = crc32(data, value)), digest: () => bigEndian(0, value).subarray(4) };
+  return {
+    update: (data) => {
+      value = crc32(data, value);
+    },
+    digest: () => bigEndian(0, value).subarray(4),
+  };
 }
 
 /** Node has no such CRCs. The register is kept in two 32-bit halves, because BigInt is slow. */

@@ -4,7 +4,12 @@ import { RevocationCheck } from './revocations.ts';
 
 test('a node that has just started waits for the quorum, and one that is cut off later keeps serving', async () => {
   const node = { reads: 0, read: () => (node.reads < 3 ? Promise.reject(new Error('no quorum')) : Promise.resolve()) };
-  const store = { get: () => ((node.reads += 1), node.read()) };
+  const store = {
+    get: () => {
+      node.reads += 1;
+      return node.read();
+    },
+  };
   const check = new RevocationCheck({
     store,
     members: { online: () => [] },

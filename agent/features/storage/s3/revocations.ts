@@ -20,7 +20,10 @@ export class RevocationCheck {
 
   async catchUp(): Promise<void> {
     if (performance.now() - this.#checkedAt < LIMITS.keyCheckMs) return;
-    const running = (this.#running ??= this.#check().finally(() => (this.#running = undefined)));
+    this.#running ??= this.#check().finally(() => {
+      this.#running = undefined;
+    });
+    const running = this.#running;
     // A node that is known to be cut off does not make every request wait.
     if (this.#hasFailed && !this.#platform.members.online().some(({ leader }) => leader)) return;
     await Promise.race([running, sleep(Math.max(LIMITS.keyWaitMs, this.#startWaitMs()), undefined, { ref: false })]);

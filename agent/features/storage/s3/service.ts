@@ -34,12 +34,15 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
       objects.deriveSecret(`s3 secret ${number}`, key),
     ]);
     if (number !== (generation.local.get('')?.value ?? 0) || key !== keyNow()) return credentials();
-    return (cached = {
+    cached = {
       accessKeyId: `RN${Buffer.from(id).toString('hex', 0, 9).toUpperCase()}`,
       secretAccessKey: Buffer.from(secret).toString('hex', 0, 20),
-    });
+    };
+    return cached;
   };
-  const forget = (): void => (cached = undefined);
+  const forget = (): void => {
+    cached = undefined;
+  };
   const unsubscribe = [
     generation.onChange('', forget),
     sourceKey.onChange('', forget),

@@ -174,11 +174,11 @@ describe('Q-24: restarting a service', () => {
 
   it('is not done where it begins and ends again', async () => {
     let looks = 0;
-    const { actions } = machineOf(([, verb]) =>
-      verb === 'restart'
-        ? { code: 0, text: '' }
-        : state('loaded', (looks += 1) > 2 ? 'activating' : 'active', 'exit-code'),
-    );
+    const { actions } = machineOf(([, verb]) => {
+      if (verb === 'restart') return { code: 0, text: '' };
+      looks += 1;
+      return state('loaded', looks > 2 ? 'activating' : 'active', 'exit-code');
+    });
     await expect(act(actions, 'service-restart', ['nginx'])).rejects.toThrow(
       'nginx.service started and then stopped: running, exit-code',
     );

@@ -26,7 +26,8 @@ export async function* listPublic({
 }): AsyncGenerator<Entry> {
   let count = 0;
   async function* visit(parent: string, name: string, ancestors: readonly string[]): AsyncGenerator<Entry> {
-    if ((count += 1) > LIMITS.listedFilesMax)
+    count += 1;
+    if (count > LIMITS.listedFilesMax)
       throw new Fault('RN-FILE-001', `${path} has more than ${String(LIMITS.listedFilesMax)} entries`);
     const { children, ...entry } = await inspect(parent, basename(name), recursive, ancestors).catch(
       (error: unknown) => {
@@ -71,7 +72,8 @@ async function resolve(start: string, relative: string): Promise<string> {
     const next = join(path, pending.shift() ?? '');
     if (KERNEL.has(next.slice(1))) throw new Fault('RN-FILE-001', `${next} is a virtual file system`);
     if ((await at(next, (real) => lstat(real))).isSymbolicLink()) {
-      if ((links += 1) > LINKS_MAX) throw new Fault('RN-FILE-001', `${next} is a symbolic link loop`);
+      links += 1;
+      if (links > LINKS_MAX) throw new Fault('RN-FILE-001', `${next} is a symbolic link loop`);
       const target = await at(next, (real) => readlink(real));
       pending.unshift(...target.split('/'));
       if (target.startsWith('/')) path = '/';

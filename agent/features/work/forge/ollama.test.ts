@@ -36,7 +36,11 @@ async function ollama(request, response) {
   chats.push(body);
   response.writeHead(200, { 'content-type': 'text/event-stream' });
   for (const word of ['The', ' sky']) send(body.prompt === undefined ? { delta: { content: word } } : { text: word });
-  if (breaksOff) return void ((breaksOff = false), response.end());
+  if (breaksOff) {
+    breaksOff = false;
+    response.end();
+    return;
+  }
   if (body.reasoning_effort) send({ delta: { reasoning: 'Hm.' } });
   if (body.tools)
     send({ delta: { tool_calls: [{ id: 'c1', function: { name: body.tools[0].function.name, arguments: '{}' } }] } });

@@ -47,7 +47,8 @@ export function chatOf(request: ResponsesRequest): ChatRequest {
     if (item.type === 'function_call') {
       if (messages.at(-1)?.role !== 'assistant') messages.push({ role: 'assistant', content: '' });
       const last = messages.at(-1) as { tool_calls?: object[] };
-      (last.tool_calls ??= []).push({
+      last.tool_calls ??= [];
+      last.tool_calls.push({
         id: item.call_id,
         type: 'function',
         function: { name: item.name, arguments: item.arguments },
@@ -135,7 +136,8 @@ export class ResponseWriter {
   #text(delta: string, isReasoning: boolean): ResponseEvent[] {
     const events = this.#open?.isReasoning === isReasoning ? [] : this.#close();
     const isNew = this.#open === undefined;
-    const open = (this.#open ??= { id: idOf(isReasoning ? 'rs' : 'msg'), isReasoning, text: '' });
+    this.#open ??= { id: idOf(isReasoning ? 'rs' : 'msg'), isReasoning, text: '' };
+    const open = this.#open;
     const { place, item, textPart, partEvent, textEvent } = this.#shape(open);
     if (isNew)
       events.push(

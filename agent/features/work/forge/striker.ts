@@ -238,7 +238,9 @@ export async function within<Value>(promise: Promise<Value>, ms: number): Promis
   try {
     return await Promise.race([
       promise,
-      new Promise<undefined>((resolve) => (timer = setTimeout(resolve, ms, undefined))),
+      new Promise<undefined>((resolve) => {
+        timer = setTimeout(resolve, ms, undefined);
+      }),
     ]);
   } finally {
     clearTimeout(timer);

@@ -95,12 +95,13 @@ export class Usage {
   }
 
   #open(): Promise<DatabaseSync> {
-    return (this.#database ??= this.#platform.state
+    this.#database ??= this.#platform.state
       .database({ migrations: MIGRATIONS, salvages: true })
       .catch((error: unknown) => {
         this.#database = undefined;
         throw error;
-      }));
+      });
+    return this.#database;
   }
 }
 

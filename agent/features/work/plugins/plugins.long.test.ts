@@ -10,7 +10,9 @@ import { panels } from './panels.ts';
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 let mesh: TestAgents;
-beforeAll(async () => void (mesh = await startAgents(['laptop', 'pi'])));
+beforeAll(async () => {
+  mesh = await startAgents(['laptop', 'pi']);
+});
 afterAll(() => mesh.stop());
 
 const robonet = (...words: string[]) => mesh.agents[0]!.robonet(words);

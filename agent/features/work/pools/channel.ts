@@ -44,7 +44,10 @@ export class Channel<Item> implements AsyncIterable<Item[]> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Item[]> {
     while (this.#items.length > 0 || this.#end === undefined) {
-      if (this.#items.length === 0) await new Promise<void>((resolve) => (this.#wake = resolve));
+      if (this.#items.length === 0)
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
       await nextTurn();
       const items = this.#items;
       this.#items = [];

@@ -120,7 +120,10 @@ export class PoolClient {
       for await (const jobs of requests) {
         left += jobs.length;
         await submit(jobs);
-        if (left > LIMITS.runWindow) await new Promise<void>((resolve) => (resume = resolve));
+        if (left > LIMITS.runWindow)
+          await new Promise<void>((resolve) => {
+            resume = resolve;
+          });
       }
     };
     signal.addEventListener('abort', () => fail(signal.reason));

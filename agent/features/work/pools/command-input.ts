@@ -53,7 +53,12 @@ export async function deploymentOf(
 export async function* inputLines(separator?: '\0'): AsyncGenerator<readonly Line[]> {
   let number = 0;
   for await (const texts of readLines(process.stdin, separator)) {
-    const lines = texts.map((text) => ({ number: (number += 1), text })).filter(({ text }) => text !== '');
+    const lines = texts
+      .map((text) => {
+        number += 1;
+        return { number, text };
+      })
+      .filter(({ text }) => text !== '');
     const bad = lines.find(({ text }) => problemOf(text) !== undefined);
     yield bad === undefined ? lines : lines.slice(0, lines.indexOf(bad));
     if (bad !== undefined)

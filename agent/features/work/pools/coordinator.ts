@@ -338,6 +338,8 @@ export class Coordinator {
     this.#problems = problems;
     problemsIn(this.#platform.store)
       .put('', [...problems], { lease: this.#leadership.lease })
-      .catch(() => (this.#problems = []));
+      .catch(() => {
+        this.#problems = [];
+      });
   }
 }

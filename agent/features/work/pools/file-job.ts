@@ -134,7 +134,10 @@ export async function runFileJob(
     if (stream === 1) keep(results.push(data));
     else stderr = Buffer.concat([stderr, data]).subarray(-LIMITS.stderrCharactersMax);
   });
-  if (files.length > 0) void sendInput(client, id, files, null, (text) => (stderr = Buffer.from(text)));
+  if (files.length > 0)
+    void sendInput(client, id, files, null, (text) => {
+      stderr = Buffer.from(text);
+    });
   try {
     let last = task;
     for await (const piece of client.stream('tasks.output', { task: id }, { signal })) {

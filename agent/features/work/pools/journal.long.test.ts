@@ -57,7 +57,9 @@ test(
     });
     await client.run('flood', { id: 'bad' });
     let most = 0;
-    const sampling = setInterval(() => (most = Math.max(most, storedBytes())), 200);
+    const sampling = setInterval(() => {
+      most = Math.max(most, storedBytes());
+    }, 200);
     const results = await Promise.all(
       Array.from({ length: 500 }, (_, index) => client.run('flood', { id: String(index) })),
     );

@@ -70,7 +70,9 @@ export async function runInOrder(
   }
 
   void read()
-    .catch((error: unknown) => (inputError = error as Error))
+    .catch((error: unknown) => {
+      inputError = error as Error;
+    })
     .finally(() => {
       progress.isTotalKnown = true;
       events.emit('change');

@@ -42,7 +42,9 @@ class World {
       push: (event) => {
         if (typeof event !== 'object') return;
         if (!('key' in event)) return void held.delete('revoked' in event ? event.revoked : event.recorded);
-        const report = { key: event.key, ...behave(event, this.now), output: String((this.#executions += 1)) };
+        const behaviour = behave(event, this.now);
+        this.#executions += 1;
+        const report = { key: event.key, ...behaviour, output: String(this.#executions) };
         const startAt =
           held.size < view.concurrency ? this.now : Math.max(...[...held.values()].map(({ dueAt }) => dueAt));
         held.set(event.key, { report, dueAt: startAt + report.ms });

@@ -47,7 +47,10 @@ export class Pool {
     const { outcome, number, turn, attempt } = job.record;
     this.jobs.set(job.id, job);
     if (outcome !== undefined) this.#finished[outcome] += 1;
-    else this.#queue.restore((job.ticket = { job, number, turn, attempt, phase: 'waiting', node: null }));
+    else {
+      job.ticket = { job, number, turn, attempt, phase: 'waiting', node: null };
+      this.#queue.restore(job.ticket);
+    }
   }
 
   /** Ignores an id that it already has. */
@@ -75,7 +78,12 @@ export class Pool {
   retry(job: Job): void {
     const { record } = job;
     if (record.outcome !== undefined) this.#finished[record.outcome] -= 1;
-    record.outcome = record.finishedAt = record.errors = record.crashes = record.output = record.stderr = undefined;
+    record.stderr = undefined;
+    record.output = undefined;
+    record.crashes = undefined;
+    record.errors = undefined;
+    record.finishedAt = undefined;
+    record.outcome = undefined;
     this.#enqueue(job);
     this.#host.save(job, false);
   }
@@ -153,7 +161,8 @@ export class Pool {
       if (worker === undefined) skipped += 1;
       else {
         worker.leases.set(leaseKey(job), job);
-        worker.lastLease = this.#leases += 1;
+        this.#leases += 1;
+        worker.lastLease = this.#leases;
         leased.push([job, worker]);
         if (!hasRoom(worker)) open = open.filter((other) => other !== worker);
       }
@@ -180,7 +189,8 @@ export class Pool {
   }
 
   #enqueue(job: Job): void {
-    const { number, turn, attempt } = (job.ticket = this.#queue.add(job, job.record.attempt + 1));
+    job.ticket = this.#queue.add(job, job.record.attempt + 1);
+    const { number, turn, attempt } = job.ticket;
     Object.assign(job.record, { number, turn, attempt });
   }
 

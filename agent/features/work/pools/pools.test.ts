@@ -61,7 +61,13 @@ test('errors are retried with rising fencing tokens, and timeouts and large outp
 
 test('cancelling stops a running job and a waiting one', async () => {
   let signal: AbortSignal | undefined;
-  there.work('slow', (job) => new Promise(() => (signal = job.signal)));
+  there.work(
+    'slow',
+    (job) =>
+      new Promise(() => {
+        signal = job.signal;
+      }),
+  );
   const results = Promise.all(['a', 'b'].map((id) => here.run('slow', { id })));
   await eventually(() => expect(signal).toBeDefined());
   expect(await there.cancel('slow', ['a', 'b', 'other'])).toBe(2);
@@ -72,7 +78,11 @@ test('cancelling stops a running job and a waiting one', async () => {
 test('a running job stays with its worker when the coordinator is deposed', async () => {
   const finished = Promise.withResolvers<string>();
   let runs = 0;
-  for (const pools of [here, there]) pools.work('long', () => ((runs += 1), finished.promise));
+  for (const pools of [here, there])
+    pools.work('long', () => {
+      runs += 1;
+      return finished.promise;
+    });
   const result = here.run('long', { id: 'a' });
   await eventually(() => expect(runs).toBe(1));
   await mesh.agents[0]!.platform('pools').store.delete(COORDINATOR_KEY);

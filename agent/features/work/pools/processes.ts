@@ -94,10 +94,9 @@ function masked(child: Spawned, secrets: readonly string[]): Spawned {
 
 function observe(child: Spawned): Process {
   let tail = Buffer.alloc(0);
-  child.stderr.on(
-    'data',
-    (chunk: Buffer) => (tail = Buffer.concat([tail, chunk]).subarray(-LIMITS.stderrCharactersMax)),
-  );
+  child.stderr.on('data', (chunk: Buffer) => {
+    tail = Buffer.concat([tail, chunk]).subarray(-LIMITS.stderrCharactersMax);
+  });
   const exit = child.exited.then(
     (code): Exit => {
       const stderr = tail.toString();

@@ -48,7 +48,8 @@ export class ResultWatcher {
 
   async #follow(): Promise<void> {
     const { node, signal } = this.#link.term();
-    const upload = (this.#requests = new Channel<string>((key) => key.length));
+    this.#requests = new Channel<string>((key) => key.length);
+    const upload = this.#requests;
     for (const key of this.#listeners.keys()) upload.push(key);
     for await (const results of this.#platform.streams.open(node, 'pools.results', {}, { upload, signal }))
       for (const [key, status] of results) {

@@ -98,9 +98,8 @@ export class Worker {
 
   async #connect(stopped: AbortSignal): Promise<void> {
     const { pool, label, concurrency, connect, notify } = this.#options;
-    const outbox = (this.#outbox = new Channel<Report | 'heartbeat'>((item) =>
-      item === 'heartbeat' ? 0 : weightOf(item),
-    ));
+    this.#outbox = new Channel<Report | 'heartbeat'>((item) => (item === 'heartbeat' ? 0 : weightOf(item)));
+    const outbox = this.#outbox;
     for (const { report } of this.#held.values()) if (report !== undefined) outbox.push(report);
     const hello = {
       pool,
@@ -116,7 +115,8 @@ export class Worker {
       for await (const message of connect(hello, this.#upload(outbox), AbortSignal.any([stopped, ended.signal]))) {
         silence.refresh();
         if (!this.#isConnected) notify?.({ kind: 'connected', name: message.name });
-        this.#isConnected = this.#wasConnected = true;
+        this.#wasConnected = true;
+        this.#isConnected = true;
         this.#receive(message);
       }
     } catch (error) {
@@ -173,7 +173,8 @@ export class Worker {
   #start(held: Held): void {
     const { key, id, timeoutMs } = held.lease;
     const startedAt = performance.now();
-    const execution = (held.execution = this.#options.executor.start(held.lease));
+    held.execution = this.#options.executor.start(held.lease);
+    const execution = held.execution;
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;

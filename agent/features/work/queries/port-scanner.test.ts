@@ -88,7 +88,10 @@ describe('ports of a node (K-24)', () => {
     const listed = await listen('0.0.0.0');
     const hidden = await listenWellKnown('127.0.0.1');
     let met = 0;
-    for (const server of [listed, hidden]) server.on('connection', () => (met += 1));
+    for (const server of [listed, hidden])
+      server.on('connection', () => {
+        met += 1;
+      });
     const members = mesh(['attic', 'shed']);
     const rows = rowsOf((await members.get('attic')!.ask({ ...request, on: ['shed'] }))[0]);
     expect(rowOf(rows, listed.port)).toEqual({

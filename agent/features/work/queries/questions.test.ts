@@ -112,7 +112,13 @@ describe('asking everybody', () => {
 
   it('looks once for all who ask at one time: a question costs the one who is asked more than the one who asks', async () => {
     let pings = 0;
-    const mesh = { ...meshOf('attic'), ping: () => Promise.resolve({ rttMs: (pings += 1) }) };
+    const mesh = {
+      ...meshOf('attic'),
+      ping: () => {
+        pings += 1;
+        return Promise.resolve({ rttMs: pings });
+      },
+    };
     const node = new Questions(mesh, openFacts(join(folder, 'attic')));
     const body = encodeMessage({ name: 'ping', bytesMax: 1_000 });
     await Promise.all(Array.from({ length: 100 }, () => node.answer(body, 'question?', 'rn1cellar')));

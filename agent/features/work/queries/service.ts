@@ -6,7 +6,11 @@ export async function start({ node, use }: Platform): Promise<Service<'queries'>
   const queries = new Questions(node, (await use('hardware')).facts, await use('status'));
   return {
     api: { ask: (request) => queries.ask(request), 'queries.installed': () => queries.source?.questions() ?? [] },
-    provides: { extend: (source) => void (queries.source = source) },
+    provides: {
+      extend: (source) => {
+        queries.source = source;
+      },
+    },
     wire: wireHandlers(['question?', 'question', 'ports.knock?'], (name, body, from) =>
       queries.answer(body, name, from),
     ),

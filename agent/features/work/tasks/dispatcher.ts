@@ -322,7 +322,10 @@ export class Dispatcher {
       if (!isWatched) clearInterval(timer);
       if (reason === undefined || this.withdraw(id, reason) || this.#parts.stopHere(id, reason)) return;
       // The node that runs it gets one round to stop it by itself, and so to give the reason.
-      if (!hasWaited) return void (hasWaited = true);
+      if (!hasWaited) {
+        hasWaited = true;
+        return;
+      }
       clearInterval(timer);
       this.recall(task, reason).catch((error: unknown) =>
         this.#parts.log('error', `task ${id} was not cancelled: ${messageOf(error)}`),

@@ -130,7 +130,9 @@ export class Grants {
     const { command, digest } = identifyRun(order);
     const run = this.#runs.get(digest);
     const attempt = `${order.id}/${String(order.attempt)}`;
-    if (run?.from !== from || run.command !== command || (run.usedBy ??= attempt) !== attempt)
+    const isGranted = run?.from === from && run.command === command;
+    if (isGranted) run.usedBy ??= attempt;
+    if (!isGranted || run.usedBy !== attempt)
       throw new Fault('RN-TASK-003', 'this node has no unused grant for this command', {
         next: 'Run the command again to request a new one.',
       });

@@ -164,7 +164,12 @@ it('a command that the system does not take leaves nothing in its sandbox', asyn
   let open = 0;
   const counting: Sandbox = (given) => {
     open += 1;
-    return { ...bare(given), cleanUp: () => (open -= 1) };
+    return {
+      ...bare(given),
+      cleanUp: () => {
+        open -= 1;
+      },
+    };
   };
   const server = new TaskServer({
     peers: lying(() => ({ task: null, output: new Uint8Array(0) })),

@@ -28,7 +28,9 @@ export class Peers {
   status(): StatusView {
     if (this.#current === null) {
       this.#current = this.mesh.status();
-      queueMicrotask(() => (this.#current = null));
+      queueMicrotask(() => {
+        this.#current = null;
+      });
     }
     return this.#current;
   }

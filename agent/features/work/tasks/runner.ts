@@ -102,7 +102,9 @@ export class Runner {
       },
     });
     let finish = (): void => undefined;
-    const finished = new Promise<void>((resolve) => (finish = resolve));
+    const finished = new Promise<void>((resolve) => {
+      finish = resolve;
+    });
     const running: Running = { child, live, finished, taken: 0, ending: null };
     const beganAt = performance.now();
     this.#running.set(order.id, running);

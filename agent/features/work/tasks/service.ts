@@ -29,8 +29,10 @@ export function start(platform: Platform): Service<'tasks'> {
   let loaded: Promise<Tasks> | null = null;
   let providedSkills: SkillProvider | undefined;
   let grants: Promise<Grants> | undefined;
-  const loadGrants = (): Promise<Grants> =>
-    (grants ??= import('./grants.ts').then((module) => new module.Grants(platform)));
+  const loadGrants = (): Promise<Grants> => {
+    grants ??= import('./grants.ts').then((module) => new module.Grants(platform));
+    return grants;
+  };
   const open = async (): Promise<Tasks> => {
     const module = await import('./tasks.ts');
     return new module.Tasks({
@@ -61,14 +63,19 @@ export function start(platform: Platform): Service<'tasks'> {
   const locateInputs = async (order: StoreOrder): Promise<LocatedInputs> =>
     (await import('./store-files.ts')).locateInputs(platform.api, order);
   let opened: Tasks | undefined;
-  const load = (): Promise<Tasks> =>
-    (loaded ??= open().then(
-      (tasks) => (opened = tasks),
+  const load = (): Promise<Tasks> => {
+    loaded ??= open().then(
+      (tasks) => {
+        opened = tasks;
+        return tasks;
+      },
       (error: unknown) => {
         loaded = null;
         throw error;
       },
-    ));
+    );
+    return loaded;
+  };
   const drains: Drains = new Drains({
     node,
     stateDirectory,
@@ -146,7 +153,9 @@ export function start(platform: Platform): Service<'tasks'> {
       ...wireHandlers(METHODS, async (method, body, from) => (await load()).server.answer(method, body, from)),
     },
     provides: {
-      provideSkills: (provider) => void (providedSkills = provider),
+      provideSkills: (provider) => {
+        providedSkills = provider;
+      },
       grantRun: async (run, from) => void (await loadGrants()).grantRun(run, from),
       runForSite: async (request) => (await import('./site-command.ts')).runForSite(await load(), request),
     },

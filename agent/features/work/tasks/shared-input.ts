@@ -40,8 +40,12 @@ export function spoolInput(source: AsyncIterable<Uint8Array>): SharedInput {
     reading = undefined;
     return true;
   };
+  const readMoreOnce = (): Promise<boolean> => {
+    reading ??= readMore();
+    return reading;
+  };
   async function* copy(): AsyncGenerator<Uint8Array> {
-    for (let offset = 0; offset < length || (await (reading ??= readMore()));) {
+    for (let offset = 0; offset < length || (await readMoreOnce());) {
       const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, length - offset));
       const count = readSync(spool(), buffer, 0, buffer.length, offset);
       offset += count;

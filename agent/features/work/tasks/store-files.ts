@@ -156,7 +156,11 @@ class StoreSink implements ResultSink {
     return {
       write: (bytes) => {
         if (!body.destroyed && !body.write(bytes))
-          this.#pending.push(new Promise<void>((resolve) => (resume = resolve)));
+          this.#pending.push(
+            new Promise<void>((resolve) => {
+              resume = resolve;
+            }),
+          );
       },
       finish: () => {
         body.end();

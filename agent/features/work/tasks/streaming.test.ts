@@ -55,8 +55,10 @@ it.each(['shed', 'attic'])(
 it('stops a command with endless output when its reader leaves', async () => {
   const task = await detach('yes');
   let bytes = 0;
-  for await (const { output } of attic.client.stream('tasks.output', { task }))
-    if ((bytes += output.length) > 2 * TASK_LIMITS.outputBytesMax) break;
+  for await (const { output } of attic.client.stream('tasks.output', { task })) {
+    bytes += output.length;
+    if (bytes > 2 * TASK_LIMITS.outputBytesMax) break;
+  }
   await eventually(async () =>
     expect((await attic.client.call('tasks', {})).find(({ id }) => id === task).state).toBe('overflow'),
   );

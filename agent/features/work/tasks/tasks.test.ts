@@ -177,7 +177,9 @@ async function outcome(
   readonly err: string;
 }> {
   const out: Record<Stream, string> = { 1: '', 2: '' };
-  const transcript = new TranscriptReader((stream, data) => (out[stream] += Buffer.from(data).toString()));
+  const transcript = new TranscriptReader((stream, data) => {
+    out[stream] += Buffer.from(data).toString();
+  });
   for (let offset = 0; ;) {
     const { task, output } = await reader.read(id, offset, 1_000);
     const bytes = Buffer.from(output, 'base64');

@@ -58,7 +58,10 @@ export function splitTemplate(text: string): readonly string[] {
 export function conditionSource(text: string): string {
   const parts = splitTemplate(text);
   let index = -1;
-  const next = (): string => `(${parts[(index += 2)] ?? ''})`;
+  const next = (): string => {
+    index += 2;
+    return `(${parts[index] ?? ''})`;
+  };
   return parts
     .filter((_, at) => at % 2 === 0)
     .join('\0')

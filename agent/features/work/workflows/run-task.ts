@@ -154,7 +154,10 @@ export async function finishTask(
   let stderr = Buffer.alloc(0);
   const keep = (data: Uint8Array): void => {
     if (streamed !== undefined) streamed.write(data);
-    else if ((bytes += data.length) <= bytesMax) stdout.push(data);
+    else {
+      bytes += data.length;
+      if (bytes <= bytesMax) stdout.push(data);
+    }
   };
   const reader = new TranscriptReader((stream, data) => {
     if (stream === 1) keep(files.push(data));

@@ -102,7 +102,9 @@ async function restart(change: () => void = () => undefined) {
   await mesh.agents[0].start();
 }
 
-beforeAll(async () => void (mesh = await startAgents(['attic', 'shed'], { features })), 60_000);
+beforeAll(async () => {
+  mesh = await startAgents(['attic', 'shed'], { features });
+}, 60_000);
 afterAll(() => mesh.stop());
 beforeEach(() => {
   shed = 50;

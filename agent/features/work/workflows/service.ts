@@ -77,7 +77,13 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
   const cleanUps = [
     ...[replicated.saved, replicated.active].map((records) => records.onChange('', endGrants)),
     history.close,
-    replicated.saved.onChange('', () => void registry.privilegedVersions().then((versions) => (privileged = versions))),
+    replicated.saved.onChange(
+      '',
+      () =>
+        void registry.privilegedVersions().then((versions) => {
+          privileged = versions;
+        }),
+    ),
     ...repositories.map(({ active }) =>
       active.onChange('', () => void noting.run(() => authorizations.noteTriggeredRuns())),
     ),

@@ -120,7 +120,10 @@ class Scanner {
       const startsCommand =
         startsWord && /(?:^|[\n;&|({!`]|\b(?:then|do|else|if|elif|while|until|for))\s*$/.test(before);
       this.code[at] = character;
-      if (character === closer && cases === 0) return void (this.#at += 1);
+      if (character === closer && cases === 0) {
+        this.#at += 1;
+        return;
+      }
       if (startsCommand && /^case\s/.test(ahead)) cases += 1;
       if (startsWord && /^esac\b/.test(ahead) && cases > 0) cases -= 1;
       if (startsWord && /^(\[\[\s|\]\])/.test(ahead)) isInTest = character === '[';

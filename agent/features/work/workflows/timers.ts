@@ -31,7 +31,9 @@ export class Wakeup {
     if (!this.#isDue && !signal.aborted) {
       const timer = setTimeout(this.wake, realMs);
       signal.addEventListener('abort', this.wake);
-      await new Promise<void>((resolve) => (this.#resolve = resolve));
+      await new Promise<void>((resolve) => {
+        this.#resolve = resolve;
+      });
       signal.removeEventListener('abort', this.wake);
       clearTimeout(timer);
     }

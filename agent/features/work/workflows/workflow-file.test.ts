@@ -138,7 +138,10 @@ describe('a workflow file', () => {
 
   it('gives a workflow or a problem with a line for any damaged example', () => {
     let seed = 7;
-    const random = (bound: number) => (seed = (seed * 48_271) % 2_147_483_647) % bound;
+    const random = (bound: number) => {
+      seed = (seed * 48_271) % 2_147_483_647;
+      return seed % bound;
+    };
     for (const name of readdirSync(EXAMPLES).filter((file) => file.endsWith('.yaml'))) {
       expect(readWorkflowFile(join(EXAMPLES, name)).warnings).toEqual([]);
       const text = readFileSync(join(EXAMPLES, name), 'utf8');

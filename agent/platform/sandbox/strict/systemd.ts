@@ -48,7 +48,8 @@ let leftoversStopped: Promise<void> | undefined;
 
 /** Resolves when the units that an earlier agent left have stopped. */
 export async function openSystemd(hasMemoryController: boolean, directory: string): Promise<StrictSandbox> {
-  await (leftoversStopped ??= killLeftovers(`${UNIT_PREFIX}-*.service`));
+  leftoversStopped ??= killLeftovers(`${UNIT_PREFIX}-*.service`);
+  await leftoversStopped;
   return (order) => {
     const unit = `${UNIT_PREFIX}-${randomBytes(8).toString('hex')}.service`;
     const folder = join(directory, unit);

@@ -33,10 +33,18 @@ export async function visit(plan: Visit): Promise<Reception> {
   let isConnected = false;
   const socket = connect({ host: plan.host, port: plan.port, localAddress: plan.from });
   socket.on('data', (chunk: Buffer) => received.push(chunk));
-  socket.on('connect', () => (isConnected = true));
-  socket.on('error', () => (ending ??= isConnected ? 'reset by the peer' : 'refused'));
-  socket.on('end', () => (ending ??= 'closed by the peer'));
-  socket.on('close', () => (ending ??= 'closed by the peer'));
+  socket.on('connect', () => {
+    isConnected = true;
+  });
+  socket.on('error', () => {
+    ending ??= isConnected ? 'reset by the peer' : 'refused';
+  });
+  socket.on('end', () => {
+    ending ??= 'closed by the peer';
+  });
+  socket.on('close', () => {
+    ending ??= 'closed by the peer';
+  });
   const isOver = (): boolean => ending !== undefined || performance.now() - startedAt > plan.patienceMs;
   const bytes = (): number => received.reduce((sum, chunk) => sum + chunk.length, 0);
   for (const part of plan.send) {

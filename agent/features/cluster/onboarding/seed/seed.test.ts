@@ -207,7 +207,13 @@ describe('a newcomer', () => {
       state = answer;
       return Promise.resolve(status());
     };
-    return { wishes, node: { ownStatus: status, join }, become: (next: NodeState) => (state = next) };
+    return {
+      wishes,
+      node: { ownStatus: status, join },
+      become: (next: NodeState) => {
+        state = next;
+      },
+    };
   }
   const newcomer = (node: Pick<ReturnType<typeof nodeThat>, 'node'>['node'], wish: JoinOptions | null) => {
     rememberWish(folder, wish ?? { mode: 'request', mesh: null, expect: null, peers: [] });

@@ -25,7 +25,9 @@ function App(): JSX.Element {
   const blocks = shown?.panel === route.panel && shown.item === route.item ? page?.blocks : undefined;
   const heading = useRef<HTMLHeadingElement>(null);
   const visited = useRef(place);
-  useEffect(() => void (document.title = page ? `${title} · ${page.mesh} · roboNet` : 'roboNet'), [title, page?.mesh]);
+  useEffect(() => {
+    document.title = page ? `${title} · ${page.mesh} · roboNet` : 'roboNet';
+  }, [title, page?.mesh]);
   useEffect(() => {
     if (visited.current === place) return;
     visited.current = place;

@@ -84,7 +84,9 @@ function Disc({ nodes }: { nodes: readonly MapNode[] }): JSX.Element {
             cx={x * 210}
             cy={y * 112}
             r={radius}
-            onClick={() => (location.hash = hrefOfNode(node))}
+            onClick={() => {
+              location.hash = hrefOfNode(node);
+            }}
           >
             <title>{describe(node)}</title>
           </circle>

@@ -8,9 +8,9 @@ import type { ApiCaller } from '#agent/platform/contract.ts';
 const OUTPUT_BYTES_MAX = 64 * 1024;
 
 class Tail {
-  readonly #reader = new TranscriptReader(
-    (_stream, data) => (this.bytes = Buffer.concat([this.bytes, data]).subarray(-OUTPUT_BYTES_MAX)),
-  );
+  readonly #reader = new TranscriptReader((_stream, data) => {
+    this.bytes = Buffer.concat([this.bytes, data]).subarray(-OUTPUT_BYTES_MAX);
+  });
   bytes = Buffer.alloc(0);
   offset = 0;
 

@@ -43,7 +43,9 @@ export async function play(device: string, samples: Int16Array, signal: AbortSig
 
 function ended(child: ChildProcessWithoutNullStreams, what: string, signal: AbortSignal): Promise<void> {
   let log = '';
-  child.stderr.on('data', (chunk: Buffer) => (log = (log + chunk.toString()).slice(-500)));
+  child.stderr.on('data', (chunk: Buffer) => {
+    log = (log + chunk.toString()).slice(-500);
+  });
   return new Promise((resolve, reject) => {
     child.on('error', () => {
       if (!signal.aborted)

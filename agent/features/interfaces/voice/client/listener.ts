@@ -237,7 +237,9 @@ export class Listener {
     this.#work = this.#work
       .then(task)
       .catch(this.#ended.reject)
-      .finally(() => (this.#backlog -= 1));
+      .finally(() => {
+        this.#backlog -= 1;
+      });
   }
 
   #show(state: 'microphone-on' | 'microphone-off' | 'listening' | 'speaking' | 'silent'): void {

@@ -76,7 +76,9 @@ export class Speaker {
     this.#queue = Promise.all([sound.audio, this.#queue])
       .then(([samples]) => this.#play(samples, sound.isSpeech, signal))
       .catch((error: unknown) => this.#events.onError(error))
-      .finally(() => (this.#queued -= 1));
+      .finally(() => {
+        this.#queued -= 1;
+      });
   }
 
   async #play(samples: Int16Array, isSpeech: boolean, signal: AbortSignal): Promise<void> {

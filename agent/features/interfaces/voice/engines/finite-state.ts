@@ -16,7 +16,10 @@ interface Position {
 
 export function toFsg({ templates, lists, prefix, unprefixed = [] }: Grammar): string {
   let positions = 0;
-  const newPosition = (): Position => ({ id: (positions += 1), words: [], skips: [] });
+  const newPosition = (): Position => {
+    positions += 1;
+    return { id: positions, words: [], skips: [] };
+  };
   const addWord = (from: Position, word: string): Position => {
     const to = newPosition();
     from.words.push([word, to]);

@@ -74,11 +74,8 @@ export async function recognize(
   const heard = transcriptOf(path, phones, prefix, LOSS_MAX[language]);
   const isRequest = prefix === '' || (heard.prefixConfidence >= PREFIX_CONFIDENCE_MIN && heard.text !== prefix);
   if (further === undefined || !isRequest || heard.confidence >= CERTAIN) return heard;
-  const free = await decode(
-    FREE_OPTIONS,
-    [...new Set([...wordsOf(grammar), ...further])],
-    (models.arpa ??= toArpa(grammar)),
-  );
+  models.arpa ??= toArpa(grammar);
+  const free = await decode(FREE_OPTIONS, [...new Set([...wordsOf(grammar), ...further])], models.arpa);
   const { text, confidence } = transcriptOf(free, phones, prefix, LOSS_MAX[language]);
   return text === '' || text === heard.text ? heard : { ...heard, free: { text, confidence } };
 }

@@ -49,11 +49,10 @@ export class Cluster {
 
   peer(id: string): Peer {
     let peer = this.#peers.get(id);
-    if (peer === undefined)
-      this.#peers.set(
-        id,
-        (peer = { report: undefined, absentSince: this.#env.elapsed(), isSlow: false, copiedSeq: 0, openWrites: [] }),
-      );
+    if (peer === undefined) {
+      peer = { report: undefined, absentSince: this.#env.elapsed(), isSlow: false, copiedSeq: 0, openWrites: [] };
+      this.#peers.set(id, peer);
+    }
     return peer;
   }
 

@@ -142,7 +142,10 @@ export class Database {
 
   #prepare(sql: string): StatementSync {
     let statement = this.#statements.get(sql);
-    if (statement === undefined) this.#statements.set(sql, (statement = this.#env.database.prepare(sql)));
+    if (statement === undefined) {
+      statement = this.#env.database.prepare(sql);
+      this.#statements.set(sql, statement);
+    }
     return statement;
   }
 }

@@ -224,7 +224,8 @@ export class Holder {
       NO_RECORD,
     );
     if (rows.length === 0) return;
-    const suspects = (this.#suspects = new Set(rows.map(({ record }) => record)));
+    this.#suspects = new Set(rows.map(({ record }) => record));
+    const suspects = this.#suspects;
     const open = await openWrites();
     if (open === undefined) return;
     await this.#database.commit(() => {
@@ -282,11 +283,17 @@ export class Holder {
   #addClaim([record, chunk]: Claim, size: number): boolean {
     if (this.#log.isFreed(record)) return false;
     this.#suspects.delete(record);
-    if (!this.holds(chunk)) this.#database.whenDurable(() => (this.#usedBytes += size));
+    if (!this.holds(chunk))
+      this.#database.whenDurable(() => {
+        this.#usedBytes += size;
+      });
     const isAdopted = record !== NO_RECORD && this.has([NO_RECORD, chunk]);
     const adoptedSize = isAdopted ? (this.#sizeOf(chunk) ?? size) : size;
     this.#database.run('INSERT OR IGNORE INTO claims VALUES (?, ?, ?)', chunk, record, size);
-    if (record === NO_RECORD) this.#database.whenDurable(() => (this.#unreferencedBytes += size));
+    if (record === NO_RECORD)
+      this.#database.whenDurable(() => {
+        this.#unreferencedBytes += size;
+      });
     if (isAdopted) {
       this.#database.run('DELETE FROM claims WHERE chunk = ? AND record = ?', chunk, NO_RECORD);
       this.#database.whenDurable(() => {
@@ -306,9 +313,14 @@ export class Holder {
     const size = this.#sizeOf(chunk);
     if (size === undefined || !this.has([record, chunk])) return;
     this.#database.run('DELETE FROM claims WHERE chunk = ? AND record = ?', chunk, record);
-    if (record === NO_RECORD) this.#database.whenDurable(() => (this.#unreferencedBytes -= size));
+    if (record === NO_RECORD)
+      this.#database.whenDurable(() => {
+        this.#unreferencedBytes -= size;
+      });
     if (this.holds(chunk)) return;
-    this.#database.whenDurable(() => (this.#usedBytes -= size));
+    this.#database.whenDurable(() => {
+      this.#usedBytes -= size;
+    });
     // A read error may pass, and this may be the only copy. Repair overwrites the file, or `adoptStrayFiles` finds it again.
     if (fault === 'unreadable') return;
     if (this.keepsAll && fault === undefined) this.#addClaim([NO_RECORD, chunk], size);

@@ -166,7 +166,8 @@ export class Journal {
     let count = 0;
     for (const frame of isStale ? [] : readFrames(this.#file, 0)) {
       isStale ||= frame === null;
-      if ((count += 1) % RECORDS_PER_WRITE === 0) await new Promise<void>((resolve) => this.#env.after(0, resolve));
+      count += 1;
+      if (count % RECORDS_PER_WRITE === 0) await new Promise<void>((resolve) => this.#env.after(0, resolve));
     }
     if (isStale) this.#state = 'stale';
   }

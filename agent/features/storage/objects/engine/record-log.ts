@@ -65,8 +65,8 @@ export class RecordLog {
     this.#database = database;
     this.#catalog = catalog;
     this.#trash = trash;
-    this.#lastSeq = this.durableSeq =
-      database.get<{ seq: number | null }>('SELECT max(seq) AS seq FROM records')?.seq ?? 0;
+    this.durableSeq = database.get<{ seq: number | null }>('SELECT max(seq) AS seq FROM records')?.seq ?? 0;
+    this.#lastSeq = this.durableSeq;
   }
 
   /** Indexes the records that arrived while this node lacked one of the keys. */
@@ -259,9 +259,12 @@ export class RecordLog {
   }
 
   #append({ id, purged, body }: SealedRecord): number {
-    const seq = (this.#lastSeq += 1);
+    this.#lastSeq += 1;
+    const seq = this.#lastSeq;
     this.#database.run('INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?)', seq, id, Number(purged), body);
-    this.#database.whenDurable(() => (this.durableSeq = seq));
+    this.#database.whenDurable(() => {
+      this.durableSeq = seq;
+    });
     return seq;
   }
 

@@ -143,7 +143,9 @@ export class Repair {
         }
       });
     };
-    for (const { name } of await this.findUnreadable(verify, (bytes) => (progress.checkedBytes += bytes)))
+    for (const { name } of await this.findUnreadable(verify, (bytes) => {
+      progress.checkedBytes += bytes;
+    }))
       progress.unavailable.push(name);
   }
 

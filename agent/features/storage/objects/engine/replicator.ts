@@ -114,9 +114,10 @@ export class Replicator {
   async #send(node: string, outbox: Outgoing[]): Promise<void> {
     while (outbox.length > 0) {
       let bytes = 0;
-      const last = outbox.findIndex(
-        ({ records }) => (bytes += records.reduce((sum, { body }) => sum + body.length, 0)) >= BATCH_BYTES,
-      );
+      const last = outbox.findIndex(({ records }) => {
+        bytes += records.reduce((sum, { body }) => sum + body.length, 0);
+        return bytes >= BATCH_BYTES;
+      });
       const proof = outbox[0]?.proof;
       const other = outbox.findIndex((outgoing) => outgoing.proof !== proof);
       const batch = outbox.splice(0, Math.min(last < 0 ? outbox.length : last + 1, other < 0 ? outbox.length : other));

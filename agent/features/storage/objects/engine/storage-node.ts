@@ -65,7 +65,8 @@ export class StorageNode {
 
   constructor(env: Environment) {
     this.#env = env;
-    const database = (this.#database = new Database(env));
+    this.#database = new Database(env);
+    const database = this.#database;
     this.#catalog = new Catalog(database);
     this.#trash = new Trash(env, database);
     this.#log = new RecordLog(env, database, this.#catalog, this.#trash);
@@ -104,7 +105,8 @@ export class StorageNode {
       });
     const isJournalWhole = await this.#journal.replay(() => {
       // The index is older than the journal, so peers must not continue from their positions in it.
-      database.writeState('epoch', (this.#epoch = env.randomHex(8)));
+      this.#epoch = env.randomHex(8);
+      database.writeState('epoch', this.#epoch);
       database.writeState('indexed', null);
     });
     if (!this.isComplete && (isCreator || isJournalWhole)) await this.#setIndex(isCreator ? 'complete' : 'rebuilding');
@@ -166,7 +168,10 @@ export class StorageNode {
   /** One attempt to complete the index; joins one that is under way. */
   rebuild(): Promise<void> {
     if (this.isComplete) return Promise.resolve();
-    return (this.#rebuilding ??= this.#rebuild(false).finally(() => (this.#rebuilding = undefined)));
+    this.#rebuilding ??= this.#rebuild(false).finally(() => {
+      this.#rebuilding = undefined;
+    });
+    return this.#rebuilding;
   }
 
   /** Declares the index complete with what this node can reach now. Chunks that no record uses stay as unreferenced. */

@@ -281,7 +281,8 @@ export class Writer {
   }
 
   #seal(pieces: Pieces, length: number): ReturnType<StoreKey['sealChunk']> {
-    const scratch = (this.#scratch ??= Buffer.allocUnsafeSlow(this.#context.env.policy().chunkBytes));
+    this.#scratch ??= Buffer.allocUnsafeSlow(this.#context.env.policy().chunkBytes);
+    const scratch = this.#scratch;
     let at = 0;
     for (const piece of pieces) {
       scratch.set(piece, at);

@@ -90,9 +90,11 @@ async function readScript(path: string): Promise<string> {
     });
   let bytes = Buffer.alloc(0);
   try {
-    for await (const chunk of (path === '-' ? process.stdin : createReadStream(path)) as AsyncIterable<Buffer>)
-      if ((bytes = Buffer.concat([bytes, chunk])).length > LIMITS.scriptBytesMax)
+    for await (const chunk of (path === '-' ? process.stdin : createReadStream(path)) as AsyncIterable<Buffer>) {
+      bytes = Buffer.concat([bytes, chunk]);
+      if (bytes.length > LIMITS.scriptBytesMax)
         throw invalid(`the script is larger than ${formatBytes(LIMITS.scriptBytesMax)}`);
+    }
   } catch (error) {
     throw isFault(error) ? error : invalid(`${path}: ${fileTrouble(error)}`);
   }

@@ -41,7 +41,8 @@ export function guest(bridge: Bridge): (message: string) => void {
     unwrap(parse(bridge.invoke(operation, stringify(input))) as Fields);
   const request = (method: string, input: Fields = {}): Promise<unknown> =>
     new Promise<Fields>((resolve) => {
-      pending.set((lastId += 1), resolve);
+      lastId += 1;
+      pending.set(lastId, resolve);
       send({ type: 'request', id: lastId, method, input });
     }).then(unwrap);
   const describe = (error: unknown): string => {
@@ -105,8 +106,14 @@ export function guest(bridge: Bridge): (message: string) => void {
           { get: (_, name) => send({ type: 'denied', attempt: `read the environment variable ${String(name)}` }) },
         ),
       },
-      setTimeout: (callback: () => void, ms: unknown) => schedule(callback, ms, (lastId += 1), false),
-      setInterval: (callback: () => void, ms: unknown) => schedule(callback, ms, (lastId += 1), true),
+      setTimeout: (callback: () => void, ms: unknown) => {
+        lastId += 1;
+        return schedule(callback, ms, lastId, false);
+      },
+      setInterval: (callback: () => void, ms: unknown) => {
+        lastId += 1;
+        return schedule(callback, ms, lastId, true);
+      },
       clearTimeout: (id: number) => void timers.delete(id),
       clearInterval: (id: number) => void timers.delete(id),
     });
@@ -116,7 +123,8 @@ export function guest(bridge: Bridge): (message: string) => void {
     if (file.startsWith('node:')) return bridge.builtIn?.(file) ?? forbidden(file.slice('node:'.length));
     let loaded = modules.get(file);
     if (loaded === undefined) {
-      modules.set(file, (loaded = { exports: {} }));
+      loaded = { exports: {} };
+      modules.set(file, loaded);
       bridge.compile(file)?.(loaded.exports, load, loaded);
     }
     return loaded.exports;

@@ -81,7 +81,8 @@ export async function receivePackage(chunks: AsyncIterable<Uint8Array>): Promise
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of chunks) {
-    checkSize((bytes += chunk.length) - ENCODING_BYTES_MAX);
+    bytes += chunk.length;
+    checkSize(bytes - ENCODING_BYTES_MAX);
     parts.push(chunk);
   }
   const entries = encoded.safeParse(unpack(Buffer.concat(parts)));

@@ -39,12 +39,14 @@ export class Activity {
   }
 
   log(text: string): void {
-    for (const line of text.trimEnd().split(/\r?\n/, LIMITS.logLinesMax))
+    for (const line of text.trimEnd().split(/\r?\n/, LIMITS.logLinesMax)) {
+      this.#sequence += 1;
       this.lines.push({
         at: Date.now(),
-        sequence: (this.#sequence += 1),
+        sequence: this.#sequence,
         text: printable(line.slice(0, LIMITS.logCharactersMax).replaceAll('\t', '  ')),
       });
+    }
     this.lines.splice(0, this.lines.length - LIMITS.logLinesMax);
   }
 

@@ -71,7 +71,8 @@ export class HostProcess implements Runtime {
       .then((exit) => {
         clearInterval(watchdog);
         this.#ended.abort();
-        const reason = (this.#failure ??= this.#phase === 'stopping' ? 'the plugin was stopped' : exit);
+        this.#failure ??= this.#phase === 'stopping' ? 'the plugin was stopped' : exit;
+        const reason = this.#failure;
         if (this.#phase === 'running') parts.onCrash(reason);
         for (const call of this.#calls.values()) call.reject(new Error(reason));
         parts.prepared.dispose();
@@ -98,13 +99,12 @@ export class HostProcess implements Runtime {
 
   async runSkill(name: string, { args, stdin, stdout, signal }: SkillCall): Promise<number> {
     let input: Promise<string> | undefined;
-    const id = (this.#lastId += 1);
-    const value = await this.#exchange(
-      id,
-      { type: 'call', id, kind: 'skills', name, args },
-      signal,
-      () => (input ??= readPayload(stdin, 'the input')),
-    );
+    this.#lastId += 1;
+    const id = this.#lastId;
+    const value = await this.#exchange(id, { type: 'call', id, kind: 'skills', name, args }, signal, () => {
+      input ??= readPayload(stdin, 'the input');
+      return input;
+    });
     const text = typeof value === 'string' || value === undefined ? (value ?? '') : JSON.stringify(value);
     if (text.length > LIMITS.payloadBytesMax)
       throw new Error(`the result is larger than ${formatBytes(LIMITS.payloadBytesMax)}`);
@@ -113,7 +113,8 @@ export class HostProcess implements Runtime {
   }
 
   query(name: string, signal: AbortSignal): Promise<unknown> {
-    const id = (this.#lastId += 1);
+    this.#lastId += 1;
+    const id = this.#lastId;
     return this.#exchange(id, { type: 'call', id, kind: 'queries', name, args: [] }, signal);
   }
 
@@ -158,7 +159,8 @@ export class HostProcess implements Runtime {
 
   #ping(): void {
     if (this.#phase === 'booting') return;
-    if ((this.#missedPings += 1) > PINGS) this.#kill(`it did not respond for ${formatDuration(LIMITS.watchdogMs)}`);
+    this.#missedPings += 1;
+    if (this.#missedPings > PINGS) this.#kill(`it did not respond for ${formatDuration(LIMITS.watchdogMs)}`);
     else this.#send({ type: 'ping' });
   }
 
@@ -185,7 +187,8 @@ export class HostProcess implements Runtime {
   #admitMessage(): boolean {
     const now = performance.now();
     if (now - this.#window.startedAt > SECOND) this.#window = { startedAt: now, messages: this.#lastId };
-    if ((this.#window.messages += 1) - this.#lastId > LIMITS.messagesPerSecondMax)
+    this.#window.messages += 1;
+    if (this.#window.messages - this.#lastId > LIMITS.messagesPerSecondMax)
       this.#kill('it flooded the agent with messages');
     return this.#failure === undefined;
   }

@@ -64,7 +64,8 @@ export async function readPayload(stream: Readable, what: string): Promise<strin
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of stream as AsyncIterable<Buffer>) {
-    if ((bytes += chunk.length) > LIMITS.payloadBytesMax)
+    bytes += chunk.length;
+    if (bytes > LIMITS.payloadBytesMax)
       throw new Error(`${what} is larger than ${formatBytes(LIMITS.payloadBytesMax)}`);
     chunks.push(chunk);
   }

@@ -53,7 +53,8 @@ export class Instance {
       const result = this.#runtime
         .query(name, AbortSignal.timeout(LIMITS.queryMsMax))
         .then((value) => rowsOf(query, value));
-      this.#queries.set(name, (rows = this.#track(name, result).finally(() => this.#queries.delete(name))));
+      rows = this.#track(name, result).finally(() => this.#queries.delete(name));
+      this.#queries.set(name, rows);
     }
     return rows;
   }
@@ -81,7 +82,8 @@ export class Instance {
   }
 
   stop(): Promise<void> {
-    return (this.#stopped ??= this.#runtime.stop());
+    this.#stopped ??= this.#runtime.stop();
+    return this.#stopped;
   }
 
   async #track<Result>(name: string, call: Promise<Result>): Promise<Result> {
@@ -113,11 +115,9 @@ export function isOverQuota(folder: string): boolean {
     refusalOf(() => {
       const directory = opendirSync(each);
       try {
-        for (
-          let entry = directory.readSync();
-          entry !== null && (files += 1) <= LIMITS.stateFilesMax;
-          entry = directory.readSync()
-        ) {
+        for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) {
+          files += 1;
+          if (files > LIMITS.stateFilesMax) break;
           if (entry.isDirectory()) folders.push(join(each, entry.name));
           else bytes += lstatSync(join(each, entry.name)).size;
         }

@@ -61,7 +61,8 @@ export class Launcher {
   async prepare(workload: Workload): Promise<Prepared> {
     const { name, tier, permissions, stateFolder } = workload;
     const mechanism = this.check();
-    const launch = await (this.#launch ??= this.#workloads.strictLauncher(this.#folder)).catch((error: unknown) => {
+    this.#launch ??= this.#workloads.strictLauncher(this.#folder);
+    const launch = await this.#launch.catch((error: unknown) => {
       this.#launch = undefined;
       throw error;
     });

@@ -103,7 +103,9 @@ export class LocalPlugins {
     this.#isPublishing = true;
     await this.#publish(self)
       .then(() => this.#clean(self))
-      .finally(() => (this.#isPublishing = false));
+      .finally(() => {
+        this.#isPublishing = false;
+      });
   }
 
   #remove(name: string, supervisor: Supervisor): void {

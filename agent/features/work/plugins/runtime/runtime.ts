@@ -88,6 +88,7 @@ export function outputLimit(bytesMax: number, onExceeded: () => void): (take: (c
   return (take) =>
     new PassThrough().on('data', (chunk: Buffer) => {
       if (room > 0) take(chunk.subarray(0, room));
-      if ((room -= chunk.length) < 0) onExceeded();
+      room -= chunk.length;
+      if (room < 0) onExceeded();
     });
 }

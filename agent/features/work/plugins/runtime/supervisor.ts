@@ -135,7 +135,8 @@ export class Supervisor {
       const instance = await this.#launch(loaded, release, signal);
       if (signal.aborted) return await instance.stop();
       if (this.active !== undefined) void this.#retire(this.active, 'drain');
-      this.#instances.add((this.active = instance));
+      this.active = instance;
+      this.#instances.add(this.active);
       this.#collectAt = 0;
       this.#set('running', null);
       const { version, tier } = release.manifest;

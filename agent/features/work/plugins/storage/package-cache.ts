@@ -32,7 +32,9 @@ export class PackageCache {
   /** Cheap enough to call every few seconds. */
   hasManifest(digest: string, expected: Uint8Array): boolean {
     let isSame = false;
-    refusalOf(() => (isSame = readFileSync(join(this.#folder, digest, MANIFEST_FILE)).equals(expected)));
+    refusalOf(() => {
+      isSame = readFileSync(join(this.#folder, digest, MANIFEST_FILE)).equals(expected);
+    });
     return isSame;
   }
 
