@@ -5,7 +5,7 @@ import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/containers.t
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
 import type { ImagePin } from '#agent/platform/container-spec.ts';
-import { Fault, isFault } from '#core/errors/fault.ts';
+import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';
 import { type PullProgress, settings } from './contract.ts';
@@ -125,7 +125,7 @@ export class Library {
       yield {
         text: `${reference.name}: fetching layer ${String(index + 1)} of ${String(missing.length)} (${formatBytes(layer.size)})`,
       };
-      await this.#fetch(client, layer);
+      await this.putBlob(layer.digest, client.layer(layer), layer.size);
     }
     for (const [each, bytes] of documents) if (!objects.has(objectOf(each))) await objects.put(objectOf(each), [bytes]);
     const pin = await this.#name(reference, digest, variants, false);
@@ -172,16 +172,6 @@ export class Library {
 
   async document(objects: ObjectStore, digest: string, bytesMax: number = LIMITS.documentBytesMax): Promise<Buffer> {
     return readAll(this.content(objects, digest, bytesMax), bytesMax);
-  }
-
-  async #fetch(client: RegistryClient, layer: Descriptor): Promise<void> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await this.putBlob(layer.digest, client.layer(layer), layer.size);
-      } catch (error) {
-        if (attempt === LIMITS.attemptsMax || !isFault(error, 'RN-IMAGE-005')) throw error;
-      }
-    }
   }
 
   /** For the nodes that run containers; before there are any, for all. */

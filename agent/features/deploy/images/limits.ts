@@ -1,5 +1,5 @@
 /** Limits and timing of images. */
-import { DAY, HOUR, SECOND } from '#core/time/time.ts';
+import { DAY, HOUR, MINUTE, SECOND } from '#core/time/time.ts';
 
 const MIB = 1024 * 1024;
 
@@ -12,8 +12,16 @@ export const IMAGE_LIMITS = {
   redirectsMax: 10,
   /** A request to a registry fails after this time without data. */
   idleMsMax: 30 * SECOND,
-  /** Attempts to fetch a layer while the connection breaks. */
-  attemptsMax: 3,
+  /** Retries of a request to a registry. Progress in a layer resets the count. */
+  retriesMax: 6,
+  /** The delay before the first retry. It doubles with each further one. */
+  retryDelayMs: SECOND / 2,
+  /** A pull fails at once if a registry's `Retry-After` asks for more. */
+  retryAfterMsMax: 30 * SECOND,
+  /** No retry starts after this time without data. */
+  retryingMsMax: 2 * MINUTE,
+  /** No retry starts after this time if the registry has not responded at all during the pull. */
+  unreachableMsMax: 5 * SECOND,
   /** Loading an image needs this many times its compressed size, and leaves the reserve free. */
   unpackedFactor: 4,
   reserveBytes: 100 * MIB,

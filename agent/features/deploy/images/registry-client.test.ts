@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Backoff } from './backoff.ts';
 import { digestOf, readAll, variantsOf, verified } from './manifests.ts';
 import { parseReference } from './reference.ts';
 import { RegistryClient } from './registry-client.ts';
@@ -12,11 +13,27 @@ async function serve(handle) {
   return `127.0.0.1:${(server.address() as { port: number }).port}`;
 }
 
-const clientFor = (image, credentials?) =>
+/** Time passes only in `sleep`, which records each delay. */
+function fakeTimer() {
+  const timer = {
+    time: 0,
+    delays: [],
+    now: () => timer.time,
+    sleep: async (ms) => {
+      timer.delays.push(ms);
+      timer.time += ms;
+    },
+  };
+  return timer;
+}
+
+const clientFor = (image, credentials?, options = {}) =>
   new RegistryClient(parseReference(image), {
     insecure: [],
     credentials: async () => credentials,
     signal: new AbortController().signal,
+    timer: fakeTimer(),
+    ...options,
   });
 
 test.each([
@@ -107,4 +124,151 @@ test('an unchanged tag is confirmed without a download, also when the rate limit
   );
   expect(await clientFor(`${registry}/app`).resolve(known)).toBe(known);
   await expect(clientFor(`${registry}/app`).resolve(other)).rejects.toMatchObject({ code: 'RN-IMAGE-003' });
+});
+
+const LAYER = Buffer.from(Array.from({ length: 1000 }, (_, index) => index % 251));
+const ALL_DELAYS = [500, 1000, 2000, 4000, 8000, 16_000];
+
+const whole = (_request, response) => response.end(LAYER);
+const refuse =
+  (status, headers = {}) =>
+  (_request, response) =>
+    response.writeHead(status, headers).end();
+const reset = (request) => request.socket.destroy();
+/** Announces the whole layer, and closes the connection after `bytes`. */
+const breakAfter = (bytes) => (request, response) =>
+  response
+    .writeHead(200, { 'content-length': LAYER.length })
+    .write(LAYER.subarray(0, bytes), () => request.socket.end());
+
+/** A registry that answers each request with the next handler, and then keeps to the last. */
+async function scripted(handlers, options = {}) {
+  const requests = [];
+  const registry = await serve((request, response) => {
+    requests.push(request.headers);
+    (handlers[requests.length - 1] ?? handlers.at(-1))(request, response);
+  });
+  const timer = fakeTimer();
+  const client = clientFor(`${registry}/app`, undefined, { timer, ...options });
+  const layer = { digest: digestOf(LAYER), size: LAYER.length, mediaType: '' };
+  const pull = () => readAll(verified(client.layer(layer), layer.digest, layer.size));
+  return { client, pull, requests, timer };
+}
+
+test('the delay doubles between the retries of a layer', async () => {
+  const { pull, timer } = await scripted([refuse(503), reset, refuse(429), refuse(502), whole]);
+  expect(await pull()).toEqual(LAYER);
+  expect(timer.delays).toEqual([500, 1000, 2000, 4000]);
+});
+
+test('a broken manifest is fetched again from its start, because the tag may have moved', async () => {
+  const { client } = await scripted([refuse(503), breakAfter(3), (_request, response) => response.end('moved')]);
+  expect(await client.resolve()).toBe(digestOf(Buffer.from('moved')));
+});
+
+test('a busy token service is retried', async () => {
+  const tokens = [refuse(503), (_request, response) => response.end('{"token":"t"}')];
+  const realm = await serve((request, response) => tokens.shift()(request, response));
+  const challenge = refuse(401, { 'www-authenticate': `Bearer realm="http://${realm}/"` });
+  const { pull, requests } = await scripted([challenge, challenge, whole]);
+  expect(await pull()).toEqual(LAYER);
+  expect(requests.at(-1).authorization).toBe('Bearer t');
+});
+
+test.each([
+  [{ 'retry-after': '30' }, 30_000],
+  [{ 'retry-after': 'Sun, 06 Nov 1994 08:49:37 GMT', date: 'Sun, 06 Nov 1994 08:49:30 GMT' }, 7000],
+  [{ 'retry-after': '0' }, 500],
+  [{ 'retry-after': 'soon' }, 500],
+])('%o delays the retry by %i ms', async (headers, delay) => {
+  const { pull, timer } = await scripted([refuse(429, headers), whole]);
+  expect(await pull()).toEqual(LAYER);
+  expect(timer.delays).toEqual([delay]);
+});
+
+test.each([
+  [429, 'RN-IMAGE-003'],
+  [503, 'RN-IMAGE-005'],
+])('status %i with a Retry-After beyond the limit fails at once', async (status, code) => {
+  const { pull, timer } = await scripted([refuse(status, { 'retry-after': '45' }), whole]);
+  await expect(pull()).rejects.toMatchObject({
+    code,
+    message: expect.stringMatching(/a wait of 45 ?s, and a pull waits at most 30 ?s/),
+    next: expect.stringMatching(/^Try again in 45 ?s/),
+  });
+  expect(timer.delays).toEqual([]);
+});
+
+test.each([400, 401, 403, 404, 501])('status %i is not retried', async (status) => {
+  const { pull, timer } = await scripted([refuse(status)]);
+  await expect(pull()).rejects.toMatchObject({ name: 'Fault' });
+  expect(timer.delays).toEqual([]);
+});
+
+test('a server without TLS is not retried', async () => {
+  const plain = await serve(whole);
+  const { pull, timer } = await scripted([refuse(307, { location: `https://${plain}/` })]);
+  await expect(pull()).rejects.toMatchObject({ next: expect.stringContaining('images.insecure') });
+  expect(timer.delays).toEqual([]);
+});
+
+test.each([
+  ['is always busy', refuse(503), ALL_DELAYS],
+  ['always asks for a wait', refuse(503, { 'retry-after': '30' }), [30_000, 30_000, 30_000, 30_000]],
+  ['always breaks at the same byte', breakAfter(100), ALL_DELAYS],
+  ['never responds', reset, [500, 1000, 2000]],
+])('the retries end if the registry %s', async (_name, handler, delays) => {
+  const { pull, timer } = await scripted([handler]);
+  await expect(pull()).rejects.toMatchObject({ code: 'RN-IMAGE-005' });
+  expect(timer.delays).toEqual(delays);
+});
+
+test('a first request that times out is not repeated', async () => {
+  const { pull, requests, timer } = await scripted([
+    (request) => {
+      timer.time += 30_000;
+      reset(request);
+    },
+  ]);
+  await expect(pull()).rejects.toMatchObject({ code: 'RN-IMAGE-005' });
+  expect(requests).toHaveLength(1);
+});
+
+test('progress resets the retry budget', async () => {
+  const breaks = Array.from({ length: 9 }, (_, index) => [
+    breakAfter(100 * (index + 1)),
+    refuse(503, { 'retry-after': '30' }),
+  ]);
+  const { pull, timer } = await scripted([...breaks.flat(), whole]);
+  expect(await pull()).toEqual(LAYER);
+  expect(timer.delays).toEqual(breaks.flatMap(() => [500, 30_000]));
+});
+
+test('a connection that breaks after the last byte needs no retry', async () => {
+  const { pull, requests } = await scripted([(request, response) => response.write(LAYER, () => request.socket.end())]);
+  expect(await pull()).toEqual(LAYER);
+  expect(requests).toHaveLength(1);
+});
+
+test('cancelling ends the wait for a retry', async () => {
+  const controller = new AbortController();
+  const wait = vi.spyOn(Backoff.prototype, 'wait');
+  onTestFinished(() => wait.mockRestore());
+  const { pull, requests } = await scripted([refuse(503, { 'retry-after': '30' })], {
+    signal: controller.signal,
+    timer: undefined,
+  });
+  const pulling = pull();
+  await expect.poll(() => wait.mock.calls, { timeout: 20_000 }).toHaveLength(1);
+  controller.abort();
+  await expect(pulling).rejects.toMatchObject({ name: 'AbortError' });
+  expect(wait.mock.settledResults).toMatchObject([{ type: 'rejected' }]);
+  expect(requests).toHaveLength(1);
+});
+
+test('a cancelled request is not retried', async () => {
+  const controller = new AbortController();
+  const { pull, timer } = await scripted([() => controller.abort()], { signal: controller.signal });
+  await expect(pull()).rejects.toMatchObject({ name: 'AbortError' });
+  expect(timer.delays).toEqual([]);
 });

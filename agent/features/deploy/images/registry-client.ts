@@ -4,12 +4,19 @@ import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sendOutgoing } from '#core/node/outgoing.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { Backoff, type Timer } from './backoff.ts';
 import { errors } from './errors.ts';
 import { IMAGE_LIMITS as LIMITS } from './limits.ts';
 import { type Descriptor, digestOf, MANIFEST_TYPES, parseDocument, readAll, verified } from './manifests.ts';
 import { DOCKER_HUB, type Reference, secretOf } from './reference.ts';
+import { retryAfterMsOf } from './retry-after.ts';
 
 const REDIRECTS = [301, 302, 303, 307, 308];
+/** 520 to 524 are Cloudflare's statuses for a server that it cannot reach. */
+const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504, 520, 521, 522, 523, 524];
+/** Codes for a server without TLS, and for a certificate that is not trusted. */
+const TLS_REFUSAL = /^EPROTO$|CERT|^UNABLE_TO_/;
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/;
 const tokenResponse = z.object({ token: z.string().optional(), access_token: z.string().optional() });
 
@@ -19,6 +26,19 @@ interface Options {
   /** `USER:PASSWORD`, if there is a secret. */
   credentials(): Promise<string | undefined>;
   readonly signal: AbortSignal;
+  readonly timer?: Timer;
+}
+
+/** A failure that a later attempt may not have. */
+class TransientError extends Error {
+  readonly statusCode: number | undefined;
+  readonly retryAfterMs: number;
+
+  constructor(message: string, details: { cause?: unknown; statusCode?: number; retryAfterMs?: number } = {}) {
+    super(message, details);
+    this.statusCode = details.statusCode;
+    this.retryAfterMs = details.retryAfterMs ?? 0;
+  }
 }
 
 export class RegistryClient {
@@ -28,6 +48,8 @@ export class RegistryClient {
   /** Fetching a manifest counts against Docker Hub's rate limit. */
   readonly #documents = new Map<string, Buffer>();
   #authorization: string | undefined;
+  /** Whether the registry has responded to any request. */
+  #wasReached = false;
 
   constructor(reference: Reference, options: Options) {
     const { registry } = reference;
@@ -46,22 +68,84 @@ export class RegistryClient {
       const response = await this.#request(`manifests/${target}`, 'HEAD').catch(() => undefined);
       if (response?.destroy().statusCode === 200 && response.headers['docker-content-digest'] === known) return known;
     }
-    const bytes = await readAll(this.#read(`manifests/${target}`));
+    const bytes = await this.#readDocument(`manifests/${target}`);
     this.#documents.set(digestOf(bytes), bytes);
     return digestOf(bytes);
   }
 
   async document(digest: string, kind: 'manifests' | 'blobs'): Promise<Buffer> {
-    const bytes =
-      this.#documents.get(digest) ??
-      (await readAll(verified(this.#read(`${kind}/${digest}`), digest, LIMITS.documentBytesMax)));
+    const bytes = this.#documents.get(digest) ?? (await this.#readDocument(`${kind}/${digest}`, digest));
     this.#documents.set(digest, bytes);
     return bytes;
   }
 
-  /** The caller verifies it. */
-  layer({ digest }: Descriptor): AsyncIterable<Uint8Array> {
-    return this.#read(`blobs/${digest}`);
+  /** Yields each byte once, however often the connection breaks. The caller verifies the whole. */
+  async *layer({ digest, size }: Descriptor): AsyncGenerator<Uint8Array> {
+    const backoff = new Backoff(this.#options.signal, this.#options.timer);
+    let delivered = 0;
+    for (;;) {
+      try {
+        let position = 0;
+        for await (const chunk of this.#accepted(await this.#request(`blobs/${digest}`, 'GET'))) {
+          const fresh = chunk.subarray(delivered - position);
+          const isProgress = fresh.length > 0;
+          position += chunk.length;
+          delivered += fresh.length;
+          if (isProgress) yield fresh;
+          backoff.received({ isProgress });
+        }
+        return;
+      } catch (error) {
+        const brokeAfterLastByte = error instanceof TransientError && delivered === size;
+        if (brokeAfterLastByte) return;
+        await this.#waitOrThrow(error, backoff);
+      }
+    }
+  }
+
+  /** Each attempt starts from the first byte, because a tag may have moved. */
+  async #readDocument(path: string, digest?: string): Promise<Buffer> {
+    const backoff = new Backoff(this.#options.signal, this.#options.timer);
+    for (;;) {
+      try {
+        const body = this.#accepted(await this.#request(path, 'GET'));
+        return await readAll(digest === undefined ? body : verified(body, digest, LIMITS.documentBytesMax));
+      } catch (error) {
+        await this.#waitOrThrow(error, backoff);
+      }
+    }
+  }
+
+  async #waitOrThrow(error: unknown, backoff: Backoff): Promise<void> {
+    this.#options.signal.throwIfAborted();
+    if (isFault(error)) throw error;
+    const isRetried = error instanceof TransientError && (await backoff.wait(error.retryAfterMs, this.#wasReached));
+    if (!isRetried) throw this.#faultOf(error);
+  }
+
+  #faultOf(error: unknown): Fault {
+    const { registry } = this.#reference;
+    const { statusCode, retryAfterMs = 0 } = error instanceof TransientError ? error : {};
+    const when = retryAfterMs > 0 ? `in ${formatDuration(retryAfterMs)}` : 'later';
+    const overLimit =
+      retryAfterMs > LIMITS.retryAfterMsMax
+        ? `; it asks for a wait of ${formatDuration(retryAfterMs)}, and a pull waits at most ${formatDuration(LIMITS.retryAfterMsMax)}`
+        : '';
+    if (statusCode === 429)
+      return new Fault(errors['RN-IMAGE-003'], `the rate limit of ${registry} is reached${overLimit}`, {
+        next: `Try again ${when}, or ${this.#credentialsAdvice()}.`,
+      });
+    const isPlain = (error as NodeJS.ErrnoException).code === 'EPROTO';
+    const reason = `${messageOf(error).trim()}${overLimit}`;
+    return new Fault(errors['RN-IMAGE-005'], `the registry ${registry} is unavailable: ${reason}`, {
+      cause: error,
+      ...(retryAfterMs > 0 && { next: `Try again ${when}.` }),
+      ...(isPlain && { next: `If it has no TLS, run \`robonet config set images.insecure ${registry}\`.` }),
+    });
+  }
+
+  #credentialsAdvice(): string {
+    return `store USER:PASSWORD with \`robonet secret set ${secretOf(this.#reference)}\` for the node that you are connected to`;
   }
 
   async #request(path: string, method: 'GET' | 'HEAD'): Promise<IncomingMessage> {
@@ -71,21 +155,6 @@ export class RegistryClient {
     if (response.statusCode !== 401 || origin !== this.#origin) return response;
     await this.#authenticate(response.destroy().headers['www-authenticate'] ?? '');
     return (await this.#follow(url, this.#authorization, method)).response;
-  }
-
-  async *#read(path: string): AsyncGenerator<Uint8Array> {
-    try {
-      yield* this.#accepted(await this.#request(path, 'GET'));
-    } catch (error) {
-      if (isFault(error) || this.#options.signal.aborted) throw error;
-      const { registry } = this.#reference;
-      const isPlain = (error as NodeJS.ErrnoException).code === 'EPROTO';
-      const next = `If it has no TLS, run \`robonet config set images.insecure ${registry}\`.`;
-      throw new Fault(errors['RN-IMAGE-005'], `the registry ${registry} is unavailable: ${messageOf(error).trim()}`, {
-        cause: error,
-        ...(isPlain && { next }),
-      });
-    }
   }
 
   async #authenticate(challenge: string): Promise<void> {
@@ -130,7 +199,11 @@ export class RegistryClient {
         headers,
         signal: this.#options.signal,
         idleMs: LIMITS.idleMsMax,
+      }).catch((cause: unknown) => {
+        const isPermanent = TLS_REFUSAL.test((cause as NodeJS.ErrnoException).code ?? '');
+        throw isPermanent ? cause : new TransientError(messageOf(cause), { cause });
       });
+      this.#wasReached = true;
       const { statusCode = 0, headers: received } = response;
       if (!REDIRECTS.includes(statusCode) || received.location === undefined) return { response, origin: url.origin };
       response.destroy();
@@ -141,20 +214,24 @@ export class RegistryClient {
 
   #accepted(response: IncomingMessage): AsyncIterable<Uint8Array> {
     const { statusCode = 0, headers } = response;
-    const { registry, name } = this.#reference;
-    if (statusCode === 200) return response;
+    const { name } = this.#reference;
+    if (statusCode === 200) return bodyOf(response);
     response.destroy();
-    const store = `store USER:PASSWORD with \`robonet secret set ${secretOf(this.#reference)}\` for the node that you are connected to`;
     if (statusCode === 404) throw new Fault(errors['RN-IMAGE-001'], `the image ${name} does not exist`);
     if (statusCode === 401 || statusCode === 403)
       throw new Fault(errors['RN-IMAGE-004'], `the image ${name} does not exist, or needs other credentials`, {
-        next: `Check the name. For a private image, ${store}. For one that you built, run \`robonet image push\`.`,
+        next: `Check the name. For a private image, ${this.#credentialsAdvice()}. For one that you built, run \`robonet image push\`.`,
       });
-    const wait = /^\d+$/.test(headers['retry-after'] ?? '') ? `in ${headers['retry-after'] ?? ''} seconds` : 'later';
-    if (statusCode === 429)
-      throw new Fault(errors['RN-IMAGE-003'], `the rate limit of ${registry} is reached`, {
-        next: `Try again ${wait}, or ${store}.`,
-      });
-    throw new Error(`HTTP status ${String(statusCode)}`);
+    const message = `HTTP status ${String(statusCode)}`;
+    if (!TRANSIENT_STATUSES.includes(statusCode)) throw new Error(message);
+    throw new TransientError(message, { statusCode, retryAfterMs: retryAfterMsOf(headers, Date.now()) ?? 0 });
+  }
+}
+
+async function* bodyOf(response: IncomingMessage): AsyncGenerator<Uint8Array> {
+  try {
+    yield* response;
+  } catch (cause) {
+    throw new TransientError(`the connection broke (${messageOf(cause)})`, { cause });
   }
 }

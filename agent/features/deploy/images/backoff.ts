@@ -1,0 +1,48 @@
+/** Decides whether a failed request to a registry is repeated, and waits until then. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+
+export interface Timer {
+  /** Monotonic. */
+  now(): number;
+  /** Rejects as soon as the signal is aborted. */
+  sleep(ms: number, signal: AbortSignal): Promise<void>;
+}
+
+const SYSTEM_TIMER: Timer = {
+  now: () => performance.now(),
+  sleep: (ms, signal) => delay(ms, undefined, { signal }),
+};
+
+/** The retry budget of one document or layer. */
+export class Backoff {
+  readonly #signal: AbortSignal;
+  readonly #timer: Timer;
+  /** Since the last progress. */
+  #retries = 0;
+  #lastDataAt: number;
+
+  constructor(signal: AbortSignal, timer: Timer = SYSTEM_TIMER) {
+    this.#signal = signal;
+    this.#timer = timer;
+    this.#lastDataAt = timer.now();
+  }
+
+  /** Data that an earlier attempt delivered is no progress, or a download that always breaks at one place would never end. */
+  received({ isProgress }: { readonly isProgress: boolean }): void {
+    this.#lastDataAt = this.#timer.now();
+    if (isProgress) this.#retries = 0;
+  }
+
+  /** Returns false, without waiting, if there is to be no further attempt. */
+  async wait(retryAfterMs: number, wasReached: boolean): Promise<boolean> {
+    const delayMs = Math.max(retryAfterMs, LIMITS.retryDelayMs * 2 ** this.#retries);
+    const silenceMs = this.#timer.now() + delayMs - this.#lastDataAt;
+    const silenceMsMax = wasReached ? LIMITS.retryingMsMax : LIMITS.unreachableMsMax;
+    const isSpent = this.#retries >= LIMITS.retriesMax || silenceMs > silenceMsMax;
+    if (isSpent || retryAfterMs > LIMITS.retryAfterMsMax) return false;
+    this.#retries += 1;
+    await this.#timer.sleep(delayMs, this.#signal);
+    return true;
+  }
+}
