@@ -136,10 +136,12 @@ const refuse =
     response.writeHead(status, headers).end();
 const reset = (request) => request.socket.destroy();
 /** Announces the whole layer, and closes the connection after `bytes`. */
-const breakAfter = (bytes) => (request, response) =>
-  response
-    .writeHead(200, { 'content-length': LAYER.length })
-    .write(LAYER.subarray(0, bytes), () => request.socket.end());
+const breakAfter =
+  (bytes, content = LAYER) =>
+  (request, response) =>
+    response
+      .writeHead(200, { 'content-length': LAYER.length })
+      .write(content.subarray(0, bytes), () => request.socket.end());
 
 /** A registry that answers each request with the next handler, and then keeps to the last. */
 async function scripted(handlers, options = {}) {
@@ -271,4 +273,70 @@ test('a cancelled request is not retried', async () => {
   const { pull, timer } = await scripted([() => controller.abort()], { signal: controller.signal });
   await expect(pull()).rejects.toMatchObject({ name: 'AbortError' });
   expect(timer.delays).toEqual([]);
+});
+
+const partial = (range, body) => (_request, response) =>
+  response.writeHead(206, range === undefined ? {} : { 'content-range': range }).end(body);
+const rangesOf = (requests) => requests.map(({ range }) => range);
+
+test('a layer resumes where it broke, through a redirect and a new token', async () => {
+  const ranges = { token: [], storage: [] };
+  const realm = await serve(({ headers }, response) => {
+    ranges.token.push(headers.range);
+    response.end('{"token":"t"}');
+  });
+  const storage = await serve((request, response) => {
+    ranges.storage.push(request.headers.range);
+    const from = Number(/\d+/.exec(request.headers.range)?.[0] ?? 0);
+    response
+      .writeHead(from > 0 ? 206 : 200, { 'content-length': 1000 - from, 'content-range': `bytes ${from}-999/1000` })
+      .write(LAYER.subarray(from, from + 400), () => request.socket.end());
+  });
+  const redirect = refuse(307, { location: `http://${storage}/` });
+  const challenge = refuse(401, { 'www-authenticate': `Bearer realm="http://${realm}/"` });
+  const { pull } = await scripted([redirect, challenge, redirect]);
+  expect(await pull()).toEqual(LAYER);
+  expect(ranges).toEqual({ token: [undefined], storage: [undefined, 'bytes=400-', 'bytes=800-'] });
+});
+
+test('a server that ignores Range still delivers the layer', async () => {
+  const { pull, requests } = await scripted([breakAfter(600), breakAfter(300), whole]);
+  expect(await pull()).toEqual(LAYER);
+  expect(rangesOf(requests)).toEqual([undefined, 'bytes=600-', 'bytes=600-']);
+});
+
+test.each([
+  ['an earlier start', partial('bytes 500-999/1000', LAYER.subarray(500))],
+  ['a later start', partial('bytes 700-999/1000', LAYER.subarray(700))],
+  ['another size', partial('bytes 600-1099/1100', Buffer.alloc(500))],
+  ['no Content-Range', partial(undefined, LAYER)],
+  ['status 416', refuse(416, { 'content-range': 'bytes */1000' })],
+])('after a range with %s, the layer is requested without Range', async (_name, wrong) => {
+  const { pull, requests } = await scripted([breakAfter(600), wrong, whole]);
+  expect(await pull()).toEqual(LAYER);
+  expect(rangesOf(requests)).toEqual([undefined, 'bytes=600-', undefined]);
+});
+
+test('a range that was not requested fails the pull', async () => {
+  const { pull, requests } = await scripted([breakAfter(600), partial('bytes 1-999/1000', LAYER.subarray(1))]);
+  await expect(pull()).rejects.toThrow('HTTP status 206');
+  expect(requests).toHaveLength(3);
+});
+
+test('a response that ends early without an error is resumed', async () => {
+  const { pull, requests } = await scripted([
+    ({ socket }) => socket.end(Buffer.concat([Buffer.from('HTTP/1.0 200 OK\r\n\r\n'), LAYER.subarray(0, 600)])),
+    partial('bytes 600-799/*', LAYER.subarray(600, 800)),
+    partial('bytes 800-999/1000', LAYER.subarray(800)),
+  ]);
+  expect(await pull()).toEqual(LAYER);
+  expect(rangesOf(requests)).toEqual([undefined, 'bytes=600-', 'bytes=800-']);
+});
+
+test.each([
+  ['before', [breakAfter(600, Buffer.alloc(1000)), partial('bytes 600-999/1000', LAYER.subarray(600))]],
+  ['after', [breakAfter(600), partial('bytes 600-999/1000', Buffer.alloc(400))]],
+])('wrong bytes %s the break fail the digest', async (_name, handlers) => {
+  const { pull } = await scripted(handlers);
+  await expect(pull()).rejects.toThrow('does not match its digest');
 });

@@ -15,6 +15,8 @@ import { retryAfterMsOf } from './retry-after.ts';
 const REDIRECTS = [301, 302, 303, 307, 308];
 /** 520 to 524 are Cloudflare's statuses for a server that it cannot reach. */
 const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504, 520, 521, 522, 523, 524];
+/** Partial Content and Range Not Satisfiable. */
+const RANGE_STATUSES = [206, 416];
 /** Codes for a server without TLS, and for a certificate that is not trusted. */
 const TLS_REFUSAL = /^EPROTO$|CERT|^UNABLE_TO_/;
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/;
@@ -79,14 +81,24 @@ export class RegistryClient {
     return bytes;
   }
 
-  /** Yields each byte once, however often the connection breaks. The caller verifies the whole. */
+  /** Yields each byte once, and resumes with `Range` if the connection breaks. The caller verifies the whole. */
   async *layer({ digest, size }: Descriptor): AsyncGenerator<Uint8Array> {
     const backoff = new Backoff(this.#options.signal, this.#options.timer);
     let delivered = 0;
+    let usesRange = true;
     for (;;) {
       try {
-        let position = 0;
-        for await (const chunk of this.#accepted(await this.#request(`blobs/${digest}`, 'GET'))) {
+        const from = usesRange ? delivered : 0;
+        const response = await this.#request(`blobs/${digest}`, 'GET', from);
+        const isRangeResponse = from > 0 && RANGE_STATUSES.includes(response.statusCode ?? 0);
+        if (isRangeResponse && !continuesAt(response, from, size)) {
+          response.destroy();
+          usesRange = false;
+          continue;
+        }
+        // A server that ignores `Range` sends the layer from its start.
+        let position = isRangeResponse ? from : 0;
+        for await (const chunk of isRangeResponse ? bodyOf(response) : this.#accepted(response)) {
           const fresh = chunk.subarray(delivered - position);
           const isProgress = fresh.length > 0;
           position += chunk.length;
@@ -94,6 +106,8 @@ export class RegistryClient {
           if (isProgress) yield fresh;
           backoff.received({ isProgress });
         }
+        const mayBePartial = isRangeResponse || endsWithConnection(response);
+        if (delivered < size && mayBePartial) throw new TransientError('the response ended before the layer did');
         return;
       } catch (error) {
         const brokeAfterLastByte = error instanceof TransientError && delivered === size;
@@ -148,13 +162,13 @@ export class RegistryClient {
     return `store USER:PASSWORD with \`robonet secret set ${secretOf(this.#reference)}\` for the node that you are connected to`;
   }
 
-  async #request(path: string, method: 'GET' | 'HEAD'): Promise<IncomingMessage> {
+  async #request(path: string, method: 'GET' | 'HEAD', from = 0): Promise<IncomingMessage> {
     const url = new URL(`/v2/${this.#reference.repository}/${path}`, this.#origin);
-    const { response, origin } = await this.#follow(url, this.#authorization, method);
+    const { response, origin } = await this.#follow(url, this.#authorization, method, from);
     // Also when a token has expired. A server to which the registry redirects must not choose where credentials go.
     if (response.statusCode !== 401 || origin !== this.#origin) return response;
     await this.#authenticate(response.destroy().headers['www-authenticate'] ?? '');
-    return (await this.#follow(url, this.#authorization, method)).response;
+    return (await this.#follow(url, this.#authorization, method, from)).response;
   }
 
   async #authenticate(challenge: string): Promise<void> {
@@ -184,6 +198,7 @@ export class RegistryClient {
     first: URL,
     authorization: string | undefined,
     method: 'GET' | 'HEAD' = 'GET',
+    from = 0,
   ): Promise<{ readonly response: IncomingMessage; readonly origin: string }> {
     let url = first;
     for (let redirects = 0; redirects <= LIMITS.redirectsMax; redirects += 1) {
@@ -192,6 +207,7 @@ export class RegistryClient {
       const headers = {
         accept: MANIFEST_TYPES.join(', '),
         'user-agent': 'roboNet',
+        ...(from > 0 && { range: `bytes=${String(from)}-` }),
         ...(authorization !== undefined && url.origin === first.origin && { authorization }),
       };
       const response = await sendOutgoing(url, {
@@ -226,6 +242,16 @@ export class RegistryClient {
     if (!TRANSIENT_STATUSES.includes(statusCode)) throw new Error(message);
     throw new TransientError(message, { statusCode, retryAfterMs: retryAfterMsOf(headers, Date.now()) ?? 0 });
   }
+}
+
+function continuesAt({ statusCode, headers }: IncomingMessage, from: number, size: number): boolean {
+  const [, first, total] = /^bytes (\d+)-\d+\/(\d+|\*)$/i.exec(headers['content-range'] ?? '') ?? [];
+  return statusCode === 206 && Number(first) === from && (total === '*' || Number(total) === size);
+}
+
+/** A broken connection then looks like the end of the body. */
+function endsWithConnection({ headers }: IncomingMessage): boolean {
+  return headers['content-length'] === undefined && headers['transfer-encoding'] === undefined;
 }
 
 async function* bodyOf(response: IncomingMessage): AsyncGenerator<Uint8Array> {
