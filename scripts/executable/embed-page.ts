@@ -3,7 +3,7 @@ import { pathToFileURL } from 'node:url';
 import type { Plugin } from 'esbuild';
 import type * as PageModule from '#agent/features/interfaces/ui/page-files.ts';
 
-export const PAGE_MODULE = /agent[\\/]features[\\/]ui[\\/]page-files\.ts$/;
+export const PAGE_MODULE = /agent[\\/]features[\\/]interfaces[\\/]ui[\\/]page-files\.ts$/;
 
 /** The page's libraries, for the licence notices. The outer bundle sees the page only as text. */
 export const PAGE_PACKAGES = ['node_modules/preact/', 'node_modules/uplot/'];
