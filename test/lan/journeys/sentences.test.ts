@@ -47,7 +47,8 @@ test("the guide's questions each get one plain sentence", async () => {
     'nas is running ssh.',
     expect.stringMatching(/^nas has failed services \(.*broken.*; services are unknown for laptop and pi-attic/),
     `pi-attic has the address ${lan.host('pi-attic').address}.`,
-    expect.stringMatching(/^nas has (no )?pending updates/),
+    // The lab's hosts have no package lists.
+    'Pending updates are unknown for nas.',
   ]);
 });
 

@@ -10,7 +10,7 @@ export function embeddedModule(names: readonly string[]): string {
   return [
     '/** Every file of hw-profiles/, embedded. Generated (docs/reference/hardware.md, "Adding a board"): do not edit. */',
     ...names.map(
-      (name) => `import ${variable(name)} from '../../../../hw-profiles/${name}.json' with { type: 'json' };`,
+      (name) => `import ${variable(name)} from '../../../../../hw-profiles/${name}.json' with { type: 'json' };`,
     ),
     "import type { HardwareProfile } from './profile.ts';",
     '',
