@@ -23,7 +23,6 @@ import { members } from './features/cluster/members/feature.ts';
 import { metrics } from './features/monitoring/metrics/feature.ts';
 import { objects } from './features/storage/objects/feature.ts';
 import { onboarding } from './features/cluster/onboarding/feature.ts';
-import { plans } from './features/work/plans/feature.ts';
 import { pools } from './features/work/pools/feature.ts';
 import { plugins } from './features/work/plugins/feature.ts';
 import { queries } from './features/work/queries/feature.ts';
@@ -77,7 +76,6 @@ export const features: readonly Feature[] = [
   forge,
   files,
   actions,
-  plans,
   workflows,
   backups,
   apply,

@@ -26,7 +26,7 @@ test('every folder is in the list, after the features it requires', () => {
     ).toEqual([]);
 });
 
-test('a feature uses only required features, through their contracts and exported modules', () => {
+test('a feature uses only required features, through their contracts', () => {
   const problems = new Set();
   for (const [path, text] of sources) {
     const { name, requires } = features[names.indexOf(path.split('/')[3])];
@@ -36,8 +36,7 @@ test('a feature uses only required features, through their contracts and exporte
     for (const { target = '' } of importsOf(path, text)) {
       const [, other = name, module] = /^agent\/features\/[^/]+\/([^/]+)\/(.+)/.exec(target) ?? [];
       used.push(other);
-      if (other !== name && module !== 'contract.ts' && !features[names.indexOf(other)].exports?.includes(module))
-        problems.add(`${other} does not export ${module}`);
+      if (other !== name && module !== 'contract.ts') problems.add(`${path} imports ${module} of ${other}`);
     }
     for (const other of used)
       if (other !== undefined && other !== name && !requires.includes(other))
@@ -86,7 +85,7 @@ test('only the platform starts workloads', () => {
     'update/update.ts',
     'voice/audio/alsa.ts',
     'voice/setup-command.ts',
-    'volumes/archive-command.ts',
+    'lib/volumes/archive.ts',
   ];
   const matching = (pattern) =>
     [...sources, ...libraries]

@@ -61,10 +61,8 @@ export type CommandGroup = { readonly commands: readonly VerbSpec[] } & (
 /** Loaded by every run of the command line, so everything heavy is behind `import()`. */
 export interface Feature {
   readonly name: string;
-  /** Features whose modules, methods or interface this one uses. They come earlier in the list. */
+  /** Features whose contract, methods or interface this one uses. They come earlier in the list. */
   readonly requires: readonly string[];
-  /** Modules besides `contract.ts` that other features may import. */
-  readonly exports?: readonly string[];
   readonly commands?: (features: readonly Feature[]) => readonly CommandGroup[];
   readonly contract?: () => Promise<{ readonly contract: Contract }>;
   /** Schemas of what its commands print with `--json`, and of API outputs that the contract only types; loaded only by tests and the reference generator. */

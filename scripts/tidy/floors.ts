@@ -52,8 +52,8 @@ const everything = ['core', 'mesh', 'provisioner', 'agent', 'scripts', 'bench', 
 const groups = ['cluster', 'security', 'storage', 'monitoring', 'deploy', 'work', 'maintenance', 'interfaces'].map(
   (group) => `agent/features/${group}`,
 );
-const belowLibraries = ['core', 'mesh', 'provisioner', 'agent/platform', 'agent/api', 'agent/cli'];
-const belowFeatures = [...belowLibraries, 'hw-profiles', 'agent/service', 'agent/lib'];
+const belowLibraries = ['core', 'mesh', 'provisioner', 'agent/platform', 'agent/api', 'agent/cli', 'hw-profiles'];
+const belowFeatures = [...belowLibraries, 'agent/service', 'agent/lib'];
 
 /** All floors; the longest matching folder counts. */
 export const floors: readonly Floor[] = [

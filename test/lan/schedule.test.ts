@@ -3,7 +3,8 @@
  * a failed copy produces the promised message. Nights are short here: the clocks of these machines run fast.
  */
 import { expect, test } from 'vitest';
-import type { Draft, ScheduleView } from '#agent/features/work/workflows/schedule.ts';
+import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import type { ScheduleView } from '#agent/features/work/workflows/schedule.ts';
 import { record } from './lab/report.ts';
 import { waitFor } from './lab/wait-for.ts';
 import { eventsOf, type Problem, robonet, robonetOk, statusOf } from './stage/documents.ts';

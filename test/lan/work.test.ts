@@ -7,7 +7,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Row } from '#agent/lib/queries/question.ts';
 import type { PlacementView } from '#agent/features/work/tasks/placement.ts';
-import type { TaskView } from '#agent/features/work/tasks/task.ts';
+import type { TaskView } from '#agent/lib/tasks/task.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { documentFault } from '#scripts/documents/document-schemas.ts';
 import { stageBoard, stageFacts, stagings } from '#test/kit/stage-facts.ts';

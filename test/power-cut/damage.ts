@@ -13,8 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Owed } from '#test/power-cut/judge.ts';
-import { startOnce } from '#test/power-cut/judge.ts';
+import { type Owed, startOnce } from './judge.ts';
 
 /** Every file of a stopped node's folder, by name. */
 export type Folder = ReadonlyMap<string, Uint8Array>;

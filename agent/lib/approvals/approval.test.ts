@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { CommandView } from '#mesh/ledger/command-view.ts';
 import { commandOf } from '#test/kit/commands.ts';

@@ -2,8 +2,7 @@
  * One virtual LAN per use-case file: built before its tests, removed after them, its hosts' logs shown when one fails.
  */
 import { afterAll, afterEach, beforeAll } from 'vitest';
-import type { HostOptions } from '../lab/lab.ts';
-import { Lab } from '../lab/lab.ts';
+import { type HostOptions, Lab } from '../lab/lab.ts';
 import type { Host } from '../lab/host/host.ts';
 
 /** The LAN of a test file; usable from the first hook on. */

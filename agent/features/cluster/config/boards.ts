@@ -3,7 +3,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { CONFIG_LIMITS } from './limits.ts';
+import { CONFIG_LIMITS } from '#agent/lib/config/limits.ts';
 
 const FILE = { name: 'boards.json', isCache: true };
 /** A new member's capabilities arrive shortly after it. */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { documentOf } from '#agent/platform/documents/shared.ts';
-import { changeView, delivery, settingsView } from './contract.ts';
+import { changeView, delivery } from '#agent/lib/config/schemas.ts';
+import { settingsView } from './contract.ts';
 
 export const documents = {
   config: documentOf('config', settingsView.shape).describe('`config get`, `config explain`'),

@@ -6,7 +6,6 @@ import { commands } from './commands.ts';
 export const config: Feature = {
   name: 'config',
   requires: ['approvals', 'members', 'status', 'tasks'],
-  exports: ['catalog.ts', 'errors.ts', 'options.ts', 'submit-change.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

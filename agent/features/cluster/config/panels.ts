@@ -1,6 +1,6 @@
 /** Settings and their history on the web page. */
 import type { Block, Panel } from '#agent/platform/panel.ts';
-import { diffLines, showValue } from './views.ts';
+import { diffLines, showValue } from '#agent/lib/config/diff-lines.ts';
 
 const TONES = { applied: 'good', running: 'active', reverted: 'critical', cancelled: 'muted' } as const;
 

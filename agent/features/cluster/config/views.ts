@@ -1,6 +1,8 @@
 /** Changes and settings as people see them, with names in place of identities. Pure. */
 import type { Values } from '#agent/platform/config/values.ts';
-import type { ChangeView, SettingView } from './contract.ts';
+import { showValue, diffLines } from '#agent/lib/config/diff-lines.ts';
+import type { ChangeView } from '#agent/lib/config/schemas.ts';
+import type { SettingView } from './contract.ts';
 import { progressOf } from './history.ts';
 import { LOCAL, type Resolution } from './layers.ts';
 import type { Change, Edit, History } from './records.ts';
@@ -17,25 +19,11 @@ function layerName(scope: string, members: Names): string {
   return scope.startsWith('node:') ? `node ${nameOf(scope.slice('node:'.length), members)}` : scope.replace(':', ' ');
 }
 
-export function showValue(value: unknown): string {
-  return value == null ? '(unset)' : typeof value === 'string' && value !== '' ? value : JSON.stringify(value);
-}
-
 function editView(
   { scope, key, value = null, previous = null, overrides = null }: Edit,
   members: Names,
 ): ChangeView['edits'][number] {
   return { layer: layerName(scope, members), key, from: previous, to: value, overrides };
-}
-
-export function diffLines({ edits, cancels }: Pick<ChangeView, 'edits' | 'cancels'>): readonly string[] {
-  return [
-    ...(cancels === null ? [] : [`cancel the rollout of version ${cancels}`]),
-    ...edits.map(
-      ({ layer, key, from, to, overrides }) =>
-        `${layer}: ${key}: ${showValue(from)} -> ${showValue(to)}${overrides === null ? '' : ` (overrides ${showValue(overrides)} in config.yaml)`}`,
-    ),
-  ];
 }
 
 export function summarize({ edits, cancels }: Change, members: Names): string {

@@ -2,18 +2,8 @@
 import type { Contract } from '#agent/platform/contract.ts';
 import type { AdmissionRequest } from '#mesh/node/state/views.ts';
 import type { PendingProperties } from '#provisioner/discover/mdns/txt.ts';
+import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
 import type { Presence } from './presence.ts';
-
-/** A board that advertises by mDNS that it cannot join, or was refused. The data is unauthenticated. */
-export interface PendingBoard {
-  readonly fingerprint: string;
-  readonly name: string;
-  readonly address: string;
-  readonly reason: string | null;
-  readonly model: string | null;
-  readonly memoryBytes: number | null;
-  readonly mac: string | null;
-}
 
 export interface DiscoveryInterface {
   readonly presence: Presence;

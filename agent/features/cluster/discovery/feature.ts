@@ -4,7 +4,6 @@ import type { Feature } from '#agent/platform/feature.ts';
 export const discovery: Feature = {
   name: 'discovery',
   requires: ['hardware'],
-  exports: ['discovery.ts'],
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   background: true,

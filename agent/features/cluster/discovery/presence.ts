@@ -3,8 +3,8 @@
  * interfaces change.
  */
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
-import { Discovery } from './discovery.ts';
-import type { OwnEvent } from '#agent/features/cluster/hardware/hardware-watch.ts';
+import { Discovery } from '#agent/lib/discovery/discovery.ts';
+import type { OwnEvent } from '#agent/features/cluster/hardware/contract.ts';
 import type { Health } from '#agent/platform/health.ts';
 import type { Log } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';

@@ -3,6 +3,8 @@ import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import type { HardwareWatch } from './hardware-watch.ts';
 
+export type { HardwareWatch, OwnEvent } from './hardware-watch.ts';
+
 export interface HardwareInterface {
   readonly facts: FactsRoot;
   readonly watch: HardwareWatch;

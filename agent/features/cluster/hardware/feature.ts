@@ -4,7 +4,6 @@ import type { Feature } from '#agent/platform/feature.ts';
 export const hardware: Feature = {
   name: 'hardware',
   requires: [],
-  exports: ['hardware-watch.ts', 'hardware.ts'],
   contract: () => import('./contract.ts'),
   service: () => import('./service.ts'),
   background: true,

@@ -3,7 +3,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
-import { removeVote } from '#agent/features/cluster/voters/hand-over.ts';
+import { removeVote } from '#agent/lib/voters/hand-over.ts';
 import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

@@ -4,7 +4,7 @@ import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
 import { approved, commandTable } from '#agent/lib/approvals/approval.ts';
-import type { PendingBoard } from '#agent/features/cluster/discovery/contract.ts';
+import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
 import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -17,7 +17,7 @@ import { printable, renderTable } from '#core/terminal/table.ts';
 import { parseFingerprint } from '#mesh/hcth/identity-text.ts';
 import type { InviteOptions } from '#mesh/node/state/views.ts';
 import { namesHeard, silentCards } from '#provisioner/seed/silent-cards.ts';
-import { closeForGood } from './node-command.ts';
+import { closeForGood } from '#agent/lib/members/close-node.ts';
 
 export const inviteRoles = ['member', 'voter', 'observer'] as const satisfies readonly InviteOptions['role'][];
 

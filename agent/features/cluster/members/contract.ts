@@ -1,6 +1,6 @@
 /** What the members feature offers to clients and other features. */
 import * as z from 'zod';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { address, nodeReference, nothing } from '#agent/platform/inputs.ts';

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const members: Feature = {
   name: 'members',
   requires: ['approvals', 'discovery', 'status', 'voters'],
-  exports: ['holdings.ts', 'node-command.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -14,9 +14,9 @@ import {
 } from '#agent/cli/node-text.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts';
-import { removeVote } from '#agent/features/cluster/voters/hand-over.ts';
+import { removeVote } from '#agent/lib/voters/hand-over.ts';
 import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -30,7 +30,8 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { TrustExplanation } from '#mesh/driver/mesh-node.ts';
 import type { ClosedView, Condition, NodeView } from '#mesh/node/state/views.ts';
 import { spanText } from '#mesh/trust/span-text.ts';
-import { holdingLine, holdingsOn, wouldLeave } from './holdings.ts';
+import { closeForGood } from '#agent/lib/members/close-node.ts';
+import { holdingLine, holdingsOn, wouldLeave } from '#agent/lib/members/holdings.ts';
 
 /** Finds a closed identity. A current node takes precedence, because a successor may have the same name. */
 function findClosed(status: StatusAnswer, text: string): ClosedView | undefined {
@@ -191,17 +192,6 @@ export async function forgetNode(invocation: Invocation, context: VerbContext): 
     context.output.line('This data stays on it. Copy what you need before you erase it:', ...folders.map(holdingLine));
   noteDependants(dependants, context);
   return undefined;
-}
-
-/** Closes an identity once the voters approve. A voter loses its vote first. */
-export async function closeForGood(
-  client: AgentClient,
-  node: NodeView,
-  replacedBy: string | null,
-  context: VerbContext,
-): Promise<ClosedView> {
-  if (node.voter && !node.self) await removeVote(client, node, context);
-  return await approved(client, await client.call('close', { node: node.aid, replacedBy }), context);
 }
 
 export async function closeNode(invocation: Invocation, context: VerbContext): Promise<undefined> {

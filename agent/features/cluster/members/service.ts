@@ -1,5 +1,5 @@
 /** The members feature inside the running agent. */
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { checkClockRate } from '#agent/platform/config/clock-rate.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import type { Holding } from '#agent/platform/workloads.ts';

@@ -1,5 +1,5 @@
 /** What a machine shows and advertises before it is a member. Pure. */
-import type { HardwareWatch } from '#agent/features/cluster/hardware/hardware-watch.ts';
+import type { HardwareWatch } from '#agent/features/cluster/hardware/contract.ts';
 import type { LightState } from './face/light.ts';
 import { isSelfGiven, type ScreenFacts } from './face/screen.ts';
 import type { SeedJoiner } from './seed/seed-joiner.ts';

@@ -1,6 +1,6 @@
 /** What the onboarding feature offers to clients and other features. */
 import * as z from 'zod';
-import { REPORT_CHARACTERS_MAX } from './reports/limits.ts';
+import { REPORT_CHARACTERS_MAX } from '#agent/lib/onboarding/limits.ts';
 import { SUBJECTS } from './reports/report.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const onboarding: Feature = {
   name: 'onboarding',
   requires: ['discovery', 'hardware', 'status'],
-  exports: ['reports/limits.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

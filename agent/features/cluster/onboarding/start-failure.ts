@@ -5,11 +5,11 @@
 import { hostname } from 'node:os';
 import { nodeNameOf } from '#agent/platform/config/load-config.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
-import { Discovery } from '#agent/features/cluster/discovery/discovery.ts';
+import { Discovery } from '#agent/lib/discovery/discovery.ts';
 import { StatusDisplay } from './face/face.ts';
 import { Light } from './face/light.ts';
 import { openFacts } from '#agent/lib/facts/facts-root.ts';
-import { readCapabilities } from '#agent/features/cluster/hardware/hardware.ts';
+import { readCapabilities } from '#agent/lib/hardware/read-capabilities.ts';
 import { addressesOf } from './appearance.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';

@@ -1,41 +1,16 @@
 /** What the status feature offers to clients and other features. */
 import * as z from 'zod';
 import { EVENTS_MAX } from '#agent/api/limits.ts';
-import type { PendingBoard } from '#agent/features/cluster/discovery/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { DoctorReport } from './doctor/report.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
 import { address, nothing } from '#agent/platform/inputs.ts';
 import type { HealReport } from '#mesh/node/log/heal-report.ts';
-import type { EventRecord, StatusView } from '#mesh/node/state/views.ts';
+import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { MaxAge } from './health-checks.ts';
-import { type HealthReport, healthReport } from './health/report.ts';
-import type { RaftView, SandboxView } from './self-report.ts';
-import type { Check, Located, Verdict } from './health/verdict.ts';
-
-/** What is true of the agent process itself. */
-export interface AgentView {
-  readonly version: string;
-  readonly build: string;
-  readonly pid: number;
-  readonly uptimeMs: number;
-  readonly port: number;
-  readonly stateDirectory: string;
-  readonly configuration: string | null;
-  readonly interfaces: readonly { readonly name: string; readonly used: boolean; readonly text: string }[];
-  readonly rssBytes: number;
-}
-
-/** What `robonet status --json` shows. */
-export type StatusAnswer = StatusView &
-  Verdict & {
-    /** Null without a mesh. */
-    readonly raft: RaftView | null;
-    readonly sandbox: SandboxView;
-    readonly agent: AgentView;
-    /** Of members only. */
-    readonly pending: readonly PendingBoard[];
-  };
+import { type HealthReport, healthReport } from '#agent/lib/status/report.ts';
+import type { Check, Located } from '#agent/lib/status/verdict.ts';
 
 /** The mesh-wide list of problems, for other features. */
 export interface HealthInterface {

@@ -1,25 +1,7 @@
 /** This node's role in consensus, and the sandboxes that it offers. Pure. */
 import { type Millis, NEVER } from '#core/time/time.ts';
+import type { RaftView, SandboxView } from '#agent/lib/status/agent-views.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
-
-/** The part of this node in the mesh's log. */
-export interface RaftView {
-  /** `learner`: follows the log without a vote. */
-  readonly role: 'leader' | 'follower' | 'learner';
-  readonly term: number;
-  readonly commitIndex: number;
-  /** When the leader's lease ends, by this node's wall clock; null where this node holds none. A mesh with one voter needs none. */
-  readonly lease: number | null;
-}
-
-/** Walls between a plugin and this machine. */
-export interface SandboxView {
-  readonly available: boolean;
-  /** Names of the walls that work here. */
-  readonly walls: readonly string[];
-  /** Why there is none; null where there is one. */
-  readonly reason: string | null;
-}
 
 /** This release runs no plugins, and says so rather than leave the question open. */
 export const SANDBOX: SandboxView = { available: false, walls: [], reason: 'this release runs no plugins' };

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const voters: Feature = {
   name: 'voters',
   requires: ['approvals', 'status'],
-  exports: ['hand-over.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -2,9 +2,9 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
-import { quorumMargin } from '#agent/features/cluster/status/health/problems.ts';
-import { quorumWords } from '#agent/features/cluster/status/quorum-text.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
+import { quorumWords } from '#agent/lib/status/quorum-text.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';

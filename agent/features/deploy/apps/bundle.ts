@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
-import { IMAGE_LIMITS } from '#agent/features/deploy/images/limits.ts';
+import { IMAGE_LIMITS } from '#agent/lib/images/limits.ts';
 import type { BundledFile } from '#agent/platform/containers.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';

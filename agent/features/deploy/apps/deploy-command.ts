@@ -2,7 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
-import { pullImages } from '#agent/features/deploy/images/pull-progress.ts';
+import { pullImages } from '#agent/lib/images/pull-progress.ts';
 import { contract, type ServiceSpec } from '#agent/features/deploy/services/contract.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/deploy/services/rollout-progress.ts';
 import { RETRY_LINE, rolledBack } from '#agent/features/deploy/services/versions.ts';

@@ -2,10 +2,10 @@
 import { relative } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
-import { pullImages } from '#agent/features/deploy/images/pull-progress.ts';
+import { pullImages } from '#agent/lib/images/pull-progress.ts';
 import type { ServiceSpec, ServiceView } from '#agent/features/deploy/services/contract.ts';
-import { archiveOf, withProgress } from '#agent/features/deploy/volumes/archive-command.ts';
-import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/support.ts';
+import { archiveOf, withProgress } from '#agent/lib/volumes/archive.ts';
+import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 import {
   containerGrants,
   type ContainerMount,

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const apps: Feature = {
   name: 'apps',
   requires: ['approvals', 'secrets', 'images', 'volumes', 'status', 'services'],
-  exports: ['deployment.ts', 'load.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

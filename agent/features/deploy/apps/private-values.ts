@@ -2,8 +2,8 @@
 import { scryptSync } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
-import { seal } from '#agent/features/security/secrets/envelope.ts';
-import { SECRET_BYTES_MAX } from '#agent/features/security/secrets/limits.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
+import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
 import type { ServiceSpec } from '#agent/features/deploy/services/contract.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,6 +1,6 @@
 /** Decides whether a failed request to a registry is repeated, and waits until then. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 
 export interface Timer {
   /** Monotonic. */

@@ -1,13 +1,13 @@
 /** Removes images that every feature has confirmed it does not need. */
 import * as z from 'zod';
-import type { ObjectStore } from '#agent/features/storage/objects/object-store.ts';
+import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ImageView } from './contract.ts';
 import { errors } from './errors.ts';
 import { type ImageRecord, type Library, objectOf } from './library.ts';
-import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import { variantsOf } from './manifests.ts';
 
 type Use = { readonly digest: string; readonly user: string };

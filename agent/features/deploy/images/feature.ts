@@ -8,7 +8,6 @@ import { commands } from './commands.ts';
 export const images: Feature = {
   name: 'images',
   requires: ['approvals', 'secrets', 'objects', 'volumes', 'status'],
-  exports: ['limits.ts', 'pull-progress.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

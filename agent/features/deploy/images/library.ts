@@ -1,6 +1,7 @@
 /** The mesh's images: their content in the object store, by digest, and one record each in the replicated store. */
 import * as z from 'zod';
-import { type ObjectStore, systemName } from '#agent/features/storage/objects/object-store.ts';
+import type { ObjectStore } from '#agent/lib/objects/interface.ts';
+import { systemName } from '#agent/lib/objects/store-types.ts';
 import { type BundledFile, CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
@@ -10,7 +11,7 @@ import { formatBytes } from '#core/terminal/size.ts';
 import { DAY } from '#core/time/time.ts';
 import { type PullProgress, settings } from './contract.ts';
 import { errors } from './errors.ts';
-import { IMAGE_LIMITS as LIMITS } from './limits.ts';
+import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
 import {
   type Descriptor,
   digestOf,

@@ -6,7 +6,7 @@ import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
-import { certificateSecret, hostsOf, type Publication } from './publication.ts';
+import { certificateSecret, hostsOf, type Publication } from '#agent/lib/ingress/publication.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 

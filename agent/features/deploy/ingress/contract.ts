@@ -4,8 +4,8 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
-import type { OccupiedPort, Publication } from './publication.ts';
-import { publishedName, publishSpec } from './publish-spec.ts';
+import type { OccupiedPort, Publication } from '#agent/lib/ingress/publication.ts';
+import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
 
 const port = z.int().min(1).max(65_535);
 const dryRun = z.boolean().default(false);

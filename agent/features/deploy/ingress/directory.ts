@@ -4,8 +4,8 @@ import { authorSchema } from '#agent/platform/author.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { hasFailedFeature } from '#agent/platform/health.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
-import type { Backend, Candidate, OccupiedPort, Publication } from './publication.ts';
-import { publishedName, publishSpec } from './publish-spec.ts';
+import type { Backend, Candidate, OccupiedPort, Publication } from '#agent/lib/ingress/publication.ts';
+import { publishedName, publishSpec } from '#agent/lib/ingress/publish-spec.ts';
 
 const addedName = z.object({
   port: z.int().min(1).max(65_535),

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const ingress: Feature = {
   name: 'ingress',
   requires: ['approvals', 'secrets'],
-  exports: ['publication.ts', 'publish-options.ts', 'publish-spec.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

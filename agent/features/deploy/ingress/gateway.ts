@@ -15,7 +15,7 @@ import { MulticastNames } from './multicast-names.ts';
 import { isReserved, type Lan, Networks } from './networks.ts';
 import { Pool } from './pool.ts';
 import { forwardTcp, forwardUdp } from './port-proxy.ts';
-import { chooseNode, hostsOf, isSamePort, type Port, type Publication } from './publication.ts';
+import { chooseNode, hostsOf, isSamePort, type Port, type Publication } from '#agent/lib/ingress/publication.ts';
 import { Reachability } from './reachability.ts';
 
 export const DNS_PORT = 53;

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inNetworks } from '#core/node/own-interfaces.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { type Backend, holderOf, type Publication } from './publication.ts';
+import { type Backend, holderOf, type Publication } from '#agent/lib/ingress/publication.ts';
 
 const POLL_MS = 50;
 /** A backend that refused a connection is tried last for this long. */

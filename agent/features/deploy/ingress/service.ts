@@ -10,7 +10,7 @@ import { errors } from './errors.ts';
 import { Gateway } from './gateway.ts';
 import { Promises } from './lease.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
-import { certificateSecret } from './publication.ts';
+import { certificateSecret } from '#agent/lib/ingress/publication.ts';
 import { listNames, listProblems } from './views.ts';
 
 export async function start(platform: Platform): Promise<Service<'ingress'>> {

@@ -2,7 +2,7 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, noSuitableNode, notApproved, parseCount } from '#agent/cli/options.ts';
 import { grantOptions } from '#agent/cli/workload-options.ts';
-import { publishOptions } from '#agent/features/deploy/ingress/publish-options.ts';
+import { publishOptions } from '#agent/lib/ingress/publish-options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { type ArgumentSpec, dryRunOption, type OptionSpec, type VerbSpec } from '#core/node/command-line/verb.ts';

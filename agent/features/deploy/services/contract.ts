@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { imagesInUseMethod } from '#agent/features/deploy/images/contract.ts';
 import { CONTAINER_STATES } from '#agent/platform/containers.ts';
-import { publishSpec } from '#agent/features/deploy/ingress/publish-spec.ts';
+import { publishSpec } from '#agent/lib/ingress/publish-spec.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { approvalReason, nodeReference, nothing } from '#agent/platform/inputs.ts';

@@ -6,16 +6,6 @@ import { commands } from './commands.ts';
 export const services: Feature = {
   name: 'services',
   requires: ['approvals', 'secrets', 'images', 'ingress', 'volumes', 'status', 'logs'],
-  exports: [
-    'containers.ts',
-    'env-file.ts',
-    'limits.ts',
-    'rollout-progress.ts',
-    'state-words.ts',
-    'stop-service.ts',
-    'versions.ts',
-    'volume-options.ts',
-  ],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

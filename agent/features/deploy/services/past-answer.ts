@@ -1,6 +1,6 @@
 /** Whether a service had trouble in a period. Pure. */
-import type { Line } from '#agent/features/monitoring/logs/contract.ts';
-import { episodeWords, outagesOf } from '#agent/features/monitoring/logs/timeline-answer.ts';
+import type { Line } from '#agent/lib/logs/line.ts';
+import { episodeWords, outagesOf } from '#agent/lib/logs/outages.ts';
 import { listOf, mentions, momentWords, unknownFor } from '#agent/platform/answers.ts';
 import type { Answer, TimeRange } from '#agent/platform/vocabulary.ts';
 

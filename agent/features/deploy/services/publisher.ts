@@ -8,7 +8,7 @@ import {
   type OccupiedPort,
   type Publication,
   publicationOf,
-} from '#agent/features/deploy/ingress/publication.ts';
+} from '#agent/lib/ingress/publication.ts';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { Platform } from '#agent/platform/feature.ts';

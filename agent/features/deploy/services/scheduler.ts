@@ -1,6 +1,6 @@
 /** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
-import { REPLICATION_SKILL } from '#agent/features/deploy/volumes/support.ts';
+import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';

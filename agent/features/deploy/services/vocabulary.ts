@@ -1,6 +1,6 @@
 /** Sentences about the mesh's services. A name that is none of them is looked for among the nodes' systemd services. */
-import { LOG_LIMITS } from '#agent/features/monitoring/logs/limits.ts';
-import { readAround, withCaveats } from '#agent/features/monitoring/logs/period.ts';
+import { LOG_LIMITS } from '#agent/lib/logs/limits.ts';
+import { readAround, withCaveats } from '#agent/lib/logs/period.ts';
 import {
   counted,
   droppedBefore,

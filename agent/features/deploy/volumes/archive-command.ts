@@ -1,6 +1,4 @@
 /** `robonet volume import` and `export`. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { access, constants, rename, rm, writeFile } from 'node:fs/promises';
 import { clientFor } from '#agent/cli/connection.ts';
@@ -11,10 +9,8 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { TAR_OPTIONS } from './describe.ts';
-import { refused } from './errors.ts';
-
-const PROGRESS_MS = 5_000;
+import { archiveOf, withProgress } from '#agent/lib/volumes/archive.ts';
+import { refused } from '#agent/lib/volumes/errors.ts';
 
 export async function importVolume(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
   const { output, signal } = context;
@@ -100,38 +96,4 @@ export async function exportVolume(invocation: Invocation, context: VerbContext)
   output.document('volume-export', { file, ...total });
   output.line(printable(`Wrote ${formatBytes(total.bytes)} to ${file}.`));
   return undefined;
-}
-
-/** Throws if tar could not read everything, or a file changed meanwhile, so that the import is cancelled. */
-export async function* archiveOf(folder: string): AsyncGenerator<Uint8Array> {
-  const tar = spawn('tar', [...TAR_OPTIONS, '-c', '-f', '-', '-C', folder, '.'], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const closed = once(tar, 'close').then(([code]: unknown[]) => code, messageOf);
-  try {
-    yield* tar.stdout as AsyncIterable<Uint8Array>;
-    if ((await closed) !== 0)
-      throw refused(
-        printable(`GNU tar could not read all of ${folder}`),
-        'Stop the program that uses the folder, and run this command as root.',
-      );
-  } finally {
-    tar.kill();
-  }
-}
-
-export async function* withProgress(
-  source: AsyncIterable<Uint8Array>,
-  { output }: VerbContext,
-  total: { bytes: number },
-): AsyncGenerator<Uint8Array> {
-  const timer = setInterval(() => output.note(`${formatBytes(total.bytes)} copied`), PROGRESS_MS).unref();
-  try {
-    for await (const piece of source) {
-      total.bytes += piece.length;
-      yield piece;
-    }
-  } finally {
-    clearInterval(timer);
-  }
 }

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
-import { errors } from './errors.ts';
+import { errors } from '#agent/lib/volumes/errors.ts';
 import { loss, serviceName, snapshotId, volumeKind, volumeName, volumeSet } from './records.ts';
 
 const reference = z.string().min(1).max(110).describe('SERVICE/VOLUME, or either name if that is unambiguous');

@@ -4,8 +4,6 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { VolumeView } from './contract.ts';
 import type { Loss, VolumeSet } from './records.ts';
 
-export const TAR_OPTIONS = ['--sparse', '--numeric-owner', '--acls', '--xattrs', '--xattrs-include=*'] as const;
-
 export function describeCopies({ copies }: VolumeView): string {
   const describe = ({ node, isOnline, ageMs, snapshotAt, isDamaged }: VolumeView['copies'][number]): string => {
     if (isDamaged === true) return `${node} (damaged, being replaced)`;

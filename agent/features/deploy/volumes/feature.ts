@@ -1,7 +1,7 @@
 /** Folders that follow their service to another node. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { missingSupport, REPLICATION_SKILL } from './support.ts';
+import { missingSupport, REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 
 const SUPPORT_CHECK_MS = 60_000;
 const SETS = 'trusted/sets/';
@@ -9,7 +9,6 @@ const SETS = 'trusted/sets/';
 export const volumes: Feature = {
   name: 'volumes',
   requires: ['approvals'],
-  exports: ['archive-command.ts', 'describe.ts', 'support.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -8,7 +8,7 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';
 import { asidePathOf, isLiveLost, kindFor, openLive, pathOf, prepare } from './contents.ts';
 import type { Demand } from './contract.ts';
-import { notFound, refused, unavailable } from './errors.ts';
+import { notFound, refused, unavailable } from '#agent/lib/volumes/errors.ts';
 import { deleteFolders, missingFolders, packFolder, replaceFolder, unpackBeside } from './folders.ts';
 import { handedOver } from './lease.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';

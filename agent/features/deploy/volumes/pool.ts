@@ -8,9 +8,9 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { runAsRoot } from '#agent/platform/workloads/root-script.ts';
 import { isDiskFull } from '#core/node/full-disk.ts';
-import { unavailable } from './errors.ts';
+import { unavailable } from '#agent/lib/volumes/errors.ts';
 import { VOLUME_LIMITS as LIMITS } from './limits.ts';
-import { missingSupport } from './support.ts';
+import { missingSupport } from '#agent/lib/volumes/support.ts';
 
 /** Its parent is closed to other users, because a volume may hold set-user-ID files of any owner. */
 export const POOL = '/run/robonet-volumes/pool';

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { HOUR } from '#core/time/time.ts';
 import { Requests } from './requests.ts';
-import { REPLICATION_SKILL } from './support.ts';
+import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 
 const NOW = 100_000;
 

@@ -1,7 +1,7 @@
 /** Finds and describes volumes. It reads the local copy of the store, so it needs no quorum. */
 import { isFault } from '#core/errors/fault.ts';
 import type { Inventory, SnapshotView, VolumeView } from './contract.ts';
-import { notFound } from './errors.ts';
+import { notFound } from '#agent/lib/volumes/errors.ts';
 import { canMove } from './holder.ts';
 import { canReplicate, isOnline, nameOf, type Parts, reportOf } from './parts.ts';
 import { isEmpty, KEYS, type Loss, removal, type VolumeSet, volumesOfKind } from './records.ts';

@@ -1,13 +1,13 @@
 /** The result of a read-only stage as one plain sentence, and the rows behind it. Pure. */
-import type { Conclusion } from '#agent/features/work/plans/conclusion.ts';
-import { type Found, missingValuesOf, rowPasses } from '#agent/features/work/plans/findings.ts';
+import type { Conclusion } from '#agent/lib/plans/conclusion.ts';
+import { type Found, missingValuesOf, rowPasses } from '#agent/lib/plans/findings.ts';
 import { conditionsOf, type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import { named, type Verbs } from '#agent/lib/plans/verbs.ts';
 import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
 import type { Question, Row } from '#agent/lib/queries/question.ts';
 import { cell } from '#agent/lib/queries/values.ts';
 import { OUTDATED } from '#agent/lib/queries/watch.ts';
-import type { ListedProblem } from '#agent/features/cluster/status/health/verdict.ts';
+import type { ListedProblem } from '#agent/lib/status/verdict.ts';
 import { counted, listOf } from '#agent/platform/answers.ts';
 import { describeNodes } from './describe.ts';
 import { ONLY_PRESENT } from './tense.ts';

@@ -1,5 +1,5 @@
 /** What nodes answered to one query, as clauses of a sentence. Pure. */
-import { rankRows } from '#agent/features/work/plans/findings.ts';
+import { rankRows } from '#agent/lib/plans/findings.ts';
 import { named } from '#agent/lib/plans/verbs.ts';
 import type { Question, Row } from '#agent/lib/queries/question.ts';
 import { cell } from '#agent/lib/queries/values.ts';

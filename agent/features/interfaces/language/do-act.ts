@@ -1,6 +1,6 @@
 /** Runs an action for `robonet do`: preview, confirmation, approval. */
 import { reportMissing } from '#agent/cli/gathered.ts';
-import { carryOut, preview, sayPlan, showPlan } from '#agent/features/work/actions/act-command.ts';
+import { carryOut, preview, sayPlan, showPlan } from '#agent/lib/actions/run-action.ts';
 import { ERRANDS } from '#agent/lib/actions/errands.ts';
 import { named } from '#agent/lib/plans/verbs.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';

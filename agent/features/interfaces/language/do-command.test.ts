@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { Row } from '#agent/lib/queries/question.ts';
-import type { Outcome } from '#agent/features/work/queries/questions.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { Outcome } from '#agent/lib/queries/outcome.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type FakeAgent, startFakeAgent } from '#test/kit/fake-agent.ts';
 

@@ -1,6 +1,6 @@
 /** Loads the names of services, workflows and the like, without starting a feature that the mesh does not use. */
 import { once } from 'node:events';
-import { STRIKER_SKILL } from '#agent/features/work/forge/names.ts';
+import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { NameType } from '#agent/platform/vocabulary.ts';
 import { isFault } from '#core/errors/fault.ts';

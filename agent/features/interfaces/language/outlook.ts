@@ -7,7 +7,7 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { BUILT_IN, named, type Verbs } from '#agent/lib/plans/verbs.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 
 export interface Outlook {
   /** Before any condition is checked. If the plan changes nodes, only the nodes of those stages. */

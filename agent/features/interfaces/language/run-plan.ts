@@ -1,9 +1,9 @@
 /** Runs a confirmed plan inside the agent. The call returns once the first change is requested; later steps follow when it is done. */
 import { failureWords } from '#agent/lib/approvals/command-words.ts';
-import type { Conclusion } from '#agent/features/work/plans/conclusion.ts';
+import type { Conclusion } from '#agent/lib/plans/conclusion.ts';
 import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
-import { executePlan } from '#agent/features/work/workflows/execute-plan.ts';
-import { scheduledWorkflow } from '#agent/features/work/workflows/from-plan.ts';
+import { executePlan } from '#agent/lib/workflows/execute-plan.ts';
+import { scheduledWorkflow } from '#agent/lib/workflows/from-plan.ts';
 import { listOf } from '#agent/platform/answers.ts';
 import type { ApiCaller, ApiContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';

@@ -1,10 +1,10 @@
 /** The part of running one stage that the command and the agent share: query the nodes, then decide which of them an action goes to. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Conclusion, concludeFrom } from '#agent/features/work/plans/conclusion.ts';
+import { type Conclusion, concludeFrom } from '#agent/lib/plans/conclusion.ts';
 import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/lib/plans/graph.ts';
 import { selectNodes, selectorOf } from '#agent/lib/plans/select.ts';
 import type { Question } from '#agent/lib/queries/question.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';

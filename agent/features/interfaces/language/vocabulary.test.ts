@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { features } from '#agent/features.ts';
-import { loadCatalog } from '#agent/features/cluster/config/catalog.ts';
+import { loadCatalog } from '#agent/lib/config/catalog.ts';
 import { BUILT_IN } from '#agent/lib/plans/verbs.ts';
 import type { Question } from '#agent/lib/queries/question.ts';
 import { namesApi, NOW, readOnNamedMesh } from '#test/kit/sentence-mesh.ts';

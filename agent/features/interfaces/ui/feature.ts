@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 
 export const ui: Feature = {
   name: 'ui',
-  requires: ['alerts', 'approvals', 'language', 'logs', 'members', 'metrics', 'plans', 'sentinel', 'status', 'tasks'],
+  requires: ['alerts', 'approvals', 'language', 'logs', 'members', 'metrics', 'sentinel', 'status', 'tasks'],
   commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

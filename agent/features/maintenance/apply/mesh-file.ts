@@ -1,6 +1,6 @@
 /** The file of `robonet apply`, read into configuration edits, definitions and paths. */
 import * as z from 'zod';
-import type { Setting } from '#agent/features/cluster/config/catalog.ts';
+import type { Setting } from '#agent/lib/config/catalog.ts';
 import type { ChangeRequest } from '#agent/features/cluster/config/contract.ts';
 import { serviceName, type ServiceSpec, serviceSpec } from '#agent/features/deploy/services/contract.ts';
 import { isMap } from '#agent/platform/config/values.ts';

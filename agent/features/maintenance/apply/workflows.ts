@@ -1,8 +1,8 @@
 /** Plans and saves the workflows of an apply file. */
 import type { AgentClient } from '#agent/api/client.ts';
-import { invalid } from '#agent/features/cluster/config/catalog.ts';
-import { isScheduleName } from '#agent/features/work/workflows/schedule.ts';
-import { readWorkflowFile, type WorkflowFile } from '#agent/features/work/workflows/workflow-file.ts';
+import { invalid } from '#agent/lib/config/catalog.ts';
+import { isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
+import { readWorkflowFile, type WorkflowFile } from '#agent/lib/workflows/workflow-file.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 
 export interface WorkflowChange {

@@ -4,9 +4,9 @@ import { lstat, mkdir, open, readdir, readFile, rename, rm, writeFile } from 'no
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as z from 'zod';
-import { errors as objectErrors } from '#agent/features/storage/objects/engine/errors.ts';
-import type { StoreKey } from '#agent/features/storage/objects/engine/store-key.ts';
-import { syncFolder } from '#agent/features/storage/objects/sync-folder.ts';
+import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
+import type { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { syncFolder } from '#agent/lib/objects/sync-folder.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Entry, entryList, type Generation, generationRecord } from './generations.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';

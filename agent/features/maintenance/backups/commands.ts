@@ -1,14 +1,6 @@
 import { nodeNames } from '#agent/cli/connection.ts';
 import { agentSilent, notApproved, parseCount } from '#agent/cli/options.ts';
-import {
-  acceptRisk,
-  asOf,
-  notFound,
-  recursive,
-  someFailed,
-  tooFew,
-  versionId,
-} from '#agent/features/storage/objects/options.ts';
+import { acceptRisk, asOf, notFound, recursive, someFailed, tooFew, versionId } from '#agent/lib/objects/options.ts';
 import type { CommandGroup } from '#agent/platform/feature.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -128,10 +120,9 @@ const restore: VerbSpec = {
     )
       throw new Fault('RN-CLI-001', '--generation, --missing, --key-file and --on need --from FOLDER');
     const time = invocation.number('asOf');
-    if (time !== undefined)
-      return (await import('#agent/features/storage/objects/as-of.ts')).restoreAsOf(invocation, context, time);
+    if (time !== undefined) return (await import('#agent/lib/objects/as-of.ts')).restoreAsOf(invocation, context, time);
     if (invocation.flag('mirror')) throw new Fault('RN-CLI-001', '--mirror needs --as-of TIME');
-    return (await import('#agent/features/storage/objects/change-command.ts')).restore(invocation, context);
+    return (await import('#agent/lib/objects/restore.ts')).restore(invocation, context);
   },
 };
 

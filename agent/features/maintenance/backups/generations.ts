@@ -1,8 +1,9 @@
 /** What a generation of a backup lists, and which generations are kept. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { keptAttributes, objectInfo } from '#agent/features/storage/objects/contract.ts';
-import { keptSettings } from '#agent/features/storage/s3/settings-schema.ts';
+import { keptAttributes } from '#agent/features/storage/objects/contract.ts';
+import { objectInfo } from '#agent/lib/objects/object-info.ts';
+import { keptSettings } from '#agent/lib/s3/settings-schema.ts';
 import { DAY } from '#core/time/time.ts';
 import { BACKUP_LIMITS as LIMITS } from './limits.ts';
 

@@ -1,7 +1,7 @@
 /** `store backups`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
-import { rethrowLocal } from '#agent/features/storage/objects/transfer.ts';
+import { rethrowLocal } from '#agent/lib/objects/transfer.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';

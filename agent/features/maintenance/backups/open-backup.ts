@@ -1,10 +1,10 @@
 /** Opens a backup for reading, with this mesh's key or a recovery key. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { errors } from '#agent/features/storage/objects/engine/errors.ts';
-import { StoreKey } from '#agent/features/storage/objects/engine/store-key.ts';
-import { isInFuture } from '#agent/features/storage/objects/history.ts';
-import { readKey } from '#agent/features/storage/objects/key-command.ts';
-import { patient, rethrowLocal } from '#agent/features/storage/objects/transfer.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { StoreKey } from '#agent/lib/objects/store-key.ts';
+import { isInFuture } from '#agent/lib/objects/history.ts';
+import { readKey } from '#agent/lib/objects/read-key.ts';
+import { patient, rethrowLocal } from '#agent/lib/objects/transfer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

@@ -1,17 +1,10 @@
 /** `store restore --from`. */
 import { isDeepStrictEqual } from 'node:util';
 import { clientFor } from '#agent/cli/connection.ts';
-import type { ObjectInfo } from '#agent/features/storage/objects/contract.ts';
-import { errors } from '#agent/features/storage/objects/engine/errors.ts';
-import { asFolder } from '#agent/features/storage/objects/names.ts';
-import {
-  counting,
-  finish,
-  finishDryRun,
-  patient,
-  rethrowLocal,
-  transfer,
-} from '#agent/features/storage/objects/transfer.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { asFolder } from '#agent/lib/objects/names.ts';
+import { counting, finish, finishDryRun, patient, rethrowLocal, transfer } from '#agent/lib/objects/transfer.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

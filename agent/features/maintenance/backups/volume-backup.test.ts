@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { StoreKey } from '#agent/features/storage/objects/engine/store-key.ts';
+import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { BackupFolder } from './backup-folder.ts';
 import { chooseGeneration } from './open-backup.ts';
 import { VolumeBackup } from './volume-backup.ts';

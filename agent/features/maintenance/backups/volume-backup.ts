@@ -4,8 +4,8 @@
  */
 import { mkdir } from 'node:fs/promises';
 import type { AgentClient } from '#agent/api/client.ts';
-import { patient } from '#agent/features/storage/objects/transfer.ts';
-import { withProgress } from '#agent/features/deploy/volumes/archive-command.ts';
+import { patient } from '#agent/lib/objects/transfer.ts';
+import { withProgress } from '#agent/lib/volumes/archive.ts';
 import type { Inventory as MeshVolumes } from '#agent/features/deploy/volumes/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';

@@ -1,8 +1,8 @@
 /** Restores volumes from a backup, by importing their archives. */
 import { clientFor } from '#agent/cli/connection.ts';
-import { errors } from '#agent/features/storage/objects/engine/errors.ts';
-import { localFault, patient, rethrowLocal, type TransferReport } from '#agent/features/storage/objects/transfer.ts';
-import { withProgress } from '#agent/features/deploy/volumes/archive-command.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { localFault, patient, rethrowLocal, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { withProgress } from '#agent/lib/volumes/archive.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

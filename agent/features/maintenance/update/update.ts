@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { answering } from '#agent/cli/connection.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { isServiceRunning, restartService } from '#agent/service/service.ts';
 import { utf8 } from '#core/bytes/bytes.ts';

@@ -2,22 +2,9 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
-import { logLevels } from '#core/log/log.ts';
+import { level, line } from '#agent/lib/logs/line.ts';
 import { errors } from './errors.ts';
-import { LOG_LIMITS as LIMITS } from './limits.ts';
-
-const level = z.enum(logLevels);
-
-const line = z.object({
-  at: z.number(),
-  aid: z.string(),
-  node: z.string().max(80),
-  run: z.string().max(16).describe('differs for each start of the agent'),
-  sequence: z.int(),
-  level,
-  code: z.string().max(64).nullable().describe('of an event'),
-  text: z.string().max(LIMITS.lineCharactersMax),
-});
+import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
 
 const unreachable = z.array(z.string()).describe('names of the nodes that did not answer');
 const period = { from: z.number().optional(), to: z.number().optional() };
@@ -62,8 +49,6 @@ const step = z.object({
 const unit = z.string().regex(/^\w[\w:.@*\\-]{0,254}$/, { error: 'expected a unit such as ssh or cron.service' });
 const unitQuery = { unit, ...period, ...filter, limit: limit.default(100) };
 const unitLine = line.pick({ at: true, level: true }).extend({ text: z.string() });
-
-export type Line = z.output<typeof line>;
 export type Scan = z.output<typeof scan>;
 export type Step = z.output<typeof step>;
 

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const logs: Feature = {
   name: 'logs',
   requires: ['config', 'status'],
-  exports: ['limits.ts', 'period.ts', 'timeline-answer.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -2,8 +2,9 @@
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { Line, Scan } from './contract.ts';
-import { LOG_LIMITS as LIMITS } from './limits.ts';
+import type { Line } from '#agent/lib/logs/line.ts';
+import type { Scan } from './contract.ts';
+import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
 import { inOrder, keyOf, matches } from './lines.ts';
 
 const CLOCK_PROBES = 4;

@@ -4,8 +4,8 @@ import { addAbortSignal, PassThrough } from 'node:stream';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
 import type { LogLine } from '#agent/platform/telemetry.ts';
-import type { Line } from './contract.ts';
-import { LOG_LIMITS as LIMITS } from './limits.ts';
+import type { Line } from '#agent/lib/logs/line.ts';
+import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
 import { gapsOf, maskCredentials, matches } from './lines.ts';
 import { LogStore } from './log-store.ts';
 

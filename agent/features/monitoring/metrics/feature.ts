@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const metrics: Feature = {
   name: 'metrics',
   requires: ['hardware'],
-  exports: ['catalog.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

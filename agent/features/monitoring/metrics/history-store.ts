@@ -4,7 +4,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import type { Reading } from './catalog.ts';
+import type { Reading } from '#agent/lib/metrics/catalog.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 import { packRows, unpackRows } from './rows.ts';
 

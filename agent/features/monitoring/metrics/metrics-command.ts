@@ -9,7 +9,14 @@ import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { pad, printable, renderTable } from '#core/terminal/table.ts';
 import { HOUR, MINUTE } from '#core/time/time.ts';
-import { describeMetric, formatValue, isPluginMetric, isSeriesOf, METRIC_NAMES, type SeriesName } from './catalog.ts';
+import {
+  describeMetric,
+  formatValue,
+  isPluginMetric,
+  isSeriesOf,
+  METRIC_NAMES,
+  type SeriesName,
+} from '#agent/lib/metrics/catalog.ts';
 import { drawBars, NO_DATA } from './chart.ts';
 import type { History } from './contract.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';

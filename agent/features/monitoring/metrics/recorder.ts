@@ -1,7 +1,7 @@
 /** Samples this node on a timer, computes the five-minute means, and passes both to the store and the holders. */
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { isPluginMetric, type Reading } from './catalog.ts';
+import { isPluginMetric, type Reading } from '#agent/lib/metrics/catalog.ts';
 import { detailsOf, partsOf, type Snapshot, valuesBetween } from './collector.ts';
 import type { MetricsInterface } from './contract.ts';
 import type { Copies } from './copies.ts';

@@ -2,25 +2,13 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
+import { key, reader, envelope } from '#agent/lib/secrets/schemas.ts';
 import { errors } from './errors.ts';
-import { READERS_MAX, SECRET_BYTES_MAX } from './limits.ts';
+import { READERS_MAX } from '#agent/lib/secrets/limits.ts';
 
 const name = z
   .string()
   .regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'expected up to 63 letters, digits and . _ -; the value goes on standard input');
-const key = z.base64url().length(43);
-const reader = z.object({ aid: z.string().max(64), key });
-
-export const envelope = z.object({
-  ephemeralKey: key,
-  ciphertext: z.base64url().max(2 * SECRET_BYTES_MAX),
-  readers: z
-    .array(reader.extend({ wrappedKey: z.base64url().max(100) }))
-    .min(1)
-    .max(READERS_MAX),
-});
-export type Envelope = z.infer<typeof envelope>;
-export type Reader = z.infer<typeof reader>;
 
 export const secretView = z.strictObject({
   name: z.string(),

@@ -7,7 +7,6 @@ import { commands } from './commands.ts';
 export const secrets: Feature = {
   name: 'secrets',
   requires: ['approvals'],
-  exports: ['envelope.ts', 'limits.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import { Fault } from '#core/errors/fault.ts';
 import { readTextFile } from '#core/node/read-text-file.ts';
 import { UNDECODABLE } from '#core/node/text-encoding.ts';
-import { SECRET_BYTES_MAX } from './limits.ts';
+import { SECRET_BYTES_MAX } from '#agent/lib/secrets/limits.ts';
 
 /** A single line loses its line ending; several lines are kept as they are. */
 export async function readValue(file: string | undefined, signal: AbortSignal): Promise<string> {

@@ -9,7 +9,7 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { SecretView } from './contract.ts';
-import { seal } from './envelope.ts';
+import { seal } from '#agent/lib/secrets/envelope.ts';
 import { errors } from './errors.ts';
 import { readValue } from './read-value.ts';
 

@@ -8,9 +8,10 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
 import type { Write } from '#mesh/store/types.ts';
-import { envelope, type Secrets } from './contract.ts';
+import { envelope } from '#agent/lib/secrets/schemas.ts';
+import type { Secrets } from './contract.ts';
 import { errors } from './errors.ts';
-import { publicKeyOf, unseal } from './envelope.ts';
+import { publicKeyOf, unseal } from '#agent/lib/secrets/envelope.ts';
 import { Masks } from './masks.ts';
 import { collectReaders } from './readers.ts';
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { PendingWrite } from '#mesh/driver/store/store.ts';
-import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 
 const listsOf = ({ store }: Platform) => store.at('approved/free/', z.array(z.string()));
 const retentionOf = ({ store }: Platform) => store.at('approved/retention/', z.int().min(0));

@@ -9,10 +9,10 @@ import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
-import { errors, notFound } from './engine/errors.ts';
-import { counted } from './wording.ts';
-import { asFolder, latestUnder } from './names.ts';
-import { finish, finishDryRun, patient, requireCopy, transfer } from './transfer.ts';
+import { errors, notFound } from '#agent/lib/objects/errors.ts';
+import { counted } from '#agent/lib/objects/wording.ts';
+import { asFolder, latestUnder } from '#agent/lib/objects/names.ts';
+import { patient } from '#agent/lib/objects/transfer.ts';
 
 const DELETIONS_AT_ONCE = 16;
 
@@ -76,48 +76,4 @@ async function freeAsAdmin(
     context.output.note(printable(`the space was not freed: ${error.message}`));
     return false;
   }
-}
-
-/** The deleted objects in a folder, and the purged ones that have not been stored again. */
-async function goneFrom(
-  client: AgentClient,
-  folder: string,
-  context: VerbContext,
-): Promise<{ readonly name: string; readonly size: number }[]> {
-  const latest = await latestUnder(client, folder, context.signal);
-  const known = new Set(latest.map(({ name }) => name));
-  const gone = latest.filter(({ deleted }) => deleted);
-  try {
-    for await (const { object } of client.stream('objects.purged', { prefix: folder }, patient(context)))
-      if (!known.has(object.name) && known.add(object.name)) gone.push(object);
-  } catch (error) {
-    // An older agent lacks the method.
-    if (!isFault(error, 'RN-AGENT-008')) throw error;
-  }
-  return gone;
-}
-
-export async function restore(invocation: Invocation, context: VerbContext): Promise<number | undefined> {
-  const client = clientFor(invocation);
-  const typed = invocation.argument(0);
-  const isRecursive = invocation.flag('recursive');
-  const input = {
-    version: invocation.text('versionId'),
-    acceptRisk: invocation.flag('acceptRisk'),
-    dryRun: invocation.flag('dryRun'),
-  };
-  if (typed === undefined)
-    throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object, or a backup with --from FOLDER.' });
-  if (isRecursive && input.version !== undefined)
-    throw new Fault('RN-CLI-001', '--version-id names a version of one object, so it cannot be used with -r');
-  const items = isRecursive ? await goneFrom(client, asFolder(typed), context) : [{ name: typed, size: 0 }];
-  if (items.length === 0) throw new Fault(errors['RN-OBJECT-001'], `there are no deleted objects in "${typed}"`);
-  const report = await transfer(context, items, !isRecursive, async ({ name }) => {
-    const { from, object } = await client.call('objects.restore', { name, ...input }, patient(context));
-    if (object === null) requireCopy(from);
-    return object ?? from;
-  });
-  if (!input.dryRun) return finish(context, report, 'restored');
-  const would = report.done.map(({ name, version }) => `restore version ${version} of ${name}`);
-  return finishDryRun(context, would, 'restore', report.failed);
 }

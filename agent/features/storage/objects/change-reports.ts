@@ -4,8 +4,8 @@ import type { Principal } from '#agent/platform/principal.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Change } from './engine/record-log.ts';
 import type { Unlocked } from './engine/storage-node.ts';
-import { writerOf } from './engine/version.ts';
-import { counted } from './wording.ts';
+import { writerOf } from '#agent/lib/objects/version.ts';
+import { counted } from '#agent/lib/objects/wording.ts';
 
 /** One author's purges, or restores, within this time make one event. */
 const BATCH_MS = 1_000;

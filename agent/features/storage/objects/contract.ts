@@ -4,8 +4,9 @@ import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parseBytes } from '#core/terminal/size.ts';
-import { errors } from './engine/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { metadata, count, objectInfo } from '#agent/lib/objects/object-info.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import { DISK_STATES, shortage, REQUESTS } from './engine/protocol.ts';
 
 const prefix = z
@@ -16,29 +17,7 @@ const prefix = z
   .refine((text) => !/[\p{Cc}\p{Cs}]/u.test(text), { error: 'it contains a control character, such as a line break' });
 export const objectName = prefix.min(1);
 const version = z.string().regex(/^[0-9a-f]{32}$/, 'expected a version as `robonet store versions` shows it');
-const metadata = z.record(z.string(), z.string());
 const flag = z.boolean().default(false);
-const count = z.int().min(0);
-
-export const objectInfo = z.strictObject({
-  name: z.string(),
-  version: z.string().describe('unique, and the same on every node'),
-  size: count,
-  etag: z.string().describe('as in S3: the MD5 of the content, or of its parts followed by their number'),
-  storedAt: z.number().describe('milliseconds since 1970'),
-  storedBy: z.string().describe('the node that accepted the write'),
-  metadata,
-  deleted: z.boolean().describe('this version records a deletion'),
-  conflictOf: z.string().nullable().describe('the name under which this content lost a conflict'),
-  copies: count.describe('reachable copies of its least replicated part'),
-  copiesWanted: count,
-  author: z.string().optional().describe('who asked for the write, as the node that accepted it states'),
-  previousAt: z
-    .number()
-    .optional()
-    .describe('when the version that this one replaced was stored; absent in the first version of a name'),
-});
-export type ObjectInfo = z.infer<typeof objectInfo>;
 
 /** What S3 clients have set on a version, and a restore keeps. Its ACL is left out, so that a restore publishes nothing. */
 export const keptAttributes = z.object({

@@ -11,7 +11,7 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { STATE_FOLDER_MODE } from '#core/node/disk.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
-import { patient, progressLine, rethrowLocal } from './transfer.ts';
+import { patient, progressLine, rethrowLocal } from '#agent/lib/objects/transfer.ts';
 
 export async function disk(invocation: Invocation, context: VerbContext): Promise<number> {
   const client = clientFor(invocation);

@@ -5,13 +5,13 @@ import {
   diskStatus,
   listing,
   location,
-  objectInfo,
   purgedVersion,
   rebuildStatus,
   retentionPolicy,
   scrubReport,
   storeStatus,
 } from './contract.ts';
+import { objectInfo } from '#agent/lib/objects/object-info.ts';
 
 const transfer = {
   done: z.array(objectInfo),

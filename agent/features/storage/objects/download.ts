@@ -9,11 +9,12 @@ import { Fault } from '#core/errors/fault.ts';
 import { tryLock } from '#core/node/process-lock.ts';
 import { bytesOf, statIfExists } from '#core/node/local-path.ts';
 import type { ContentCheck } from './content-check.ts';
-import type { ObjectInfo } from './contract.ts';
-import { errors } from './engine/errors.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
 import { hasContentOf } from './etag.ts';
-import { type Attributes, attributesOf, isLink, isSameTime } from './file-attributes.ts';
-import type { Advance } from './transfer.ts';
+import { type Attributes, attributesOf, isLink } from '#agent/lib/objects/file-attributes.ts';
+import { isSameTime } from './file-attributes.ts';
+import type { Advance } from '#agent/lib/objects/transfer.ts';
 
 /** Set-user-ID and set-group-ID would apply to whoever downloads the file. */
 const FILE_MODE_BITS = 0o777;

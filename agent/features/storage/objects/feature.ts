@@ -1,7 +1,7 @@
 /** Replicated, encrypted and versioned storage of files. */
 import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
-import { isStoreInUse, KEY_RECORD } from './usage.ts';
+import { isStoreInUse, KEY_RECORD } from '#agent/lib/objects/usage.ts';
 
 const FOR_BACKUPS = [
   'as-of.ts',
@@ -20,7 +20,6 @@ const FOR_BACKUPS = [
 export const objects: Feature = {
   name: 'objects',
   requires: ['approvals', 'hardware'],
-  exports: ['object-store.ts', 'service.ts', 'usage.ts', 'file-attributes.ts', 'engine/limits.ts', ...FOR_BACKUPS],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

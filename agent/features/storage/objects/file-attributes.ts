@@ -4,20 +4,14 @@
  * first, and the highest `sequence` decides, which survives a restore as the time of storing does not. A marker named
  * `FOLDER/` stands for a folder that is empty or has changed since.
  */
-import { constants, type Stats } from 'node:fs';
-import type { ObjectInfo } from './contract.ts';
+import type { Stats } from 'node:fs';
+import { type Attributes, parse, attributesOf, isFolderMarker } from '#agent/lib/objects/file-attributes.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 
 /** Deeper objects describe only their nearest parents. */
 const PARENTS_MAX = 32;
-/** The year 10000. A larger value has another unit. */
-const SECONDS_MAX = 253_402_300_800;
 /** What a new file gets with the usual umasks. */
 const DEFAULT_FILE_MODES = [0o100644, 0o100664];
-
-export interface Attributes {
-  readonly mode: number | undefined;
-  readonly mtimeMs: number | undefined;
-}
 
 export type Described = Pick<ObjectInfo, 'name' | 'metadata'>;
 type Local = Pick<Stats, 'mode' | 'mtimeMs'>;
@@ -40,26 +34,6 @@ const sequenceOf = ({ metadata }: Described): number => Number(metadata['sequenc
 /** For what is stored next in a folder. It follows the time, so that it also exceeds those of the folders above. */
 export function nextSequence(objects: readonly Described[], now: number): number {
   return objects.reduce((highest, object) => Math.max(highest, sequenceOf(object) + 1), now);
-}
-
-function parse(mode = '', mtime = ''): Attributes {
-  const isTime = /^-?\d+(?:\.\d+)?$/.test(mtime) && Math.abs(Number(mtime)) < SECONDS_MAX;
-  return {
-    mode: /^[0-7]{1,7}$/.test(mode) ? Number.parseInt(mode, 8) : undefined,
-    mtimeMs: isTime ? 1_000 * Number(mtime) : undefined,
-  };
-}
-
-export function attributesOf({ metadata }: Pick<ObjectInfo, 'metadata'>): Attributes {
-  return parse(metadata['mode'], metadata['mtime']);
-}
-
-export function isLink(object: Pick<ObjectInfo, 'metadata'>): boolean {
-  return ((attributesOf(object).mode ?? 0) & constants.S_IFMT) === constants.S_IFLNK;
-}
-
-export function isFolderMarker({ name }: Pick<ObjectInfo, 'name'>): boolean {
-  return name.endsWith('/');
 }
 
 /** Earlier versions recorded whole milliseconds. */

@@ -1,7 +1,8 @@
 /** Frames on a byte stream: the lengths of header and data (32 bits each, big-endian), a MessagePack header, and raw data. */
 import { pack, unpack } from '#agent/platform/payload.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { lengthOf, type Pieces } from './engine/protocol.ts';
+import { lengthOf } from './engine/protocol.ts';
+import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
 
 const PREFIX_BYTES = 8;
 const FRAME_BYTES_MAX = 4 * 1024 * 1024;

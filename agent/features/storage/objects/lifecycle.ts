@@ -7,14 +7,14 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { agentEnvironment } from './agent-environment.ts';
-import { errors } from './engine/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import { StorageNode, type Unlocked } from './engine/storage-node.ts';
-import { KEY_BYTES, StoreKey } from './engine/store-key.ts';
+import { KEY_BYTES, StoreKey } from '#agent/lib/objects/store-key.ts';
 import { LocalDisk } from './local-disk.ts';
 import { ignoreFault, keyId, StoreKeys } from './store-keys.ts';
 import { StoreLocation } from './store-location.ts';
-import { KEY_RECORD } from './usage.ts';
+import { KEY_RECORD } from '#agent/lib/objects/usage.ts';
 
 export interface Engine {
   readonly node: StorageNode;

@@ -4,11 +4,12 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import type { Listing, ObjectInfo } from './contract.ts';
-import { notFound } from './engine/errors.ts';
+import type { Listing } from './contract.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { notFound } from '#agent/lib/objects/errors.ts';
 import { redundancy } from './wording.ts';
-import { asFolder, latestUnder } from './names.ts';
-import { patient } from './transfer.ts';
+import { asFolder, latestUnder } from '#agent/lib/objects/names.ts';
+import { patient } from '#agent/lib/objects/transfer.ts';
 
 export async function list(invocation: Invocation, context: VerbContext): Promise<undefined> {
   const client = clientFor(invocation);

@@ -1,19 +1,14 @@
 /** What `--mirror` deletes, and when it refuses to. */
-import type { AgentClient } from '#agent/api/client.ts';
 import { Fault } from '#core/errors/fault.ts';
-import type { VerbContext } from '#core/node/command-line/verb.ts';
-import type { ObjectInfo } from './contract.ts';
-import { forEachLimited } from '#agent/platform/control/concurrency.ts';
-import { errors } from './engine/errors.ts';
-import { isFolderMarker } from './file-attributes.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { isFolderMarker } from '#agent/lib/objects/file-attributes.ts';
 import type { LocalTree } from './local-tree.ts';
-import { foldersOf } from './names.ts';
-import { patient } from './transfer.ts';
-import { counted } from './wording.ts';
+import { foldersOf } from '#agent/lib/objects/names.ts';
+import { counted } from '#agent/lib/objects/wording.ts';
 
 /** A source may lose this many files, however few it had, as long as one is left. */
 const SMALL_LOSS = 10;
-const DELETIONS_AT_ONCE = 16;
 
 /** A disk that is not mounted looks like a folder that was emptied. */
 export function refuseIfEmptied(source: string, sourceFiles: number, targetFiles: number): void {
@@ -45,19 +40,6 @@ export function replacedByOtherKind(
     isFolderMarker(object)
       ? [...foldersOf([object.name])].some((name) => files.has(name))
       : folders.has(`${object.name}/`),
-  );
-}
-
-export function removeObjects(
-  client: AgentClient,
-  objects: readonly ObjectInfo[],
-  acceptRisk: boolean,
-  context: VerbContext,
-): Promise<void> {
-  return forEachLimited(
-    objects,
-    DELETIONS_AT_ONCE,
-    async ({ name }) => void (await client.call('objects.remove', { name, acceptRisk }, patient(context))),
   );
 }
 

@@ -1,37 +1,18 @@
 /** The operations on stored objects, for the API and for other features. Callers validate names. */
 import { createHash } from 'node:crypto';
 import { Fault } from '#core/errors/fault.ts';
-import { type KeptAttributes, keptAttributes, type Location, type ObjectInfo } from './contract.ts';
-import type { Entry, Page, PageRequest } from './engine/catalog.ts';
-import { errors, notFound } from './engine/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { type ObjectPage, type UploadId, type Part, AMENDMENTS } from '#agent/lib/objects/store-types.ts';
+import { type KeptAttributes, keptAttributes, type Location } from './contract.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import type { Entry, Page } from '#agent/lib/objects/catalog-entry.ts';
+import type { PageRequest } from './engine/catalog.ts';
+import { errors, notFound } from '#agent/lib/objects/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import type { Unlocked } from './engine/storage-node.ts';
-import { type Summary, SYSTEM_PREFIX, UPLOADS_PREFIX, writerOf } from './engine/version.ts';
+import { type Summary, SYSTEM_PREFIX, UPLOADS_PREFIX, writerOf } from '#agent/lib/objects/version.ts';
 import type { Author, PutOptions, WriteOptions } from './engine/writer.ts';
 
 export type Body = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-
-export interface ObjectPage extends Omit<Page, 'entries'> {
-  readonly objects: readonly ObjectInfo[];
-}
-
-export interface UploadId {
-  readonly name: string;
-  readonly upload: string;
-}
-
-export interface Part {
-  readonly number: number;
-  readonly etag: string;
-}
-
-/** A name that users cannot see, for a feature's own records. */
-export function systemName(path: string): string {
-  return SYSTEM_PREFIX + path;
-}
-
-/** Versions are immutable, so a later change of tags or ACL is a record named `VERSION/FIELD` below this. */
-export const AMENDMENTS = systemName('s3/amendments/');
 
 const HEADS_PREFIX = `${UPLOADS_PREFIX}heads/`;
 const headOf = ({ name, upload }: UploadId): string => HEADS_PREFIX + name + SYSTEM_PREFIX + upload;

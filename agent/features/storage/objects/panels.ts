@@ -1,5 +1,5 @@
 import type { Block, Cell, Panel, PanelRequest } from '#agent/platform/panel.ts';
-import type { ObjectInfo } from './contract.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { redundancy, repairState, STATE_WORDS } from './wording.ts';
 
 export const panels: readonly Panel[] = [

@@ -15,23 +15,25 @@ import { bytesOf, encodePath } from '#core/node/local-path.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable } from '#core/terminal/table.ts';
 import { ContentCheck } from './content-check.ts';
-import { contract, type KeptAttributes, type ObjectInfo } from './contract.ts';
+import { contract, type KeptAttributes } from './contract.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { versionOfPartial } from './download.ts';
-import { errors } from './engine/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import { redundancy } from './wording.ts';
 import {
   type Described,
   describesFile,
   folderAttributes,
   hasAttributes,
-  isFolderMarker,
   metadataOf,
   nextSequence,
 } from './file-attributes.ts';
+import { isFolderMarker } from '#agent/lib/objects/file-attributes.ts';
 import { type LocalEntry, readTree } from './local-tree.ts';
-import { countFiles, deletedLocally, refuseIfEmptied, removeObjects, replacedByOtherKind } from './mirror.ts';
-import { asFolder, foldersOf, objectsUnder } from './names.ts';
+import { countFiles, deletedLocally, refuseIfEmptied, replacedByOtherKind } from './mirror.ts';
+import { removeObjects } from '#agent/lib/objects/remove-objects.ts';
+import { asFolder, foldersOf, objectsUnder } from '#agent/lib/objects/names.ts';
 import {
   type Advance,
   finish,
@@ -40,7 +42,7 @@ import {
   rethrowLocal,
   transfer,
   type TransferReport,
-} from './transfer.ts';
+} from '#agent/lib/objects/transfer.ts';
 
 const READ_BYTES = 256 * 1024;
 

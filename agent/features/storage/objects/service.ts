@@ -10,8 +10,8 @@ import { policyOf } from './agent-environment.ts';
 import { lastFreedAt, requestRetention } from './approved-records.ts';
 import { ChangeReports } from './change-reports.ts';
 import { settings } from './contract.ts';
-import { errors, notFound } from './engine/errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './engine/limits.ts';
+import { errors, notFound } from '#agent/lib/objects/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import { planRevert, revert, withoutPurged } from './engine/revert.ts';
 import type { StorageNode, Unlocked } from './engine/storage-node.ts';
 import type { Author } from './engine/writer.ts';
@@ -33,7 +33,7 @@ import { ObjectStore } from './object-store.ts';
 import { scrubMesh, scrubNode } from './scrub.ts';
 import { DATA_KEYS } from './store-keys.ts';
 import { serveRequests } from './transport.ts';
-import { KEY_RECORD } from './usage.ts';
+import { KEY_RECORD } from '#agent/lib/objects/usage.ts';
 import { summary } from './wording.ts';
 
 /** A node looks for its disk this often. */

@@ -9,8 +9,8 @@ import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit, formatRelative, parseDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { patient } from './transfer.ts';
-import { counted } from './wording.ts';
+import { patient } from '#agent/lib/objects/transfer.ts';
+import { counted } from '#agent/lib/objects/wording.ts';
 
 const KINDS = [
   ['oldVersions', 'old-versions', 'old version'],

@@ -7,7 +7,7 @@ import type { FeatureStore } from '#agent/platform/store.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { KeyRing } from './engine/key-ring.ts';
-import { KEY_BYTES, StoreKey } from './engine/store-key.ts';
+import { KEY_BYTES, StoreKey } from '#agent/lib/objects/store-key.ts';
 
 const KEY_TIMEOUT_MS = 5_000;
 const DATA_KEY_FILE = /^key-([0-9a-f]{16})$/;

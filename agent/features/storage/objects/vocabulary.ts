@@ -25,7 +25,8 @@ import {
 } from '#agent/platform/vocabulary.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import type { Listing, ObjectInfo, ScrubReport, StoreStatus } from './contract.ts';
+import type { Listing, ScrubReport, StoreStatus } from './contract.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { redundancy, refusalOfWrites, repairState, STATE_WORDS as DISK_WORDS, summary } from './wording.ts';
 
 /** The first page of names. Any other file is named by its path. */

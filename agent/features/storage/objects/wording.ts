@@ -1,6 +1,8 @@
 /** Phrases that commands, sentences and the panel share. */
 import { formatBytes } from '#core/terminal/size.ts';
-import type { NodeStatus, ObjectInfo, StoreStatus } from './contract.ts';
+import { counted } from '#agent/lib/objects/wording.ts';
+import type { NodeStatus, StoreStatus } from './contract.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 
 export const STATE_WORDS: Readonly<Record<NodeStatus['state'], string>> = {
   ok: 'ok',
@@ -11,10 +13,6 @@ export const STATE_WORDS: Readonly<Record<NodeStatus['state'], string>> = {
   draining: 'draining',
   offline: 'offline',
 };
-
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
-}
 
 export function redundancy({ copies, copiesWanted }: Pick<ObjectInfo, 'copies' | 'copiesWanted'>): string {
   if (copies === 0) return 'unavailable';

@@ -1,14 +1,14 @@
 /** The S3 protocol on the HTTP layer, with path-style addresses. */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { ObjectStore } from '#agent/features/storage/objects/object-store.ts';
+import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { corsHeaders } from './cors.ts';
 import type { Key, KeyFinder } from './credentials.ts';
 import { isBucketName, type Reply, S3Request, xmlReply } from './request.ts';
 import { dispatch } from './routes.ts';
-import { S3Error, toS3Error } from './s3-error.ts';
+import { S3Error, toS3Error } from '#agent/lib/s3/s3-error.ts';
 import { authenticate } from './signature.ts';
 import { parseTarget } from './target.ts';
 import { renderXml } from './xml.ts';

@@ -4,7 +4,7 @@ import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { defineErrors } from '#core/errors/fault.ts';
-import { S3_LIMITS } from './limits.ts';
+import { S3_LIMITS } from '#agent/lib/s3/limits.ts';
 
 export const errors = defineErrors({
   'RN-S3-001': {

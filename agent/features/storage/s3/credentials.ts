@@ -1,5 +1,5 @@
 /** What an access key may do. */
-import { S3Error } from './s3-error.ts';
+import { S3Error } from '#agent/lib/s3/s3-error.ts';
 
 /** Requests may be signed for any region. This is the one that clients assume. */
 export const REGION = 'us-east-1';

@@ -6,7 +6,6 @@ import { commands } from './commands.ts';
 export const s3: Feature = {
   name: 's3',
   requires: ['objects'],
-  exports: ['bucket-settings.ts', 'settings-schema.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   vocabulary: () => import('./vocabulary.ts'),

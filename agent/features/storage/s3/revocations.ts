@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { S3_LIMITS as LIMITS } from './limits.ts';
+import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
 
 const RETRY_MS = 100;
 

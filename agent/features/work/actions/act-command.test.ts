@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Outcome } from '#agent/features/work/queries/questions.ts';
-import type { StatusAnswer } from '#agent/features/cluster/status/contract.ts';
+import type { Outcome } from '#agent/lib/queries/outcome.ts';
+import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { commandOf } from '#test/kit/commands.ts';
 import { type FakeAgent, type Printed, startFakeAgent } from '#test/kit/fake-agent.ts';
-import type { ActAnswer, ActRequest } from './order.ts';
+import type { ActAnswer, ActRequest } from '#agent/lib/actions/request.ts';
 
 const NAMES = ['attic', 'cellar', 'shed'];
 const HEAT = [45, 83.2, 71];

@@ -10,8 +10,7 @@ import { OPERATIONS } from '#mesh/approvals/catalogue.ts';
 import type { StatusView } from '#mesh/node/state/views.ts';
 import { NO_STREAMS } from '#test/kit/streams.ts';
 import { Actions } from './actions.ts';
-import type { Machine, ProcessResult } from './machine.ts';
-import { thisMachine } from './machine.ts';
+import { type Machine, type ProcessResult, thisMachine } from './machine.ts';
 import { quorumFault } from './power.ts';
 import { ACTIONS } from '#agent/lib/actions/registry.ts';
 

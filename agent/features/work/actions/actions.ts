@@ -1,8 +1,7 @@
 /** Performs and previews actions on this machine. Loaded on first use. */
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { StagingArea } from '#agent/features/work/files/staging-area.ts';
-import type { Transfers } from '#agent/features/work/files/transfers.ts';
+import type { StagingArea, Transfers } from '#agent/features/work/files/contract.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { approvalReason, nodeReference } from '#agent/platform/inputs.ts';
-import type { ActAnswer } from './order.ts';
+import type { ActAnswer } from '#agent/lib/actions/request.ts';
 
 export const contract = {
   api: {

@@ -4,9 +4,8 @@
  */
 import { lstatSync, readdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { StagingArea } from '#agent/features/work/files/staging-area.ts';
-import { FILE_LIMITS as LIMITS } from '#agent/features/work/files/limits.ts';
-import type { Transfers } from '#agent/features/work/files/transfers.ts';
+import type { StagingArea, Transfers } from '#agent/features/work/files/contract.ts';
+import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';

@@ -6,7 +6,6 @@ import { ACTIONS } from '#agent/lib/actions/registry.ts';
 export const actions: Feature = {
   name: 'actions',
   requires: ['approvals', 'files', 'status'],
-  exports: ['act-command.ts', 'bundle.ts', 'file-command.ts', 'order.ts', 'placing.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -9,50 +9,11 @@ import { wordsText } from '#mesh/approvals/order-text.ts';
 import { WHOLE_MESH } from '#mesh/approvals/rollout.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
+import type { ActRequest, ActAnswer } from '#agent/lib/actions/request.ts';
 import { type Actions, LOOK_VERB, lookMessage } from './actions.ts';
-import { ACTION_LIMITS as LIMITS } from './limits.ts';
+import { ACTION_LIMITS as LIMITS } from '#agent/lib/actions/limits.ts';
 import { wordsFault } from '#agent/lib/actions/orderable.ts';
 import { type Action, type ActionName, actionOf, ACTIONS } from '#agent/lib/actions/registry.ts';
-
-/** The user's request. */
-export interface ActRequest {
-  readonly action: string;
-  readonly words: readonly string[];
-  readonly needs: string;
-  /** Node names; empty selects all nodes that meet `needs`. */
-  readonly on: readonly string[];
-  readonly reason: string;
-  readonly dryRun: boolean;
-  readonly unattended?: boolean | undefined;
-}
-
-/** One target node. */
-export interface ActTarget {
-  readonly aid: string;
-  readonly name: string;
-  readonly voter: boolean;
-  /** The node's own preview. */
-  readonly text: string;
-}
-
-/** The request that was made, or would be in a dry run. */
-export interface ActAnswer {
-  readonly action: string;
-  readonly what: string;
-  readonly risk: string;
-  /** In execution order. */
-  readonly targets: readonly ActTarget[];
-  /** Selected nodes that were skipped. */
-  readonly left: readonly { readonly name: string; readonly why: string }[];
-  /** The approvals needed, the number of voters, and whether a person must approve. */
-  readonly needed: number | null;
-  readonly voters: number;
-  readonly person: boolean;
-  /** A shutdown of every online voter. */
-  readonly wholeMesh?: boolean;
-  /** The request ID; null for a dry run. */
-  readonly request: string | null;
-}
 
 type Mesh = Pick<MeshNode, 'status' | 'request' | 'act' | 'policy'>;
 

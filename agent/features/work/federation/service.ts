@@ -5,7 +5,7 @@ import {
   decodeSiteOutcome,
   encodeSiteCommand,
   encodeSiteOutcome,
-} from '#agent/features/work/tasks/site-command.ts';
+} from '#agent/lib/tasks/site-codec.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';

@@ -3,8 +3,10 @@ import * as z from 'zod';
 import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference } from '#agent/platform/inputs.ts';
 import type { StagingArea } from './staging-area.ts';
-import { FILE_LIMITS } from './limits.ts';
+import { FILE_LIMITS } from '#agent/lib/files/limits.ts';
 import type { Transfers } from './transfers.ts';
+
+export type { StagingArea, Transfers };
 
 const filePath = z.string().min(1).max(FILE_LIMITS.pathCharactersMax);
 const offset = z.int().min(0).default(0);

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const files: Feature = {
   name: 'files',
   requires: [],
-  exports: ['staging-area.ts', 'command-support.ts', 'get-command.ts', 'limits.ts', 'retry.ts', 'transfers.ts'],
   commands: () => commands,
   documents: () => import('./documents.ts'),
   contract: () => import('./contract.ts'),

@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
-import { FILE_LIMITS as LIMITS } from './limits.ts';
+import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
 
 /** An uploaded chunk. An empty one asks for the current length. */
 export interface Piece {

@@ -3,15 +3,15 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { endpointStatusSchema, listenSchema } from '#agent/platform/http/settings.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
-import { errors } from './errors.ts';
-import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { answerPart, chatRequest, embeddingRequest, embeddingResponse, toolCall } from './messages.ts';
+import { count, modelReport } from '#agent/lib/forge/model-report.ts';
+import { errors } from '#agent/lib/forge/errors.ts';
+import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
+import { answerPart, chatRequest, embeddingRequest, embeddingResponse, toolCall } from '#agent/lib/forge/messages.ts';
 
 export const strikerName = z
   .string()
   .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, { error: 'expected at most 32 lowercase letters, digits and dashes' });
 const userName = z.string().regex(/^[\w.@-]{1,64}$/, { error: 'expected at most 64 letters, digits and . _ @ -' });
-const count = z.int().min(1);
 
 export const strikerConfig = z.object({
   name: strikerName,
@@ -30,18 +30,6 @@ export const strikerConfig = z.object({
   file: z.object({ name: z.string(), version: z.string(), size: z.int() }).optional(),
 });
 export type StrikerConfig = Readonly<z.infer<typeof strikerConfig>>;
-
-const modelReport = z.object({
-  id: z.string().max(300),
-  contextTokens: count,
-  parameters: z.number().nullable(),
-  tokensPerSecond: z.number().positive().nullable().describe('measured; null until the model has answered'),
-  isRemote: z.boolean().optional().describe('it runs outside the local network, and gets no private prompts'),
-  canChat: z.boolean().optional().describe('absent if the server does not say'),
-  canEmbed: z.boolean().optional(),
-  isDefault: z.boolean().optional().describe('it answers when no model is named'),
-});
-export type ModelReport = z.infer<typeof modelReport>;
 
 export const strikerReport = z.object({
   name: strikerName,

@@ -2,12 +2,11 @@
 import type { Feature } from '#agent/platform/feature.ts';
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import { commands } from './commands.ts';
-import { ENDPOINT_NAME, STRIKERS_FILE } from './names.ts';
+import { ENDPOINT_NAME, STRIKERS_FILE } from '#agent/lib/forge/names.ts';
 
 export const forge: Feature = {
   name: 'forge',
   requires: ['objects', 'pools', 'services', 'status'],
-  exports: ['names.ts', 'models.ts', 'server-client.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

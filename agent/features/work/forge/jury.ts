@@ -2,8 +2,8 @@
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Question, Verdict } from './contract.ts';
 import type { Directory } from './directory.ts';
-import { errors } from './errors.ts';
-import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { errors } from '#agent/lib/forge/errors.ts';
+import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
 import { requestOf } from './question.ts';
 import type { Router } from './router.ts';
 import { route } from './routing.ts';

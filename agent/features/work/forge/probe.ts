@@ -4,11 +4,12 @@ import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as z from 'zod';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import type { ModelReport, StrikerConfig } from './contract.ts';
-import { errors } from './errors.ts';
-import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import type { ModelReport } from '#agent/lib/forge/model-report.ts';
+import type { StrikerConfig } from './contract.ts';
+import { errors } from '#agent/lib/forge/errors.ts';
+import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
 import type { Ollama } from './ollama.ts';
-import { fetchJson, streamChat } from './server-client.ts';
+import { fetchJson, streamChat } from '#agent/lib/forge/server-client.ts';
 
 const size = z.number().positive().nullish().catch(null);
 const modelList = z.object({

@@ -4,15 +4,15 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Answer, ChatEvent, RequestOptions, StrikerView, Work, WorkerEvent } from './contract.ts';
 import type { Directory } from './directory.ts';
-import { errors } from './errors.ts';
-import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { errors } from '#agent/lib/forge/errors.ts';
+import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
 import {
   type AnswerPart,
   type ChatRequest,
   type EmbeddingRequest,
   type EmbeddingResponse,
   textLength,
-} from './messages.ts';
+} from '#agent/lib/forge/messages.ts';
 import { type Candidate, keyOf, type Needs, route } from './routing.ts';
 import type { Usage } from './usage.ts';
 

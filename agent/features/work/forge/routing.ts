@@ -2,10 +2,11 @@
 import { Fault } from '#core/errors/fault.ts';
 import { nearest } from '#core/terminal/suggest.ts';
 import { printable } from '#core/terminal/table.ts';
-import type { ModelReport, StrikerList, StrikerView } from './contract.ts';
-import { errors } from './errors.ts';
-import { FORGE_LIMITS as LIMITS } from './limits.ts';
-import { defaultOf, isNamed, isRemote } from './models.ts';
+import type { ModelReport } from '#agent/lib/forge/model-report.ts';
+import type { StrikerList, StrikerView } from './contract.ts';
+import { errors } from '#agent/lib/forge/errors.ts';
+import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
+import { defaultOf, isNamed, isRemote } from '#agent/lib/forge/models.ts';
 
 /** Assumed for a model that has not answered yet. */
 const TOKENS_PER_SECOND_DEFAULT = 10;

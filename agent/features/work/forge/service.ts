@@ -8,16 +8,16 @@ import { keyFor, userOfKey } from './api-keys.ts';
 import { Batches } from './batch.ts';
 import { type RequestOptions, type StrikerConfig, type Work, work as workSchema } from './contract.ts';
 import { Directory } from './directory.ts';
-import { errors } from './errors.ts';
+import { errors } from '#agent/lib/forge/errors.ts';
 import { askJury } from './jury.ts';
-import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
 import { LocalStrikers } from './local-strikers.ts';
-import type { ChatRequest } from './messages.ts';
+import type { ChatRequest } from '#agent/lib/forge/messages.ts';
 import { serveModelFiles } from './model-files.ts';
-import { ENDPOINT_NAME } from './names.ts';
+import { ENDPOINT_NAME } from '#agent/lib/forge/names.ts';
 import { requestOf } from './question.ts';
 import { Router } from './router.ts';
-import { jsonOf } from './server-client.ts';
+import { jsonOf } from '#agent/lib/forge/server-client.ts';
 import { Usage } from './usage.ts';
 
 export async function start(platform: Platform): Promise<Service<'forge'>> {

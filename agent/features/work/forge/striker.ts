@@ -1,21 +1,22 @@
 /** One model server that is registered on this node: its health, its speed and its queue. */
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
-import type { ModelReport, StrikerConfig, StrikerReport, Work, WorkerEvent } from './contract.ts';
-import { errors } from './errors.ts';
-import { FORGE_LIMITS as LIMITS } from './limits.ts';
+import type { ModelReport } from '#agent/lib/forge/model-report.ts';
+import type { StrikerConfig, StrikerReport, Work, WorkerEvent } from './contract.ts';
+import { errors } from '#agent/lib/forge/errors.ts';
+import { FORGE_LIMITS as LIMITS } from '#agent/lib/forge/limits.ts';
 import {
   type ChatRequest,
   COMPLETION,
   type EmbeddingRequest,
   type EmbeddingResponse,
   embeddingResponse,
-} from './messages.ts';
-import { canBeDefault, defaultOf, isNamed, isRemote, type Purpose, serves } from './models.ts';
-import { serviceOf } from './names.ts';
+} from '#agent/lib/forge/messages.ts';
+import { canBeDefault, defaultOf, isNamed, isRemote, type Purpose, serves } from '#agent/lib/forge/models.ts';
+import { serviceOf } from '#agent/lib/forge/names.ts';
 import { Ollama } from './ollama.ts';
 import { corrections, measureSpeed, probe, type ServerFacts, SpeedMeter } from './probe.ts';
-import { fetchJson, streamChat } from './server-client.ts';
+import { fetchJson, streamChat } from '#agent/lib/forge/server-client.ts';
 import { remoteFault } from './routing.ts';
 import { Slots, type Ticket } from './slots.ts';
 

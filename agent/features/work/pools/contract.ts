@@ -1,12 +1,12 @@
 /** What the pools feature offers to clients and other features. */
 import * as z from 'zod';
-import { privileges } from '#agent/features/work/tasks/order.ts';
+import { privileges } from '#agent/lib/tasks/order.ts';
 import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { errors } from './errors.ts';
 import { JOB_STATES } from './job-states.ts';
-import { POOL_LIMITS as LIMITS } from './limits.ts';
+import { POOL_LIMITS as LIMITS } from '#agent/lib/pools/limits.ts';
 import {
   concurrency,
   coordinatorMessage,

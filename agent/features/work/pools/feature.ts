@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const pools: Feature = {
   name: 'pools',
   requires: ['status', 'approvals', 'secrets', 'tasks'],
-  exports: ['limits.ts'],
   commands: () => commands,
   documents: () => import('./documents.ts'),
   vocabulary: () => import('./vocabulary.ts'),

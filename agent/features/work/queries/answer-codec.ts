@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import type { AnswerRows } from '#agent/lib/queries/answer-rows.ts';
 import type { Question, Row, Value } from '#agent/lib/queries/question.ts';
 
 const values = z.union([z.string().max(LIMITS.valueCharactersMax), z.number(), z.null()]);
@@ -14,12 +15,6 @@ const schema = z.strictObject({
   rows: z.array(z.record(z.string().max(32), values)).max(LIMITS.rowsMax),
   left: z.int().min(0),
 });
-
-/** Rows, and how many were left out. */
-export interface AnswerRows {
-  readonly rows: readonly Row[];
-  readonly left: number;
-}
 
 /** As many rows as fit. */
 export function packAnswer(rows: readonly Row[], bytesMax: number): Uint8Array {

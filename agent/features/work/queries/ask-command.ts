@@ -1,20 +1,20 @@
 /** `robonet ask QUESTION`: shows the nodes' answers, grouped when equal, or only the anomalies. */
 import type { AgentClient } from '#agent/api/client.ts';
 import { select } from '#agent/platform/peers/selection.ts';
-import { anomaliesOf, type Anomaly, type Answered, COMPARED_MIN, groupsOf } from '#agent/lib/queries/compare.ts';
+import { anomaliesOf } from '#agent/lib/queries/compare.ts';
 import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
 import type { Question } from '#agent/lib/queries/question.ts';
-import type { Outcome } from './questions.ts';
+import { anomalyLines, answerLines } from '#agent/lib/queries/answer-lines.ts';
+import type { Outcome } from '#agent/lib/queries/outcome.ts';
 import { questionOf, QUESTIONS } from '#agent/lib/queries/registry.ts';
-import { cell } from '#agent/lib/queries/values.ts';
 import { clientFor } from '#agent/cli/connection.ts';
-import { reportMissing, someNames } from '#agent/cli/gathered.ts';
+import { reportMissing } from '#agent/cli/gathered.ts';
 import type { ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { nearest } from '#core/terminal/suggest.ts';
-import { printable, renderTable } from '#core/terminal/table.ts';
+import { printable } from '#core/terminal/table.ts';
 
 const SLACK_MS = QUESTION_LIMITS.slackMs;
 
@@ -140,72 +140,4 @@ export function tellOutcomes(
 /** A node that did not answer. */
 export function missing(outcome: Outcome): { readonly aid: string; readonly name: string; readonly why: string } {
   return { aid: outcome.aid, name: outcome.name, why: outcome.kind === 'answered' ? '' : outcome.why };
-}
-
-/** The anomalies, or why there is no comparison. */
-export function anomalyLines(
-  anomalies: readonly Anomaly[],
-  count: number,
-  paint: (text: string) => string,
-): readonly string[] {
-  const lines = anomalies.map(({ name, text }) => `${paint(printable(name))}: ${printable(text)}`);
-  if (count < COMPARED_MIN)
-    return [
-      ...lines,
-      `only ${String(count)} responded; finding anomalies needs at least ${String(COMPARED_MIN)} nodes`,
-    ];
-  return lines.length === 0 ? [`no anomalies among ${String(count)} nodes`] : lines;
-}
-
-/** Merges equal answers into one row, or prints a matrix if each node reports a value per peer. */
-export function answerLines(
-  question: Question,
-  answers: readonly Answered[],
-  dim: (text: string) => string,
-  keepsOrder = false,
-): readonly string[] {
-  const { matrix } = question;
-  if (matrix !== undefined && answers.length > 1) return matrixLines(question, matrix, answers, dim);
-  const groups = keepsOrder ? answers.map(({ name, rows }) => ({ names: [name], rows })) : groupsOf(question, answers);
-  const rows = groups.flatMap(({ names, rows: group }) => {
-    const cells = group.map((row) => question.columns.map((column) => cell(column, row[column.name] ?? null)));
-    const shown = cells.length === 0 ? [question.columns.map(() => '-')] : cells;
-    return shown.map((row, place) => [place === 0 ? someNames(names) : '', ...row]);
-  });
-  return renderTable(
-    ['NODES', ...question.columns.map(({ name }) => name.toUpperCase())].map((heading) => ({ heading })),
-    rows,
-    dim,
-  );
-}
-
-/** Matrix columns shown side by side; the rest continue in further tables. */
-const MATRIX_COLUMNS = 10;
-
-function matrixLines(
-  { columns }: Question,
-  { by, value }: NonNullable<Question['matrix']>,
-  answers: readonly Answered[],
-  dim: (text: string) => string,
-): readonly string[] {
-  const column = columns.find(({ name }) => name === value) ?? { unit: 'text' };
-  const tables = answers.map(({ name, rows }) => ({
-    name,
-    cells: new Map(rows.map((row) => [String(row[by]), cell(column, row[value] ?? null)])),
-  }));
-  const across = [...new Set(tables.flatMap(({ cells }) => [...cells.keys()]))].sort();
-  const pieces = Array.from({ length: Math.ceil(across.length / MATRIX_COLUMNS) }, (_, at) =>
-    across.slice(at * MATRIX_COLUMNS, (at + 1) * MATRIX_COLUMNS),
-  );
-  return pieces.flatMap((names, at) => [
-    ...(at === 0 ? [] : ['']),
-    ...renderTable(
-      [
-        { heading: `FROM \\ ${by.toUpperCase()}` },
-        ...names.map((name) => ({ heading: printable(name), align: 'right' as const })),
-      ],
-      tables.map(({ name, cells }) => [printable(name), ...names.map((other) => cells.get(other) ?? '')]),
-      dim,
-    ),
-  ]);
 }

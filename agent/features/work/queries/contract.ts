@@ -4,7 +4,8 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { QUESTION_LIMITS } from '#agent/lib/queries/limits.ts';
 import type { Question } from '#agent/lib/queries/question.ts';
-import type { Outcome, QuerySource } from './questions.ts';
+import type { Outcome } from '#agent/lib/queries/outcome.ts';
+import type { QuerySource } from './questions.ts';
 
 export const contract = {
   api: {

@@ -5,7 +5,6 @@ import { commands } from './commands.ts';
 export const queries: Feature = {
   name: 'queries',
   requires: ['hardware', 'status'],
-  exports: ['ask-command.ts', 'questions.ts'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

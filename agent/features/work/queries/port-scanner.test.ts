@@ -8,7 +8,8 @@ import type { NodeView, StatusView } from '#mesh/node/state/views.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
 import { compareWith, PROBE_METHOD } from './port-scanner.ts';
-import { type AskedMesh, type Outcome, Questions } from './questions.ts';
+import { type AskedMesh, Questions } from './questions.ts';
+import type { Outcome } from '#agent/lib/queries/outcome.ts';
 import type { Row } from '#agent/lib/queries/question.ts';
 
 const servers: Server[] = [];

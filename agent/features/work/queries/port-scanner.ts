@@ -10,7 +10,7 @@ import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts'
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { AnswerRows } from './answer-codec.ts';
+import type { AnswerRows } from '#agent/lib/queries/answer-rows.ts';
 import { shortIpv6 } from './answers/listeners.ts';
 import { LISTENS_ON } from './answers/ports.ts';
 import { WELL_KNOWN_PORTS } from './answers/well-known-ports.ts';

@@ -9,7 +9,9 @@ import { nearest } from '#core/terminal/suggest.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import { type AnswerRows, packAnswer, unpackAnswer } from './answer-codec.ts';
+import type { Outcome } from '#agent/lib/queries/outcome.ts';
+import type { AnswerRows } from '#agent/lib/queries/answer-rows.ts';
+import { packAnswer, unpackAnswer } from './answer-codec.ts';
 import type { Answerer, HealthSource } from './answers/answer.ts';
 import { disk, inventory, load, memory, temperature } from './answers/machine.ts';
 import { health, healthOf } from './answers/health.ts';
@@ -66,11 +68,6 @@ export interface AskRequest {
   /** Only rows about this are wanted. A node may skip the work for others. */
   readonly subject?: string | undefined;
 }
-
-/** The result from one node. */
-export type Outcome =
-  | ({ readonly kind: 'answered'; readonly aid: string; readonly name: string } & AnswerRows)
-  | { readonly kind: 'failed' | 'silent'; readonly aid: string; readonly name: string; readonly why: string };
 
 /** What questions need of the mesh. */
 export type AskedMesh = Pick<MeshNode, 'status' | 'ownStatus' | 'ping' | 'request' | 'linkedHost'>;

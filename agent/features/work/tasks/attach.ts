@@ -1,19 +1,12 @@
 /** A client's connection to a task: its whole output and its standard input. */
 import { PassThrough } from 'node:stream';
 import { isFault } from '#core/errors/fault.ts';
+import type { TaskOutput } from '#agent/lib/tasks/task-output.ts';
 import { coalesce } from './coalesce.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
-import type { Peers } from './peers.ts';
-import { isOver, type Task, type TaskView } from './task.ts';
-import { TranscriptReader } from './transcript.ts';
-
-export interface TaskOutput {
-  readonly task: TaskView;
-  /** The next bytes of the transcript, in base64. The transcript starts again when `task.attempt` changes. */
-  readonly output: string;
-  /** Set on the last item if the task wrote more than is stored and this client did not receive the rest. */
-  readonly truncated?: boolean;
-}
+import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import type { Peers } from '#agent/lib/tasks/peers.ts';
+import { isOver, type Task, type TaskView } from '#agent/lib/tasks/task.ts';
+import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
 
 export interface SharedOutput {
   readonly id: string;

@@ -4,16 +4,19 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { nodeReference, nothing } from '#agent/platform/inputs.ts';
 import { PRIORITIES } from '#mesh/queue/job.ts';
 import type { DrainStage, Ordered } from '#mesh/node/state/views.ts';
-import type { SharedOutput, TaskOutput, TaskResult } from './attach.ts';
+import type { SharedOutput, TaskResult } from './attach.ts';
+import type { TaskOutput } from '#agent/lib/tasks/task-output.ts';
 import type { DrainAccount } from './drain-account.ts';
 import type { SkillProvider } from './execution.ts';
-import { TASK_LIMITS } from './limits.ts';
-import { MESSAGES } from './messages.ts';
-import { orderFields, type Privileges, privileges, skillGrant } from './order.ts';
+import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { MESSAGES } from '#agent/lib/tasks/messages.ts';
+import { orderFields, type Privileges, privileges, skillGrant } from '#agent/lib/tasks/order.ts';
 import type { PlacementView } from './placement.ts';
-import type { SiteOutcome, SiteRequest } from './site-command.ts';
-import type { Cancelled, TaskView } from './task.ts';
-import type { RunAllAnswer, RunAnswer, TaskReading } from './tasks.ts';
+import type { SiteOutcome } from '#agent/lib/tasks/site-codec.ts';
+import type { SiteRequest } from './site-command.ts';
+import type { Cancelled, TaskView } from '#agent/lib/tasks/task.ts';
+import type { RunAllAnswer } from '#agent/lib/tasks/run-all-request.ts';
+import type { RunAnswer, TaskReading } from './tasks.ts';
 
 /** The progress of draining a node. */
 export interface DrainView {

@@ -10,10 +10,11 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
-import { GRANTED, identifyRun } from './grants.ts';
-import type { Privileges } from './order.ts';
+import { GRANTED } from './grants.ts';
+import { identifyRun } from '#agent/lib/tasks/run-identity.ts';
+import type { Privileges } from '#agent/lib/tasks/order.ts';
 import type { PlacementView } from './placement.ts';
-import type { Party, TaskOrder } from './task.ts';
+import type { Party, TaskOrder } from '#agent/lib/tasks/task.ts';
 
 const privilegesOf = (invocation: Invocation): Privileges => ({
   grant: grantOf(invocation) ?? {},

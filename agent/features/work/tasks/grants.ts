@@ -1,5 +1,4 @@
 /** The approved grants on this node: for a skill until revoked, or for one run. */
-import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { accountedTo } from '#agent/platform/activity.ts';
 import type { Platform } from '#agent/platform/feature.ts';
@@ -7,50 +6,17 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { type Privileges, type SkillGrant, skillGrant } from './order.ts';
-import { notAnswered } from './peers.ts';
+import { type RunIdentity, identifyRun } from '#agent/lib/tasks/run-identity.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { type Privileges, type SkillGrant, skillGrant } from '#agent/lib/tasks/order.ts';
+import { notAnswered } from '#agent/lib/tasks/peers.ts';
 import { commandFor } from './skills.ts';
-import type { TaskOrder } from './task.ts';
+import type { TaskOrder } from '#agent/lib/tasks/task.ts';
 
 export type Access = Pick<SandboxCommand, 'grant' | 'secrets'> & Partial<Pick<TaskOrder, 'command' | 'isSkill'>>;
 
 /** The outcome of a skill's grant that needs no warning. */
 export const GRANTED = 'granted';
-
-interface RunIdentity {
-  /** Shown to approvers and in the audit. */
-  readonly command: string;
-  readonly digest: string;
-}
-
-/** The digest covers a random token that is not in the log, so only the requester can use the approval. */
-export function identifyRun({
-  grantToken,
-  command,
-  isSkill = false,
-  environment,
-  files = [],
-  outputs = [],
-  fromStore = [],
-}: Omit<TaskOrder, 'id' | 'attempt'>): RunIdentity {
-  const variables = Object.entries(environment)
-    .map(([name, value]) => `${name}=${value}`)
-    .sort();
-  const covered = [
-    grantToken,
-    command,
-    isSkill,
-    variables,
-    files.map(({ name, bytes }) => [name, bytes]),
-    outputs,
-    ...fromStore.map(({ name }) => name),
-  ];
-  return {
-    command: [...command, ...variables].join(' ').slice(0, 300),
-    digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex'),
-  };
-}
 
 export class Grants {
   readonly #platform: Platform;

@@ -3,13 +3,13 @@ import type { Spans } from '#agent/platform/telemetry.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
-import type { ResponseOf } from './messages.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import type { ResponseOf } from '#agent/lib/tasks/messages.ts';
 import type { TaskServer } from './task-server.ts';
-import { isUnanswered, mostTrusted, notAnswered, type Peers } from './peers.ts';
+import { isUnanswered, mostTrusted, notAnswered, type Peers } from '#agent/lib/tasks/peers.ts';
 import { type AskBusy, place, placeSet, type SetConstraints, type PlacementConstraints } from './placement.ts';
 import type { Runner } from './runner.ts';
-import { type Party, type Task, type TaskOrder, withoutProof } from './task.ts';
+import { type Party, type Task, type TaskOrder, withoutProof } from '#agent/lib/tasks/task.ts';
 
 interface Parts {
   readonly peers: Peers;

@@ -4,8 +4,8 @@
  */
 import { Fault } from '#core/errors/fault.ts';
 import { Notifier } from '#mesh/driver/streams/notifier.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { recordOf, type Stream } from './transcript.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { recordOf, type Stream } from '#agent/lib/tasks/transcript.ts';
 
 interface Producer {
   pause(): void;

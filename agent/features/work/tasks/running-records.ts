@@ -7,10 +7,10 @@ import { open, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
-import { readTaskLine } from './messages.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
+import { readTaskLine } from '#agent/lib/tasks/messages.ts';
 import { RUNNING_SUFFIX } from './running-files.ts';
-import type { Task, TaskView } from './task.ts';
+import type { Task, TaskView } from '#agent/lib/tasks/task.ts';
 
 export class RunningRecords {
   readonly #folder: string;

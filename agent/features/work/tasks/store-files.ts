@@ -2,7 +2,8 @@
 import { posix } from 'node:path';
 import { PassThrough, Readable, type Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { objectName, type ObjectInfo } from '#agent/features/storage/objects/contract.ts';
+import { objectName } from '#agent/features/storage/objects/contract.ts';
+import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
@@ -10,8 +11,8 @@ import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { StoreAttachment } from './execution.ts';
-import { type ResultFile, ResultFiles, type ResultSink } from './result-files.ts';
-import type { TaskOrder } from './task.ts';
+import { type ResultFile, ResultFiles, type ResultSink } from '#agent/lib/tasks/result-files.ts';
+import type { TaskOrder } from '#agent/lib/tasks/task.ts';
 
 export type StoreOrder = Pick<TaskOrder, 'fromStore' | 'toStore' | 'outputs' | 'files'>;
 export type LocatedInputs = Pick<TaskOrder, 'fromStore'> & { readonly holders: readonly string[] };

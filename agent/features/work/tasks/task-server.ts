@@ -3,13 +3,13 @@ import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts'
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
-import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from './messages.ts';
+import { type ResponseOf, MESSAGES, type RequestOf, type TaskMethod } from '#agent/lib/tasks/messages.ts';
 import type { Access } from './grants.ts';
 import { follow } from './follower.ts';
-import { notAnswered, type Peers } from './peers.ts';
+import { notAnswered, type Peers } from '#agent/lib/tasks/peers.ts';
 import type { Runner } from './runner.ts';
 import type { ResultStore } from './result-store.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
 import {
   type Cancelled,
   copyOf,
@@ -20,7 +20,7 @@ import {
   type Task,
   type TaskOrder,
   type TaskView,
-} from './task.ts';
+} from '#agent/lib/tasks/task.ts';
 
 const FOLLOW_BYTES = STREAM_LIMITS.chunkBytes;
 

@@ -12,25 +12,19 @@ import { messageOf } from '#core/node/command-line/report.ts';
 import { SECOND } from '#core/time/time.ts';
 import { missesOf } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
-import {
-  attachInput,
-  attachOutput,
-  awaitResult,
-  mergeOutputs,
-  type SharedOutput,
-  type TaskOutput,
-  type TaskResult,
-} from './attach.ts';
+import type { RunAllRequest, RunAllAnswer } from '#agent/lib/tasks/run-all-request.ts';
+import { attachInput, attachOutput, awaitResult, mergeOutputs, type SharedOutput, type TaskResult } from './attach.ts';
+import type { TaskOutput } from '#agent/lib/tasks/task-output.ts';
 import { Dispatcher, type SchedulingOptions } from './dispatcher.ts';
 import type { SkillProvider, StoreAttacher } from './execution.ts';
 import type { Access } from './grants.ts';
 import { follow, giveUp } from './follower.ts';
 import { HandOver } from './hand-over.ts';
 import { Launcher } from './launcher.ts';
-import { TASK_LIMITS as LIMITS } from './limits.ts';
+import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
 import { traceTask } from './task-spans.ts';
 import { type RightsWatcher, TaskServer } from './task-server.ts';
-import { isUnanswered, notAnswered, Peers, type TaskMesh } from './peers.ts';
+import { isUnanswered, notAnswered, Peers, type TaskMesh } from '#agent/lib/tasks/peers.ts';
 import { type PlacementView, placementView, type SetConstraints, type PlacementConstraints } from './placement.ts';
 import { queuePath, type Submitter } from './queue-file.ts';
 import { Runner } from './runner.ts';
@@ -47,7 +41,7 @@ import {
   type Task,
   type TaskOrder,
   type TaskView,
-} from './task.ts';
+} from '#agent/lib/tasks/task.ts';
 import type { Launch } from '#agent/platform/workloads.ts';
 
 export interface TasksOptions {
@@ -84,20 +78,6 @@ export type RunRequest = Omit<TaskOrder, 'id' | 'attempt'> &
 export interface RunAnswer {
   readonly placement: PlacementView;
   readonly task: TaskView | null;
-}
-
-/** Runs one command on all selected nodes. */
-export type RunAllRequest = Omit<TaskOrder, 'id' | 'attempt'> & {
-  readonly needs: string;
-  readonly on: readonly string[];
-  /** Restricts the selection to one wave's AIDs; null for all. */
-  readonly among: readonly string[] | null;
-};
-
-/** The started tasks, and the nodes that refused. */
-export interface RunAllAnswer {
-  readonly tasks: readonly TaskView[];
-  readonly refused: readonly (Party & { readonly why: string; readonly isSilent: boolean })[];
 }
 
 /** The task, and its output from the requested offset. */

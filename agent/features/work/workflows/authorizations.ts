@@ -9,14 +9,14 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { SESSION_MS } from '#agent/platform/session.ts';
 import { Fault } from '#core/errors/fault.ts';
-import { defaultsOf } from './check.ts';
+import { defaultsOf } from '#agent/lib/workflows/check.ts';
 import type { AttemptRequest } from './contract.ts';
-import { type Activity, activityOf, isGranted, type Workflow } from './definition.ts';
-import { referencesOf, render, renderDeep, type Scope, splitTemplate } from './expressions.ts';
+import { type Activity, activityOf, isGranted, type Workflow } from '#agent/lib/workflows/definition.ts';
+import { referencesOf, render, renderDeep, type Scope, splitTemplate } from '#agent/lib/workflows/expressions.ts';
 import { approvalSubject, canStart } from './gates.ts';
-import { renderActivity, withoutScript } from './render.ts';
+import { renderActivity, withoutScript } from '#agent/lib/workflows/render.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
-import { toText } from './values.ts';
+import { toText } from '#agent/lib/workflows/values.ts';
 
 /** Kept even when unused, because the store may not show a new definition or run yet. */
 const NEWEST_KEPT = 20;

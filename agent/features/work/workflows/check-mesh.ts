@@ -3,16 +3,16 @@ import { graphFault } from '#agent/lib/plans/type-check.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
-import { activitiesOf, suggest } from './check.ts';
-import type { WorkflowProblem } from './contract.ts';
-import { type Activity, listOf, type Workflow } from './definition.ts';
-import { hasTemplate } from './expressions.ts';
-import { planOfQuery } from './from-plan.ts';
-import { referencesIn, templatesOf } from './graph.ts';
-import { renderActivity } from './render.ts';
+import { activitiesOf, suggest } from '#agent/lib/workflows/check.ts';
+import type { WorkflowProblem } from '#agent/lib/workflows/schemas.ts';
+import { type Activity, listOf, type Workflow } from '#agent/lib/workflows/definition.ts';
+import { hasTemplate } from '#agent/lib/workflows/expressions.ts';
+import { planOfQuery } from '#agent/lib/workflows/from-plan.ts';
+import { referencesIn, templatesOf } from '#agent/lib/workflows/graph.ts';
+import { renderActivity } from '#agent/lib/workflows/render.ts';
 import { callable, declared, needsAdmin } from './methods.ts';
 import { installedVerbs } from './run-query.ts';
-import { selectedBy } from './selection.ts';
+import { selectedBy } from '#agent/lib/workflows/selection.ts';
 
 type Inputs = Readonly<Record<string, string>>;
 

@@ -7,10 +7,12 @@ import type { Contract } from '#agent/platform/contract.ts';
 import { dependantsMethod } from '#agent/platform/dependants.ts';
 import { nothing } from '#agent/platform/inputs.ts';
 import { revertNodeMethod } from '#agent/platform/revert.ts';
-import { activity, ROLES, workflowSchema } from './definition.ts';
-import { errors } from './errors.ts';
-import { runRecord, skippedTimes, stepRecord, storedValue } from './records.ts';
-import type { Answers, Draft, ScheduleView } from './schedule.ts';
+import { problem, versions, outcome } from '#agent/lib/workflows/schemas.ts';
+import { activity, ROLES, workflowSchema } from '#agent/lib/workflows/definition.ts';
+import { errors } from '#agent/lib/workflows/errors.ts';
+import { runRecord, skippedTimes, stepRecord } from '#agent/lib/workflows/records.ts';
+import type { Answers, ScheduleView } from './schedule.ts';
+import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
 
 const reference = z.string().min(1).max(80);
 const inputs = z.record(z.string().max(63), z.string().max(4_096)).default({});
@@ -46,10 +48,6 @@ export const logView = z.object({
   stream: z.enum(['stdout', 'stderr']),
   text: z.string(),
 });
-const problem = z.object({ path: z.array(z.union([z.string(), z.number()])), text: z.string() });
-
-/** Versions of stored files, by name. */
-const versions = z.record(z.string(), z.string());
 const attemptId = z.object({ run: reference, key: z.string().max(100), number: z.int() });
 const attemptRequest = attemptId.extend({
   version: reference,
@@ -62,14 +60,6 @@ const attemptRequest = attemptId.extend({
   reason: z.string(),
   timeoutMs: z.number(),
   isOutputUsed: z.boolean().optional(),
-});
-const outcome = z.object({
-  output: z.unknown().optional(),
-  outputDropped: z.literal(true).optional(),
-  outputObject: storedValue.optional(),
-  stored: versions.optional(),
-  error: z.string().optional(),
-  interrupted: z.literal(true).optional(),
 });
 const attemptReport = z.object({ handle: z.string().nullable(), outcome: outcome.nullable() });
 export const workflowGrant = z.object({
@@ -96,11 +86,8 @@ export type RunView = z.output<typeof runView>;
 export type WorkflowView = z.output<typeof workflowView>;
 export type ApprovalView = z.output<typeof approvalView>;
 export type LogView = z.output<typeof logView>;
-export type WorkflowProblem = z.output<typeof problem>;
 export type AttemptId = z.output<typeof attemptId>;
 export type AttemptRequest = z.output<typeof attemptRequest>;
-/** An attempt failed if `error` is set. `interrupted`: by a restart of its node. */
-export type Outcome = z.output<typeof outcome>;
 /** `handle` is the id of the task or the high-risk request. */
 export type AttemptReport = z.output<typeof attemptReport>;
 

@@ -3,12 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
-import type { AttemptRequest, Outcome } from './contract.ts';
-import { type Activity, isGranted, listOf } from './definition.ts';
-import type { Result, Work } from './executor.ts';
+import type { AttemptRequest } from './contract.ts';
+import type { Outcome } from '#agent/lib/workflows/schemas.ts';
+import { type Activity, isGranted, listOf } from '#agent/lib/workflows/definition.ts';
+import type { Result, Work } from '#agent/lib/workflows/executor.ts';
 import { needsAdmin } from './methods.ts';
-import type { RunRecord } from './records.ts';
-import { selectorOf } from './selection.ts';
+import type { RunRecord } from '#agent/lib/workflows/records.ts';
+import { selectorOf } from '#agent/lib/workflows/selection.ts';
 import { storeText } from './stored-values.ts';
 
 const PAUSE_MS = 400;

@@ -8,9 +8,10 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import { operationOf } from '#mesh/approvals/catalogue.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
-import { type Draft, timingOf } from './schedule.ts';
-import { triggerOf } from './from-plan.ts';
-import { nextAfter } from './timing.ts';
+import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import { timingOf } from './schedule.ts';
+import { triggerOf } from '#agent/lib/workflows/from-plan.ts';
+import { nextAfter } from '#agent/lib/workflows/timing.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 
 export function draftOf(steps: Graph, mesh: Pick<MeshNode, 'status' | 'policy'>, now: Millis): Draft {

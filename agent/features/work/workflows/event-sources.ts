@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { Trigger } from './definition.ts';
-import type { RunRecord } from './records.ts';
+import type { Trigger } from '#agent/lib/workflows/definition.ts';
+import type { RunRecord } from '#agent/lib/workflows/records.ts';
 
 export interface TriggerEvent {
   /** The same on every node, as is `at`. */

@@ -6,15 +6,7 @@ import { commands } from './commands.ts';
 
 export const workflows: Feature = {
   name: 'workflows',
-  requires: ['actions', 'alerts', 'approvals', 'objects', 'plans', 'pools', 'queries', 'secrets', 'tasks'],
-  exports: [
-    'execute-plan.ts',
-    'from-plan.ts',
-    'save-plan.ts',
-    'schedule-command.ts',
-    'schedule.ts',
-    'workflow-file.ts',
-  ],
+  requires: ['actions', 'alerts', 'approvals', 'objects', 'pools', 'queries', 'secrets', 'tasks'],
   commands: () => commands,
   contract: () => import('./contract.ts'),
   documents: () => import('./documents.ts'),

@@ -6,9 +6,9 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import type { RevertReport } from '#agent/platform/revert.ts';
 import type { Authorizations } from './authorizations.ts';
-import type { Workflow } from './definition.ts';
-import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
-import type { SavedRecord } from './records.ts';
+import type { Workflow } from '#agent/lib/workflows/definition.ts';
+import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
+import type { SavedRecord } from '#agent/lib/workflows/records.ts';
 import { type Change, type Repository, subjectOf } from './repository.ts';
 
 interface Saved {

@@ -2,7 +2,7 @@
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { isFault } from '#core/errors/fault.ts';
 import type { Check } from '#mesh/store/types.ts';
-import type { StepRecord } from './records.ts';
+import type { StepRecord } from '#agent/lib/workflows/records.ts';
 import type { Change, Repository } from './repository.ts';
 
 /** One period as the coordinator. */

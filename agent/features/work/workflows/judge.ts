@@ -1,7 +1,7 @@
 /** Summarizes the answers to a query in one line, and decides whether its alert condition is met. Pure. */
-import { concludeFrom, reasonWords } from '#agent/features/work/plans/conclusion.ts';
+import { concludeFrom, reasonWords } from '#agent/lib/plans/conclusion.ts';
 import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
-import { findingsOf, type Found, type Gathered } from '#agent/features/work/plans/findings.ts';
+import { findingsOf, type Found, type Gathered } from '#agent/lib/plans/findings.ts';
 import { type Graph, type Step, stepOf } from '#agent/lib/plans/graph.ts';
 import { SCHEDULE_LIMITS as LIMITS } from '#agent/lib/plans/limits.ts';
 import { BUILT_IN, type Verbs } from '#agent/lib/plans/verbs.ts';

@@ -1,15 +1,15 @@
 /** What the steps of a run printed. Task results hold it for a day; after that, the stored output is left. */
 import { StringDecoder } from 'node:string_decoder';
-import { ResultFiles } from '#agent/features/work/tasks/result-files.ts';
-import { isOver } from '#agent/features/work/tasks/task.ts';
-import { TranscriptReader } from '#agent/features/work/tasks/transcript.ts';
+import { ResultFiles } from '#agent/lib/tasks/result-files.ts';
+import { isOver } from '#agent/lib/tasks/task.ts';
+import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
-import { suggest } from './check.ts';
+import { suggest } from '#agent/lib/workflows/check.ts';
 import type { LogView, RunView } from './contract.ts';
-import { errors } from './errors.ts';
-import { COMPENSATION, type StepRecord } from './records.ts';
-import { toText } from './values.ts';
+import { errors } from '#agent/lib/workflows/errors.ts';
+import { COMPENSATION, type StepRecord } from '#agent/lib/workflows/records.ts';
+import { toText } from '#agent/lib/workflows/values.ts';
 
 type Piece = Pick<LogView, 'stream' | 'text'>;
 

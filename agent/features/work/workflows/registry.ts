@@ -5,16 +5,24 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Authorizations, Permit } from './authorizations.ts';
 import { checkAgainstMesh } from './check-mesh.ts';
-import { activitiesOf, checkInputs, checkWorkflow, defaultsOf, describeProblem, suggest } from './check.ts';
-import type { WorkflowProblem, WorkflowView } from './contract.ts';
-import type { Workflow } from './definition.ts';
-import { errors } from './errors.ts';
+import {
+  activitiesOf,
+  checkInputs,
+  checkWorkflow,
+  defaultsOf,
+  describeProblem,
+  suggest,
+} from '#agent/lib/workflows/check.ts';
+import type { WorkflowProblem } from '#agent/lib/workflows/schemas.ts';
+import type { WorkflowView } from './contract.ts';
+import type { Workflow } from '#agent/lib/workflows/definition.ts';
+import { errors } from '#agent/lib/workflows/errors.ts';
 import type { History } from './history.ts';
-import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
 import { needsAdmin } from './methods.ts';
-import type { RunRecord, SavedRecord } from './records.ts';
+import type { RunRecord, SavedRecord } from '#agent/lib/workflows/records.ts';
 import { type Repository, subjectOf, versionOf } from './repository.ts';
-import { isScheduleName } from './schedule.ts';
+import { isScheduleName } from '#agent/lib/workflows/schedule-draft.ts';
 import { describeWorkflow } from './views.ts';
 
 export class Registry {

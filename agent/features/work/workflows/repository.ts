@@ -6,9 +6,9 @@ import type { FeatureStore } from '#agent/platform/store.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Check, Entry, Write } from '#mesh/store/types.ts';
-import { defaultsOf } from './check.ts';
-import { type Trigger, type Workflow, workflowSchema } from './definition.ts';
-import { errors } from './errors.ts';
+import { defaultsOf } from '#agent/lib/workflows/check.ts';
+import { type Trigger, type Workflow, workflowSchema } from '#agent/lib/workflows/definition.ts';
+import { errors } from '#agent/lib/workflows/errors.ts';
 import {
   activeRecord,
   cursorRecord,
@@ -20,7 +20,7 @@ import {
   statusRecord,
   stepRecord,
   type StepRecord,
-} from './records.ts';
+} from '#agent/lib/workflows/records.ts';
 
 export type Backend = Pick<FeatureStore, 'local' | 'transact' | 'onChange'>;
 export type Change = Write<unknown>;

@@ -1,7 +1,6 @@
 /** The commands that read or steer runs and saved workflows. */
 import { clientFor } from '#agent/cli/connection.ts';
-import type { ExitCode } from '#core/errors/exit-codes.ts';
-import { EXIT } from '#core/errors/exit-codes.ts';
+import { type ExitCode, EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';

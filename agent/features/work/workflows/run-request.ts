@@ -5,10 +5,11 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { isPending } from '#mesh/approvals/state.ts';
-import type { AttemptRequest, Outcome } from './contract.ts';
-import { listOf } from './definition.ts';
+import type { AttemptRequest } from './contract.ts';
+import type { Outcome } from '#agent/lib/workflows/schemas.ts';
+import { listOf } from '#agent/lib/workflows/definition.ts';
 import { absentWords } from './judge.ts';
-import { selectorOf } from './selection.ts';
+import { selectorOf } from '#agent/lib/workflows/selection.ts';
 
 const POLL_MS = 200;
 

@@ -1,17 +1,18 @@
 /** Runs a `run` or `skill` step as a task on this node, with its stored files. */
 import { randomBytes } from 'node:crypto';
-import { identifyRun } from '#agent/features/work/tasks/grants.ts';
-import { TASK_LIMITS } from '#agent/features/work/tasks/limits.ts';
-import { ResultFiles } from '#agent/features/work/tasks/result-files.ts';
-import { MASKED } from '#agent/features/work/tasks/secret-mask.ts';
-import type { GivenFile, TaskOrder, TaskView } from '#agent/features/work/tasks/task.ts';
-import { TranscriptReader } from '#agent/features/work/tasks/transcript.ts';
+import { identifyRun } from '#agent/lib/tasks/run-identity.ts';
+import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { ResultFiles } from '#agent/lib/tasks/result-files.ts';
+import { MASKED } from '#agent/lib/tasks/secret-mask.ts';
+import type { GivenFile, TaskOrder, TaskView } from '#agent/lib/tasks/task.ts';
+import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes, parseBytes } from '#core/terminal/size.ts';
-import type { AttemptRequest, Outcome } from './contract.ts';
-import { isGranted, listOf, STREAMS } from './definition.ts';
-import { WORKFLOW_LIMITS as LIMITS } from './limits.ts';
+import type { AttemptRequest } from './contract.ts';
+import type { Outcome } from '#agent/lib/workflows/schemas.ts';
+import { isGranted, listOf, STREAMS } from '#agent/lib/workflows/definition.ts';
+import { WORKFLOW_LIMITS as LIMITS } from '#agent/lib/workflows/limits.ts';
 import { followRequest } from './run-request.ts';
 import { findFile, outcomeOf } from './stored-values.ts';
 import { Uploads } from './uploads.ts';

@@ -1,8 +1,9 @@
 /** `robonet schedule`: lists, shows, runs and removes schedules. */
+import { localTime, planWords } from '#agent/lib/workflows/schedule-words.ts';
 import type { LastRun, ScheduleView } from './schedule.ts';
-import { concludeFrom } from '#agent/features/work/plans/conclusion.ts';
-import { type Graph, stepWords } from '#agent/lib/plans/graph.ts';
-import { conclusionDocument, printConclusion } from '#agent/features/work/plans/print-conclusion.ts';
+import { concludeFrom } from '#agent/lib/plans/conclusion.ts';
+import { stepWords } from '#agent/lib/plans/graph.ts';
+import { conclusionDocument, printConclusion } from '#agent/lib/plans/print-conclusion.ts';
 import { graphFault } from '#agent/lib/plans/type-check.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
@@ -15,25 +16,11 @@ import { printable, renderPairs, renderTable } from '#core/terminal/table.ts';
 import type { Millis } from '#core/time/time.ts';
 import { isScheduledSentence, nextRuns } from './next-runs.ts';
 import { installedVerbs } from './run-query.ts';
-
-const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const POLL_MS = 250;
-
-/** "Fri 2026-12-25 03:00": schedules speak of the machine's own time of day. */
-export function localTime(at: Millis): string {
-  const date = new Date(at);
-  const two = (number: number): string => String(number).padStart(2, '0');
-  return `${DAYS[date.getDay()] ?? ''} ${String(date.getFullYear())}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${two(date.getHours())}:${two(date.getMinutes())}`;
-}
 
 /** With the zone's name, because a workflow's trigger can have another `timezone`. */
 export function zonedTime(at: Millis): string {
   return `${localTime(at)} ${new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
-}
-
-/** All steps in one line. */
-export function planWords(steps: Graph): string {
-  return steps.map((step) => stepWords(step).replaceAll(/ +/g, ' ')).join('; ');
 }
 
 export async function listSchedules(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {

@@ -7,7 +7,7 @@ import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { type JournalFile, openJournal } from '#core/node/journal-file.ts';
-import { scheduleRecord, statusRecord } from './records.ts';
+import { scheduleRecord, statusRecord } from '#agent/lib/workflows/records.ts';
 
 const fileEntry = z.strictObject({
   ...scheduleRecord.shape,

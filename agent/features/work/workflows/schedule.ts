@@ -1,7 +1,7 @@
 /** A schedule is a saved workflow that was made from a sentence. These are the shapes that its commands report. */
 import { type Graph, stepOf } from '#agent/lib/plans/graph.ts';
 import type { Timing } from '#agent/lib/plans/timing.ts';
-import type { Outcome } from '#agent/features/work/queries/questions.ts';
+import type { Outcome } from '#agent/lib/queries/outcome.ts';
 import type { Millis } from '#core/time/time.ts';
 
 export interface RunEnd {
@@ -31,20 +31,6 @@ export interface ScheduleView {
   readonly told: { readonly since: Millis; readonly text: string } | null;
 }
 
-/** The preview of a schedule. */
-export interface Draft {
-  readonly nextAt: Millis;
-  /** The nodes that it selects now. */
-  readonly targets: readonly string[];
-  /** The risk class of its action; `none` for a query. */
-  readonly risk: string;
-  /** Approvals for each run; null for a query, or with too few voters. */
-  readonly needed: number | null;
-  readonly voters: number;
-  /** Another node must approve each run. */
-  readonly asksOthers: boolean;
-}
-
 /** The nodes' answers by question. */
 export type Answers = readonly (readonly [string, readonly Outcome[]])[];
 
@@ -56,8 +42,4 @@ export function timingOf(steps: Graph): Timing {
 
 export function scheduleName(id: string): string {
   return `schedule-${id}`;
-}
-
-export function isScheduleName(name: string): boolean {
-  return /^schedule-[0-9a-f]{16}$/.test(name);
 }

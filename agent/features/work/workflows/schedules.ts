@@ -9,16 +9,17 @@ import { Fault, isFault } from '#core/errors/fault.ts';
 import { systemTimeZone } from '#core/node/time-zone.ts';
 import type { Millis } from '#core/time/time.ts';
 import { draftOf } from './draft.ts';
-import { triggerOf } from './from-plan.ts';
+import { triggerOf } from '#agent/lib/workflows/from-plan.ts';
 import type { History } from './history.ts';
 import type { LocalSchedules } from './local-schedules.ts';
 import { meantBy } from './meant.ts';
-import { NO_STATUS, type SavedRecord, type ScheduleRecord } from './records.ts';
+import { NO_STATUS, type SavedRecord, type ScheduleRecord } from '#agent/lib/workflows/records.ts';
 import type { Registry } from './registry.ts';
 import { newRun, type Repository, subjectOf } from './repository.ts';
 import { installedVerbs } from './run-query.ts';
-import { type Draft, type ScheduleView, timingOf } from './schedule.ts';
-import { nextAfter } from './timing.ts';
+import type { Draft } from '#agent/lib/workflows/schedule-draft.ts';
+import { type ScheduleView, timingOf } from './schedule.ts';
+import { nextAfter } from '#agent/lib/workflows/timing.ts';
 
 export interface Located {
   readonly repository: Repository;

@@ -2,7 +2,7 @@
 import { stepOf } from '#agent/lib/plans/graph.ts';
 import type { Millis } from '#core/time/time.ts';
 import { absentWords, ended, type QueryOutput } from './judge.ts';
-import type { RunRecord, ScheduleRecord, Status, StepRecord } from './records.ts';
+import type { RunRecord, ScheduleRecord, Status, StepRecord } from '#agent/lib/workflows/records.ts';
 import type { RunEnd } from './schedule.ts';
 
 type Records = ReadonlyMap<string, StepRecord>;

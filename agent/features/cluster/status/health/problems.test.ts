@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { agreedWall } from './clocks.ts';
-import { ownProblems, quorumMargin } from './problems.ts';
-import { fitted } from './report.ts';
+import { agreedWall } from '#agent/lib/status/clocks.ts';
+import { ownProblems } from './problems.ts';
+import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
+import { fitted } from '#agent/lib/status/report.ts';
 import { verdictOf } from './verdict.ts';
 import { DAY } from '#core/time/time.ts';
 import type { NodeView, StatusView } from '#mesh/node/state/views.ts';

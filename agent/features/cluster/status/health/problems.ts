@@ -4,17 +4,8 @@ import { formatRelative } from '#core/terminal/duration.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { PortAnswer } from '#mesh/driver/port-probe.ts';
 import { advertisedSkills } from '#mesh/node/links/facts-codec.ts';
+import { quorumMargin } from '#agent/lib/status/quorum-margin.ts';
 import type { DrainStage, NodeView, OwnStatusView, StatusView } from '#mesh/node/state/views.ts';
-
-/** How many more voters may fail before the quorum is lost; negative once it is. */
-export function quorumMargin(status: Pick<StatusView, 'mesh' | 'nodes'>): number | null {
-  if (status.mesh === null) return null;
-  const voters = status.nodes.filter((node) => node.voter);
-  return (
-    voters.filter((node) => node.self || node.liveness === 'up' || node.liveness === 'suspect').length -
-    status.mesh.quorum
-  );
-}
 
 /** What only this node knows of itself. `interfacesUsed` is null if unknown. */
 export function ownProblems(

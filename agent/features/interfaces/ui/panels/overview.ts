@@ -1,7 +1,7 @@
 /** The first page: problems, the map and all nodes. */
 import type { NodeMetrics } from '#agent/features/monitoring/metrics/contract.ts';
-import { quorumWords } from '#agent/features/cluster/status/quorum-text.ts';
-import { uncheckedText } from '#agent/features/cluster/status/health/verdict.ts';
+import { quorumWords } from '#agent/lib/status/quorum-text.ts';
+import { uncheckedText } from '#agent/lib/status/verdict.ts';
 import type { Cell, Figures, Unit } from '#agent/platform/panel.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { waitingCount } from './approvals.ts';

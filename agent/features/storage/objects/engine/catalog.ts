@@ -1,4 +1,5 @@
 /** The index of names and versions, on nodes that have the key. A version is retired once it is replaced, or if it is a deletion. */
+import type { Receipt, Entry, Page } from '#agent/lib/objects/catalog-entry.ts';
 import type { Database } from './database.ts';
 import {
   AFTER_ALL as HIGHEST,
@@ -8,26 +9,11 @@ import {
   SYSTEM_PREFIX,
   UPLOADS_PREFIX,
   type Version,
-} from './version.ts';
-
-/** What this node observed when a version arrived. */
-export interface Receipt {
-  /** The node that sent it first-hand, otherwise its stated writer. */
-  readonly origin: string;
-  readonly receivedAt: number;
-  /** The operator whose signature this node has verified. */
-  readonly operator: string | undefined;
-}
+} from '#agent/lib/objects/version.ts';
 
 export interface Usage {
   readonly versions: number;
   readonly bytes: number;
-}
-
-/** A version with its position in this node's log. Versions that an earlier release indexed have no receipt. */
-export interface Entry extends Summary, Partial<Receipt> {
-  readonly seq: number;
-  readonly isCurrent: boolean;
 }
 
 export interface PageRequest {
@@ -35,13 +21,6 @@ export interface PageRequest {
   readonly after: string;
   readonly delimiter: string;
   readonly limit: number;
-}
-
-export interface Page {
-  readonly entries: readonly Entry[];
-  readonly folders: readonly string[];
-  /** Where the next page starts; null on the last page. */
-  readonly next: { readonly after: string; readonly afterVersion: string | undefined } | null;
 }
 
 interface Row {

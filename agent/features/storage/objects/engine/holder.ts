@@ -5,10 +5,11 @@
 import { forEachLimited, KeyedLock } from '#agent/platform/control/concurrency.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
-import { OBJECT_LIMITS as LIMITS } from './limits.ts';
-import { type Claim, lengthOf, type Pieces, type Report } from './protocol.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
+import { type Claim, lengthOf, type Report } from './protocol.ts';
+import type { Pieces } from '#agent/lib/objects/sealed-record.ts';
 import type { RecordLog } from './record-log.ts';
-import { hasValidChecksum } from './store-key.ts';
+import { hasValidChecksum } from '#agent/lib/objects/store-key.ts';
 
 const DAY_MS = 86_400_000;
 /** After a failed write, the disk counts as read-only for this long. */

@@ -1,29 +1,13 @@
 /** The requests that storage nodes send each other. */
+import { id, purge, record, type Pieces } from '#agent/lib/objects/sealed-record.ts';
 import * as z from 'zod';
-
-const id = z.string().regex(/^[0-9a-f]{32}$/);
 const count = z.int().min(0);
 const flags = z.array(z.boolean());
 
 /** A holder keeps a chunk as long as a record claims it. */
 const claim = z.tuple([id, id]);
 export type Claim = [record: string, chunk: string];
-
-const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
-
-/** Who purged a version. A holder believes the node only if it heard from that node itself. */
-const purge = z.object({
-  node: z.string().max(64),
-  author: z.string().max(200).optional(),
-  statedOperator: z.string().max(200).optional(),
-  via: z.enum(['s3', 'undo']).optional(),
-  at: z.number(),
-});
 export type Purge = z.infer<typeof purge>;
-
-/** An encrypted version, or its tombstone. `hidden` is the version that a tombstone hides, while the sender has it in its trash. */
-const record = z.object({ id, purged: z.boolean(), body: bytes, hidden: bytes.optional(), by: purge.optional() });
-export type SealedRecord = z.infer<typeof record>;
 
 /** `full` and `budget` nodes keep their chunks but accept no more. The chunks of `overfull` and `read-only` nodes are copied elsewhere. */
 export const DISK_STATES = ['ok', 'full', 'overfull', 'budget', 'read-only'] as const;
@@ -106,9 +90,6 @@ export const REQUESTS = {
 export type Method = keyof typeof REQUESTS;
 export type Input<Name extends Method> = z.infer<(typeof REQUESTS)[Name]['input']>;
 export type Output<Name extends Method> = z.infer<(typeof REQUESTS)[Name]['output']>;
-
-/** Bytes in the pieces in which they arrived, to avoid copying. */
-export type Pieces = readonly Uint8Array[];
 
 export interface Message<Value> {
   readonly value: Value;

@@ -1,11 +1,11 @@
 /** Reads versions and chunks from whichever node has an intact copy. */
 import { Fault } from '#core/errors/fault.ts';
 import type { Context } from './context.ts';
-import { errors } from './errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './limits.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import { rank } from './placement.ts';
-import type { Pieces, SealedRecord } from './protocol.ts';
-import { chunksOf, type Summary, type Version } from './version.ts';
+import type { Pieces, SealedRecord } from '#agent/lib/objects/sealed-record.ts';
+import { chunksOf, type Summary, type Version } from '#agent/lib/objects/version.ts';
 
 export interface Chunk {
   readonly sealed: Pieces;

@@ -2,13 +2,21 @@
  * All records of the mesh, in the order in which this node learned of them. A tombstone replaces its record for good and hides the
  * version. This node then keeps the version in the trash until it has its own reason to free it.
  */
-import type { Catalog, Receipt } from './catalog.ts';
+import type { Catalog } from './catalog.ts';
+import type { Receipt } from '#agent/lib/objects/catalog-entry.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
 import type { KeyRing } from './key-ring.ts';
-import type { SealedRecord } from './protocol.ts';
+import type { SealedRecord } from '#agent/lib/objects/sealed-record.ts';
 import type { Trash } from './trash.ts';
-import { isUploadId, type Summary, SYSTEM_PREFIX, UPLOADS_PREFIX, type Version, writerOf } from './version.ts';
+import {
+  isUploadId,
+  type Summary,
+  SYSTEM_PREFIX,
+  UPLOADS_PREFIX,
+  type Version,
+  writerOf,
+} from '#agent/lib/objects/version.ts';
 
 const INDEX_BATCH = 200;
 

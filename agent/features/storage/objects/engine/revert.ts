@@ -1,10 +1,10 @@
 /** Plans and carries out the revert of one node's changes. It relies on what this node observed: who sent a change, and when it arrived. */
 import { isFault } from '#core/errors/fault.ts';
-import type { Entry } from './catalog.ts';
+import type { Entry } from '#agent/lib/objects/catalog-entry.ts';
 import { forEachLimited } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
 import type { TrashEntry } from './trash.ts';
-import { isLater, SYSTEM_PREFIX, writerOf } from './version.ts';
+import { isLater, SYSTEM_PREFIX, writerOf } from '#agent/lib/objects/version.ts';
 import type { Author, Writer } from './writer.ts';
 
 const ENTRIES_PER_STEP = 1_000;

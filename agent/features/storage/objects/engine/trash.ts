@@ -1,9 +1,10 @@
 /** Purged versions that this node still holds, and the lists of versions that the quorum has allowed to be freed at once. */
-import type { Entry, Receipt } from './catalog.ts';
+import type { Entry, Receipt } from '#agent/lib/objects/catalog-entry.ts';
 import type { Database } from './database.ts';
 import type { Environment } from './environment.ts';
-import type { Purge, SealedRecord } from './protocol.ts';
-import { AFTER_ALL, type Summary } from './version.ts';
+import type { Purge } from './protocol.ts';
+import type { SealedRecord } from '#agent/lib/objects/sealed-record.ts';
+import { AFTER_ALL, type Summary } from '#agent/lib/objects/version.ts';
 
 export interface TrashEntry extends Entry {
   /** Undefined if the version expired on another node. */

@@ -4,12 +4,13 @@ import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { batchesOf, forEachLimited, Semaphore } from '#agent/platform/control/concurrency.ts';
 import type { Context } from './context.ts';
-import { errors } from './errors.ts';
-import { OBJECT_LIMITS as LIMITS } from './limits.ts';
+import { errors } from '#agent/lib/objects/errors.ts';
+import { OBJECT_LIMITS as LIMITS } from '#agent/lib/objects/limits.ts';
 import { rank } from './placement.ts';
-import type { Claim, Pieces, SealedRecord } from './protocol.ts';
+import type { Claim } from './protocol.ts';
+import type { Pieces, SealedRecord } from '#agent/lib/objects/sealed-record.ts';
 import type { Reader } from './reader.ts';
-import type { StoreKey } from './store-key.ts';
+import type { StoreKey } from '#agent/lib/objects/store-key.ts';
 import {
   type ChunkReference,
   chunksOf,
@@ -20,7 +21,7 @@ import {
   UPLOADS_PREFIX,
   type Version,
   writerOf,
-} from './version.ts';
+} from '#agent/lib/objects/version.ts';
 
 export const CLAIMS_PER_REQUEST = 1_000;
 const NOTHING = new Uint8Array(0);

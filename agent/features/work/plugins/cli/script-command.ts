@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runOperation } from '#agent/lib/approvals/run-operation.ts';
-import { careOf, runEverywhere } from '#agent/features/work/tasks/run-all-command.ts';
+import { careOf, runEverywhere } from '#agent/lib/tasks/run-all.ts';
 import { findMember, membersOf } from '#agent/platform/peers/selection.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';

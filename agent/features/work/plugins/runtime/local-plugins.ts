@@ -3,7 +3,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Row } from '#agent/lib/queries/question.ts';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
-import type { TaskOrder } from '#agent/features/work/tasks/task.ts';
+import type { TaskOrder } from '#agent/lib/tasks/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';

@@ -1,0 +1,39 @@
+/** The user's request. */
+export interface ActRequest {
+  readonly action: string;
+  readonly words: readonly string[];
+  readonly needs: string;
+  /** Node names; empty selects all nodes that meet `needs`. */
+  readonly on: readonly string[];
+  readonly reason: string;
+  readonly dryRun: boolean;
+  readonly unattended?: boolean | undefined;
+}
+
+/** One target node. */
+export interface ActTarget {
+  readonly aid: string;
+  readonly name: string;
+  readonly voter: boolean;
+  /** The node's own preview. */
+  readonly text: string;
+}
+
+/** The request that was made, or would be in a dry run. */
+export interface ActAnswer {
+  readonly action: string;
+  readonly what: string;
+  readonly risk: string;
+  /** In execution order. */
+  readonly targets: readonly ActTarget[];
+  /** Selected nodes that were skipped. */
+  readonly left: readonly { readonly name: string; readonly why: string }[];
+  /** The approvals needed, the number of voters, and whether a person must approve. */
+  readonly needed: number | null;
+  readonly voters: number;
+  readonly person: boolean;
+  /** A shutdown of every online voter. */
+  readonly wholeMesh?: boolean;
+  /** The request ID; null for a dry run. */
+  readonly request: string | null;
+}

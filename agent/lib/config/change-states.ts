@@ -1,0 +1,1 @@
+export const CHANGE_STATES = ['applied', 'running', 'reverted', 'cancelled'] as const;

@@ -1,0 +1,15 @@
+import type { ChangeView } from './schemas.ts';
+
+export function showValue(value: unknown): string {
+  return value == null ? '(unset)' : typeof value === 'string' && value !== '' ? value : JSON.stringify(value);
+}
+
+export function diffLines({ edits, cancels }: Pick<ChangeView, 'edits' | 'cancels'>): readonly string[] {
+  return [
+    ...(cancels === null ? [] : [`cancel the rollout of version ${cancels}`]),
+    ...edits.map(
+      ({ layer, key, from, to, overrides }) =>
+        `${layer}: ${key}: ${showValue(from)} -> ${showValue(to)}${overrides === null ? '' : ` (overrides ${showValue(overrides)} in config.yaml)`}`,
+    ),
+  ];
+}

@@ -1,0 +1,21 @@
+import type { Capabilities } from '#mesh/node/state/views.ts';
+import { readAllowance } from '#agent/lib/facts/allowance.ts';
+import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { describeMachine } from '#agent/lib/facts/machine-description.ts';
+import { readRecord } from '#agent/lib/facts/machine.ts';
+import { sleeps } from '#agent/lib/facts/sleep.ts';
+import { judgeCapabilities } from './capabilities.ts';
+import { identifyProfile } from './profiles/identify-profile.ts';
+
+/** What this node can do, read afresh. Call at start and when the hardware may have changed, not in the poll. */
+export async function readCapabilities(root: FactsRoot, agentVersion: string): Promise<Capabilities> {
+  const record = await describeMachine(root, readRecord(root));
+  const space = root.space(root.exists(root.statePath) ? root.statePath : '/');
+  const capabilities = judgeCapabilities(record, {
+    profile: identifyProfile(record).profile.id,
+    agentVersion,
+    space,
+    allowance: readAllowance(root),
+  });
+  return sleeps(root) ? { ...capabilities, sleeps: true } : capabilities;
+}

@@ -1,0 +1,55 @@
+import { momentWords } from '#agent/platform/answers.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import type { Line } from './line.ts';
+
+/** Nodes notice the same change at different times. */
+const NOTICE_MS = 5_000;
+/** The others may see a node again this long before or after it logs its start. */
+export const START_MS = 60_000;
+
+export interface Outage {
+  readonly node: string;
+  readonly from: number;
+  to: number | undefined;
+  readonly wasStopped: boolean;
+  readonly observers: Set<string>;
+}
+
+export const textOf = ({ text }: Line): string => text.replace(/^[A-Z_]+: /, '');
+
+/** A node that was cut off reports all others as down. The larger side is believed, and between equal sides that of `self`. */
+export function outagesOf(lines: readonly Line[], self: string): readonly Outage[] {
+  const outages: Outage[] = [];
+  for (const line of lines) {
+    const [, node, state] =
+      line.code?.startsWith('MEMBER_') === true ? (/^(.+?) is (down|stopped|up):/.exec(textOf(line)) ?? []) : [];
+    if (node === undefined) continue;
+    const open = outages.findLast((outage) => outage.node === node && outage.to === undefined);
+    if (state === 'up') {
+      if (open !== undefined) open.to = line.at;
+    } else if (open !== undefined) open.observers.add(line.node);
+    else
+      outages.push({
+        node,
+        from: line.at,
+        to: undefined,
+        wasStopped: state === 'stopped',
+        observers: new Set([line.node]),
+      });
+  }
+  const weightOf = ({ observers }: Outage): number => observers.size + (observers.has(self) ? 0.5 : 0);
+  const overlaps = (a: Outage, b: Outage): boolean =>
+    a.from <= (b.to ?? Infinity) + NOTICE_MS && b.from <= (a.to ?? Infinity) + NOTICE_MS;
+  const isContradicted = (outage: Outage): boolean =>
+    [...outage.observers].every((observer) =>
+      outages.some((other) => other.node === observer && overlaps(outage, other) && weightOf(other) > weightOf(outage)),
+    );
+  return outages.filter((outage) => !isContradicted(outage));
+}
+
+export function episodeWords({ node, from, to, wasStopped }: Outage): string {
+  const state = wasStopped ? 'stopped' : 'offline';
+  return to === undefined
+    ? `${node} was ${state} from ${momentWords(from)}, with no return in this period`
+    : `${node} was ${state} for ${formatDuration(to - from)} from ${momentWords(from)}`;
+}

@@ -1,0 +1,156 @@
+/** An object or a folder as it was at a time: for `store get --as-of` and `store restore --as-of`. */
+import type { AgentClient } from '#agent/api/client.ts';
+import { clientFor } from '#agent/cli/connection.ts';
+import { formatLocal } from '#agent/cli/moment.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { Invocation } from '#core/node/command-line/invocation.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatLimit } from '#core/terminal/duration.ts';
+import type { ObjectInfo } from './object-info.ts';
+import { errors } from './errors.ts';
+import { folderOf } from './version.ts';
+import { versionAt } from './history.ts';
+import { removeObjects } from './remove-objects.ts';
+import { asFolder, historyUnder } from './names.ts';
+import { finish, finishDryRun, patient, requireCopy, transfer, type TransferReport } from './transfer.ts';
+import { counted } from './wording.ts';
+
+interface State {
+  readonly isFolder: boolean;
+  readonly objects: readonly ObjectInfo[];
+  /** The retained versions of each name, newest first. */
+  readonly history: ReadonlyMap<string, readonly ObjectInfo[]>;
+  /** The names that may have existed at that time, but have no version from it. */
+  readonly unknown: TransferReport['failed'];
+}
+
+export async function stateAt(client: AgentClient, name: string, time: number, context: VerbContext): Promise<State> {
+  const prefix = name === '/' ? '' : name;
+  const all = await historyUnder(client, prefix, context.signal);
+  const purged = await purgedSince(client, prefix, time, context);
+  for (const each of purged.keys()) all.set(each, all.get(each) ?? []);
+  const now = Date.now();
+  const choose = (each: string): ReturnType<typeof versionAt<ObjectInfo>> => {
+    const versions = all.get(each) ?? [];
+    const hidden = purged.get(each);
+    const found = versionAt(versions, time, now);
+    if (hidden === undefined || hidden.storedAt < (found.version?.storedAt ?? 0)) return found;
+    const version = versions.find(({ etag }) => etag === hidden.etag);
+    return version === undefined ? { whyUnknown: 'it was purged; see `robonet store purged`' } : { version };
+  };
+  const own = choose(name);
+  const isFolder = name.endsWith('/') || own.version?.deleted !== false;
+  const history = new Map([...all].filter(([each]) => (isFolder ? each.startsWith(asFolder(name)) : each === name)));
+  const found = [...history.keys()].map((each) => ({ each, ...choose(each) }));
+  const objects = found.flatMap(({ version }) => (version?.deleted === false ? [version] : []));
+  const unknown = found.flatMap(({ each, whyUnknown: error }) => (error === undefined ? [] : [{ name: each, error }]));
+  if (objects.length === 0) {
+    const why = own.whyUnknown ?? (unknown[0] && `${unknown[0].name}: ${unknown[0].error}`);
+    const what = `the store has no version of "${name}" from ${formatLocal(time).slice(0, 19)}`;
+    throw new Fault(errors['RN-OBJECT-001'], why === undefined ? what : `${what} (${why})`, {
+      next: 'Choose a later time. Versions that have expired may be in a backup: `robonet store restore --from FOLDER --as-of TIME`.',
+    });
+  }
+  const gap = isFolder ? await whyIncomplete(client, asFolder(name), time, now) : undefined;
+  if (gap !== undefined)
+    context.output.note(`${gap}, so objects that were deleted since may be missing; a backup may have them`);
+  return { isFolder, objects, history, unknown };
+}
+
+/** For each name, the newest version from before the time that was purged after it and is still held. */
+async function purgedSince(
+  client: AgentClient,
+  prefix: string,
+  time: number,
+  context: VerbContext,
+): Promise<Map<string, ObjectInfo>> {
+  const versions = new Map<string, ObjectInfo>();
+  for (const { object, purgedAt } of (await Array.fromAsync(
+    client.stream('objects.purged', { prefix }, patient(context)),
+  ).catch(ifOlderAgent)) ?? [])
+    if (object.storedAt <= time && time < purgedAt && !versions.has(object.name)) versions.set(object.name, object);
+  return versions;
+}
+
+/** A deleted object leaves no trace once it is freed. */
+async function whyIncomplete(
+  client: AgentClient,
+  folder: string,
+  time: number,
+  now: number,
+): Promise<string | undefined> {
+  const {
+    keepMs = Infinity,
+    folders = [],
+    freedAt = 0,
+  } = (await client.call('objects.retention', {}).catch(ifOlderAgent)) ?? {};
+  const own = folders.find((each) => each.folder === folderOf(folder))?.keepMs ?? keepMs;
+  const shortest = folder === '' ? Math.min(keepMs, ...folders.map((each) => each.keepMs)) : own;
+  if (now - time > shortest) return `old versions are kept for only ${formatLimit(shortest)}`;
+  return freedAt > time ? `versions in the store were freed on ${formatLocal(freedAt).slice(0, 19)}` : undefined;
+}
+
+function ifOlderAgent(error: unknown): undefined {
+  if (!isFault(error, 'RN-AGENT-008')) throw error;
+}
+
+/** Adds versions and removes none, so it can be undone in the same way. */
+export async function restoreAsOf(
+  invocation: Invocation,
+  context: VerbContext,
+  time: number,
+): Promise<number | undefined> {
+  const client = clientFor(invocation);
+  const name = invocation.argument(0);
+  const acceptRisk = invocation.flag('acceptRisk');
+  if (name === undefined || name === '')
+    throw new Fault('RN-CLI-001', 'say what to restore', { next: 'Name an object or a folder.' });
+  const { objects, history, unknown } = await stateAt(client, name, time, context);
+  const isCurrent = (object: ObjectInfo): boolean => {
+    const [latest] = history.get(object.name) ?? [];
+    return (
+      latest?.deleted === false &&
+      latest.etag === object.etag &&
+      JSON.stringify(latest.metadata) === JSON.stringify(object.metadata)
+    );
+  };
+  const existed = new Set([...objects, ...unknown].map((object) => object.name));
+  const added = [...history.values()].flatMap(([latest]) =>
+    latest?.deleted === false && !existed.has(latest.name) ? [latest] : [],
+  );
+  const gone = invocation.flag('mirror') ? added : [];
+  if (gone.length < added.length)
+    context.output.note(`${counted(added.length, 'newer object')} left in place; --mirror deletes them`);
+  const isDryRun = invocation.flag('dryRun');
+  const report = await transfer(context, objects, false, async (object) => {
+    if (isCurrent(object)) {
+      requireCopy(history.get(object.name)?.[0] ?? object);
+      return undefined;
+    }
+    if (isDryRun) {
+      requireCopy(object);
+      return object;
+    }
+    return (
+      (
+        await client.call(
+          'objects.restore',
+          { name: object.name, version: object.version, acceptRisk },
+          patient(context),
+        )
+      ).object ?? object
+    );
+  });
+  const failed = report.failed.concat(unknown);
+  const toDelete = report.failed.length === 0 ? gone : [];
+  if (isDryRun) {
+    const would = report.done.map((object) => `restore version ${object.version} of ${object.name}`);
+    return finishDryRun(context, would.concat(toDelete.map((object) => `delete ${object.name}`)), 'restore', failed);
+  }
+  await removeObjects(client, toDelete, acceptRisk, context);
+  return finish(
+    context,
+    { ...report, failed, ...(toDelete.length > 0 && { removed: toDelete.map((object) => object.name) }) },
+    'restored',
+  );
+}

@@ -1,0 +1,145 @@
+/** Runs a command over many objects, with a progress bar and one report. */
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import { messageOf } from '#core/node/command-line/report.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatBytes } from '#core/terminal/size.ts';
+import { printable } from '#core/terminal/table.ts';
+import type { ObjectInfo } from './object-info.ts';
+import { forEachLimited } from '#agent/platform/control/concurrency.ts';
+import { errors } from './errors.ts';
+import { counted } from './wording.ts';
+
+const FILES_AT_ONCE = 4;
+const REDRAW_MS = 200;
+const BAR_WIDTH = 24;
+const CLEAR_LINE = '\r\u001B[K';
+/** Errors that concern one object. Any other ends the command. */
+const OF_ONE_OBJECT = [
+  'RN-OBJECT-001',
+  'RN-OBJECT-003',
+  'RN-OBJECT-005',
+  'RN-OBJECT-006',
+  'RN-OBJECT-008',
+  'RN-AGENT-008',
+];
+
+/** For calls that wait for other nodes, which have their own deadlines. */
+export const patient = ({ signal }: VerbContext): { signal: AbortSignal; timeoutMs: number } => ({
+  signal,
+  timeoutMs: 0,
+});
+
+export type Advance = (bytes: number) => void;
+
+export interface TransferReport {
+  readonly done: ObjectInfo[];
+  readonly unchanged: string[];
+  readonly failed: { readonly name: string; readonly error: string }[];
+  /** What `--mirror` deleted. */
+  removed?: string[];
+  /** The volumes that a backup holds, or that were restored. */
+  volumes?: readonly string[];
+  /** Local files that were not overwritten or deleted, and where they are now. */
+  kept?: { readonly path: string; readonly keptAs: string }[];
+}
+
+/** `work` returns undefined for an unchanged item. With `isSingle`, a failure is thrown instead of listed. */
+export async function transfer<Item extends { readonly name: string; readonly size: number }>(
+  { output, signal }: VerbContext,
+  items: readonly Item[],
+  isSingle: boolean,
+  work: (item: Item, advance: Advance) => Promise<ObjectInfo | undefined>,
+  atOnce: number = FILES_AT_ONCE,
+): Promise<TransferReport> {
+  const report: TransferReport = { done: [], unchanged: [], failed: [] };
+  const total = items.reduce((sum, { size }) => sum + size, 0);
+  const startedAt = performance.now();
+  let bytes = 0;
+  const draw = (): void => output.noteRaw(CLEAR_LINE + progressLine(bytes, total, performance.now() - startedAt));
+  const timer = output.noteInteractive ? setInterval(draw, REDRAW_MS) : undefined;
+  try {
+    await forEachLimited(items, atOnce, async (item) => {
+      let left = item.size;
+      try {
+        const object = await work(item, (count) => {
+          bytes += count;
+          left -= count;
+        });
+        if (object === undefined) report.unchanged.push(item.name);
+        else report.done.push(object);
+      } catch (error) {
+        signal.throwIfAborted();
+        const fault = localFault(error);
+        if (isSingle || !isFault(fault) || !OF_ONE_OBJECT.includes(fault.code)) throw fault;
+        report.failed.push({ name: item.name, error: fault.message });
+      }
+      bytes += Math.max(0, left);
+    });
+  } finally {
+    clearInterval(timer);
+    if (timer !== undefined) output.noteRaw(CLEAR_LINE);
+  }
+  return report;
+}
+
+export function progressLine(bytes: number, total: number, elapsedMs: number): string {
+  const rate = `${formatBytes((1_000 * bytes) / elapsedMs)}/s`;
+  if (total === 0) return `${formatBytes(bytes)}, ${rate}`;
+  const bar = '#'.repeat(Math.round(BAR_WIDTH * Math.min(1, bytes / total))).padEnd(BAR_WIDTH, '-');
+  return `[${bar}] ${formatBytes(bytes)} of ${formatBytes(total)}, ${rate}`;
+}
+
+/** Prints "VERB what (size)SUFFIX" and the failures. */
+export function finish({ output }: VerbContext, report: TransferReport, verb: string, suffix = ''): ExitCode {
+  const { done, unchanged, failed, removed = [] } = report;
+  const only =
+    done.length + unchanged.length + failed.length + removed.length === 1 ? (done[0]?.name ?? unchanged[0]) : undefined;
+  const size = formatBytes(done.reduce((sum, object) => sum + object.size, 0));
+  const rest = Object.entries({ unchanged, deleted: removed, failed })
+    .flatMap(([word, { length }]) => (length > 0 ? [`; ${length} ${word}`] : []))
+    .join('');
+  output.document('store-transfer', report);
+  if (only !== undefined && done.length === 0) output.line(printable(`${only} is unchanged`));
+  else output.line(printable(`${verb} ${only ?? counted(done.length, 'object')} (${size})${suffix}${rest}`));
+  if (!output.json) for (const { name, error } of failed) output.complain(printable(`failed: ${name}: ${error}`));
+  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+}
+
+/** Ends a dry run with the exit code that the real run would have. `verb` is an infinitive. */
+export function finishDryRun(
+  context: VerbContext,
+  would: readonly string[],
+  verb: string,
+  failed: TransferReport['failed'],
+): ExitCode {
+  const failures = failed.map(({ name, error }) => `fail to ${verb} ${name}: ${error}`);
+  sayWould(context, would, failures);
+  return failed.length > 0 ? EXIT.partlyFailed : EXIT.ok;
+}
+
+/** For a dry run, which reads no content. */
+export function requireCopy({ name, copies }: ObjectInfo): void {
+  if (copies === 0)
+    throw new Fault(errors['RN-OBJECT-003'], `a part of "${name}" has no intact copy on the reachable nodes`);
+}
+
+/** Words an error of the local file system. */
+export function localFault(error: unknown): unknown {
+  if (isFault(error) || !(error instanceof Error) || !('syscall' in error)) return error;
+  const { path } = error as NodeJS.ErrnoException;
+  const cause = /^\w+: ([^,]+)/.exec(error.message)?.[1] ?? messageOf(error);
+  return new Fault(errors['RN-OBJECT-006'], path === undefined ? cause : `${path}: ${cause}`, { cause: error });
+}
+
+export function rethrowLocal(error: unknown): never {
+  throw localFault(error);
+}
+
+export async function* counting(pieces: AsyncIterable<Uint8Array>, advance: Advance): AsyncGenerator<Uint8Array> {
+  for await (const piece of pieces) {
+    advance(piece.length);
+    yield piece;
+  }
+}

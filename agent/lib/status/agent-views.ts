@@ -1,0 +1,18 @@
+/** The part of this node in the mesh's log. */
+export interface RaftView {
+  /** `learner`: follows the log without a vote. */
+  readonly role: 'leader' | 'follower' | 'learner';
+  readonly term: number;
+  readonly commitIndex: number;
+  /** When the leader's lease ends, by this node's wall clock; null where this node holds none. A mesh with one voter needs none. */
+  readonly lease: number | null;
+}
+
+/** Walls between a plugin and this machine. */
+export interface SandboxView {
+  readonly available: boolean;
+  /** Names of the walls that work here. */
+  readonly walls: readonly string[];
+  /** Why there is none; null where there is one. */
+  readonly reason: string | null;
+}

@@ -1,0 +1,17 @@
+/** The quorum in one phrase. */
+import { printable } from '#core/terminal/table.ts';
+import type { StatusView } from '#mesh/node/state/views.ts';
+import { quorumMargin } from './quorum-margin.ts';
+
+/** How many voters there are and how many more may be lost now: "5 voters, can lose 2 more"; empty outside a mesh. */
+export function quorumWords(status: StatusView): string {
+  const { mesh } = status;
+  const margin = quorumMargin(status);
+  if (mesh === null || margin === null) return '';
+  const { voters, quorum } = mesh;
+  if (margin < 0)
+    return `read-only: ${String(quorum + margin)} of ${String(voters)} voters are reachable, need ${String(quorum)}`;
+  const only = status.nodes.find((node) => node.voter)?.name ?? 'none';
+  if (voters === 1) return `1 voter (${printable(only)}). The mesh is read-only while it is offline.`;
+  return `${String(voters)} voters, can lose ${margin === 0 ? 'none' : `${String(margin)} more`}`;
+}

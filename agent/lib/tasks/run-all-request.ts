@@ -1,0 +1,15 @@
+import type { Party, TaskOrder, TaskView } from './task.ts';
+
+/** Runs one command on all selected nodes. */
+export type RunAllRequest = Omit<TaskOrder, 'id' | 'attempt'> & {
+  readonly needs: string;
+  readonly on: readonly string[];
+  /** Restricts the selection to one wave's AIDs; null for all. */
+  readonly among: readonly string[] | null;
+};
+
+/** The started tasks, and the nodes that refused. */
+export interface RunAllAnswer {
+  readonly tasks: readonly TaskView[];
+  readonly refused: readonly (Party & { readonly why: string; readonly isSilent: boolean })[];
+}

@@ -1,0 +1,220 @@
+/** `robonet run --all`: runs one command on many nodes, at once or in waves, and groups equal results. */
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import type { AgentClient } from '#agent/api/client.ts';
+import { select } from '#agent/platform/peers/selection.ts';
+import type { RunAllAnswer, RunAllRequest } from './run-all-request.ts';
+import type { Party, TaskView } from './task.ts';
+import { type Care, mayGoOn, type Share, wavesOf } from './waves.ts';
+import { type Missing, reportMissing, someNames } from '#agent/cli/gathered.ts';
+import { collect, type Collected, endNow } from './collect.ts';
+import { type LocalFile, sendInput } from './task-input.ts';
+import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
+import { Fault } from '#core/errors/fault.ts';
+import type { Invocation, OptionName } from '#core/node/command-line/invocation.ts';
+import { sayWould } from '#core/node/command-line/say-would.ts';
+import type { VerbContext } from '#core/node/command-line/verb.ts';
+import { formatDuration } from '#core/terminal/duration.ts';
+import { printable } from '#core/terminal/table.ts';
+import { SECOND } from '#core/time/time.ts';
+import type { NodeView } from '#mesh/node/state/views.ts';
+import { type SharedInput, spoolInput, teeInput } from './shared-input.ts';
+import { shareOutput } from './shared-output.ts';
+
+const START_MS_MAX = 60 * SECOND;
+
+interface RunAllOptions {
+  readonly care: Care;
+  readonly files: readonly LocalFile[];
+  /** Every node gets all of it, after the files. */
+  readonly stdin?: Readable | undefined;
+  /** Result files go into a subfolder for each node. */
+  readonly outputFolder?: string | undefined;
+  readonly dryRun: boolean;
+  /** Prints each result as it arrives instead of grouping them at the end. */
+  readonly live: boolean;
+}
+
+interface WaveOptions extends Pick<RunAllOptions, 'files' | 'live' | 'outputFolder'> {
+  readonly input: SharedInput | undefined;
+}
+
+/** The results so far. */
+interface Progress {
+  readonly results: readonly Collected[];
+  readonly refused: RunAllAnswer['refused'];
+  /** Nodes that were skipped because too many others failed. */
+  readonly held: readonly Party[];
+}
+
+/** `--canary`, `--batch` and `--max-failed`. */
+export function careOf(invocation: Invocation): Care {
+  const share = (name: OptionName): Share | null => (invocation.value(name) as Share | undefined) ?? null; // made by parseShare
+  return { canary: share('canary'), batch: share('batch'), failedMax: share('maxFailed') };
+}
+
+/** Waits for all nodes, up to the command's timeout. Ctrl-C cancels it everywhere. */
+export async function runEverywhere(
+  client: AgentClient,
+  request: RunAllRequest,
+  context: VerbContext,
+  { care, files, stdin, dryRun, live, outputFolder }: RunAllOptions,
+): Promise<ExitCode> {
+  const { signal } = context;
+  const isCareful = care.canary !== null || care.batch !== null;
+  if (!isCareful && care.failedMax !== null)
+    throw new Fault('RN-TASK-003', '--max-failed needs --canary or --batch; without them all nodes start at once');
+  if (!isCareful && !dryRun)
+    return report(
+      await runWave(client, request, context, { files, live, outputFolder, input: stdin && teeInput(stdin) }),
+      context,
+      live,
+    );
+  const nodes = select(await client.call('status', {}, { signal }), request);
+  // Offline nodes go last, because they are useless as canaries.
+  const isThere = ({ self, liveness }: NodeView): boolean => self || liveness === 'up';
+  const waves = wavesOf([...nodes.filter(isThere), ...nodes.filter((node) => !isThere(node))], care);
+  if (!dryRun)
+    return report(
+      await runWaves(client, request, context, {
+        waves,
+        care,
+        files,
+        live,
+        outputFolder,
+        input: stdin && spoolInput(stdin),
+      }),
+      context,
+      live,
+    );
+  const names = waves.map((wave) => wave.map(({ name }) => printable(name)).join(', '));
+  sayWould(context, `run ${printable(request.command.join(' '))} on ${names.join('; then on ')}`);
+  return EXIT.ok;
+}
+
+async function runWaves(
+  client: AgentClient,
+  request: RunAllRequest,
+  context: VerbContext,
+  { waves, care, ...options }: WaveOptions & { readonly care: Care; readonly waves: readonly (readonly Party[])[] },
+): Promise<Progress> {
+  const { output, signal } = context;
+  let progress: Progress = { results: [], refused: [], held: [] };
+  const total = waves.flat().length;
+  for (const [at, wave] of waves.entries()) {
+    const { results, refused } = await runWave(
+      client,
+      { ...request, among: wave.map(({ aid }) => aid) },
+      context,
+      options,
+    );
+    progress = { results: [...progress.results, ...results], refused: [...progress.refused, ...refused], held: [] };
+    const failed =
+      progress.results.filter(({ task }) => !isWell(task)).length +
+      progress.refused.filter(({ isSilent }) => !isSilent).length;
+    output.note(
+      output.notePalette.dim(
+        `batch ${String(at + 1)} of ${String(waves.length)}: ${someNames(wave.map(({ name }) => name))}; ${String(failed)} failed so far`,
+      ),
+    );
+    // A silent canary counts as failed.
+    const missed =
+      care.canary !== null && at === 0 ? wave.length - results.filter(({ task }) => isWell(task)).length : failed;
+    if (signal.aborted || !mayGoOn(missed, at + 1, total, care)) {
+      const held = waves.slice(at + 1).flat();
+      return { ...progress, held: held.map(({ aid, name }) => ({ aid, name })) };
+    }
+  }
+  return progress;
+}
+
+async function runWave(
+  client: AgentClient,
+  request: RunAllRequest,
+  { output, signal }: VerbContext,
+  { files, live, input, outputFolder = '.' }: WaveOptions,
+): Promise<Progress> {
+  const { tasks, refused } = await client.call('run-all', request, { signal, timeoutMs: START_MS_MAX });
+  const ids = tasks.map(({ id }) => id);
+  const outputOf = shareOutput(client, ids, signal);
+  const results = tasks.map(async (task) => {
+    const copy = input?.() ?? null;
+    // A task that has stopped reading must not hold up the input of the others.
+    if (request.input)
+      void sendInput(client, task.id, files, copy, (text) => output.complain(text)).then(() => copy?.destroy());
+    const resultFiles =
+      request.outputs === undefined || request.toStore !== undefined
+        ? undefined
+        : new (await import('./result-files.ts')).ResultFiles(
+            task.id,
+            request.outputs,
+            join(outputFolder, task.node.name.replace(/[^\w-]/g, '_')),
+          );
+    const result = await collect(outputOf(task.id), task, resultFiles).catch(
+      async (error: unknown): Promise<Collected> => {
+        if (!signal.aborted) throw error;
+        return { task: await endNow(client, task), stdout: '', stderr: '' };
+      },
+    );
+    copy?.destroy();
+    if (live) {
+      output.document('task', { ...result.task, stdout: result.stdout, stderr: result.stderr });
+      show([result.task.node.name], result, output);
+    }
+    return result;
+  });
+  return { results: await Promise.all(results), refused, held: [] };
+}
+
+function isWell({ state, exitCode }: TaskView): boolean {
+  return state === 'done' && exitCode === 0;
+}
+
+function report({ results, refused, held }: Progress, { output }: VerbContext, areShown: boolean): ExitCode {
+  const groups = new Map<string, { readonly names: string[]; readonly result: Collected }>();
+  for (const result of results) {
+    const key = JSON.stringify([result.task.state, result.task.exitCode, result.stdout, result.stderr]);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, { names: [result.task.node.name], result });
+    else group.names.push(result.task.node.name);
+  }
+  const missing = refused.filter(({ isSilent }) => !isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
+  const silent = refused.filter(({ isSilent }) => isSilent).map(({ aid, name, why }) => ({ aid, name, why }));
+  output.document('task-results', {
+    results: results.map(({ task, stdout, stderr }) => ({ ...task, stdout, stderr })),
+    refused: missing,
+    silent,
+    held,
+  });
+  if (!areShown)
+    for (const { names, result } of [...groups.values()].sort((a, b) => b.names.length - a.names.length))
+      show(names, result, output);
+  const bad = results.filter(({ task }) => task.state !== 'unknown' && !isWell(task));
+  const failed: Missing[] = bad.map(({ task }) => ({
+    name: task.node.name,
+    why: task.reason ?? `exit code ${String(task.exitCode ?? '?')}`,
+  }));
+  const lost: Missing[] = results.flatMap(({ task }) =>
+    task.state === 'unknown' ? [{ name: task.node.name, why: task.reason ?? 'the outcome is unknown' }] : [],
+  );
+  if (held.length > 0)
+    output.complain(`stopped after too many failures; skipped ${someNames(held.map(({ name }) => name))}`);
+  return reportMissing(
+    output,
+    results.filter(({ task }) => isWell(task)).length,
+    [...failed, ...missing],
+    [...silent, ...lost],
+  );
+}
+
+function show(names: readonly string[], result: Collected, output: VerbContext['output']): void {
+  const { state, exitCode, reason, tookMs } = result.task;
+  const end = state === 'done' ? `exit code ${String(exitCode ?? '?')}` : `${state}: ${printable(reason ?? '')}`;
+  output.line(
+    output.palette.dim(
+      `--- ${someNames(names)}: ${end}${names.length === 1 && tookMs !== null ? `, ${formatDuration(tookMs)}` : ''}`,
+    ),
+  );
+  output.passOn('stdout', Buffer.from(result.stdout));
+  output.passOn('stderr', Buffer.from(result.stderr));
+}

@@ -1,0 +1,36 @@
+import { createHash } from 'node:crypto';
+import type { TaskOrder } from './task.ts';
+
+export interface RunIdentity {
+  /** Shown to approvers and in the audit. */
+  readonly command: string;
+  readonly digest: string;
+}
+
+/** The digest covers a random token that is not in the log, so only the requester can use the approval. */
+export function identifyRun({
+  grantToken,
+  command,
+  isSkill = false,
+  environment,
+  files = [],
+  outputs = [],
+  fromStore = [],
+}: Omit<TaskOrder, 'id' | 'attempt'>): RunIdentity {
+  const variables = Object.entries(environment)
+    .map(([name, value]) => `${name}=${value}`)
+    .sort();
+  const covered = [
+    grantToken,
+    command,
+    isSkill,
+    variables,
+    files.map(({ name, bytes }) => [name, bytes]),
+    outputs,
+    ...fromStore.map(({ name }) => name),
+  ];
+  return {
+    command: [...command, ...variables].join(' ').slice(0, 300),
+    digest: createHash('sha256').update(JSON.stringify(covered)).digest('hex'),
+  };
+}

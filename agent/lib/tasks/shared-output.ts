@@ -1,0 +1,34 @@
+/** Reads the output of many tasks over one connection. From a laptop, each further connection would cost a login. */
+import { Readable } from 'node:stream';
+import type { AgentClient } from '#agent/api/client.ts';
+import { Fault, isFault } from '#core/errors/fault.ts';
+import type { TaskOutput } from './task-output.ts';
+
+/** Returns the stored output of each task, as it grows. Nothing slows the source, so start reading all of them at once. */
+export function shareOutput(
+  client: AgentClient,
+  ids: readonly string[],
+  signal: AbortSignal,
+): (id: string) => AsyncIterable<TaskOutput> {
+  const queues = new Map(ids.map((id) => [id, new Readable({ objectMode: true, read: () => undefined })]));
+  const open = new Map(queues);
+  let isSupported = false;
+  const distribute = async (): Promise<void> => {
+    for await (const { id, item } of client.stream('tasks.outputs', { tasks: [...ids] }, { signal })) {
+      isSupported = true;
+      open.get(id)?.push(item);
+      if (item === null) open.delete(id);
+    }
+    if (open.size > 0) throw new Fault('RN-AGENT-009', "the agent's response ended before all tasks did");
+  };
+  if (ids.length > 0) distribute().catch((error: unknown) => open.forEach((queue) => queue.destroy(error as Error)));
+  return async function* (id) {
+    try {
+      yield* queues.get(id) ?? [];
+    } catch (error) {
+      // An older agent lacks the method.
+      if (isSupported || !isFault(error, 'RN-AGENT-008')) throw error;
+      yield* client.stream('tasks.output', { task: id, live: false }, { signal });
+    }
+  };
+}
