@@ -6,6 +6,7 @@ import { type Agent, type ClientRequest, type IncomingHttpHeaders, type Incoming
 import { connect, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import type { ApiCaller, CallOptions } from '#agent/platform/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, faultFromReport, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -171,7 +172,7 @@ async function* exchange(
   const interrupt = (): void => fail(new Fault('RN-CLI-003', 'interrupted'));
   const expire = (): void =>
     fail(new Fault('RN-AGENT-002', `the agent did not respond within ${formatDuration(timeoutMs)}`));
-  const timer = timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX ? setTimeout(expire, timeoutMs) : undefined;
+  const timer = timeoutMs > 0 && timeoutMs <= TIMER_MS_MAX ? systemClock.after(timeoutMs, expire) : undefined;
   signal?.addEventListener('abort', interrupt, { once: true });
   if (body === undefined) sent.end(JSON.stringify(input));
   else upload(body, sent).catch(fail);

@@ -1,5 +1,5 @@
 /** Carries the API to a member of a saved mesh. A command stays with the member that answered first. */
-import { setTimeout } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -67,7 +67,7 @@ async function reachAny({ name, meshId, members }: MeshContext, signer: Signer):
   const { signal } = race;
   const failures = new Map<string, unknown>();
   const attempt = async (address: Address, turn: number): Promise<Login> => {
-    if (turn > 0) await setTimeout(Math.min(turn, 10) * LIMITS.nextMemberMs, undefined, { signal });
+    if (turn > 0) await systemClock.sleep(Math.min(turn, 10) * LIMITS.nextMemberMs, { signal });
     try {
       const result = await loginPatiently(address, { signer, accepts: isAmong(members), signal });
       if (result.mesh.id === meshId && !signal.aborted) return result;
@@ -100,7 +100,7 @@ async function loginPatiently(address: Address, options: LoginOptions): Promise<
       return await login(address, options);
     } catch (error) {
       if (!(error instanceof ClosedEarly)) throw error;
-      await setTimeout(delayMs * (1 + Math.random()), undefined, { signal: options.signal });
+      await systemClock.sleep(delayMs * (1 + Math.random()), { signal: options.signal });
     }
   }
   return login(address, options);
@@ -114,7 +114,7 @@ async function discover(meshId: string): Promise<readonly Address[]> {
   const browser = new MdnsBrowser({ types: [ROBONET_SERVICE], onSeen: () => undefined, onProblem: () => undefined });
   try {
     await browser.useInterfaces(await localInterfaces());
-    await setTimeout(DISCOVERY_MS);
+    await systemClock.sleep(DISCOVERY_MS);
     return browser
       .services()
       .flatMap(({ txt, from, port }) =>

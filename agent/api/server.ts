@@ -11,6 +11,7 @@ import type { Duplex } from 'node:stream';
 import type { Authority } from '#agent/platform/authority.ts';
 import type { ApiRouter } from '#agent/platform/contract.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errorReport, messageOf } from '#core/node/command-line/report.ts';
@@ -107,10 +108,10 @@ export async function serveApi(options: ApiServerOptions): Promise<ApiServer> {
       // The server does not wait for connections that it was handed. A call on one would outlive its feature, and could seem complete.
       const closed = [...remote].map((connection) => new Promise((resolve) => connection.once('close', resolve)));
       closed.push(new Promise((resolve) => server.close(resolve)));
-      const timer = setTimeout(() => {
+      const timer = systemClock.after(CLOSE_GRACE_MS, () => {
         server.closeAllConnections();
         for (const connection of remote) connection.destroy();
-      }, CLOSE_GRACE_MS);
+      });
       await Promise.all(closed);
       clearTimeout(timer);
       rmSync(path, { force: true });

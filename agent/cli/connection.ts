@@ -1,9 +1,9 @@
 /** Connects commands to the agent. */
 import { dirname } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#agent/api/client.ts';
 import { endWords, lastEnd } from '#agent/api/last-end.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { afterEarlierSteps, Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { OptionSpec } from '#core/node/command-line/verb.ts';
@@ -84,7 +84,7 @@ function selectClient(
 
 /** Waits until the agent responds. Gives up early if it has exited and will not be restarted. */
 export async function answering(client: AgentClient, signal: AbortSignal): Promise<OutputOf<Api['status']>> {
-  const deadline = performance.now() + START_MS_MAX;
+  const deadline = systemClock.mono() + START_MS_MAX;
   for (;;) {
     try {
       return await client.call('status', {}, { signal });
@@ -93,13 +93,13 @@ export async function answering(client: AgentClient, signal: AbortSignal): Promi
       const end = lastEnd(dirname(client.path));
       if (end?.retry === 'never')
         throw new Fault('RN-AGENT-017', `the agent did not start: ${endWords(end)}`, { cause: error, next: end.next });
-      if (performance.now() > deadline) {
+      if (systemClock.mono() > deadline) {
         const silence = `the agent did not respond on ${client.path} within ${String(START_MS_MAX / 1_000)} s`;
         if (end === undefined) throw new Fault('RN-AGENT-017', silence, { cause: error });
         throw new Fault('RN-AGENT-017', `${silence}: ${endWords(end)}`, { cause: error, next: end.next });
       }
     }
-    await delay(POLL_MS);
+    await systemClock.sleep(POLL_MS);
   }
 }
 
@@ -111,7 +111,10 @@ export function completer(list: (client: AgentClient) => Promise<readonly string
   return async () => {
     try {
       const client = selectClient(process.env['ROBONET_SOCKET'], process.env['ROBONET_CONTEXT'], process.env);
-      return await Promise.race([list(client), delay(4 * COMPLETION.timeoutMs, [], { ref: false })]);
+      return await Promise.race([
+        list(client),
+        systemClock.sleep(4 * COMPLETION.timeoutMs, { ref: false }).then(() => []),
+      ]);
     } catch (error) {
       if (isFault(error)) return [];
       throw error;

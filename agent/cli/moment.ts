@@ -1,10 +1,11 @@
 /** Points in time as users type and read them, in the local time zone. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { parseDuration } from '#core/terminal/duration.ts';
 import { parsed, type Parsed, problem } from '#core/terminal/parsed.ts';
 import { MINUTE } from '#core/time/time.ts';
 
 /** `2h` (ago), `03:12` (the latest), `2026-03-01` or `2026-03-01 03:12:30`, with an optional `Z` or offset. */
-export function parseMoment(typed: string, now: number = Date.now()): Parsed<number> {
+export function parseMoment(typed: string, now: number = systemClock.wall()): Parsed<number> {
   const text = typed.trim();
   const invalid = problem(`'${typed}' is not a time; write 2h, 03:12 or "2026-03-01 03:12"`);
   const [, day, clock, zone = ''] =

@@ -1,5 +1,6 @@
 /** The session tokens that a command sends with its calls. */
 import type { SessionSource } from '#agent/api/client.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { type Environment, hasOperatorKey } from '#mesh/driver/operator/user-folder.ts';
 import type { SignedSession } from './sign-session.ts';
 
@@ -12,7 +13,7 @@ export function sessionSource(env: Environment): SessionSource {
     // Checked for each call, because `init` creates the key while its client is in use.
     if (current === undefined && !hasOperatorKey(env)) return undefined;
     const { newSession } = await import('./sign-session.ts');
-    if (current === undefined || Date.now() > current.renewAt) current = newSession(env, nodeOf);
+    if (current === undefined || systemClock.wall() > current.renewAt) current = newSession(env, nodeOf);
     return current.token;
   };
 }

@@ -1,5 +1,6 @@
 /** Signs a session token with the user's operator key. It never prompts. */
 import { SESSION_MS, signSession } from '#agent/platform/session.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { loadOperatorKey } from '#mesh/driver/operator-key.ts';
 import { unlockQuietly } from '#mesh/driver/operator/signer.ts';
@@ -11,7 +12,7 @@ export interface SignedSession {
 }
 
 export function newSession(env: Environment, nodeOf: () => Promise<string>): SignedSession {
-  const now = Date.now();
+  const now = systemClock.wall();
   return { token: sign(env, nodeOf, now + SESSION_MS), renewAt: now + SESSION_MS / 2 };
 }
 

@@ -3,6 +3,7 @@ import { type AgentClient, createClient, type Endpoint, SOCKET_PATH } from '#age
 import { remoteEndpoint } from '#agent/api/remote.ts';
 import { selectContext } from '#agent/cli/select-context.ts';
 import { sessionSource } from '#agent/cli/session.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { LOCAL_CONTEXT } from '#mesh/driver/operator/contexts.ts';
 import { type Environment, hasContexts } from '#mesh/driver/operator/user-folder.ts';
@@ -52,7 +53,8 @@ export class Connections {
       },
       release: () => {
         connection.leases -= 1;
-        if (connection.leases === 0) connection.idle = setTimeout(() => this.#close(connection), IDLE_MS).unref();
+        if (connection.leases === 0)
+          connection.idle = systemClock.after(IDLE_MS, () => this.#close(connection)).unref();
       },
     };
   }

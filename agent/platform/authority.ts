@@ -1,9 +1,10 @@
 /** `platform.authority`: establishes principals, signs definitions, and says what their authors may do now (docs/internals/authority.md). */
 import { randomUUID } from 'node:crypto';
+import { systemClock } from './time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Operator } from '#mesh/approvals/operators.ts';
-import type { DriverClock } from '#mesh/driver/clock.ts';
+import type { Clock } from '#agent/platform/time/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { EventRecord } from '#mesh/node/state/views.ts';
 import type { Author } from './author.ts';
@@ -44,7 +45,7 @@ export interface Change {
 export class Authority {
   readonly #node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>;
   readonly #members: Pick<Members, 'self' | 'list' | 'get'>;
-  readonly #clock: Pick<DriverClock, 'now'>;
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #sessions = new Map<string, Session | null>();
   readonly #agentTokens = new Map<string, string>();
   readonly #signatures = new Map<string, boolean>();
@@ -52,7 +53,7 @@ export class Authority {
   constructor(
     node: Pick<MeshNode, 'credentials' | 'accessRefusal' | 'record'>,
     members: Pick<Members, 'self' | 'list' | 'get'>,
-    clock: Pick<DriverClock, 'now'>,
+    clock: Pick<Clock, 'now'>,
   ) {
     this.#node = node;
     this.#members = members;
@@ -187,12 +188,14 @@ export class Authority {
       if (removal === undefined || (key !== undefined && removal !== 'bar')) return undefined;
       return `${key === undefined ? name : this.#nameOf(node)} ${REMOVALS[removal]}`;
     };
-    const timer = setInterval(() => {
-      const reason = reasonNow();
-      if (reason === undefined) return;
-      clearInterval(timer);
-      onEnd(reason);
-    }, WATCH_EVERY_MS).unref();
+    const timer = systemClock
+      .every(WATCH_EVERY_MS, () => {
+        const reason = reasonNow();
+        if (reason === undefined) return;
+        clearInterval(timer);
+        onEnd(reason);
+      })
+      .unref();
     return () => clearInterval(timer);
   }
 

@@ -2,7 +2,6 @@
 import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import type { Log } from '#core/log/log.ts';
 import type { VerbSpec } from '#core/node/command-line/verb.ts';
-import type { DriverClock } from '#mesh/driver/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { Activity, ActivityKind } from './activity.ts';
 import type { Announcement } from './announcer.ts';
@@ -22,6 +21,7 @@ import type {
   RpcContext,
   StreamHandlers,
 } from './contract.ts';
+import type { StartLoop } from './control/loops.ts';
 import type { DataDisk } from './data-disk.ts';
 import type { Health, HealthRegistry, Problem } from './health.ts';
 import type { InstrumentedIo } from './instrumented-io.ts';
@@ -34,6 +34,7 @@ import type { RpcClient } from './rpc.ts';
 import type { FeatureState, StateRegistry } from './state/state.ts';
 import type { StreamClient } from './streams.ts';
 import type { LogFeed, Spans } from './telemetry.ts';
+import type { Clock, MeshClock } from './time/clock.ts';
 import type { TopicClient } from './topics.ts';
 import type { Vocabulary } from './vocabulary.ts';
 import type { Holding, Workloads } from './workloads.ts';
@@ -165,7 +166,7 @@ export interface AgentEnvironment {
   readonly stateDirectory: string;
   readonly stateRegistry: StateRegistry;
   readonly runDirectory: string;
-  readonly clock: DriverClock;
+  readonly clock: Clock;
   readonly log: Log;
   /** For parts of the platform. A feature uses `health`. */
   readonly healthRegistry: HealthRegistry;
@@ -180,6 +181,8 @@ export interface AgentEnvironment {
 
 /** Everything a service may use. */
 export interface Platform extends AgentEnvironment {
+  readonly clock: MeshClock;
+  readonly loop: StartLoop;
   readonly members: Members;
   /** What peers ask of this node, for Sentinel. */
   readonly activity: Activity;

@@ -1,10 +1,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HealthRegistry } from './health.ts';
+import { systemClock } from './time/clock.ts';
 
 function setUp() {
   vi.useFakeTimers();
   onTestFinished(() => vi.useRealTimers());
-  const registry = new HealthRegistry({ now: () => ({ mono: performance.now() }), realDelay: (ms) => ms }, vi.fn());
+  const registry = new HealthRegistry(systemClock, vi.fn());
   const stopping = new AbortController();
   const failing = vi.fn().mockRejectedValue(new Error('the disk is full'));
   const loop = () => registry.for('demo', stopping.signal).loop('saving');

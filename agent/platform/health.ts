@@ -3,7 +3,7 @@ import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
-import type { DriverClock } from '#mesh/driver/clock.ts';
+import type { Clock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 
 /** Something a person should act on. A critical problem sends an alert. */
@@ -47,8 +47,6 @@ export interface Health {
   clear(key: string): void;
   /** `activity` completes "… keeps failing", as in "pruning old metrics". Loops with the same activity share their state. */
   loop(activity: string, options?: LoopOptions): Loop;
-  /** Runs `round` as a loop, `intervalMs` after the previous round ended, until the returned function is called or the feature stops. */
-  every(activity: string, intervalMs: Millis, round: () => unknown, options?: LoopOptions): () => void;
 }
 
 const GRACE_MS = 30_000;
@@ -73,10 +71,10 @@ interface Entry {
 export class HealthRegistry {
   readonly #entries = new Map<string, Entry>();
   readonly #retries = new Map<string, NodeJS.Timeout>();
-  readonly #clock: DriverClock;
+  readonly #clock: Clock;
   readonly #log: Log;
 
-  constructor(clock: DriverClock, log: Log) {
+  constructor(clock: Clock, log: Log) {
     this.#clock = clock;
     this.#log = log;
   }
@@ -95,7 +93,6 @@ export class HealthRegistry {
         void this.#entries.set(`${owner}/${key}`, { problem: { subject: key, ...problem }, from: -Infinity }),
       clear: (key) => void this.#entries.delete(`${owner}/${key}`),
       loop,
-      every: (activity, intervalMs, round, options) => this.#repeat(loop(activity, options), intervalMs, round, signal),
     };
   }
 
@@ -141,28 +138,10 @@ export class HealthRegistry {
         if (!this.#entries.has(key)) return;
         this.#retries.set(
           key,
-          setTimeout(() => signal?.aborted === true || runUntilDone(round), this.#clock.realDelay(RETRY_MS)).unref(),
+          this.#clock.after(RETRY_MS, () => signal?.aborted === true || runUntilDone(round)).unref(),
         );
       });
     return { succeeded, failed, run, runUntilDone };
-  }
-
-  #repeat(loop: Loop, intervalMs: Millis, round: () => unknown, signal?: AbortSignal): () => void {
-    let isStopped = signal?.aborted === true;
-    const tick = async (): Promise<void> => {
-      if (!isStopped) await loop.run(round);
-      if (isStopped) loop.succeeded();
-      else timer.refresh();
-    };
-    const timer = setTimeout(() => void tick(), this.#clock.realDelay(intervalMs)).unref();
-    const stop = (): void => {
-      isStopped = true;
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', stop);
-      loop.succeeded();
-    };
-    signal?.addEventListener('abort', stop);
-    return stop;
   }
 }
 

@@ -1,5 +1,6 @@
 /** The mesh node's network and disk, wrapped to count traffic and to let a drill inject faults. */
 import fs from 'node:fs';
+import { systemClock } from './time/clock.ts';
 import type { DiskCalls } from '#core/node/disk.ts';
 import type { Address, Connection, ConnectionEvents, Transport } from '#mesh/transport/transport.ts';
 
@@ -24,7 +25,7 @@ export class InstrumentedIo {
     fdatasync: (descriptor, done) =>
       fs.fdatasync(
         descriptor,
-        this.diskDelayMs === 0 ? done : (error) => void setTimeout(done, this.diskDelayMs, error),
+        this.diskDelayMs === 0 ? done : (error) => void systemClock.after(this.diskDelayMs, () => done(error)),
       ),
   };
 

@@ -1,6 +1,6 @@
 /** `platform.leader`: runs a function on one node of the mesh at a time, under a lease in the store. */
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from './time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -76,7 +76,7 @@ export function createLeader(candidate: Candidate): Leader {
       });
       const stop = async (): Promise<void> => {
         resigned.abort();
-        await Promise.race([ended, sleep(STOP_MS_MAX, undefined, { ref: false })]);
+        await Promise.race([ended, systemClock.sleep(STOP_MS_MAX, { ref: false })]);
         candidate.campaigns.delete(stop);
       };
       candidate.campaigns.add(stop);
@@ -89,7 +89,7 @@ async function runCampaign(campaign: Campaign): Promise<void> {
   const { store, key, signal, health } = campaign;
   const loop = health.loop(`leading ${key.slice(leaderKey('').length)}`, { graceMs: 6 * RETRY_MS_MAX });
   // A campaign that works does not return, so it counts as working once it has stopped failing.
-  const recovery = setTimeout(() => loop.succeeded(), 4 * RETRY_MS_MAX).unref();
+  const recovery = systemClock.after(4 * RETRY_MS_MAX, () => loop.succeeded()).unref();
   let retryMs = RETRY_MS_MIN;
   while (!signal.aborted) {
     try {
@@ -108,7 +108,7 @@ async function runCampaign(campaign: Campaign): Promise<void> {
       if (!signal.aborted) loop.failed(error);
       recovery.refresh();
     }
-    await sleep(retryMs, undefined, { signal }).catch(() => undefined); // aborted
+    await systemClock.sleep(retryMs, { signal }).catch(() => undefined); // aborted
     retryMs = Math.min(RETRY_MS_MAX, 2 * retryMs);
   }
 }

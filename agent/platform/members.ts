@@ -1,4 +1,5 @@
 /** The member list, cached: building a full status for every call is too slow for hot paths. */
+import { systemClock } from './time/clock.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { findMember, membersOf } from './peers/selection.ts';
@@ -63,7 +64,7 @@ export class Members {
   hasFailed(aid: string): boolean {
     return (
       this.get(aid)?.liveness === 'down' &&
-      (this.#run.heardOf.has(aid) || performance.now() - this.#run.since >= DISCOVERY_MS)
+      (this.#run.heardOf.has(aid) || systemClock.mono() - this.#run.since >= DISCOVERY_MS)
     );
   }
 
@@ -95,7 +96,7 @@ export class Members {
   }
 
   #current(): Snapshot {
-    const at = performance.now();
+    const at = systemClock.mono();
     if (this.#snapshot === null || at - this.#snapshot.at > CACHE_MS) {
       const { self, state } = this.#node.ownStatus();
       if (this.#run.incarnation !== self.incarnation)

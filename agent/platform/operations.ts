@@ -1,5 +1,5 @@
 /** High-risk operations that features declare: requests them from the voters, and runs their handlers after approval. */
-import { setTimeout } from 'node:timers/promises';
+import { systemClock } from './time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Risk, RISKS } from '#mesh/approvals/catalogue.ts';
@@ -52,7 +52,7 @@ export class Operations {
     for (;;) {
       const view = this.#node.highRiskRequest(id);
       if (!isPending(view)) return view;
-      await setTimeout(POLL_MS, undefined, { signal });
+      await systemClock.sleep(POLL_MS, { signal });
     }
   }
 

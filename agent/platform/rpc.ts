@@ -3,6 +3,7 @@
  * feature is loaded, and an error arrives with its code and next step.
  */
 import { randomBytes } from 'node:crypto';
+import { systemClock } from './time/clock.ts';
 import { Fault, faultFromReport } from '#core/errors/fault.ts';
 import { errorReport } from '#core/node/command-line/report.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -203,17 +204,19 @@ export class PeerRpc {
           resolve(pack([errorReport(error)]));
         }
       };
-      const timer = setTimeout(() => {
-        answer([
-          errorReport(
-            new Fault(
-              'RN-AGENT-002',
-              `${this.#members.self().name} did not finish the request within ${String(timeoutMs)} ms`,
+      const timer = systemClock
+        .after(timeoutMs, () => {
+          answer([
+            errorReport(
+              new Fault(
+                'RN-AGENT-002',
+                `${this.#members.self().name} did not finish the request within ${String(timeoutMs)} ms`,
+              ),
             ),
-          ),
-        ]);
-        call.abort();
-      }, timeoutMs).unref();
+          ]);
+          call.abort();
+        })
+        .unref();
       result.then(
         (value) => answer([null, value]),
         (error: unknown) => answer([errorReport(error)]),

@@ -1,5 +1,6 @@
 /** Typed streams between members, as declared in the features' contracts. */
 import type * as z from 'zod';
+import { systemClock } from './time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -90,7 +91,8 @@ export class PeerStreams {
       stream.abort(new Fault('RN-MESH-021', `${member.name} has sent nothing for ${formatDuration(ms)}`));
     try {
       for (;;) {
-        const timer = idleTimeoutMs === undefined ? undefined : setTimeout(expire, idleTimeoutMs, idleTimeoutMs);
+        const timer =
+          idleTimeoutMs === undefined ? undefined : systemClock.after(idleTimeoutMs, () => expire(idleTimeoutMs));
         const message = await stream.read().finally(() => clearTimeout(timer));
         if (message === undefined) return;
         yield decode(spec.output, message) as MessageOf<Specs[Name], 'output'>;

@@ -1,4 +1,5 @@
 /** What the agent records about itself for `robonet logs`, `trace` and `metrics`. All of it is in memory and bounded. */
+import { systemClock } from './time/clock.ts';
 import type { LogData, LogLevel } from '#core/log/log.ts';
 
 const SPANS_MAX = 2_000;
@@ -21,11 +22,11 @@ export class Spans {
 
   /** `trace` is the id that the user knows, such as a task's. Returns the function that ends the span. */
   begin(trace: string, name: string, peer: string | null = null): (outcome?: string) => void {
-    const began = performance.now();
-    const span: Span = { trace, name, peer, at: Date.now(), durationMs: null, outcome: null };
+    const began = systemClock.mono();
+    const span: Span = { trace, name, peer, at: systemClock.wall(), durationMs: null, outcome: null };
     if (this.#spans.push(span) > 2 * SPANS_MAX) this.#spans.splice(0, SPANS_MAX);
     return (outcome) => {
-      span.durationMs = performance.now() - began;
+      span.durationMs = systemClock.mono() - began;
       span.outcome = outcome ?? null;
     };
   }

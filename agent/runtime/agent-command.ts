@@ -7,6 +7,7 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { RUN_DIRECTORY, STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { createNotifier } from '#agent/service/notify.ts';
 import { shareSocket } from '#agent/service/socket-group.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { logLevels } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -29,7 +30,7 @@ export async function runAgent(
     forgetEnd(runDirectory);
     return code;
   } catch (error) {
-    rememberEnd(runDirectory, error, Date.now());
+    rememberEnd(runDirectory, error, systemClock.wall());
     if (seedReport(runDirectory) !== null) await tell(error, runDirectory, invocation, context);
     throw error;
   }

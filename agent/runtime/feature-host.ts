@@ -9,6 +9,7 @@ import type { ApiRouter, Contract, Provided, Route, RpcContext, RpcMethodSpec } 
 import type { AgentEnvironment, AnyService, Feature, Platform } from '#agent/platform/feature.ts';
 import { DataDisk } from '#agent/platform/data-disk.ts';
 import { nextStepFor, type Problem } from '#agent/platform/health.ts';
+import { createLoops } from '#agent/platform/control/loops.ts';
 import { createLeader } from '#agent/platform/leader.ts';
 import { Members } from '#agent/platform/members.ts';
 import { Operations } from '#agent/platform/operations.ts';
@@ -20,6 +21,7 @@ import { lossProblem } from '#agent/platform/state-problems.ts';
 import { StoreQuotas } from '#agent/platform/store-quotas.ts';
 import { FeatureStore } from '#agent/platform/store.ts';
 import { WorkloadRegistry } from '#agent/platform/workloads/registry.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -124,7 +126,8 @@ export class FeatureHost {
 
   platformFor(feature: Feature, signal = this.#stopping.signal): Platform {
     const directory = join(this.#environment.stateDirectory, 'features', feature.name);
-    const { node, log } = this.#environment;
+    const { node, log, clock, healthRegistry } = this.#environment;
+    const health = healthRegistry.for(feature.name, signal);
     const store = new FeatureStore(this.#quotas.for(feature.name), `${feature.name}/`, log);
     const platform: Platform = {
       ...this.#environment,
@@ -132,10 +135,17 @@ export class FeatureHost {
       authority: this.authority,
       as: (principal) => ({ ...platform, ...this.#clients(() => principal) }),
       store,
+      clock: { ...clock, agreedWall: async () => (await this.#use('status')).agreedWall() },
+      loop: createLoops({
+        clock,
+        health,
+        signal,
+        isLeader: () => this.#members.online().some(({ self, leader }) => self && leader),
+      }),
       leader: createLeader({
         node,
         store,
-        health: this.#environment.healthRegistry.for(feature.name, signal),
+        health,
         signal,
         campaigns: this.#campaigns,
       }),
@@ -148,7 +158,7 @@ export class FeatureHost {
       topics: this.#topics,
       workloads: this.#workloads,
       signal,
-      health: this.#environment.healthRegistry.for(feature.name, signal),
+      health,
       state: this.#environment.stateRegistry.forFeature(feature.name),
       use: (name) => this.#use(name),
       announce: (part) => this.#announcer.set(feature.name, part),
@@ -279,7 +289,7 @@ export class FeatureHost {
     const signal = AbortSignal.any([this.#stopping.signal, attempt.signal]);
     setMaxListeners(0, signal);
     this.#attempts.set(feature, attempt);
-    const slow = setTimeout(() => this.#failures.recordSlow(feature.name), START_SLOW_MS).unref();
+    const slow = systemClock.after(START_SLOW_MS, () => this.#failures.recordSlow(feature.name)).unref();
     try {
       const service = (await (await feature.service?.())?.start(this.platformFor(feature, signal))) ?? {};
       this.#running.set(feature, service);

@@ -5,6 +5,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { settleEngine } from '#agent/runtime/engine-settings.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 
 const MIB = 1024 * 1024;
@@ -38,7 +39,7 @@ export class HeapCare {
   constructor(collect = collectAll, read = reader()) {
     this.#collect = collect;
     this.#read = read;
-    this.#timers = [setTimeout(this.#first, FIRST_MS).unref(), setInterval(this.#look, LOOK_MS).unref()];
+    this.#timers = [systemClock.after(FIRST_MS, this.#first).unref(), systemClock.every(LOOK_MS, this.#look).unref()];
   }
 
   stop(): void {
@@ -77,10 +78,10 @@ export function collectAll(): void {
 }
 
 function reader(): () => HeapReading {
-  let last = { at: performance.now(), cpuMs: 0 };
+  let last = { at: systemClock.mono(), cpuMs: 0 };
   return () => {
     const { user, system } = process.cpuUsage();
-    const now = { at: performance.now(), cpuMs: (user + system) / 1_000 };
+    const now = { at: systemClock.mono(), cpuMs: (user + system) / 1_000 };
     const busyShare = (now.cpuMs - last.cpuMs) / (now.at - last.at);
     last = now;
     return { residentBytes: process.memoryUsage.rss(), busyShare };

@@ -13,6 +13,7 @@ import { SOCKET_NAME } from '#agent/platform/paths.ts';
 import { diskProblem } from '#agent/platform/disk-problem.ts';
 import { StateRegistry } from '#agent/platform/state/state.ts';
 import { LogFeed, Spans } from '#agent/platform/telemetry.ts';
+import { createClock, systemClock } from '#agent/platform/time/clock.ts';
 import { isLogged } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -74,11 +75,12 @@ async function startParts(
   const log = redactor.wrap((level, text, data) => {
     if (isLogged(level, settings.log_level)) options.log(level, text, data);
     // The timeline needs every event, whatever the level.
-    if (level !== 'debug' || settings.log_level === 'debug') logFeed.write({ at: Date.now(), level, text, data });
+    if (level !== 'debug' || settings.log_level === 'debug')
+      logFeed.write({ at: systemClock.wall(), level, text, data });
   });
   const liveSettings = new LiveSettings(options.settings, stateDirectory, log);
   const settings: AgentEnvironment['settings'] = liveSettings.settings;
-  const clock = createSystemClock(settings.clock_rate);
+  const clock = createClock(createSystemClock(settings.clock_rate));
   const healthRegistry = new HealthRegistry(clock, log);
   const stateRegistry = new StateRegistry(stateDirectory, clock, log);
   let binding: BindingView = { kind: 'none', reason: 'not read', facts: {} };

@@ -1,6 +1,7 @@
 /** Features that did not start: each is a problem, is announced to the members, and is retried with backoff. */
 import type { AgentEnvironment } from '#agent/platform/feature.ts';
 import { type Health, nextStepFor } from '#agent/platform/health.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 
@@ -36,7 +37,7 @@ export class StartFailures {
   record(feature: string, error: unknown, retry: () => void): void {
     if (this.#signal.aborted) return;
     const retryMs = Math.max(RETRY_MS_MIN, Math.min(RETRY_MS_MAX, 2 * (this.#failures.get(feature)?.retryMs ?? 0)));
-    const timer = setTimeout(() => this.#signal.aborted || retry(), this.#environment.clock.realDelay(retryMs)).unref();
+    const timer = this.#environment.clock.after(retryMs, () => this.#signal.aborted || retry()).unref();
     this.#set(feature, { cause: messageOf(error), retryMs, timer }, `${nextStepFor(error)} The agent keeps retrying.`);
   }
 
@@ -73,8 +74,8 @@ export async function withinStartLimit(work: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   await Promise.race([
     work,
-    new Promise((resolve) => {
-      timer = setTimeout(resolve, START_SLOW_MS);
+    new Promise<void>((resolve) => {
+      timer = systemClock.after(START_SLOW_MS, resolve);
     }),
   ]);
   clearTimeout(timer);

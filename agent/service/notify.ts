@@ -3,6 +3,7 @@
  * itself. Does nothing where systemd does not ask for it.
  */
 import { spawn } from 'node:child_process';
+import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 
 /** Reports readiness, then sends keep-alives until stopped. */
@@ -14,7 +15,7 @@ export interface ServiceNotifier {
 export function createNotifier(env: Readonly<Record<string, string | undefined>>, log: Log): ServiceNotifier {
   const asked = (env['NOTIFY_SOCKET'] ?? '') !== '';
   const watchdogMs = Number(env['WATCHDOG_USEC'] ?? '0') / 1_000;
-  let timer: ReturnType<typeof setInterval> | undefined;
+  let timer: Timer | undefined;
   const say = (...words: readonly string[]): void => {
     if (!asked) return;
     const child = spawn('systemd-notify', [...words], { stdio: 'ignore' });
@@ -27,9 +28,11 @@ export function createNotifier(env: Readonly<Record<string, string | undefined>>
       say('--ready', `--status=${status}`);
       // The timer runs on the agent's event loop, so a stuck agent goes silent and is restarted.
       if (asked && watchdogMs > 0 && timer === undefined)
-        timer = setInterval(() => {
-          say('WATCHDOG=1');
-        }, watchdogMs / 3).unref();
+        timer = systemClock
+          .every(watchdogMs / 3, () => {
+            say('WATCHDOG=1');
+          })
+          .unref();
     },
     stopping() {
       clearInterval(timer);

@@ -19,6 +19,7 @@ import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
 import { previousPath } from '#provisioner/plan/gate.ts';
 import { packagedUnitPath } from '#provisioner/target/paths.ts';
 import { unitText } from '#provisioner/plan/unit.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -238,11 +239,11 @@ function systemctl(words: readonly string[]): {
 }
 
 async function until(condition: () => boolean, otherwise: string): Promise<void> {
-  const deadline = performance.now() + STOP_MS_MAX;
+  const deadline = systemClock.mono() + STOP_MS_MAX;
   while (!condition()) {
-    if (performance.now() > deadline)
+    if (systemClock.mono() > deadline)
       throw new Fault('RN-AGENT-011', `${otherwise} within ${String(STOP_MS_MAX / 1_000)} s`);
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await systemClock.sleep(POLL_MS);
   }
 }
 

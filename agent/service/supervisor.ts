@@ -4,6 +4,7 @@ import { appendFileSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync 
 import { dirname, join } from 'node:path';
 import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { PID_PATH, supervisorPid } from '#agent/service/supervisor-pid.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { gateScript } from '#provisioner/plan/gate.ts';
@@ -51,7 +52,7 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
   let delayMs = RESTART_MS_MIN;
   try {
     while (!signal.aborted) {
-      const began = performance.now();
+      const began = systemClock.mono();
       spawnSync('/bin/sh', ['-c', gate], { stdio: 'ignore' });
       const code = await runOnce(command, signal, log);
       if (signal.aborted) break;
@@ -59,7 +60,7 @@ export async function supervise({ command, gate, pidPath, logDirectory, signal }
         log(`{"level":"error","text":"the agent exited because its configuration is invalid; not restarting"}\n`);
         return EXIT.badConfiguration;
       }
-      delayMs = performance.now() - began > STABLE_MS ? RESTART_MS_MIN : Math.min(RESTART_MS_MAX, delayMs * 2);
+      delayMs = systemClock.mono() - began > STABLE_MS ? RESTART_MS_MIN : Math.min(RESTART_MS_MAX, delayMs * 2);
       log(
         `{"level":"warning","text":"the agent exited with code ${String(code)}; restarting in ${String(delayMs)} ms"}\n`,
       );
@@ -80,7 +81,7 @@ function runOnce(command: readonly string[], signal: AbortSignal, log: (text: Bu
     });
     const stop = (): void => {
       child.kill('SIGTERM');
-      setTimeout(() => child.kill('SIGKILL'), KILL_MS).unref();
+      systemClock.after(KILL_MS, () => child.kill('SIGKILL')).unref();
     };
     if (signal.aborted) stop();
     signal.addEventListener('abort', stop, { once: true });
@@ -108,7 +109,7 @@ function appendLog(path: string, text: string | Buffer): void {
 
 function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, ms);
+    const timer = systemClock.after(ms, resolve);
     signal.addEventListener(
       'abort',
       () => {

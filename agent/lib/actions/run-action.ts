@@ -1,3 +1,4 @@
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { ActAnswer, ActRequest } from './request.ts';
 import { ACTION_LIMITS as LIMITS } from './limits.ts';
 import { actionOf } from './registry.ts';
@@ -122,11 +123,11 @@ async function stillThere(
   targets: readonly string[],
   { signal }: VerbContext,
 ): Promise<readonly string[]> {
-  const deadline = performance.now() + GONE_MS_MAX;
+  const deadline = systemClock.mono() + GONE_MS_MAX;
   for (;;) {
     const { nodes } = await client.call('status', {}, { signal });
     const there = nodes.filter(({ aid, self, liveness }) => !self && targets.includes(aid) && liveness === 'up');
-    if (there.length === 0 || performance.now() > deadline) return there.map(({ name }) => name);
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    if (there.length === 0 || systemClock.mono() > deadline) return there.map(({ name }) => name);
+    await systemClock.sleep(POLL_MS);
   }
 }

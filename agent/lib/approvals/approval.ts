@@ -1,8 +1,8 @@
 /** High-risk commands at the command line: previews them, signs them, shows what they wait for, and cancels them on Ctrl-C. */
 import { existsSync } from 'node:fs';
-import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import type { Api, InputOf } from '#agent/platform/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatDuration, formatRelative } from '#core/terminal/duration.ts';
@@ -66,7 +66,7 @@ export async function approved<Value>(
   if (request === null) return value;
   const { output, signal } = context;
   const admin = await signIfAdmin(client, request, context);
-  const beganAt = performance.now();
+  const beganAt = systemClock.mono();
   let told = '';
   let quorum: { readonly at: number; readonly words?: string } = { at: beganAt + QUIET_MS - QUORUM_POLL_MS };
   let steps = 0;
@@ -82,9 +82,9 @@ export async function approved<Value>(
     if (!isPending(view)) throw failureOf(view);
     if (view.phase === 'open' || view.outcomes.length > steps) {
       steps = view.outcomes.length;
-      stepAt = performance.now();
+      stepAt = systemClock.mono();
     }
-    if (performance.now() - stepAt > patienceMs) {
+    if (systemClock.mono() - stepAt > patienceMs) {
       const text = printable(
         `gave up after ${formatDuration(patienceMs)} waiting for ${view.waitingFor ?? `${nextOf(view) ?? 'a node'} to finish`}`,
       );
@@ -95,23 +95,23 @@ export async function approved<Value>(
         view.waitingFor == null ? {} : { effect: await withdraw(client, request, admin, context) },
       );
     }
-    if (view.phase === 'open' && performance.now() - quorum.at > QUORUM_POLL_MS) {
+    if (view.phase === 'open' && systemClock.mono() - quorum.at > QUORUM_POLL_MS) {
       const status = await client.call('status', {});
       const missing = missingQuorum(status, view.needed);
       quorum = {
-        at: performance.now(),
+        at: systemClock.mono(),
         ...(missing !== undefined && {
           words: `Waiting for a quorum: ${missing}. ${quorumAdvice(status)} Ctrl-C cancels.`,
         }),
       };
     }
     const words = (view.phase === 'open' ? quorum.words : undefined) ?? progressWords(view);
-    if (words !== told && performance.now() - beganAt > QUIET_MS) {
+    if (words !== told && systemClock.mono() - beganAt > QUIET_MS) {
       if (told === '' && admin === null && view.phase === 'open') noteMissingKey(context);
       told = words;
       output.note(words);
     }
-    await setTimeout(POLL_MS);
+    await systemClock.sleep(POLL_MS);
   }
 }
 
@@ -180,7 +180,7 @@ export async function cancel(
     await client.call('answer', { request, approves: false, reason: 'cancelled' });
   }
   const id = shortId({ id: request });
-  for (const deadline = performance.now() + waitMs; performance.now() < deadline; await setTimeout(POLL_MS)) {
+  for (const deadline = systemClock.mono() + waitMs; systemClock.mono() < deadline; await systemClock.sleep(POLL_MS)) {
     const view = await client.call('request', { request });
     if (view.phase === 'done') return `Request ${id} finished before it could be cancelled.`;
     if (!isPending(view)) return `Request ${id}: ${failureWords(view)}.`;
@@ -225,7 +225,7 @@ export function commandTable(commands: readonly CommandView[], dim: (text: strin
     view.targets.length === 0 ? '-' : `${String(view.targets.length)} of ${String(view.members)}`,
     `${String(view.given)} of ${String(view.needed)}`,
     view.phase === 'open'
-      ? formatRelative(view.expiresAt, Date.now())
+      ? formatRelative(view.expiresAt, systemClock.wall())
       : printable(view.waitingFor == null ? 'runs' : `waiting for ${view.waitingFor}`),
   ]);
   return renderTable(

@@ -1,9 +1,9 @@
 /** Submits a change from a command: approval, progress of the rollout, and the result on each node. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { nameOfCaller } from '#agent/lib/approvals/signing.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -89,7 +89,7 @@ async function followRollout(
   { version, id }: ChangeView,
   { output, signal }: VerbContext,
 ): Promise<ChangeView> {
-  for (let shown = ''; !signal.aborted; await sleep(POLL_MS)) {
+  for (let shown = ''; !signal.aborted; await systemClock.sleep(POLL_MS)) {
     const [change] = await client.call('config.history', { version });
     if (change?.id !== id)
       throw new Fault(errors['RN-CONFIG-002'], 'the configuration changed while this change waited for approval');
@@ -115,9 +115,9 @@ async function awaitNames(
     key === 'name' && typeof to === 'string' && !pending.some((name) => layer === `node ${name}`) ? [to] : [],
   );
   for (
-    const deadline = performance.now() + RENAME_MS_MAX;
-    names.length > 0 && performance.now() < deadline;
-    await sleep(RENAME_POLL_MS)
+    const deadline = systemClock.mono() + RENAME_MS_MAX;
+    names.length > 0 && systemClock.mono() < deadline;
+    await systemClock.sleep(RENAME_POLL_MS)
   ) {
     const { nodes } = await client.call('status', {}, { signal });
     names = names.filter((name) => !nodes.some((node) => node.name === name));

@@ -3,6 +3,7 @@
  * serve only as address hints.
  */
 import type { Loop } from '#agent/platform/health.ts';
+import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { AddressHint } from '#mesh/driver/mesh-node.ts';
@@ -66,7 +67,7 @@ export class Discovery {
   #verdictsText = '';
   #ownFingerprint = '';
   #advertised = '';
-  #timer: ReturnType<typeof setInterval> | undefined;
+  #timer: Timer | undefined;
 
   constructor(options: DiscoveryOptions) {
     this.#options = options;
@@ -94,11 +95,13 @@ export class Discovery {
   /** Starts polling the interfaces, and browses on the usable ones. */
   async start(): Promise<void> {
     await this.#watch();
-    this.#timer = setInterval(() => {
-      const { loop, log } = this.#options;
-      if (loop !== undefined) void loop.run(() => this.#watch());
-      else this.#watch().catch((error: unknown) => log('warning', `interfaces could not be read: ${String(error)}`));
-    }, INTERFACE_WATCH_MS).unref();
+    this.#timer = systemClock
+      .every(INTERFACE_WATCH_MS, () => {
+        const { loop, log } = this.#options;
+        if (loop !== undefined) void loop.run(() => this.#watch());
+        else this.#watch().catch((error: unknown) => log('warning', `interfaces could not be read: ${String(error)}`));
+      })
+      .unref();
   }
 
   async reconfigure(settings: Pick<DiscoveryOptions, 'chosen' | 'multicast'>): Promise<void> {
@@ -153,9 +156,9 @@ export class Discovery {
   async probe(waitMs: Millis): Promise<MulticastProbe> {
     this.#looped.clear();
     this.#heard.clear();
-    const began = Date.now();
+    const began = systemClock.wall();
     this.#browser.refresh();
-    await new Promise((resolve) => setTimeout(resolve, waitMs));
+    await systemClock.sleep(waitMs);
     const used = this.#verdicts.filter((verdict) => verdict.used);
     return {
       interfaces: used.map((verdict) => ({

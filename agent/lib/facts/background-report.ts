@@ -3,6 +3,7 @@
  * interval. Paths and arguments are fixed, and at most one process runs at a time.
  */
 import { execFile, spawn } from 'node:child_process';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { limits } from './limits.ts';
 
 export class BackgroundReport {
@@ -20,14 +21,14 @@ export class BackgroundReport {
 
   /** Null until a first report has come, and after one that failed. */
   current(): string | null {
-    if (this.#argv !== null && !this.#running && performance.now() - this.#askedAt >= this.#intervalMs)
+    if (this.#argv !== null && !this.#running && systemClock.mono() - this.#askedAt >= this.#intervalMs)
       this.#ask(this.#argv);
     return this.#report;
   }
 
   #ask([program = '', ...words]: readonly string[]): void {
     this.#running = true;
-    this.#askedAt = performance.now();
+    this.#askedAt = systemClock.mono();
     let output = '';
     const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'ignore'], timeout: limits.reportTimeoutMs });
     child.unref();

@@ -1,6 +1,7 @@
 /** The file systems that hold data, with their space and inodes. Reading never waits for a network or FUSE mount. */
 import { existsSync, statfsSync } from 'node:fs';
 import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { runProbe } from './background-report.ts';
 import { isFileMount, type Mount, mountOf, type MountSource, readMounts } from './mounts.ts';
@@ -67,7 +68,7 @@ export class Filesystems {
   }
 
   read(): readonly Filesystem[] {
-    const at = performance.now();
+    const at = systemClock.mono();
     if (this.#cache === undefined || at - this.#cache.at >= this.#cacheMs) this.#cache = { at, list: this.#list() };
     return this.#cache.list;
   }
@@ -137,7 +138,7 @@ function inBackground(
 ): (path: string) => Measurement {
   const entries = new Map<string, { last: Measurement; askedAt: number; isRunning: boolean }>();
   return (path) => {
-    const now = performance.now();
+    const now = systemClock.mono();
     for (const [other, { askedAt, isRunning }] of entries)
       if (!isRunning && now - askedAt > 5 * everyMs) entries.delete(other);
     const entry = entries.get(path) ?? { last: 'pending', askedAt: -Infinity, isRunning: false };

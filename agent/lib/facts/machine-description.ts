@@ -2,6 +2,7 @@
  * Fills gaps in the kernel's files with the systeminformation library. The library runs shell commands, so only two of its functions are called, without
  * arguments. It is loaded on demand to keep startup fast, and never for a staged machine.
  */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { FactsRoot } from './facts-root.ts';
 import type { HardwareRecord } from './facts.ts';
 import { limits } from './limits.ts';
@@ -28,7 +29,7 @@ async function ask(): Promise<{ model: string; cpu: string } | null> {
 }
 
 function late(): Promise<null> {
-  return new Promise((resolve) => setTimeout(resolve, limits.reportTimeoutMs, null).unref());
+  return new Promise((resolve) => systemClock.after(limits.reportTimeoutMs, () => resolve(null)).unref());
 }
 
 function usable(text: string): string | null {

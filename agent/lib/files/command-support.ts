@@ -1,5 +1,6 @@
 /** Shared by `robonet file get` and `put`. */
 import { normalize } from 'node:path/posix';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { fileTrouble } from '#core/node/read-text-file.ts';
@@ -19,10 +20,10 @@ export function placeOf(text = ''): { readonly node: string | null; readonly pat
 
 /** Reports progress on a terminal, once a second. */
 export function progress({ output }: VerbContext, before = ''): (done: number, all: number) => void {
-  let toldAt = performance.now();
+  let toldAt = systemClock.mono();
   return (done, all) => {
-    if (!output.noteInteractive || performance.now() - toldAt < SECOND) return;
-    toldAt = performance.now();
+    if (!output.noteInteractive || systemClock.mono() - toldAt < SECOND) return;
+    toldAt = systemClock.mono();
     output.note(`${printable(before)}${formatBytes(done)} of ${formatBytes(all)}`);
   };
 }

@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { createParser } from 'eventsource-parser';
 import * as z from 'zod';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { sendOutgoing } from '#core/node/outgoing.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -70,7 +71,7 @@ export async function* streamChat(
 ): AsyncGenerator<AnswerPart> {
   const stalled = new AbortController();
   const watch = (ms: number): NodeJS.Timeout =>
-    setTimeout(() => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)), ms);
+    systemClock.after(ms, () => stalled.abort(new Error(`no output for ${formatDuration(ms)}`)));
   const either = AbortSignal.any([signal, stalled.signal]);
   let timer = watch(Math.max(LIMITS.firstTokenMsMax, stallMs));
   const calls = new ToolCalls();

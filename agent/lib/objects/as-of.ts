@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -29,7 +30,7 @@ export async function stateAt(client: AgentClient, name: string, time: number, c
   const all = await historyUnder(client, prefix, context.signal);
   const purged = await purgedSince(client, prefix, time, context);
   for (const each of purged.keys()) all.set(each, all.get(each) ?? []);
-  const now = Date.now();
+  const now = systemClock.wall();
   const choose = (each: string): ReturnType<typeof versionAt<ObjectInfo>> => {
     const versions = all.get(each) ?? [];
     const hidden = purged.get(each);

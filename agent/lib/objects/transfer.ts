@@ -1,4 +1,5 @@
 /** Runs a command over many objects, with a progress bar and one report. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -55,10 +56,10 @@ export async function transfer<Item extends { readonly name: string; readonly si
 ): Promise<TransferReport> {
   const report: TransferReport = { done: [], unchanged: [], failed: [] };
   const total = items.reduce((sum, { size }) => sum + size, 0);
-  const startedAt = performance.now();
+  const startedAt = systemClock.mono();
   let bytes = 0;
-  const draw = (): void => output.noteRaw(CLEAR_LINE + progressLine(bytes, total, performance.now() - startedAt));
-  const timer = output.noteInteractive ? setInterval(draw, REDRAW_MS) : undefined;
+  const draw = (): void => output.noteRaw(CLEAR_LINE + progressLine(bytes, total, systemClock.mono() - startedAt));
+  const timer = output.noteInteractive ? systemClock.every(REDRAW_MS, draw) : undefined;
   try {
     await forEachLimited(items, atOnce, async (item) => {
       let left = item.size;

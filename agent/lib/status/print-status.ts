@@ -1,5 +1,6 @@
 import { conditionWords, onlineWords, roleWords, trustWords } from '#agent/cli/node-text.ts';
 import type { OverviewItem } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { printable, renderTable } from '#core/terminal/table.ts';
 import type { StatusAnswer } from './status-answer.ts';
@@ -84,7 +85,7 @@ export function healthWords(node: StatusAnswer['self'], { problems }: StatusAnsw
 }
 
 function nodeTable(status: StatusAnswer, output: Output): readonly string[] {
-  const now = Date.now();
+  const now = systemClock.wall();
   const rows = status.nodes.map((node) => [
     printable(node.name),
     onlineWords(node, now, output.palette),

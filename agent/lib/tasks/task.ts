@@ -1,4 +1,5 @@
 /** This node's record of a task anywhere in the mesh: its submitter, node, state and output. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Millis } from '#core/time/time.ts';
 import { TASK_LIMITS } from './limits.ts';
 import { type Stream, Transcript } from './transcript.ts';
@@ -190,7 +191,7 @@ export class Task {
         resolve();
       };
       const wake = (): void => (this.#view !== view || this.transcript.length > offset ? end() : undefined);
-      const timer = setTimeout(end, waitMs);
+      const timer = systemClock.after(waitMs, end);
       this.#waiting.add(wake);
     });
   }
@@ -219,7 +220,7 @@ export function newTask(
     node: by,
     by,
     ...ending,
-    startedAt: Date.now(),
+    startedAt: systemClock.wall(),
     attempt,
     position: null,
   });

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -32,7 +33,7 @@ export async function* withProgress(
   { output }: VerbContext,
   total: { bytes: number },
 ): AsyncGenerator<Uint8Array> {
-  const timer = setInterval(() => output.note(`${formatBytes(total.bytes)} copied`), PROGRESS_MS).unref();
+  const timer = systemClock.every(PROGRESS_MS, () => output.note(`${formatBytes(total.bytes)} copied`)).unref();
   try {
     for await (const piece of source) {
       total.bytes += piece.length;

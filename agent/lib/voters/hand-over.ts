@@ -1,7 +1,7 @@
 /** Moves a vote off a node that is about to leave the mesh or be removed from it. */
-import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -81,12 +81,12 @@ async function until(
   { signal }: VerbContext,
   isDone: (status: StatusView) => boolean,
 ): Promise<void> {
-  const deadline = performance.now() + STEP_MS_MAX;
+  const deadline = systemClock.mono() + STEP_MS_MAX;
   const effect = 'The node is still a member. Votes may have moved.';
   while (!isDone(await client.call('status', {}, { signal }))) {
-    if (performance.now() > deadline)
+    if (systemClock.mono() > deadline)
       throw new Fault('RN-MESH-027', failure, { effect, next: 'Check `robonet voters`, then try again.' });
-    await setTimeout(POLL_MS);
+    await systemClock.sleep(POLL_MS);
     if (signal.aborted) throw new Fault('RN-CLI-003', 'interrupted', { effect });
   }
 }

@@ -3,6 +3,7 @@ import { wordsFault } from '#agent/lib/actions/orderable.ts';
 import { actionOf, ACTIONS } from '#agent/lib/actions/registry.ts';
 import { assumingInstalled, graphFault } from '#agent/lib/plans/type-check.ts';
 import { TASK_LIMITS } from '#agent/lib/tasks/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isTimeZone } from '#core/node/time-zone.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -255,7 +256,7 @@ function* checkTrigger(trigger: Trigger): Generator<WorkflowProblem, undefined, 
   const expected = 'expected minute, hour, day, month and weekday, such as "0 3 * * *"';
   try {
     if (cron.includes(':')) yield { path: ['cron'], text: expected };
-    else if (nextAfter(trigger, Date.now(), 'UTC') === Infinity)
+    else if (nextAfter(trigger, systemClock.wall(), 'UTC') === Infinity)
       yield { path: ['cron'], text: 'this date never comes' };
   } catch (error) {
     yield { path: ['cron'], text: `${expected} (${messageOf(error).replace(/^Cron\w*: /, '')})` };

@@ -1,5 +1,6 @@
 /** Runs a sentence's plan as a workflow within this process. Nothing is stored, so it needs no quorum and ends with its caller. */
 import type { Graph } from '#agent/lib/plans/graph.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Executor, type Host } from './executor.ts';
 import { type Act, compilePlan } from './from-plan.ts';
 
@@ -17,7 +18,7 @@ export async function executePlan(plan: Graph, performer: PlanPerformer): Promis
   const thrown: unknown[] = [];
   const host: Host = {
     signal,
-    now: Date.now,
+    now: systemClock.wall,
     // The performer has its own deadlines.
     setTimer: () => () => undefined,
     save: () => Promise.resolve(),
@@ -39,7 +40,7 @@ export async function executePlan(plan: Graph, performer: PlanPerformer): Promis
       }
     },
   };
-  const run = { id: '', inputs: {}, trigger: { kind: 'manual' }, startedAt: Date.now(), retry: null };
+  const run = { id: '', inputs: {}, trigger: { kind: 'manual' }, startedAt: systemClock.wall(), retry: null };
   await new Executor(host, {
     workflow: { name: 'sentence', steps },
     run,

@@ -1,3 +1,4 @@
+import { systemClock } from '../time/clock.ts';
 import type { Millis } from '#core/time/time.ts';
 
 /** Lets a loop sleep until a delay passes or something changes. A wake-up while it is awake skips its next sleep. */
@@ -13,7 +14,7 @@ export class Wakeup {
   /** Also returns when `signal` aborts. */
   async sleep(realMs: Millis, signal: AbortSignal): Promise<void> {
     if (!this.#isDue && !signal.aborted) {
-      const timer = setTimeout(this.wake, realMs);
+      const timer = systemClock.after(realMs, this.wake);
       signal.addEventListener('abort', this.wake);
       await new Promise<void>((resolve) => {
         this.#resolve = resolve;

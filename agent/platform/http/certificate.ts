@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { dirname } from 'node:path';
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
 import * as x509 from '@peculiar/asn1-x509';
+import { systemClock } from '../time/clock.ts';
 import { ensureDirectory, readWholeFile, replaceFile } from '#core/node/disk.ts';
 import { DAY } from '#core/time/time.ts';
 import { HTTP_LIMITS } from './limits.ts';
@@ -20,7 +21,7 @@ export function selfSignedCertificate(
   file: string,
   required: readonly string[],
   optional: readonly string[],
-  now = Date.now(),
+  now = systemClock.wall(),
 ): string {
   const stored = Buffer.from(readWholeFile(file, HTTP_LIMITS.pemBytesMax) ?? []).toString();
   if (isUsable(stored, required, now)) return stored;
@@ -53,7 +54,7 @@ interface Pair {
 }
 
 /** A certificate authority that can vouch only for these host names and their subdomains. */
-export function constrainedAuthority(hosts: readonly string[], now = Date.now()): Pair {
+export function constrainedAuthority(hosts: readonly string[], now = systemClock.wall()): Pair {
   const subtrees = (names: readonly Partial<x509.GeneralName>[]): x509.GeneralSubtrees =>
     new x509.GeneralSubtrees(names.map((name) => new x509.GeneralSubtree({ base: new x509.GeneralName(name) })));
   const permittedSubtrees = subtrees(hosts.map((dNSName) => ({ dNSName })));

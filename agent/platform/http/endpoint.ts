@@ -8,6 +8,7 @@ import type { Platform, Problem } from '#agent/platform/feature.ts';
 import { endOfHolders, withHolder } from '#agent/platform/key-holders.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { systemClock } from '../time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { endpointFile } from './endpoint-file.ts';
@@ -199,7 +200,7 @@ export class HttpEndpoint {
       if (this.#failure === undefined)
         this.#platform.log('warning', `the ${this.#name} endpoint is down: ${messageOf(error)}`);
       this.#failure = error;
-      this.#retry = setTimeout(() => void this.#serially(() => this.#resume()), HTTP_LIMITS.retryMs).unref();
+      this.#retry = systemClock.after(HTTP_LIMITS.retryMs, () => void this.#serially(() => this.#resume())).unref();
     }
   }
 

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock } from '../time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type GroupPlace, refusalOf } from './group-places.ts';
 
@@ -81,6 +82,6 @@ export class ControlGroup {
 
 function remove(folder: string): boolean {
   const refusal = refusalOf(() => rmdirSync(folder));
-  if (refusal === 'EBUSY') setTimeout(remove, RETRY_MS, folder).unref();
+  if (refusal === 'EBUSY') systemClock.after(RETRY_MS, () => remove(folder)).unref();
   return refusal === undefined;
 }

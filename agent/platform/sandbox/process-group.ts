@@ -1,4 +1,5 @@
 /** A command that leads its own process group, and dies with the process that started it. */
+import { systemClock } from '../time/clock.ts';
 import { signalGroup } from './become.ts';
 import type { Confined } from './sandbox.ts';
 
@@ -13,7 +14,7 @@ export function inProcessGroup(launch: Pick<Confined, 'argv' | 'cwd' | 'environm
     },
     stop: (group) => {
       signalGroup(group, 'SIGTERM');
-      killer ??= setTimeout(signalGroup, graceMs, group, 'SIGKILL');
+      killer ??= systemClock.after(graceMs, () => signalGroup(group, 'SIGKILL'));
     },
     cleanUp: () => {
       clearTimeout(killer);

@@ -1,6 +1,6 @@
 /** The one builder of `systemd-run` command lines. It knows what this machine's systemd supports. */
 import { spawnSync } from 'node:child_process';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '../time/clock.ts';
 import { outputOf } from './execution.ts';
 import { carryOut, PATH } from './sandbox.ts';
 
@@ -83,15 +83,15 @@ export function systemdRun(
 /** Sends SIGTERM to `whom`, and after the grace period SIGKILL to all processes, until `hasEnded`. */
 export function unitKiller(name: string, whom: 'all' | 'main', graceMs: number, hasEnded: () => boolean): () => void {
   const kill = (): void => {
-    if (!hasEnded()) carryOut(['systemctl', 'kill', '--signal=KILL', name], () => setTimeout(kill, RETRY_MS));
+    if (!hasEnded()) carryOut(['systemctl', 'kill', '--signal=KILL', name], () => systemClock.after(RETRY_MS, kill));
   };
   let killer: NodeJS.Timeout | undefined;
   const terminate = async (): Promise<void> => {
     if (hasEnded()) return;
     const { code } = await outputOf(['systemctl', 'kill', `--kill-who=${whom}`, '--signal=TERM', name]);
-    killer ??= setTimeout(kill, graceMs).unref();
+    killer ??= systemClock.after(graceMs, kill).unref();
     // A unit that is about to start cannot be signalled yet.
-    if (code !== 0) setTimeout(() => void terminate(), RETRY_MS);
+    if (code !== 0) systemClock.after(RETRY_MS, () => void terminate());
   };
   return graceMs === 0 ? kill : () => void terminate();
 }
@@ -114,6 +114,6 @@ export async function listUnits(pattern: string): Promise<readonly string[]> {
 export async function killLeftovers(pattern: string): Promise<void> {
   for (let polls = 0; polls < LEFTOVER_POLLS_MAX && (await listUnits(pattern)).length > 0; polls += 1) {
     await outputOf(['systemctl', 'kill', '--signal=KILL', pattern]);
-    await sleep(RETRY_MS);
+    await systemClock.sleep(RETRY_MS);
   }
 }

@@ -3,6 +3,7 @@ import { chownSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, unlinkSyn
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { systemClock } from '../time/clock.ts';
 import { accountSandbox } from './account-sandbox.ts';
 import { DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, SANDBOX_USER } from './accounts.ts';
 import { becomeSandboxUser, withUserName, withVariables } from './become.ts';
@@ -76,13 +77,13 @@ export function userSandbox(first: number): Sandbox {
     const endAll = (isWanted: () => boolean, after: () => void): void => {
       if (!isWanted()) return;
       signal('KILL', () => {
-        if (endProcesses((other) => other === user)) setTimeout(endAll, RETRY_MS, isWanted, after);
+        if (endProcesses((other) => other === user)) systemClock.after(RETRY_MS, () => endAll(isWanted, after));
         else after();
       });
     };
     // A pending kill must not hit the next command with this uid.
     const free = (): void => {
-      if (signalling > 0) setTimeout(free, RETRY_MS);
+      if (signalling > 0) systemClock.after(RETRY_MS, free);
       else taken.delete(user);
     };
     const folder = mkdtempSync(join(tmpdir(), 'robonet-task-'));
@@ -108,11 +109,11 @@ export function userSandbox(first: number): Sandbox {
       },
       stop: () => {
         signal('TERM');
-        setTimeout(
-          endAll,
-          LIMITS.graceMs,
-          () => !hasEnded,
-          () => undefined,
+        systemClock.after(LIMITS.graceMs, () =>
+          endAll(
+            () => !hasEnded,
+            () => undefined,
+          ),
         );
       },
       cleanUp: (isEmpty = false) => {

@@ -1,11 +1,12 @@
 /** The one way in which features open their files and databases (docs/internals/state.md). */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { systemClock } from '../time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { removeFile } from '#core/node/disk.ts';
 import { MINUTE } from '#core/time/time.ts';
-import type { DriverClock } from '#mesh/driver/clock.ts';
+import type { Clock } from '#agent/platform/time/clock.ts';
 import type { DatabaseOptions, StateDatabase } from './database.ts';
 import { Retention, type RetentionRecord } from './retention.ts';
 import { type FileSpec, MARKERS_FOLDER, StateFile, writeMarker } from './state-file.ts';
@@ -31,14 +32,14 @@ export const DATABASE_NAME = 'data.sqlite';
 /** The files of all features on this node. */
 export class StateRegistry {
   readonly #directory: string;
-  readonly #clock: Pick<DriverClock, 'now'>;
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #log: Log;
   readonly #unwritten = new Set<string>();
   readonly #databases = new Map<string, StateDatabase[]>();
   #retention: Retention | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(stateDirectory: string, clock: Pick<DriverClock, 'now'>, log: Log) {
+  constructor(stateDirectory: string, clock: Pick<Clock, 'now'>, log: Log) {
     this.#directory = stateDirectory;
     this.#clock = clock;
     this.#log = log;
@@ -62,7 +63,7 @@ export class StateRegistry {
             .open(() => undefined),
         );
     }
-    this.#timer = setInterval(tick, MINUTE).unref();
+    this.#timer = systemClock.every(MINUTE, tick).unref();
   }
 
   stop(): void {

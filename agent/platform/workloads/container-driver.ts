@@ -1,6 +1,7 @@
 /** Runs each container of a service as a transient unit that is bound to the service's own unit (docs/internals/containers.md). */
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { systemClock } from '../time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import type { ContainerEngine, ContainerGroup, ContainerStatus, ExecOptions } from '../containers.ts';
 import { outputOf, type Spawned, spawnConfined } from '../sandbox/execution.ts';
@@ -225,7 +226,7 @@ export class ContainerDriver
     if (check === undefined) return 'running';
     const key = containerUnit(service, name);
     const pid = unit['MainPID'] ?? '';
-    const now = performance.now();
+    const now = systemClock.mono();
     const known = this.#checks.get(key);
     const checks: Checks = known?.pid === pid ? known : { pid, since: now, dueAt: now, failures: 0, state: 'starting' };
     this.#checks.set(key, checks);
@@ -237,7 +238,7 @@ export class ContainerDriver
       checks.failures = hasPassed || isExcused ? 0 : checks.failures + 1;
       if (hasPassed || checks.failures >= check.retries) checks.state = hasPassed ? 'healthy' : 'unhealthy';
       checks.dueAt =
-        performance.now() +
+        systemClock.mono() +
         (checks.state === 'healthy' ? check.intervalMs : Math.min(check.intervalMs, FIRST_CHECKS_MS));
     };
     runAsRoot(

@@ -2,7 +2,7 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '../time/clock.ts';
 import { outputOf } from '../sandbox/execution.ts';
 import { listUnits, systemdRun } from '../sandbox/systemd-run.ts';
 
@@ -91,7 +91,7 @@ export class Fence {
     ])
       for (let polls = 0; (await listUnits(pattern)).length > 0; polls += 1) {
         if (polls === POLLS_MAX) throw new Error(`${pattern} does not stop`);
-        await sleep(POLL_MS);
+        await systemClock.sleep(POLL_MS);
       }
     rmSync(`${this.#file}.stopping`, { force: true });
   }

@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '../time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DYNAMIC_UIDS, findAccount, grantedGroups, loginVariables, SANDBOX_USER } from '../sandbox/accounts.ts';
 import { becomeAccount, becomeSandboxUser, withUserName, withVariables } from '../sandbox/become.ts';
@@ -48,7 +48,7 @@ export class ProcessDriver implements Driver {
   readonly #uids = new Set<number>();
   readonly #ports = new PortOwners(runAsRoot);
   /** Starts above the cursors of an earlier agent. */
-  #sequence = Date.now() * 1_000;
+  #sequence = systemClock.wall() * 1_000;
 
   constructor(homes: string, runDirectory: string, places: readonly GroupPlace[]) {
     this.#homes = homes;
@@ -176,7 +176,7 @@ export class ProcessDriver implements Driver {
         (error: unknown) => `did not start: ${messageOf(error)}`,
       );
       supervised.state = { ...supervised.state, pid: 0, exit };
-      await sleep(supervised.spec.restartMs, undefined, { signal }).catch(() => undefined); // stopped
+      await systemClock.sleep(supervised.spec.restartMs, { signal }).catch(() => undefined); // stopped
     }
   }
 
@@ -202,7 +202,7 @@ export class ProcessDriver implements Driver {
       partial = lines.pop() ?? '';
       for (const text of lines) {
         this.#sequence += 1;
-        log.push({ at: Date.now(), text, version, cursor: String(this.#sequence) });
+        log.push({ at: systemClock.wall(), text, version, cursor: String(this.#sequence) });
       }
       log.splice(0, log.length - LOG_LINES_MAX);
     };

@@ -1,5 +1,6 @@
 /** Root shells that run one command after another, because starting a unit takes more CPU time than most commands do. */
 import { randomBytes } from 'node:crypto';
+import { systemClock } from '../time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import { quoted } from './container-arguments.ts';
 import { type RootUnit, scriptError, startRootUnit } from './root-unit.ts';
@@ -75,10 +76,12 @@ async function begin(command: readonly string[], mark: string): Promise<RootShel
 
 function release(shell: RootShell): void {
   idle.push(shell);
-  shell.timer = setTimeout(() => {
-    idle.splice(idle.indexOf(shell), 1);
-    void shell.close(false);
-  }, IDLE_MS).unref();
+  shell.timer = systemClock
+    .after(IDLE_MS, () => {
+      idle.splice(idle.indexOf(shell), 1);
+      void shell.close(false);
+    })
+    .unref();
 }
 
 /** Yields the output. Throws if the command fails; leaving the loop stops it. */

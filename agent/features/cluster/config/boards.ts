@@ -1,6 +1,7 @@
 /** Remembers the MAC addresses, name and labels of each member, to recognise a board that returns with a new identity. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureState } from '#agent/platform/state/state.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { CONFIG_LIMITS } from '#agent/lib/config/limits.ts';
@@ -39,7 +40,7 @@ export function rememberBoards(platform: Platform, onReflashed: () => void): () 
     }
   };
   const schedule = (): void => {
-    timer ??= setTimeout(update, SETTLE_MS).unref();
+    timer ??= systemClock.after(SETTLE_MS, update).unref();
   };
   const stops = [platform.members.onChange(schedule), platform.store.onChange('approved/', schedule)];
   return () => {

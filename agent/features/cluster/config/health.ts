@@ -1,6 +1,6 @@
 /** Decides whether this node is reachable and healthy with settings that are on trial. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { readInterfaceFacts } from '#provisioner/network/interface-facts.ts';
 import { judgeInterfaces } from '#provisioner/network/interfaces.ts';
@@ -31,7 +31,7 @@ export async function findFailure(
     return `no usable network interface among ${interfaces.join(', ')}`;
   if (!(await isReachable(platform, signal)))
     return `no member could connect to port ${port} within ${formatDuration(LIMITS.contactMsMax)}`;
-  await sleep(rollout?.soakMs ?? 0, undefined, { signal });
+  await systemClock.sleep(rollout?.soakMs ?? 0, { signal });
   const problem = [...currentProblems(platform)].find(([code]) => !known.has(code));
   if (problem !== undefined) return problem[1];
   return rollout?.check === undefined ? null : runCheck(platform, rollout.check, signal);
@@ -41,9 +41,9 @@ export async function findFailure(
 async function isReachable({ members, rpc, node }: Platform, signal: AbortSignal): Promise<boolean> {
   if (members.list().length === 1) return true;
   for (
-    const deadline = performance.now() + LIMITS.contactMsMax;
-    performance.now() < deadline;
-    await sleep(RETRY_MS, undefined, { signal })
+    const deadline = systemClock.mono() + LIMITS.contactMsMax;
+    systemClock.mono() < deadline;
+    await systemClock.sleep(RETRY_MS, { signal })
   ) {
     const peers = members.online().filter(({ self, link }) => !self && link === 'open');
     const answers = await Promise.allSettled(

@@ -1,6 +1,7 @@
 /** Brings this node's settings in line with the history, and tries staged changes when their turn comes. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { currentProblems, findFailure } from './health.ts';
 import { changesIn, fold, latestVersion, progressOf } from './history.ts';
@@ -65,7 +66,7 @@ export class Reconciler {
         if (messageOf(error) !== this.#lastError)
           this.#platform.log('warning', `the configuration is not up to date: ${messageOf(error)}`);
         this.#lastError = messageOf(error);
-        this.#retry = setTimeout(() => void this.run(), RETRY_MS).unref();
+        this.#retry = systemClock.after(RETRY_MS, () => void this.run()).unref();
       }
     });
     return this.#queue;

@@ -6,6 +6,7 @@ import type { EffectiveSettings } from '#agent/platform/config/load-config.ts';
 import { Discovery } from '#agent/lib/discovery/discovery.ts';
 import type { OwnEvent } from '#agent/features/cluster/hardware/contract.ts';
 import type { Health } from '#agent/platform/health.ts';
+import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { parseHostPort } from '#core/terminal/address.ts';
@@ -39,7 +40,7 @@ export class Presence {
   #interfacesText: string | null = null;
   #seeks = 0;
   #unsubscribe: () => void = () => undefined;
-  #timer: ReturnType<typeof setInterval> | undefined;
+  #timer: Timer | undefined;
   /** Coalesces the events of one event-loop turn. */
   #refresh: NodeJS.Immediate | undefined;
 
@@ -74,7 +75,7 @@ export class Presence {
       });
     });
     const seeking = this.#options.health.loop('looking for members');
-    this.#timer = setInterval(() => void seeking.run(() => this.#seek()), SEEK_MS).unref();
+    this.#timer = systemClock.every(SEEK_MS, () => void seeking.run(() => this.#seek())).unref();
   }
 
   async stop(): Promise<void> {

@@ -7,6 +7,7 @@ import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import type { HardwareRecord } from '#agent/lib/facts/facts.ts';
 import { hasSlept } from '#agent/lib/facts/sleep.ts';
 import { readCapabilities } from '#agent/lib/hardware/read-capabilities.ts';
+import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import { readConditions, readHardware } from './hardware.ts';
 import { compareHardware, type HardwareDifference, hardwareChangedCondition } from './judge/compare-hardware.ts';
 import { conditionChanges } from './judge/conditions.ts';
@@ -49,7 +50,7 @@ export interface HardwareWatchOptions {
 export class HardwareWatch {
   readonly #options: HardwareWatchOptions;
   readonly #record: HardwareRecord;
-  readonly #timers: ReturnType<typeof setInterval>[] = [];
+  readonly #timers: Timer[] = [];
   #capabilities: Capabilities;
   #conditions: readonly Condition[];
 
@@ -70,7 +71,7 @@ export class HardwareWatch {
     const record = readHardware(options.facts);
     const capabilities = await readCapabilities(options.facts, options.agentVersion);
     const difference = compareWithLast(options, record);
-    const now = Date.now();
+    const now = systemClock.wall();
     const changed = difference === null ? null : hardwareChangedCondition(difference, now);
     const watch = new HardwareWatch(options, record, capabilities, changed === null ? [] : [changed]);
     if (difference !== null && difference.changes.length > 0) options.onEvent(changeEvent(difference));
@@ -96,7 +97,7 @@ export class HardwareWatch {
     const { loop, onLook } = this.#options;
     const repeat = (activity: string, intervalMs: Millis, work: () => Promise<void> | void): void => {
       const reporting = loop(activity);
-      this.#timers.push(setInterval(() => void reporting.run(work), intervalMs).unref());
+      this.#timers.push(systemClock.every(intervalMs, () => void reporting.run(work)).unref());
     };
     repeat('reading the sensors', CONDITIONS_MS, () => {
       this.#poll();
@@ -111,7 +112,7 @@ export class HardwareWatch {
 
   /** Clears the `hardware-changed` condition once a person has admitted the machine as it is now (PHYS-08). */
   acknowledge(): void {
-    const now = Date.now();
+    const now = systemClock.wall();
     this.#adopt(
       this.#conditions.map((condition) =>
         condition.kind === 'hardware-changed' && condition.until === null ? { ...condition, until: now } : condition,
@@ -124,7 +125,7 @@ export class HardwareWatch {
       this.#capabilities = { ...this.#capabilities, sleeps: true };
       this.#options.onChange(this.#capabilities, this.#conditions);
     }
-    const now = Date.now();
+    const now = systemClock.wall();
     const before = this.#conditions.filter(
       (condition) => condition.kind !== 'hardware-changed' || now - condition.since < CHANGE_SHOWN_MS,
     );

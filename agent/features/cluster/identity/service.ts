@@ -1,5 +1,6 @@
 /** The identity feature inside the running agent. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
 import { nodeNameOf } from '#mesh/admission/names.ts';
@@ -33,7 +34,7 @@ export async function start({ node, settings, liveSettings, binding, use }: Plat
       'identity-document': ({ node: reference }) => node.identityDocument(reference),
       'export-next-key': () => node.exportNextKey(),
       'forget-next-key': async ({ digest, how, place }) => {
-        await node.letNextKeyGo(digest, { how, place, at: Date.now() });
+        await node.letNextKeyGo(digest, { how, place, at: systemClock.wall() });
         return {};
       },
       bar: ({ node: reference, reason }) => node.bar(reference, reason),

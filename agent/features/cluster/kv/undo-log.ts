@@ -61,8 +61,8 @@ export class UndoLog {
     const follow = (): void => void following.run(() => this.#follow());
     this.#unsubscribe = store.raw.onChange(PREFIX, follow);
     follow();
-    health.every('keeping earlier kv values', FLUSH_MS, () => this.#flush());
-    health.every('removing old kv values', PRUNE_MS, () => this.#prune());
+    platform.loop('keeping earlier kv values', { every: FLUSH_MS }, () => this.#flush());
+    platform.loop('removing old kv values', { every: PRUNE_MS }, () => this.#prune());
   }
 
   close(): void {

@@ -5,6 +5,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
 import { approved, commandTable } from '#agent/lib/approvals/approval.ts';
 import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { checkInvitation, checkWaiting, checkWritable } from './admission-checks.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -35,7 +36,7 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
     await checkWritable(clientFor(invocation), context);
     return sayWould(
       context,
-      `create an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(Date.now() + options.expiresInMs)}`,
+      `create an invitation for ${String(options.uses)} ${role}${options.uses === 1 ? '' : 's'}, valid until ${formatTimestamp(systemClock.wall() + options.expiresInMs)}`,
     );
   }
   const client = clientFor(invocation);
@@ -44,7 +45,7 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
   output.document('invitation', invitation);
   output.line(invitation.token);
   output.note(
-    `invitation ${invitation.tokenId} to ${printable(invitation.meshName)}: ${String(invitation.uses)} use${invitation.uses === 1 ? '' : 's'}, role ${invitation.role}, expires ${formatRelative(invitation.expiresAt, Date.now())} (${formatTimestamp(invitation.expiresAt)})`,
+    `invitation ${invitation.tokenId} to ${printable(invitation.meshName)}: ${String(invitation.uses)} use${invitation.uses === 1 ? '' : 's'}, role ${invitation.role}, expires ${formatRelative(invitation.expiresAt, systemClock.wall())} (${formatTimestamp(invitation.expiresAt)})`,
     'Keep it secret. On the new machine, run `robonet join --token-file FILE` (or pipe it to `--token-file -`).',
   );
   return undefined;
@@ -53,7 +54,7 @@ export async function invite(invocation: Invocation, context: VerbContext): Prom
 export async function listInvitations(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const invitations = await clientFor(invocation).call('invitations', {}, { signal });
   output.document('invitations', { invitations });
-  const now = Date.now();
+  const now = systemClock.wall();
   const rows = invitations.map(({ tokenId, role, uses, expiresAt, standing, label }) => [
     tokenId,
     role,
@@ -102,7 +103,7 @@ export async function listRequests(invocation: Invocation, { output, signal }: V
     if (requests.length + pending.length + cards.length === 0) return undefined;
     output.line('');
   }
-  const now = Date.now();
+  const now = systemClock.wall();
   const rows = requests.map((request) => [
     request.fingerprint,
     printable(request.name),

@@ -6,6 +6,7 @@ import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts
 import { firstAdmin, recordOperator } from '#agent/lib/approvals/operators.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { printStatus } from '#agent/lib/status/print-status.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { installedAgent, setupSteps } from './setup.ts';
 import { describeStep } from '#agent/service/plan.ts';
 import { handOver, planHandOver } from '#agent/lib/voters/hand-over.ts';
@@ -186,16 +187,16 @@ function sayFingerprint(status: StatusAnswer, { output }: VerbContext): void {
 
 // Prints a progress message if joining takes longer than a second.
 function remindOfWaiting({ output }: VerbContext, options: JoinOptions): () => void {
-  const began = performance.now();
+  const began = systemClock.mono();
   const what = options.mode === 'token' ? 'joining with the invitation' : 'looking for a member and requesting to join';
-  const timer = setInterval(() => {
+  const timer = systemClock.every(3_000, () => {
     output.note(
-      `${what}: ${formatDuration(performance.now() - began)} so far; to diagnose the network, run \`robonet doctor\` in another terminal`,
+      `${what}: ${formatDuration(systemClock.mono() - began)} so far; to diagnose the network, run \`robonet doctor\` in another terminal`,
     );
-  }, 3_000);
-  const first = setTimeout(() => {
+  });
+  const first = systemClock.after(1_000, () => {
     output.note(`${what} …`);
-  }, 1_000);
+  });
   return () => {
     clearInterval(timer);
     clearTimeout(first);
@@ -207,12 +208,12 @@ async function untilMember(
   waitMs: number,
   { output, signal }: VerbContext,
 ): Promise<StatusAnswer> {
-  const deadline = performance.now() + waitMs;
-  let nextNote = performance.now() + 5_000;
+  const deadline = systemClock.mono() + waitMs;
+  let nextNote = systemClock.mono() + 5_000;
   for (;;) {
     const status = await client.call('status', {}, { signal });
     if (status.state === 'member' || status.state === 'refused' || status.state === 'contested') return status;
-    const now = performance.now();
+    const now = systemClock.mono();
     if (now >= deadline)
       throw new Fault(
         'RN-AGENT-016',
@@ -224,7 +225,7 @@ async function untilMember(
       );
       nextNote = now + 5_000;
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await systemClock.sleep(POLL_MS);
   }
 }
 

@@ -17,6 +17,7 @@ import { dependantsOf, noteDependants } from '#agent/lib/approvals/dependants.ts
 import { removeVote } from '#agent/lib/voters/hand-over.ts';
 import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -54,7 +55,7 @@ export async function showNode(invocation: Invocation, { output, signal }: VerbC
   const node = findNode(status, invocation.argument(0) ?? '');
   const ping = await measure(client, node, invocation.number('ping') ?? 0, signal);
   output.document('node', ping === null ? node : { ...node, ping });
-  const now = Date.now();
+  const now = systemClock.wall();
   const { capabilities } = node;
   output.line(
     ...renderPairs([

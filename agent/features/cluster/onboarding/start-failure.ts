@@ -4,6 +4,7 @@
  */
 import { hostname } from 'node:os';
 import { nodeNameOf } from '#agent/platform/config/load-config.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { MESH_PORT } from '#mesh/driver/mesh-node-options.ts';
 import { Discovery } from '#agent/lib/discovery/discovery.ts';
 import { StatusDisplay } from './face/face.ts';
@@ -76,7 +77,7 @@ export async function showStartFailure({ error, runDirectory, facts, log, signal
   await discovery.start();
   face.refresh();
   await new Promise<void>((resolve) => {
-    const timer = setTimeout(resolve, SHOWN_MS_MAX);
+    const timer = systemClock.after(SHOWN_MS_MAX, resolve);
     signal.addEventListener(
       'abort',
       () => {

@@ -1,5 +1,6 @@
 /** `robonet doctor`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { DoctorReport, Finding } from './doctor/report.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
@@ -12,9 +13,9 @@ const DOCTOR_MS_MAX = 30_000;
 
 export async function runDoctorVerb(invocation: Invocation, { output, signal }: VerbContext): Promise<ExitCode> {
   const peers = invocation.texts('peer');
-  const note = setTimeout(() => {
+  const note = systemClock.after(500, () => {
     output.note('checking the network; this takes a few seconds …');
-  }, 500);
+  });
   let report: DoctorReport;
   try {
     report = await clientFor(invocation).call('doctor', { peers }, { signal, timeoutMs: DOCTOR_MS_MAX });

@@ -1,6 +1,7 @@
 /** The status feature inside the running agent. It works while the features that it uses do not. */
 import type { Provided } from '#agent/platform/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
@@ -59,13 +60,13 @@ export function start(platform: Platform): Service<'status'> {
     const status = node.status();
     return {
       ...status,
-      raft: raftOf(status, { wall: Date.now(), leftMs: node.leaseMs() }),
+      raft: raftOf(status, { wall: systemClock.wall(), leftMs: node.leaseMs() }),
       sandbox: SANDBOX,
       agent: {
         version: buildIdentity.version,
         build: buildIdentity.build,
         pid: process.pid,
-        uptimeMs: Math.round(performance.now()),
+        uptimeMs: Math.round(systemClock.mono()),
         port: node.port,
         stateDirectory,
         configuration: settings.source,
@@ -73,7 +74,7 @@ export function start(platform: Platform): Service<'status'> {
         rssBytes: process.memoryUsage.rss(),
       },
       pending: status.state === 'member' ? (discovery?.pendingBoards(status.requests) ?? []) : [],
-      ...verdictOf(status, checks.current(maxAgeMs), Date.now(), ports),
+      ...verdictOf(status, checks.current(maxAgeMs), systemClock.wall(), ports),
     };
   };
   let checkedIndex: number | undefined;
@@ -91,7 +92,7 @@ export function start(platform: Platform): Service<'status'> {
       refresh: (maxAge) => checks.refresh(maxAge),
       current: () => {
         const current = checks.current();
-        return { checks: current, problems: locateProblems(node.status(), current, Date.now()) };
+        return { checks: current, problems: locateProblems(node.status(), current, systemClock.wall()) };
       },
       agreedWall: async () => {
         await checks.refresh(() => VALID_MS);

@@ -1,6 +1,7 @@
 /** `status` and `nodes`: the mesh at a glance, problems first. */
 import { clientFor } from '#agent/cli/connection.ts';
 import { closedWords, machineWords, onlineWords, roleWords, rttWords, trustWords } from '#agent/cli/node-text.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -25,7 +26,7 @@ export async function showNodes(invocation: Invocation, { output, signal }: Verb
   const client = clientFor(invocation);
   const status = await (output.json ? client.call('status', {}, { signal }) : readCheckedStatus(client, signal));
   output.document('nodes', { mesh: status.mesh, nodes: status.nodes, closed: status.closed, barred: status.barred });
-  const now = Date.now();
+  const now = systemClock.wall();
   const rows = status.nodes.map((node) => [
     printable(node.name),
     node.fingerprint,

@@ -1,6 +1,6 @@
 /** Decides whether a failed request to a registry is repeated, and waits until then. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { IMAGE_LIMITS as LIMITS } from '#agent/lib/images/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 
 export interface Timer {
   /** Monotonic. */
@@ -10,8 +10,8 @@ export interface Timer {
 }
 
 const SYSTEM_TIMER: Timer = {
-  now: () => performance.now(),
-  sleep: (ms, signal) => delay(ms, undefined, { signal }),
+  now: () => systemClock.mono(),
+  sleep: (ms, signal) => systemClock.sleep(ms, { signal }),
 };
 
 /** The retry budget of one document or layer. */

@@ -14,13 +14,13 @@ export const images: Feature = {
   documents: () => import('./documents.ts'),
   service: () => import('./service.ts'),
   background: (platform, wake) => {
-    const { store, health, directory } = platform;
+    const { store, directory } = platform;
     const announce = (): void => platform.announce({ skills: containerSkills() });
     const check = (): void => {
       if (store.local.list('trusted/images/', { limit: 1 }).entries.length > 0 || existsSync(directory)) wake();
     };
     announce();
-    health.every('looking for Podman', MINUTE, announce);
+    platform.loop('looking for Podman', { every: MINUTE }, announce);
     check();
     return store.onChange('trusted/images/', check);
   },

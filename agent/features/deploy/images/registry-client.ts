@@ -1,6 +1,7 @@
 /** Pulls from one repository, as the OCI distribution specification and Docker's token authentication describe. */
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { sendOutgoing } from '#core/node/outgoing.ts';
@@ -243,7 +244,7 @@ export class RegistryClient {
       });
     const message = `HTTP status ${String(statusCode)}`;
     if (!TRANSIENT_STATUSES.includes(statusCode)) throw new Error(message);
-    throw new TransientError(message, { statusCode, retryAfterMs: retryAfterMsOf(headers, Date.now()) ?? 0 });
+    throw new TransientError(message, { statusCode, retryAfterMs: retryAfterMsOf(headers, systemClock.wall()) ?? 0 });
   }
 }
 

@@ -25,9 +25,9 @@ export function start(platform: Platform): Service<'images'> {
     unloaded = unloaded.then(() => unloading.run(() => local.collect().catch(ignoreLostQuorum)));
   };
   const unsubscribe = store.onChange('trusted/images/', unload);
-  health.every('removing unused images', LIMITS.collectMs, () => collector.round().then(unload, ignoreLostQuorum), {
-    graceMs: LIMITS.collectMs,
-  });
+  platform.loop('removing unused images', { every: LIMITS.collectMs, graceMs: LIMITS.collectMs }, () =>
+    collector.round().then(unload, ignoreLostQuorum),
+  );
   return {
     api: {
       'images.resolve': ({ image, ...freshness }, { signal }) => library.resolve(image, freshness, signal),

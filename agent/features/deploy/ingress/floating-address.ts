@@ -2,9 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { uptime } from 'node:os';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Spawned } from '#agent/platform/sandbox/execution.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { holdAddress } from './address-scripts.ts';
 import { Claim, LEASE_MS, RENEW_MS } from './lease.ts';
@@ -54,9 +54,11 @@ export class FloatingAddress {
       } catch (error) {
         this.failure = messageOf(error);
         this.#device = undefined;
-        setTimeout(() => {
-          this.failure = undefined;
-        }, 3 * LIMITS.retryMs).unref();
+        systemClock
+          .after(3 * LIMITS.retryMs, () => {
+            this.failure = undefined;
+          })
+          .unref();
       }
       this.#onChange();
     }
@@ -103,7 +105,7 @@ export class FloatingAddress {
               ? undefined
               : (this.#refusedSince ?? askedAt);
         });
-        if (script === undefined) await Promise.race([Promise.all(answers), sleep(RENEW_MS / 4)]);
+        if (script === undefined) await Promise.race([Promise.all(answers), systemClock.sleep(RENEW_MS / 4)]);
         // The kernel counts whole seconds, so the address may be gone in the last one, and must then be checked and announced again.
         // What the script already has still counts after a change of voters, whose first answers are yet to come.
         if (Math.max(written, claim.expiry(voters())) - now() < 1_000) {
@@ -123,7 +125,7 @@ export class FloatingAddress {
           extend();
         }
         const failure = await new Promise<string | undefined>((resolve) => {
-          setTimeout(resolve, RENEW_MS, undefined);
+          systemClock.after(RENEW_MS, () => resolve(undefined));
           if (script?.stdout.destroyed === true) void ended?.then(resolve);
         });
         if (failure !== undefined) throw new Error(failure);

@@ -1,8 +1,8 @@
 /** Makes this node's listeners, names and floating addresses follow the directory. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Certificates } from './certificates.ts';
 import { contract } from './contract.ts';
 import type { Directory, Obstacles } from './directory.ts';
@@ -116,7 +116,7 @@ export class Gateway {
     // The others then take over its names and addresses at once. Without a quorum they do when they find it offline.
     const withdrawn = Promise.race([
       this.report().catch(() => undefined),
-      sleep(LIMITS.withdrawMs, undefined, { ref: false }),
+      systemClock.sleep(LIMITS.withdrawMs, { ref: false }),
     ]);
     await Promise.all([
       withdrawn,

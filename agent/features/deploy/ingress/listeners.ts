@@ -2,6 +2,7 @@
 import type { Socket as UdpSocket } from 'node:dgram';
 import { Server, type Socket } from 'node:net';
 import { type Binding, type Bound, openPort } from '#agent/platform/workloads/ports.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 
@@ -39,7 +40,7 @@ export class Listeners {
     for (const [key, listener] of byKey) {
       const entry = this.#entries.get(key) ?? { listener, retryAt: 0 };
       this.#entries.set(key, entry);
-      if (entry.retryAt <= performance.now()) void this.#open(key, entry).then(this.#onChange);
+      if (entry.retryAt <= systemClock.mono()) void this.#open(key, entry).then(this.#onChange);
     }
   }
 
@@ -85,7 +86,7 @@ export class Listeners {
       });
     } catch (error) {
       // Opening a low port starts a process, so a lasting failure is tried less often.
-      entry.retryAt = performance.now() + (entry.failure === undefined ? LIMITS.retryMs / 5 : 6 * LIMITS.retryMs);
+      entry.retryAt = systemClock.mono() + (entry.failure === undefined ? LIMITS.retryMs / 5 : 6 * LIMITS.retryMs);
       entry.failure = messageOf(error);
     }
   }

@@ -1,8 +1,8 @@
 /** Runs a responder on each LAN interface. */
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { encode } from 'dns-packet';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { decodePacket } from './dns.ts';
 import type { Lan } from './networks.ts';
 import { MDNS_PORT, Responder, TICK_MS } from './responder.ts';
@@ -34,10 +34,9 @@ export class MulticastNames {
     const opened = wanted.filter(({ address }) => !this.#links.has(address)).map((lan) => this.#open(lan));
     this.#assign();
     if (isUsed)
-      this.#timer ??= setInterval(
-        () => this.#links.forEach(({ responder }) => responder.tick(performance.now())),
-        TICK_MS,
-      ).unref();
+      this.#timer ??= systemClock
+        .every(TICK_MS, () => this.#links.forEach(({ responder }) => responder.tick(systemClock.mono())))
+        .unref();
     else {
       clearInterval(this.#timer);
       this.#timer = undefined;
@@ -57,8 +56,8 @@ export class MulticastNames {
       await this.set(lans, this.#choice);
       const isOpen = (): boolean =>
         [...this.#links.values()].some(({ responder }) => responder.holderOf(name) === undefined);
-      for (const deadline = performance.now() + PROBE_MS_MAX; isOpen() && performance.now() < deadline;)
-        await sleep(TICK_MS / 2);
+      for (const deadline = systemClock.mono() + PROBE_MS_MAX; isOpen() && systemClock.mono() < deadline;)
+        await systemClock.sleep(TICK_MS / 2);
       return this.holderOf(name);
     } finally {
       this.#probed.delete(probe);
@@ -73,7 +72,7 @@ export class MulticastNames {
   #assign(): void {
     const probed = [...this.#probed].map(({ name }) => [name, false] as const);
     for (const { lan, responder } of this.#links.values())
-      responder.set(new Map([...probed, ...this.#choice(lan)]), performance.now());
+      responder.set(new Map([...probed, ...this.#choice(lan)]), systemClock.mono());
   }
 
   /** Binding to the group leaves unicast packets to avahi. Such a socket hears every interface, so senders are filtered. */
@@ -94,7 +93,7 @@ export class MulticastNames {
     this.#links.set(lan.address, { lan, socket, responder });
     socket.on('error', drop).on('message', (bytes, from) => {
       const packet = from.port !== 0 && lan.contains(from.address) ? decodePacket(bytes) : undefined;
-      if (packet !== undefined) responder.receive(packet, from, performance.now());
+      if (packet !== undefined) responder.receive(packet, from, systemClock.mono());
     });
     try {
       const listening = once(socket, 'listening');

@@ -1,5 +1,5 @@
 /** The backends of one name: chooses among the healthy ones, and knows their open connections. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { inNetworks } from '#core/node/own-interfaces.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import { type Backend, holderOf, type Publication } from '#agent/lib/ingress/publication.ts';
@@ -56,7 +56,7 @@ export class Pool {
 
   /** The next healthy backend in turn. */
   pick(excluded?: ReadonlySet<string>): Target | undefined {
-    const now = performance.now();
+    const now = systemClock.mono();
     const usable = this.publication.backends.filter(
       (each) => each.state === 'healthy' && !this.#isStopping(each.node) && excluded?.has(each.node) !== true,
     );
@@ -79,10 +79,10 @@ export class Pool {
           ({ node, state }) => state === 'pending' || this.#isStopping(node),
         );
         if (!isWorthWaiting) return this.#reason(failures);
-        const now = performance.now();
+        const now = systemClock.mono();
         deadline ??= now + LIMITS.holdMs;
         if (now > deadline) return this.#reason(failures);
-        await sleep(POLL_MS);
+        await systemClock.sleep(POLL_MS);
         tried.clear();
         continue;
       }
@@ -98,7 +98,7 @@ export class Pool {
 
   avoid(node: string): void {
     this.failureCount += 1;
-    this.#avoidedUntil.set(node, performance.now() + AVOID_MS);
+    this.#avoidedUntil.set(node, systemClock.mono() + AVOID_MS);
   }
 
   /** Counts a connection until the returned function is called. */
@@ -114,14 +114,14 @@ export class Pool {
   }
 
   async drain(node: string): Promise<void> {
-    const deadline = performance.now() + LIMITS.drainMs;
+    const deadline = systemClock.mono() + LIMITS.drainMs;
     if (this.publication.backends.some((each) => each.node === node && each.state === 'healthy'))
-      this.#stoppingUntil.set(node, performance.now() + LIMITS.holdMs);
-    while ((this.#open.get(node)?.size ?? 0) > 0 && performance.now() < deadline) await sleep(POLL_MS);
+      this.#stoppingUntil.set(node, systemClock.mono() + LIMITS.holdMs);
+    while ((this.#open.get(node)?.size ?? 0) > 0 && systemClock.mono() < deadline) await systemClock.sleep(POLL_MS);
   }
 
   #isStopping(node: string): boolean {
-    return (this.#stoppingUntil.get(node) ?? 0) > performance.now();
+    return (this.#stoppingUntil.get(node) ?? 0) > systemClock.mono();
   }
 
   #reason(failures: ReadonlyMap<string, string>): string {

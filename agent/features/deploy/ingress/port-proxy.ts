@@ -1,6 +1,7 @@
 /** Forwards TCP connections and UDP datagrams. */
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { INGRESS_LIMITS as LIMITS } from './limits.ts';
 import type { Outcome, Pool } from './pool.ts';
 
@@ -10,7 +11,7 @@ export const clientOf = ({ remoteAddress = '' }: Socket): string => remoteAddres
 
 export function limitConnect(socket: Socket, ms: number): void {
   if (!socket.connecting) return;
-  const timer = setTimeout(() => socket.destroy(new Error('it does not accept connections')), ms);
+  const timer = systemClock.after(ms, () => socket.destroy(new Error('it does not accept connections')));
   socket.once('connect', () => clearTimeout(timer)).once('close', () => clearTimeout(timer));
 }
 
@@ -74,7 +75,7 @@ export function forwardUdp(listener: UdpSocket, route: () => readonly [Pool, num
         socket.close();
       },
     };
-    const idle = setTimeout(() => flow.close(), LIMITS.udpIdleMs).unref();
+    const idle = systemClock.after(LIMITS.udpIdleMs, () => flow.close()).unref();
     socket.on('error', () => {
       pool.avoid(target.node);
       flow.close();

@@ -1,6 +1,7 @@
 /** The ingress feature inside the running agent. */
 import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
@@ -18,12 +19,16 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
   const secrets = await platform.use('secrets');
   const directory = new Directory(platform);
   const gateway = new Gateway(platform, directory, secrets);
-  const promises = new Promises(performance.now());
+  const promises = new Promises(systemClock.mono());
   const sync = (): void => void health.loop('serving published names').run(() => gateway.sync());
   const subscriptions = [store.onChange('', sync), members.onChange(sync), config.onChange(sync)];
-  health.every('loading certificates', 2 * SECOND, () => gateway.certificates.refresh(gateway.served).then(sync));
-  health.every('telling the mesh which names this node serves', SECOND, () => gateway.report().catch(ignoreLostQuorum));
-  health.every('checking that backends can be reached', LIMITS.reachMs, () =>
+  platform.loop('loading certificates', { every: 2 * SECOND }, () =>
+    gateway.certificates.refresh(gateway.served).then(sync),
+  );
+  platform.loop('telling the mesh which names this node serves', { every: SECOND }, () =>
+    gateway.report().catch(ignoreLostQuorum),
+  );
+  platform.loop('checking that backends can be reached', { every: LIMITS.reachMs }, () =>
     gateway.reachability.check([...gateway.pools.values()]),
   );
   sync();
@@ -114,7 +119,7 @@ export async function start(platform: Platform): Promise<Service<'ingress'>> {
       },
       'ingress.lease': ({ address, claim, release }, { from }) => {
         if (release) promises.release(address, from + claim);
-        return !release && promises.grant(address, from + claim, performance.now());
+        return !release && promises.grant(address, from + claim, systemClock.mono());
       },
       'ingress.probe': (input) => probeHere(platform, directory, gateway, input),
       'ingress.authority': ({ name }) => gateway.certificates.authorityOf(name),

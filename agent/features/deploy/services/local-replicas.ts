@@ -1,9 +1,9 @@
 /** The replicas on this node. It follows the local copy of the store, so it needs no quorum. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import * as z from 'zod';
 import type { Secrets } from '#agent/features/security/secrets/contract.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { resolverOf } from '#agent/platform/workloads/container-arguments.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { secretValuesOf } from './containers.ts';
 import type { NodeReport } from './contract.ts';
@@ -41,11 +41,11 @@ export class LocalReplicas {
   /** Catches up with the store first, if a quorum responds in time: replicas may have moved while this node was off. */
   async resume(): Promise<void> {
     const { store, signal } = this.#parts.platform;
-    const deadline = performance.now() + LIMITS.startupGraceMs;
+    const deadline = systemClock.mono() + LIMITS.startupGraceMs;
     let isCurrent = false;
-    while (!isCurrent && !signal.aborted && performance.now() < deadline) {
+    while (!isCurrent && !signal.aborted && systemClock.mono() < deadline) {
       isCurrent = (await store.list('', { limit: 1 }).catch(() => null)) !== null;
-      if (!isCurrent) await sleep(LIMITS.startingCheckMs);
+      if (!isCurrent) await systemClock.sleep(LIMITS.startingCheckMs);
     }
     for (const each of this.#saved.assignments) this.#add(each);
     this.#isReady = true;

@@ -1,7 +1,7 @@
 /** Merges the logs of a service's replicas. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeLogLine } from './contract.ts';
@@ -37,7 +37,7 @@ export async function* readLogs(
       failed.delete(aid);
     } catch (error) {
       if (!isFault(error)) throw error;
-      if (!failed.has(aid)) found.push({ at: Date.now(), text: error.message, node, isError: true });
+      if (!failed.has(aid)) found.push({ at: systemClock.wall(), text: error.message, node, isError: true });
       failed.add(aid);
     }
     return found;
@@ -45,6 +45,6 @@ export async function* readLogs(
   for (;;) {
     yield* (await Promise.all(sources().map(read))).flat().sort((a, b) => a.at - b.at);
     if (!follow) return;
-    await sleep(SECOND, undefined, { signal });
+    await systemClock.sleep(SECOND, { signal });
   }
 }

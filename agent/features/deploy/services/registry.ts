@@ -1,10 +1,10 @@
 /** Creates, changes and removes services. Each change is one transaction that also extends the history. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Author } from '#agent/platform/author.ts';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
 import { factsOf, termsOf } from '#agent/platform/peers/selection.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { parseTerms } from '#mesh/routing/terms.ts';
 import type { Check, Entry, Transaction, Write } from '#mesh/store/types.ts';
@@ -140,9 +140,9 @@ export class Registry {
   async awaitStop(name: string, hosts: readonly string[], signal: AbortSignal): Promise<string[]> {
     const { records, nodes } = this.#parts;
     const timeouts = records.historyOf(name).map(({ spec }) => (spec === null ? 0 : stopPeriodOf(spec)));
-    const deadline = performance.now() + LIMITS.stopGraceMs + Math.max(LIMITS.stopGraceMs, ...timeouts);
+    const deadline = systemClock.mono() + LIMITS.stopGraceMs + Math.max(LIMITS.stopGraceMs, ...timeouts);
     const unconfirmed = hosts.map(async (node) => {
-      for (; nodes.isOnline(node) && performance.now() < deadline; await sleep(100, undefined, { signal }))
+      for (; nodes.isOnline(node) && systemClock.mono() < deadline; await systemClock.sleep(100, { signal }))
         if ((await nodes.reports()(node))?.replicas.some((replica) => replica.name === name) === false) return [];
       return [nodes.nameOf(node)];
     });

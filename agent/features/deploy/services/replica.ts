@@ -2,6 +2,7 @@
 import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { startPeriodOf } from './containers.ts';
 import type { ReplicaStatus } from './contract.ts';
@@ -101,10 +102,10 @@ export class Replica {
     if (
       state !== 'failing' ||
       this.#host.signal.aborted ||
-      performance.now() - this.#failureReportedAt < LIMITS.failureEventMs
+      systemClock.mono() - this.#failureReportedAt < LIMITS.failureEventMs
     )
       return;
-    this.#failureReportedAt = performance.now();
+    this.#failureReportedAt = systemClock.mono();
     this.#host.onFailing(detail ?? 'the cause is unknown');
   }
 
@@ -124,7 +125,7 @@ export class Replica {
               return this.#secrets;
             })));
       if (health !== this.#health) return 0;
-      if (!health.observe(running, failure, performance.now()))
+      if (!health.observe(running, failure, systemClock.mono()))
         return intervalOf(health, spec.healthCommand !== undefined || spec.containers !== undefined);
       await supervisor.stop(name);
       return health.backoffMs;
@@ -152,7 +153,7 @@ export class Replica {
   }
 
   #measure(usage: ProcessState['usage']): void {
-    const at = performance.now();
+    const at = systemClock.mono();
     const last = this.#usage;
     if (usage === undefined) {
       this.#usage = undefined;

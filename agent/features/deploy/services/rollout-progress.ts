@@ -1,7 +1,7 @@
 /** Follows the rollout of a service from a command. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
@@ -46,7 +46,7 @@ export async function awaitRollout(
 ): Promise<ServiceView> {
   const { output, signal } = context;
   const shown = new Set<string>();
-  for (let progressAt = performance.now(); ; await sleep(POLL_MS, undefined, { signal })) {
+  for (let progressAt = systemClock.mono(); ; await systemClock.sleep(POLL_MS, { signal })) {
     const view = await viewOf(client, name, context);
     if (view.version !== version)
       throw new Fault(errors['RN-SERVICE-002'], `another command changed ${name}`, {
@@ -65,12 +65,12 @@ export async function awaitRollout(
       if (shown.has(line)) continue;
       shown.add(line);
       output.note(output.notePalette.dim(line));
-      progressAt = performance.now();
+      progressAt = systemClock.mono();
     }
     if (view.state === 'healthy') return view;
     const isIdle = updated.every(({ state }) => state === 'healthy');
     const isComplete = view.replicas.every((replica) => replica.version === version || replica.state === 'unreachable');
-    const waitedMs = performance.now() - progressAt;
+    const waitedMs = systemClock.mono() - progressAt;
     if (view.unplaced !== null && isIdle && (isComplete || waitedMs > LIMITS.startupGraceMs)) return view;
     if (waitedMs > patienceFor(view))
       throw new Fault(errors['RN-SERVICE-003'], `${name} makes no progress`, {

@@ -1,6 +1,7 @@
 /** Assigns replicas to nodes. It acts on the leader of the log, and every write is a compare-and-swap. */
 import { isDeepStrictEqual } from 'node:util';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Entry } from '#mesh/store/types.ts';
 import type { ServiceSpec } from './contract.ts';
@@ -16,7 +17,7 @@ export class Scheduler {
   readonly #parts: Parts;
   /** When each node was last seen online. */
   readonly #seenAt = new Map<string, number>();
-  readonly #startedAt = performance.now();
+  readonly #startedAt = systemClock.mono();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -29,7 +30,7 @@ export class Scheduler {
     if (entries.length === 0) return;
     await volumes.connect();
     const online = platform.members.online();
-    for (const { aid } of online) this.#seenAt.set(aid, performance.now());
+    for (const { aid } of online) this.#seenAt.set(aid, systemClock.mono());
     if (!online.some(({ self, leader }) => self && leader)) return;
     const reports = nodes.reports();
     const errors: unknown[] = [];
@@ -152,7 +153,7 @@ export class Scheduler {
       seenAt === undefined ? unseenMs : 0,
     );
     const isUncertain = node.liveness === 'suspect' || (node.liveness === 'down' && !platform.members.hasFailed(id));
-    return isUncertain || performance.now() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
+    return isUncertain || systemClock.mono() - (seenAt ?? this.#startedAt) < graceMs ? 'away' : 'lost';
   }
 
   /**

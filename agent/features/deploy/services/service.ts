@@ -1,5 +1,4 @@
 /** The services feature inside the running agent. */
-import { ControlLoop } from '#agent/platform/control/control-loop.ts';
 import type { OverviewItem, Platform, Sample, Service } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
 import { onlyAdmins, USE_ADMIN_KEY } from '#agent/platform/protected-services.ts';
@@ -51,10 +50,9 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   const handover = new Handover(parts);
   const folders = new LocalFolders(parts, supervisor);
 
-  const scheduling = new ControlLoop(async () => {
-    await health.loop('scheduling services').run(() => scheduler.round().catch(ignoreLostQuorum));
-    return LIMITS.scheduleMs;
-  }, platform.signal);
+  const scheduling = platform.loop('scheduling services', { every: LIMITS.scheduleMs, startNow: true }, () =>
+    scheduler.round().catch(ignoreLostQuorum),
+  );
   const onChange = (): void => {
     scheduling.wake();
     publisher.sync();
@@ -63,11 +61,11 @@ export async function start(platform: Platform): Promise<Service<'services'>> {
   };
   volumes.serve((name) => nodes.demandOf(name), onChange);
   const subscriptions = [store.onChange('', onChange), members.onChange(onChange), changes.close];
-  health.every("following this node's services", LIMITS.checkMs, () => local.sync());
-  health.every('looking for data in service folders', LIMITS.folderScanMsMin, () =>
+  platform.loop("following this node's services", { every: LIMITS.checkMs }, () => local.sync());
+  platform.loop('looking for data in service folders', { every: LIMITS.folderScanMsMin }, () =>
     folders.publish(local.report()).catch(ignoreLostQuorum),
   );
-  health.every('loading images for failover', LIMITS.preloadMs, () => preloadImages(parts));
+  platform.loop('loading images for failover', { every: LIMITS.preloadMs }, () => preloadImages(parts));
   void health.loop("resuming this node's services").run(() => local.resume());
 
   /** What the node last published stands in if it does not respond. */

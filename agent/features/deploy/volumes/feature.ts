@@ -16,7 +16,7 @@ export const volumes: Feature = {
   panels: () => import('./panels.ts'),
   service: () => import('./service.ts'),
   background: (platform, wake) => {
-    const { store, health, state, workloads } = platform;
+    const { store, state, workloads } = platform;
     const announce = (): void =>
       platform.announce({
         skills: missingSupport() === null && workloads.refusal() === null ? [REPLICATION_SKILL] : [],
@@ -29,7 +29,7 @@ export const volumes: Feature = {
         wake();
     };
     announce();
-    health.every('looking for btrfs', SUPPORT_CHECK_MS, announce);
+    platform.loop('looking for btrfs', { every: SUPPORT_CHECK_MS }, announce);
     check();
     return store.onChange(SETS, check);
   },

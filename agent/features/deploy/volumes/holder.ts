@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AttachedVolumes } from '#agent/platform/workloads.ts';
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
 import { hasSystemd } from '#agent/platform/workloads/root-unit.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { chooseStandbys } from './choices.ts';
@@ -343,7 +344,7 @@ export class Holder {
   #hold(snapshot: string): () => void {
     const { reading } = this.replicator;
     reading.push(snapshot);
-    return () => void setTimeout(() => reading.splice(reading.indexOf(snapshot), 1), LIMITS.holdMs).unref();
+    return () => void systemClock.after(LIMITS.holdMs, () => reading.splice(reading.indexOf(snapshot), 1)).unref();
   }
 
   /** Stops the service in order, and then ends the fence, which also kills a start that was under way. `work` runs on the disk queue. */

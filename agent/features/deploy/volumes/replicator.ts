@@ -1,5 +1,6 @@
 /** The holder's snapshots and their transfer. Each standby has its own transfer, so a slow one delays no other. */
 import { sinceBoot } from '#agent/platform/workloads/fence.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { majorityWall } from '#core/time/majority.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -210,7 +211,7 @@ export class Replicator {
   async #send(node: string, { id, at }: Mark, parent: string | undefined): Promise<void> {
     const { parts, copy, service } = this.#set;
     const stalled = new AbortController();
-    const timer = setTimeout(() => stalled.abort(), LIMITS.stallMsMax);
+    const timer = systemClock.after(LIMITS.stallMsMax, () => stalled.abort());
     // btrfs writes small pieces, and each message has a fixed cost.
     async function* upload(): AsyncGenerator<Uint8Array> {
       const held: Uint8Array[] = [];

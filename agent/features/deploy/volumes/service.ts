@@ -1,8 +1,8 @@
 /** The volumes feature inside the running agent. */
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiContext } from '#agent/platform/contract.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { ChangeWatch } from './change-watch.ts';
 import { packFolder } from './folders.ts';
@@ -27,11 +27,11 @@ export function start(platform: Platform): Service<'volumes'> {
   const problems = new Problems(parts, local);
   const round = (): void => void health.loop('following the records of volumes').run(() => local.round());
   const subscriptions = [store.onChange(KEYS.sets, round), members.onChange(round)];
-  health.every('starting the work on volumes', LIMITS.roundMs, round);
-  health.every('measuring the space for volumes', LIMITS.spaceCheckMs, () => pool.maintain());
-  health.every('deleting removed volumes', LIMITS.roundMs, () => local.deleteRemoved());
+  platform.loop('starting the work on volumes', { every: LIMITS.roundMs }, round);
+  platform.loop('measuring the space for volumes', { every: LIMITS.spaceCheckMs }, () => pool.maintain());
+  platform.loop('deleting removed volumes', { every: LIMITS.roundMs }, () => local.deleteRemoved());
   const integrity = new Integrity(parts);
-  health.every('reading volumes to find damage', LIMITS.spaceCheckMs, () =>
+  platform.loop('reading volumes to find damage', { every: LIMITS.spaceCheckMs }, () =>
     integrity.round(local.all().map(({ set }) => set)),
   );
   round();
@@ -112,7 +112,7 @@ export function start(platform: Platform): Service<'volumes'> {
       const paused = Promise.all(local.all().map(async ({ holder }) => holder?.pause())).catch((error: unknown) =>
         platform.log('warning', `the lease of volumes was not extended for the agent's stop: ${messageOf(error)}`),
       );
-      await Promise.race([paused, sleep(LIMITS.responseMsMax, undefined, { ref: false })]);
+      await Promise.race([paused, systemClock.sleep(LIMITS.responseMsMax, { ref: false })]);
     },
   };
 }

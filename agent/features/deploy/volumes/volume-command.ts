@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -113,9 +114,8 @@ export async function moveVolume(invocation: Invocation, context: VerbContext): 
   const to = invocation.text('to') ?? invocation.argument(1);
   if (to === undefined) throw new Fault('RN-CLI-001', 'name the new holder: `robonet volume move VOLUME --to NODE`');
   const input = { ...inputOf(invocation), to, acceptLoss: invocation.flag('acceptLoss') };
-  const progress = setTimeout(
-    () => output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`)),
-    SECOND,
+  const progress = systemClock.after(SECOND, () =>
+    output.note(printable(`Bringing the copy on ${to} up to date. The service stops only for the last changes.`)),
   );
   const result = await clientFor(invocation)
     .call('volumes.move', input, { signal, timeoutMs: 0 })

@@ -10,6 +10,7 @@ import { conclusionDocument } from '#agent/lib/plans/print-conclusion.ts';
 import { anomalyLines, answerLines } from '#agent/lib/queries/answer-lines.ts';
 import { COMPARED_MIN } from '#agent/lib/queries/compare.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -103,7 +104,7 @@ export async function callIntent(
   }
   if (intent.command !== undefined)
     return (await import('./do-command-line.ts')).runCommandLine(features, intent.command, invocation, context);
-  const startedAt = Date.now();
+  const startedAt = systemClock.wall();
   const result = await callByName(bound(client, { signal, timeoutMs: 0 }), call, intent, () =>
     nameOfCaller(client, context),
   );

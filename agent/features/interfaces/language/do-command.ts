@@ -4,6 +4,7 @@ import { STRIKER_SKILL } from '#agent/lib/forge/names.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { stepOf } from '#agent/lib/plans/graph.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -26,7 +27,7 @@ export async function doSentence(
   const { output, signal } = context;
   const client = clientFor(invocation);
   const api = bound(client, { signal });
-  const mesh = await loadMesh(api, Date.now());
+  const mesh = await loadMesh(api, systemClock.wall());
   let sentence = invocation.arguments.join(' ');
   // A script's sentences do not depend on each other.
   const isDialogue = !output.json || process.stdin.isTTY;
@@ -58,14 +59,14 @@ export async function doSentence(
     const { saveWorkflow } = await import('#agent/lib/workflows/save-plan.ts');
     return saveWorkflow(
       path,
-      { sentence, steps: asSchedule(graph, Date.now()) },
+      { sentence, steps: asSchedule(graph, systemClock.wall()) },
       context,
       invocation.flag('dryRun') || invocation.flag('plan'),
     );
   }
   if ((stepOf(graph, 'schedule') ?? stepOf(graph, 'wait')) !== undefined)
     return (await import('./do-schedule.ts')).keepSchedule(
-      { client, ...plan, steps: asSchedule(graph, Date.now()) },
+      { client, ...plan, steps: asSchedule(graph, systemClock.wall()) },
       invocation,
       context,
     );

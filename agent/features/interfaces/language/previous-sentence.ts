@@ -1,6 +1,7 @@
 /** The last sentence of `robonet do`, kept in the user's own folder so that the next can correct it. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { asInvokingUser, type Environment } from '#mesh/driver/operator/user-folder.ts';
 import { SENTENCE_LIMITS as LIMITS } from './limits.ts';
 
@@ -10,7 +11,7 @@ export function loadPrevious(env: Environment): string | undefined {
   try {
     return asInvokingUser(env, (folder) => {
       const file = join(folder, FILE);
-      return Math.abs(Date.now() - statSync(file).mtimeMs) < LIMITS.correctableMs
+      return Math.abs(systemClock.wall() - statSync(file).mtimeMs) < LIMITS.correctableMs
         ? readFileSync(file, 'utf8')
         : undefined;
     });

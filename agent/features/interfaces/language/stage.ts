@@ -1,5 +1,4 @@
 /** The part of running one stage that the command and the agent share: query the nodes, then decide which of them an action goes to. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Conclusion, concludeFrom } from '#agent/lib/plans/conclusion.ts';
 import { conditionsOf, type Graph, type QueryStep, stepOf } from '#agent/lib/plans/graph.ts';
 import { selectNodes, selectorOf } from '#agent/lib/plans/select.ts';
@@ -9,6 +8,7 @@ import type { ClientOptions } from '#agent/api/client.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
 import type { Feature } from '#agent/platform/feature.ts';
 import { type Answer, ASKER, type Period } from '#agent/platform/vocabulary.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { readFailures } from './failures.ts';
@@ -86,7 +86,7 @@ export async function awaitChange(
     if (state === 'done') return;
     if (state !== 'running') throw stopped(state.failure);
     if (waitedMs > LIMITS.stepMsMax) throw stopped('it has not finished in time');
-    await sleep(LIMITS.stepPollMs, undefined, { signal });
+    await systemClock.sleep(LIMITS.stepPollMs, { signal });
   }
 }
 

@@ -1,10 +1,10 @@
 /** Runs the action behind a button, with the same signing as the commands. */
-import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
 import { shortId, signIfAdmin } from '#agent/lib/approvals/approval.ts';
 import { failureWords } from '#agent/lib/approvals/command-words.ts';
 import type { Action } from '#agent/platform/panel.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -44,11 +44,11 @@ export async function perform(
 /** Unlike a command, this leaves a slow request pending when it stops waiting. */
 export async function signAndWait(client: AgentClient, request: string, context: VerbContext): Promise<string> {
   await signIfAdmin(client, request, context);
-  for (const deadline = performance.now() + UI_LIMITS.requestMsMax; ; await setTimeout(POLL_MS)) {
+  for (const deadline = systemClock.mono() + UI_LIMITS.requestMsMax; ; await systemClock.sleep(POLL_MS)) {
     const view = await client.call('request', { request });
     if (view.phase === 'done') return `Done: ${view.what}.`;
     if (!isPending(view)) throw new Fault('RN-MESH-072', failureWords(view));
-    if (performance.now() > deadline)
+    if (systemClock.mono() > deadline)
       return `Request ${shortId(view)} ${view.phase === 'open' ? 'waits for approval' : 'is running'}. Follow it under Approvals.`;
   }
 }

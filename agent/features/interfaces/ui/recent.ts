@@ -1,5 +1,5 @@
 /** Keeps slow, optional data from delaying the page. */
-import { setTimeout } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 
 const WAIT_MS = 400;
 
@@ -10,13 +10,13 @@ export function recent<Value>(maxAgeMs: number, read: () => Promise<Value>): () 
   let reading: Promise<void> | undefined;
   const refresh = async (): Promise<void> => {
     value = await read().catch(() => undefined);
-    readAt = performance.now();
+    readAt = systemClock.mono();
     reading = undefined;
   };
   return async () => {
-    if (performance.now() - readAt > maxAgeMs) {
+    if (systemClock.mono() - readAt > maxAgeMs) {
       reading ??= refresh();
-      await Promise.race([reading, setTimeout(WAIT_MS)]);
+      await Promise.race([reading, systemClock.sleep(WAIT_MS)]);
     }
     return value;
   };

@@ -1,9 +1,9 @@
 /** The server's connection to the mesh: the same one that the operator's commands use. */
-import { setTimeout } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { Principal } from '#agent/platform/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { Invocation, type OptionValues } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -85,7 +85,7 @@ export class Session {
   /** Waits for slow work, but fails as soon as the member stops answering. */
   async whileReachable<Value>(work: Promise<Value>): Promise<Value> {
     const settled = Promise.allSettled([work]);
-    while ((await Promise.race([settled, setTimeout(PROBE_MS, 'slow', { ref: false })])) === 'slow')
+    while ((await Promise.race([settled, systemClock.sleep(PROBE_MS, { ref: false }).then(() => 'slow')])) === 'slow')
       await this.status();
     return work;
   }
@@ -131,7 +131,7 @@ async function readStatus(client: AgentClient): Promise<StatusAnswer> {
   const member = (await client.remote())?.member ?? 'the agent';
   const status = await Promise.race([
     client.call('status', {}),
-    setTimeout(UI_LIMITS.statusMsMax, undefined, { ref: false }),
+    systemClock.sleep(UI_LIMITS.statusMsMax, { ref: false }),
   ]);
   if (status === undefined)
     throw new Fault('RN-AGENT-002', `${member} does not answer`, { next: 'The page reconnects by itself.' });

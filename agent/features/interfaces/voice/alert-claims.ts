@@ -1,9 +1,9 @@
 /** Decides which node speaks an alert. A claim in the store keeps the others silent, and expires if its speaker fails. */
-import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import type { AlertView } from '#agent/features/monitoring/alerts/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { DAY, HOUR, SECOND } from '#core/time/time.ts';
 import { meshSettings } from './common/settings.ts';
@@ -82,6 +82,6 @@ export class AlertClaims {
         ({ succeeded }) => succeeded,
         (error: unknown) => isFault(error) || Promise.reject(error),
       );
-    return Promise.race([written, delay(STORE_WAIT_MS, true, { ref: false })]);
+    return Promise.race([written, systemClock.sleep(STORE_WAIT_MS, { ref: false }).then(() => true)]);
   }
 }

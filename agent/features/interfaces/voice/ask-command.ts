@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { access, constants, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -44,7 +45,7 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
   if (!isDryRun) forgetDialogue(env, name);
   if (saved?.agent === agent) {
     session.state = saved.state;
-    if (Date.now() > saved.expiresAt) await session.dispatch({ type: 'timeout' });
+    if (systemClock.wall() > saved.expiresAt) await session.dispatch({ type: 'timeout' });
   }
   for (const utterance of utterances) if (session.fault === undefined) await session.hear(utterance);
 
@@ -54,7 +55,7 @@ export async function ask(invocation: Invocation, context: VerbContext): Promise
       saveDialogue(env, name, {
         agent,
         state: session.state,
-        expiresAt: Date.now() + durationMs(audio) + surroundings.settings.timeLimitMs,
+        expiresAt: systemClock.wall() + durationMs(audio) + surroundings.settings.timeLimitMs,
       });
   } catch (error) {
     output.note(`The next file cannot continue this dialogue: ${messageOf(error)}`);

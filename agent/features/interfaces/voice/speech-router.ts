@@ -1,6 +1,6 @@
 /** Runs speech engines on this node, and sends work to other nodes with failover. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { fromBytes, SAMPLES_PER_MS, toBytes } from './audio/pcm.ts';
 import { type Grammar, grammar as grammarSchema } from './common/grammar.ts';
@@ -159,7 +159,8 @@ export class SpeechRouter {
       this.#running -= 1;
     });
     const settled = Promise.allSettled([work]);
-    while ((await Promise.race([settled, delay(HEARTBEAT_MS, null, { ref: false })])) === null) yield null;
+    while ((await Promise.race([settled, systemClock.sleep(HEARTBEAT_MS, { ref: false }).then(() => null)])) === null)
+      yield null;
     return work;
   }
 }

@@ -1,6 +1,5 @@
 /** Checks the whole file and shows the difference, then applies the settings, packages, files, services, apps, workflows and removals, in this order. */
 import { dirname, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
@@ -13,6 +12,7 @@ import { readEnvFiles } from '#agent/features/deploy/services/env-file.ts';
 import { awaitRollout, reportRollout, viewOf } from '#agent/features/deploy/services/rollout-progress.ts';
 import { stopAndWait } from '#agent/features/deploy/services/stop-service.ts';
 import type { Feature } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -222,12 +222,12 @@ async function untilNodesFit<Result>(
   patienceMs: number,
   signal: AbortSignal,
 ): Promise<Result> {
-  for (const deadline = performance.now() + patienceMs; ; await sleep(GOSSIP_POLL_MS, undefined, { signal })) {
+  for (const deadline = systemClock.mono() + patienceMs; ; await systemClock.sleep(GOSSIP_POLL_MS, { signal })) {
     try {
       return await work();
     } catch (error) {
       if (!isFault(error) || !['RN-TASK-001', 'RN-WORKFLOW-001'].includes(error.code)) throw error;
-      if (performance.now() < deadline) continue;
+      if (systemClock.mono() < deadline) continue;
       if (error.code !== 'RN-TASK-001') throw error;
       throw new Fault('RN-TASK-001', error.message, {
         effect: `The changes before ${what} were applied; it and the later ones were not.`,

@@ -3,7 +3,6 @@ import { hash, randomBytes } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { modeText } from '#agent/lib/actions/bundle.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
@@ -12,6 +11,7 @@ import { unusable } from '#agent/lib/files/command-support.ts';
 import { REPLICATION_SKILL } from '#agent/lib/volumes/support.ts';
 import { CONTAINERS_SKILL } from '#agent/platform/containers.ts';
 import { findMember, membersOf, select } from '#agent/platform/peers/selection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { PODMAN_PACKAGES } from '#core/node/install-podman.ts';
@@ -139,9 +139,9 @@ export async function provideMachines(
     });
   if (!lacksSkill([])) return;
   output.note('Waiting for the nodes to announce Podman and btrfs; this takes up to a minute.');
-  const deadline = performance.now() + LIMITS.skillsMsMax;
-  while (lacksSkill(membersOf(await client.call('status', {}, { signal }))) && performance.now() < deadline)
-    await sleep(SECOND, undefined, { signal });
+  const deadline = systemClock.mono() + LIMITS.skillsMsMax;
+  while (lacksSkill(membersOf(await client.call('status', {}, { signal }))) && systemClock.mono() < deadline)
+    await systemClock.sleep(SECOND, { signal });
 }
 
 async function load(

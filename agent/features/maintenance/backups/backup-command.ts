@@ -8,6 +8,7 @@ import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
 import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { finish, patient } from '#agent/lib/objects/transfer.ts';
 import { counted } from '#agent/lib/objects/wording.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
@@ -124,7 +125,7 @@ async function backUpTo(
   await mkdir(path, { recursive: true });
   const unlock = await lockFolder(path);
   collectBuffersEarly();
-  const startedAt = Date.now();
+  const startedAt = systemClock.wall();
   // So that a first run that is killed is listed. If this fails, the record of the result says so.
   const begun = known === null ? client.call('backups.record', place).catch(() => null) : Promise.resolve(null);
   const [result, volumes] = await begun

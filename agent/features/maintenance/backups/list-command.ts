@@ -2,6 +2,7 @@
 import { clientFor } from '#agent/cli/connection.ts';
 import { formatLocal } from '#agent/cli/moment.ts';
 import { rethrowLocal } from '#agent/lib/objects/transfer.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
@@ -60,7 +61,7 @@ export async function list(invocation: Invocation, context: VerbContext): Promis
     return undefined;
   }
   const backups = await clientFor(invocation).call('backups.list', {});
-  const now = Date.now();
+  const now = systemClock.wall();
   output.document('store-backups', { backups });
   if (backups.length === 0) {
     output.note('no backup is known; make one with `robonet store backup FOLDER`');

@@ -5,6 +5,7 @@ import { StoreKey } from '#agent/lib/objects/store-key.ts';
 import { isInFuture } from '#agent/lib/objects/history.ts';
 import { readKey } from '#agent/lib/objects/read-key.ts';
 import { patient, rethrowLocal } from '#agent/lib/objects/transfer.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -55,7 +56,7 @@ export async function chooseGeneration(
     if (generation === undefined) skipped.push({ number, why: vanished.includes(number) ? 'missing' : 'damaged' });
     else if ((generation.time ?? 0) <= asOf)
       return { generation, skipped: skipped.concat(await datedLater(folder, number, asOf)) };
-    else if (isInFuture(generation.time ?? 0, Date.now())) skipped.push({ number, why: 'dated in the future' });
+    else if (isInFuture(generation.time ?? 0, systemClock.wall())) skipped.push({ number, why: 'dated in the future' });
     else skipped.length = 0; // those after this one are too late as well
   }
   // A run writes its generation before any content.
@@ -80,7 +81,7 @@ export async function chooseGeneration(
 
 /** The last generation before the chosen one whose date has passed and is after the time. Nothing tells which of the two dates is right. */
 async function datedLater(folder: BackupFolder, chosen: number, asOf: number): Promise<Skipped[]> {
-  const now = Date.now();
+  const now = systemClock.wall();
   for (const number of asOf >= now ? [] : (await folder.numbers()).filter((each) => each < chosen).toReversed()) {
     const time = (await folder.readGeneration(number)).generation?.time ?? 0;
     if (time > asOf && time <= now) return [{ number, why: 'dated after a later generation, so a clock was wrong' }];

@@ -97,7 +97,7 @@ export class Registry {
    * An unattended run keeps the findings of earlier ones, which nobody may have seen yet.
    */
   async record(place: Location, outcome: Outcome | undefined, isUnattended: boolean): Promise<void> {
-    const at = await this.#platform.use('status').then((status) => status.agreedWall());
+    const at = await this.#platform.clock.agreedWall();
     const where = location.parse(place);
     const known = this.find(place);
     if (outcome === undefined) {

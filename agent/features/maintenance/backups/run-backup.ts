@@ -6,6 +6,7 @@ import { errors as objectErrors } from '#agent/lib/objects/errors.ts';
 import { writtenAt } from '#agent/lib/objects/history.ts';
 import { latestUnder, objectsUnder } from '#agent/lib/objects/names.ts';
 import { type Advance, counting, transfer, type TransferReport } from '#agent/lib/objects/transfer.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import type { BackupFolder } from './backup-folder.ts';
@@ -177,7 +178,7 @@ export class BackupRun {
     const keep = this.#options.keep ?? newest?.keep ?? LIMITS.keepDefault;
     const retention = await retentionOf(this.#client, this.#context);
     // This computer's clock may be behind, and `--as-of` must not choose a generation with later content.
-    const now = Date.now();
+    const now = systemClock.wall();
     const time = objects.reduce(
       (latest, object) => (present.has(object.version) ? latest : Math.max(latest, writtenAt(object, now))),
       now,

@@ -1,9 +1,9 @@
 /** `store backup` with `--on`, `--every` or `--off`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { counted } from '#agent/lib/objects/wording.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -65,9 +65,8 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
       });
     // That run has listed the store already, so its result says nothing about what was stored since.
     if (!dryRun && (await isRunning())) {
-      const note = setTimeout(
-        () => output.note(printable(`waiting for the run that is under way on ${node}; another one follows`)),
-        2 * SECOND,
+      const note = systemClock.after(2 * SECOND, () =>
+        output.note(printable(`waiting for the run that is under way on ${node}; another one follows`)),
       );
       await nextResult(client, place, before, context.signal, hasEnded).finally(() => clearTimeout(note));
       before = await client.call('backups.list', {});
@@ -95,8 +94,8 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
     );
   }
   const follow = (): Promise<Destination | undefined> => {
-    const deadline = performance.now() + FOLLOW_MS;
-    return nextResult(client, place, before, context.signal, () => performance.now() >= deadline);
+    const deadline = systemClock.mono() + FOLLOW_MS;
+    return nextResult(client, place, before, context.signal, () => systemClock.mono() >= deadline);
   };
   let result = await follow();
   if (everyMs === undefined && result === undefined) {
@@ -105,7 +104,7 @@ export async function schedule(invocation: Invocation, context: VerbContext): Pr
   }
   output.document('store-backups', { backups: await client.call('backups.list', {}) });
   // The run has just ended, whatever this computer's clock says.
-  const problem = result && problemOf(result, (result.lastFailure ?? result.lastGood)?.at ?? Date.now());
+  const problem = result && problemOf(result, (result.lastFailure ?? result.lastGood)?.at ?? systemClock.wall());
   // This run clears it, and it may not have been seen.
   const earlier = before.find(({ host, path: folder }) => host === result?.host && folder === path);
   const found = earlier && findingOf(earlier);
@@ -143,7 +142,7 @@ async function nextResult(
 ): Promise<Destination | undefined> {
   const runOf = ({ host, lastGood, lastFailure }: Destination): string => `${host} ${lastGood?.at} ${lastFailure?.at}`;
   const known = new Set(before.map(runOf));
-  for (; ; await sleep(POLL_MS)) {
+  for (; ; await systemClock.sleep(POLL_MS)) {
     // Asked first, so that a result which arrives meanwhile is seen.
     const isLastLook = await isOver();
     const backups = await client.call('backups.list', {}, { signal });

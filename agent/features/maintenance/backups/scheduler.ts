@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { SOCKET_NAME } from '#agent/platform/paths.ts';
 import { selfCommand } from '#agent/platform/self-command.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { MINUTE, type Millis } from '#core/time/time.ts';
@@ -154,7 +155,7 @@ export class Scheduler {
       hasInput: false,
     });
     attempts.stop = () => run.stop();
-    const timer = setTimeout(() => run.stop(), LIMITS.runMsMax).unref();
+    const timer = systemClock.after(LIMITS.runMsMax, () => run.stop()).unref();
     let stderr = '';
     run.stdout.resume();
     run.stderr.setEncoding('utf8').on('data', (text: string) => {

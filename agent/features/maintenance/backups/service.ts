@@ -27,7 +27,7 @@ export function start(platform: Platform): Service<'backups'> {
     // A run calls the API, so none starts before it answers.
     ready: () => {
       const activity = 'starting scheduled backups';
-      health.every(activity, CHECK_MS, () => scheduler.check());
+      platform.loop(activity, { every: CHECK_MS }, () => scheduler.check());
       const check = (): void => void health.loop(activity).run(() => scheduler.check());
       unsubscribe = store.onChange('approved/', check);
       check();

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, createReadStream, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as wait } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { openForAppend, removeFile, writeAll } from '#core/node/disk.ts';
 import { SIGNED_HASH } from '#core/node/minisign.ts';
@@ -97,7 +97,7 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
   if (offset > 0) note(`resuming: ${formatBytes(offset)} of ${formatBytes(bytes)} already downloaded`);
   let turn = 0;
   let failures = 0;
-  let toldAt = performance.now();
+  let toldAt = systemClock.mono();
   const file = openForAppend(path);
   try {
     while (offset < bytes) {
@@ -111,8 +111,8 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
           offset += wanted.length;
           failures = 0;
           if (offset === bytes) return path;
-          if (performance.now() - toldAt < PROGRESS_MS) continue;
-          toldAt = performance.now();
+          if (systemClock.mono() - toldAt < PROGRESS_MS) continue;
+          toldAt = systemClock.mono();
           note(`${formatBytes(offset)} of ${formatBytes(bytes)}`);
         }
         throw new Fault('RN-AGENT-028', `${holder.name} sent less than it advertised`);
@@ -126,7 +126,7 @@ async function fetchFrom({ read, stateDirectory, offer, holders, note, signal }:
             `${formatBytes(offset)} of ${formatBytes(bytes)} downloaded: ${error.message}`,
             { cause: error },
           );
-        await wait(SECOND, undefined, { signal });
+        await systemClock.sleep(SECOND, { signal });
       }
     }
   } finally {

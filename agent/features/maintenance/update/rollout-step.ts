@@ -1,8 +1,8 @@
 /** This node's step in a rollout: downloads the release, restarts with it, and reports only after the trial. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { selfCommand } from '#agent/platform/self-command.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -73,7 +73,8 @@ export async function finishRolloutStep(
   args: Uint8Array,
 ): Promise<void> {
   // Both files are removed once the trial has ended and been reported (trial.ts).
-  while ([TRIAL_NAME, RETURNED_NAME].some((name) => existsSync(join(stateDirectory, name)))) await wait(SECOND / 2);
+  while ([TRIAL_NAME, RETURNED_NAME].some((name) => existsSync(join(stateDirectory, name))))
+    await systemClock.sleep(SECOND / 2);
   if (readPushArgs(args)?.build === buildIdentity.build) return;
   const told = node.recentEvents(50).find(({ code }) => code === 'UPDATE_RETURNED');
   throw new Fault(

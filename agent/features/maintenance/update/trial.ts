@@ -1,5 +1,6 @@
 /** A new release checks that the node has regained its earlier state. After a rollback, the previous release reports what happened. */
 import { join } from 'node:path';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -50,37 +51,41 @@ export function settleUpdate(parts: TrialParts): () => void {
     removeFile(trialPath);
     return () => undefined;
   }
-  const began = performance.now();
-  const timer = setInterval(() => {
-    const { state, nodes } = node.status();
-    const peersUp = nodes.filter(({ self, liveness }) => !self && liveness === 'up').length;
-    const runsMs = (performance.now() - began) * clockRate;
-    const verdict = judgeTrial(
-      trial.expected,
-      { runsMs, isMember: state === 'member', peersUp },
-      { minMs: TRIAL_MS_MIN, maxMs: TRIAL_MS_MAX },
-    );
-    if (verdict === 'open') return;
-    clearInterval(timer);
-    if (verdict === 'good') {
-      orGoOn(() => {
-        keepPlaced(stateDirectory);
-      });
-      removeFile(trialPath);
-      node.record({
-        code: 'UPDATE_DONE',
-        severity: 'notice',
-        text: `release ${named(trial.to)} is in use; the previous release was ${named(trial.from)}`,
-        data: { release: trial.to.version, build: trial.to.build },
-      });
-      return;
-    }
-    replaceFile(
-      trialPath,
-      utf8(`${textOf(readWholeFile(trialPath, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? ''}bad: ${verdict.bad}\n`),
-    );
-    onFatal(new Fault('RN-AGENT-025', `rolling back release ${named(trial.to)}: ${verdict.bad}`));
-  }, LOOK_MS).unref();
+  const began = systemClock.mono();
+  const timer = systemClock
+    .every(LOOK_MS, () => {
+      const { state, nodes } = node.status();
+      const peersUp = nodes.filter(({ self, liveness }) => !self && liveness === 'up').length;
+      const runsMs = (systemClock.mono() - began) * clockRate;
+      const verdict = judgeTrial(
+        trial.expected,
+        { runsMs, isMember: state === 'member', peersUp },
+        { minMs: TRIAL_MS_MIN, maxMs: TRIAL_MS_MAX },
+      );
+      if (verdict === 'open') return;
+      clearInterval(timer);
+      if (verdict === 'good') {
+        orGoOn(() => {
+          keepPlaced(stateDirectory);
+        });
+        removeFile(trialPath);
+        node.record({
+          code: 'UPDATE_DONE',
+          severity: 'notice',
+          text: `release ${named(trial.to)} is in use; the previous release was ${named(trial.from)}`,
+          data: { release: trial.to.version, build: trial.to.build },
+        });
+        return;
+      }
+      replaceFile(
+        trialPath,
+        utf8(
+          `${textOf(readWholeFile(trialPath, SIGNATURE_BYTES_MAX) ?? new Uint8Array(0)) ?? ''}bad: ${verdict.bad}\n`,
+        ),
+      );
+      onFatal(new Fault('RN-AGENT-025', `rolling back release ${named(trial.to)}: ${verdict.bad}`));
+    })
+    .unref();
   return () => {
     clearInterval(timer);
   };

@@ -1,8 +1,8 @@
 /** `update --everywhere`: installs the newest release in the mesh on every node, one at a time. */
-import { setTimeout as wait } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -60,11 +60,11 @@ export async function updateEverywhere(invocation: Invocation, context: VerbCont
 /** A client that keeps polling a request while its agent restarts. */
 function acrossRestart(client: AgentClient, signal: AbortSignal): AgentClient {
   const call: AgentClient['call'] = async (method, input, options) => {
-    for (const deadline = performance.now() + RESTART_MS_MAX; ; await wait(SECOND / 2)) {
+    for (const deadline = systemClock.mono() + RESTART_MS_MAX; ; await systemClock.sleep(SECOND / 2)) {
       try {
         return await client.call(method, input, options);
       } catch (error) {
-        if (method !== 'request' || !isFault(error) || signal.aborted || performance.now() > deadline) throw error;
+        if (method !== 'request' || !isFault(error) || signal.aborted || systemClock.mono() > deadline) throw error;
       }
     }
   };

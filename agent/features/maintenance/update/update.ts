@@ -2,13 +2,13 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { AgentClient } from '#agent/api/client.ts';
 import { answering } from '#agent/cli/connection.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import { STATE_DIRECTORY } from '#agent/platform/paths.ts';
 import { isServiceRunning, restartService } from '#agent/service/service.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { buildIdentity } from '#core/node/build-identity.ts';
@@ -59,8 +59,8 @@ export async function installRelease({
     () => undefined,
     (error: unknown) => error,
   );
-  const deadline = performance.now() + UPDATE_MS_MAX;
-  while (existsSync(trial) && performance.now() < deadline) await wait(LOOK_MS, undefined, { signal });
+  const deadline = systemClock.mono() + UPDATE_MS_MAX;
+  while (existsSync(trial) && systemClock.mono() < deadline) await systemClock.sleep(LOOK_MS, { signal });
   if (existsSync(trial)) {
     appendToFile(trial, utf8('bad: it did not become ready in time\n'));
     spawnSync('/bin/sh', ['-c', gateScript(executable)], { stdio: 'ignore' });
@@ -97,11 +97,11 @@ async function ownTurn(
     nodes.some(({ self, voter }) => self && voter)
       ? nodes.filter(({ self, voter, liveness }) => voter && !self && liveness !== 'up').map(({ name }) => name)
       : [];
-  const deadline = performance.now() + TURN_MS_MAX;
+  const deadline = systemClock.mono() + TURN_MS_MAX;
   let away = awayFrom(before);
   if (away.length > 0) note(`waiting for the other voters to come online: ${away.join(', ')}`);
-  while (away.length > 0 && performance.now() < deadline) {
-    await wait(LOOK_MS, undefined, { signal });
+  while (away.length > 0 && systemClock.mono() < deadline) {
+    await systemClock.sleep(LOOK_MS, { signal });
     away = awayFrom(await client.call('status', {}, { signal }));
   }
 }

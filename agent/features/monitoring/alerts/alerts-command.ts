@@ -1,5 +1,6 @@
 /** `robonet alerts`, `acknowledge`, `silence` and `unsilence`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { formatTimestamp } from '#core/node/command-line/timestamp.ts';
@@ -19,7 +20,9 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
   if (invocation.flag('follow')) {
     for await (const alert of client.stream('alerts.watch', {}, { signal })) {
       output.document('alert', alert);
-      output.line(`${formatTimestamp(Date.now())}  ${alert.id}  ${stateOf(alert)}  ${printable(alert.summary)}`);
+      output.line(
+        `${formatTimestamp(systemClock.wall())}  ${alert.id}  ${stateOf(alert)}  ${printable(alert.summary)}`,
+      );
     }
     return undefined;
   }
@@ -30,7 +33,7 @@ export async function showAlerts(invocation: Invocation, { output, signal }: Ver
     printable(alert.rule),
     alert.severity,
     stateOf(alert),
-    formatRelative(alert.startedAt, Date.now()),
+    formatRelative(alert.startedAt, systemClock.wall()),
     printable(alert.summary),
   ]);
   const columns = ['ID', 'RULE', 'SEVERITY', 'STATE', 'STARTED', 'SUMMARY'].map((heading) => ({ heading }));

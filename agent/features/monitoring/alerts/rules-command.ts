@@ -1,9 +1,9 @@
 /** `robonet alerts rules`, `apply` and `test`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { isPluginMetric } from '#agent/lib/metrics/catalog.ts';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -82,12 +82,12 @@ export async function testReceivers(invocation: Invocation, { output, signal }: 
     { source: 'test', summary: 'This is a test notification.', severity: 'critical' },
     { signal },
   );
-  const deadline = performance.now() + 3 * LIMITS.deliveryTimeoutMs;
+  const deadline = systemClock.mono() + 3 * LIMITS.deliveryTimeoutMs;
   let pending: OutputOf<Api['alerts.deliveries']>['pending'];
   do {
-    await sleep(POLL_MS, undefined, { signal });
+    await systemClock.sleep(POLL_MS, { signal });
     ({ pending } = await client.call('alerts.deliveries', { id }, { signal }));
-  } while (pending.some(({ error }) => error === null) && performance.now() < deadline);
+  } while (pending.some(({ error }) => error === null) && systemClock.mono() < deadline);
   output.document('alert-test', { id, receivers, pending });
   if (receivers.length === 0)
     output.line('There is no receiver, or all alerts are silenced. See `robonet alerts apply --help`.');

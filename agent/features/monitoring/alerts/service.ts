@@ -1,9 +1,9 @@
 /** The alerts feature inside the running agent. */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { fixedName, type Principal } from '#agent/platform/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { AlertStore } from './alert-store.ts';
@@ -27,7 +27,7 @@ const LIST_TIMEOUT_MS = 500;
 const COORDINATOR_ATTEMPTS = 30;
 
 export async function start(platform: Platform): Promise<Service<'alerts'>> {
-  const { members, rpc, clock, health } = platform;
+  const { members, rpc, clock } = platform;
   const problems = new ProblemWatch(platform, await platform.use('status'));
   const store = new AlertStore(platform.store);
   const mesh = new MeshWatch(platform, problems);
@@ -37,7 +37,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     void coordinator.run();
     reporter.tick();
   };
-  const timer = setInterval(tick, Math.max(TIMER_MS_MIN, clock.realDelay(LIMITS.evaluateMs))).unref();
+  const timer = systemClock.every(Math.max(TIMER_MS_MIN, clock.realDelay(LIMITS.evaluateMs)), tick).unref();
   const sendHeartbeat = async (): Promise<void> => {
     const { heartbeat } = store.settings;
     if (heartbeat === undefined || !coordinator.isCoordinating) return;
@@ -51,7 +51,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
     graceMs: 2.5 * LIMITS.heartbeatMs,
     next: 'Check the address, or change it with `robonet alerts apply`.',
   };
-  health.every('sending the heartbeat', LIMITS.heartbeatMs, sendHeartbeat, heartbeatOptions);
+  platform.loop('sending the heartbeat', { every: LIMITS.heartbeatMs, ...heartbeatOptions }, sendHeartbeat);
 
   const current = async (): Promise<readonly Alert[]> => {
     const deputy = mesh.hasLeader ? undefined : mesh.coordinator;
@@ -80,7 +80,7 @@ export async function start(platform: Platform): Promise<Service<'alerts'>> {
         if (!isFault(error) || asked === mesh.coordinator?.aid) throw error;
       }
       if (attempt === COORDINATOR_ATTEMPTS) throw new Fault(errors['RN-ALERT-003'], 'no node coordinates alerts');
-      await sleep(SECOND / 2, undefined, { signal });
+      await systemClock.sleep(SECOND / 2, { signal });
     }
   };
   const authorship = new Authorship(platform);

@@ -1,6 +1,6 @@
 /** What `status` and watchers see of alerts. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Problem } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import { BLACKOUT_RULE } from './blackout.ts';
 import type { AlertView } from './contract.ts';
@@ -76,8 +76,8 @@ export async function* watchChanges(
     // Alerts raised without a quorum can be dropped when it returns.
     for (const [id, alert] of seen)
       if (alert.state === 'firing' && !latest.has(id))
-        yield { ...alert, state: 'resolved', sequence: alert.sequence + 1, endedAt: Date.now() };
+        yield { ...alert, state: 'resolved', sequence: alert.sequence + 1, endedAt: systemClock.wall() };
     seen = latest;
-    await sleep(SECOND, undefined, { signal }).catch(() => undefined); // aborted
+    await systemClock.sleep(SECOND, { signal }).catch(() => undefined); // aborted
   }
 }

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { addAbortSignal, PassThrough } from 'node:stream';
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Scan } from './contract.ts';
@@ -50,7 +51,7 @@ export async function* follow(platform: Platform, scan: Scan, disconnected: Abor
       }
     }
   };
-  const timer = setInterval(connect, LIMITS.peerTimeoutMs - SECOND);
+  const timer = systemClock.every(LIMITS.peerTimeoutMs - SECOND, connect);
   try {
     connect();
     const { lines } = await gather(platform, scan, signal);

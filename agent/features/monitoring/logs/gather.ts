@@ -1,5 +1,6 @@
 /** Asks all reachable members, a few at a time, and merges their lines in this node's time. */
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { Line } from '#agent/lib/logs/line.ts';
@@ -19,10 +20,10 @@ interface Answered {
 export async function measureClock({ rpc }: Platform, { aid, self }: NodeView, signal: AbortSignal): Promise<number> {
   let best = { tripMs: Number.POSITIVE_INFINITY, aheadMs: 0 };
   for (let probe = 0; probe < CLOCK_PROBES && !self; probe += 1) {
-    const sentAt = performance.now();
+    const sentAt = systemClock.mono();
     const theirs = await rpc.call(aid, 'logs.clock', {}, { signal, timeoutMs: LIMITS.peerTimeoutMs });
-    const tripMs = performance.now() - sentAt;
-    if (tripMs < best.tripMs) best = { tripMs, aheadMs: theirs - (Date.now() - tripMs / 2) };
+    const tripMs = systemClock.mono() - sentAt;
+    if (tripMs < best.tripMs) best = { tripMs, aheadMs: theirs - (systemClock.wall() - tripMs / 2) };
   }
   return best.aheadMs;
 }

@@ -1,8 +1,8 @@
 /** `robonet logs --unit`: the systemd journal of one unit on each node. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, Declared, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { outputOf } from '#agent/platform/sandbox/execution.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
@@ -51,7 +51,7 @@ export async function* readUnit(
       return [{ at: clock.now().wall, level: 'error', text: messageOf(error), node, isError: true }];
     }
   };
-  for (; ; await sleep(POLL_MS, undefined, { signal })) {
+  for (; ; await systemClock.sleep(POLL_MS, { signal })) {
     yield* (await Promise.all(sources.map(({ aid, name }) => read(aid, name)))).flat().sort((a, b) => a.at - b.at);
     if (!follow) return;
   }

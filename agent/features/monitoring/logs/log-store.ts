@@ -41,10 +41,9 @@ export class LogStore {
   }
 
   #schedule(): void {
-    this.#timer ??= setTimeout(
-      () => void this.flush(),
-      this.#platform.clock.realDelay(this.#hasFailed ? LIMITS.flushMs / 6 : LIMITS.flushMs),
-    ).unref();
+    this.#timer ??= this.#platform.clock
+      .after(this.#hasFailed ? LIMITS.flushMs / 6 : LIMITS.flushMs, () => void this.flush())
+      .unref();
   }
 
   /** Never throws: the agent must outlive a full or broken disk. */

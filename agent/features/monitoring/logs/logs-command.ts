@@ -1,6 +1,7 @@
 /** `robonet logs` and `robonet timeline`. */
 import { clientFor } from '#agent/cli/connection.ts';
 import type { Api, InputOf } from '#agent/platform/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { logLevels } from '#core/log/log.ts';
@@ -92,7 +93,7 @@ export async function showTimeline(invocation: Invocation, { output, signal }: V
   const around = invocation.number('around');
   const period =
     around === undefined
-      ? { from: selection.from ?? (selection.to ?? Date.now()) - HOUR }
+      ? { from: selection.from ?? (selection.to ?? systemClock.wall()) - HOUR }
       : { from: around - AROUND_MS, to: around + AROUND_MS };
   const timeline = await clientFor(invocation).call('logs.timeline', { ...selection, ...period }, { signal });
   output.document('timeline', timeline);

@@ -6,6 +6,7 @@ import { COPIES, rankHolders } from '#agent/platform/peers/copy-holders.ts';
 import type { LogLine } from '#agent/platform/telemetry.ts';
 import type { Line } from '#agent/lib/logs/line.ts';
 import { LOG_LIMITS as LIMITS } from '#agent/lib/logs/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { gapsOf, maskCredentials, matches } from './lines.ts';
 import { LogStore } from './log-store.ts';
 
@@ -26,7 +27,7 @@ export function start(platform: Platform): Service<'logs'> {
     if (platform.signal.aborted || members.self().access?.rights.read !== true) return;
     const holders = rankHolders(members.online(), members.self().aid).filter(({ aid }) => streams.isSupportedBy(aid));
     for (const { aid } of holders.slice(0, COPIES))
-      rpc.call(aid, 'logs.copy', { now: Date.now(), lines }).catch(() => undefined);
+      rpc.call(aid, 'logs.copy', { now: systemClock.wall(), lines }).catch(() => undefined);
   };
   logFeed.attach((logged) => {
     const code = logged.data?.['code'];
@@ -44,7 +45,7 @@ export function start(platform: Platform): Service<'logs'> {
     store.add(line);
     if (line.level === 'debug') return;
     if (uncopied.push(line) > LIMITS.copiedMax) uncopied.shift();
-    copyTimer ??= setTimeout(copy, LIMITS.copyMs).unref();
+    copyTimer ??= systemClock.after(LIMITS.copyMs, copy).unref();
   });
 
   const aidsOf = (nodes: readonly string[]): string[] => nodes.map((reference) => members.find(reference).aid);
@@ -75,10 +76,10 @@ export function start(platform: Platform): Service<'logs'> {
       'logs.trace': async ({ id }, { signal }) => (await import('./trace.ts')).trace(platform, id, signal),
     },
     rpc: {
-      'logs.clock': () => Date.now(),
+      'logs.clock': () => systemClock.wall(),
       'logs.copy': ({ now, lines }, { from }) => {
         const origin = { aid: from, node: members.find(from).name };
-        for (const line of lines) store.add({ ...line, ...origin, at: Date.now() - (now - line.at) });
+        for (const line of lines) store.add({ ...line, ...origin, at: systemClock.wall() - (now - line.at) });
         return null;
       },
       'logs.spans': ({ id }) => spans.find(id).slice(-200),

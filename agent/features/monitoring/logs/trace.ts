@@ -1,6 +1,7 @@
 /** Assembles the trace of one command from the spans and events of all members. */
 import type { Api, OutputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Scan, Step } from './contract.ts';
 import { errors } from './errors.ts';
@@ -27,7 +28,7 @@ export async function trace(platform: Platform, id: string, signal: AbortSignal)
       ids.add(full);
       const startedAt = at - aheadMs;
       const unfinished =
-        span.durationMs === null ? { durationMs: Date.now() - startedAt, outcome: 'not finished' } : {};
+        span.durationMs === null ? { durationMs: systemClock.wall() - startedAt, outcome: 'not finished' } : {};
       steps.push({ ...span, ...unfinished, node, peer: peer && nameOf(peer), at: startedAt, slowest: false });
     }
   });
@@ -87,7 +88,7 @@ function borderSteps({ node }: Platform, id: string): readonly Step[] {
         name: `request ${job}`,
         peer: `mesh ${to.name}`,
         at,
-        durationMs: (answeredAt ?? Date.now()) - at,
+        durationMs: (answeredAt ?? systemClock.wall()) - at,
         outcome: why ?? state,
         slowest: false,
       },

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { HardwareInterface } from '#agent/features/cluster/hardware/contract.ts';
 import { percentUsed } from '#agent/lib/facts/filesystems.ts';
 import type { Platform, Sample } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { ConditionKind } from '#mesh/node/state/views.ts';
 import type { MetricName, Parts, Values } from '#agent/lib/metrics/catalog.ts';
@@ -32,7 +33,7 @@ export function createCollector(platform: Platform, { facts, watch }: HardwareIn
     const { sent, received } = platform.io.traffic;
     return {
       ...machine.read(),
-      uptimeMs: performance.now(),
+      uptimeMs: systemClock.mono(),
       conditions: watch.conditions.filter(({ until }) => until === null).map(({ kind }) => kind),
       nodesUp: platform.members.online().length,
       samples: platform.metrics(),

@@ -1,7 +1,7 @@
 /** The current values of all nodes, requested only while somebody asks for them. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OutputOf, Rpc } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { METRICS_LIMITS as LIMITS } from './limits.ts';
 
@@ -25,13 +25,13 @@ export class CurrentValues {
   /** A request that takes longer than `waitMs` continues, and serves the next caller. */
   async read(waitMs: number): Promise<readonly NodeAnswer[]> {
     const { members, streams } = this.#platform;
-    const ageOf = (aid: string): number => Math.abs(Date.now() - (this.#answers.get(aid)?.at ?? 0));
+    const ageOf = (aid: string): number => Math.abs(systemClock.wall() - (this.#answers.get(aid)?.at ?? 0));
     const due = members
       .online()
       .filter(({ aid, self }) => ageOf(aid) >= LIMITS.currentMs / 2 && (self || streams.isSupportedBy(aid)));
     await Promise.race([
       Promise.all(due.map(({ aid }) => this.#request(aid))),
-      sleep(waitMs, undefined, { ref: false }),
+      systemClock.sleep(waitMs, { ref: false }),
     ]);
     return members.list().map((node) => ({
       node,
@@ -46,7 +46,7 @@ export class CurrentValues {
       this.#requests.get(aid) ??
       rpc
         .call(aid, 'metrics.read', {}, { signal, timeoutMs: LIMITS.peerTimeoutMs })
-        .then((answer) => void this.#answers.set(aid, { ...answer, at: Date.now() }))
+        .then((answer) => void this.#answers.set(aid, { ...answer, at: systemClock.wall() }))
         .catch(() => undefined) // The node is reported as stale.
         .finally(() => this.#requests.delete(aid));
     this.#requests.set(aid, request);

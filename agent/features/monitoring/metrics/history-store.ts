@@ -2,6 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
 import { HistoryDatabase } from '#agent/platform/state/history-database.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Reading } from '#agent/lib/metrics/catalog.ts';
@@ -83,7 +84,7 @@ export class HistoryStore {
       this.failure = messageOf(error);
       clearTimeout(this.#retry);
       if (this.#platform.signal?.aborted !== true)
-        this.#retry = setTimeout(() => void this.flush(), LIMITS.sampleMs).unref();
+        this.#retry = systemClock.after(LIMITS.sampleMs, () => void this.flush()).unref();
     }
   }
 

@@ -6,6 +6,7 @@ import type { Usage } from '#agent/lib/facts/filesystems.ts';
 import { readInterfaces } from '#agent/lib/facts/network.ts';
 import { Sensors } from '#agent/lib/facts/sensors.ts';
 import { readDisks } from '#agent/lib/facts/storage.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE } from '#core/time/time.ts';
 
 const SECTOR_BYTES = 512;
@@ -68,7 +69,7 @@ export class Machine {
 
   read(): MachineSnapshot {
     const facts = this.#facts;
-    if (this.#layout === undefined || facts.staged || performance.now() - this.#layout.at > DISCOVERY_MS)
+    if (this.#layout === undefined || facts.staged || systemClock.mono() - this.#layout.at > DISCOVERY_MS)
       this.#layout = discover(facts);
     const { sensors, disks, interfaces, powerMeter } = this.#layout;
     const [microwatts] = powerMeter === undefined ? [] : numbersIn(facts.text(powerMeter));
@@ -96,7 +97,7 @@ function discover(facts: FactsRoot): Layout {
   const meters = (folder: string, file: string): readonly string[] =>
     facts.list(folder).map((name) => `${folder}/${name}/${file}`);
   return {
-    at: performance.now(),
+    at: systemClock.mono(),
     sensors: new Sensors(facts),
     disks: readDisks(facts).map(({ name }) => name),
     interfaces: readInterfaces(facts).map(({ name }) => name),

@@ -1,5 +1,6 @@
 /** Samples this node on a timer, computes the five-minute means, and passes both to the store and the holders. */
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { isPluginMetric, type Reading } from '#agent/lib/metrics/catalog.ts';
 import { detailsOf, partsOf, type Snapshot, valuesBetween } from './collector.ts';
@@ -48,16 +49,15 @@ export class Recorder {
     const { clock, config, log } = this.#platform;
     const { wall } = clock.now();
     const waitMs = floorTo(wall + LIMITS.sampleMs / 10, LIMITS.sampleMs) + LIMITS.sampleMs - wall;
-    this.#timer = setTimeout(
-      () => {
+    this.#timer = systemClock
+      .after(Math.max(TIMER_MS_MIN, clock.realDelay(waitMs)), () => {
         this.#schedule();
         if (config.raw('enabled') !== false)
           this.#sample().catch((error: unknown) =>
             log('warning', `metrics could not be collected: ${messageOf(error)}`),
           );
-      },
-      Math.max(TIMER_MS_MIN, clock.realDelay(waitMs)),
-    ).unref();
+      })
+      .unref();
   }
 
   async #sample(): Promise<void> {

@@ -1,9 +1,9 @@
 /** The metrics feature inside the running agent. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { OverviewItem, Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { isEndpointEnabled } from '#agent/platform/http/endpoint-file.ts';
 import type { HttpEndpoint } from '#agent/platform/http/endpoint.ts';
 import { describePrincipal } from '#agent/platform/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { SECOND } from '#core/time/time.ts';
 import { countWorkloads } from './workloads.ts';
 import { createCollector, type Snapshot, valuesBetween } from './collector.ts';
@@ -88,12 +88,12 @@ export async function start(platform: Platform): Promise<Service<'metrics'>> {
     },
     rpc: {
       'metrics.read': async () => {
-        const ageOf = ({ uptimeMs }: Snapshot): number => performance.now() - uptimeMs;
+        const ageOf = ({ uptimeMs }: Snapshot): number => systemClock.mono() - uptimeMs;
         const usable = [lastRead, recorder.previous]
           .filter((snapshot) => ageOf(snapshot) < 2 * LIMITS.sampleMs)
           .sort((a, b) => ageOf(a) - ageOf(b));
         const before = usable.find((snapshot) => ageOf(snapshot) >= RATE_MS_MIN) ?? usable.at(-1) ?? collect();
-        await sleep(Math.max(0, before.uptimeMs + RATE_MS_MIN - performance.now()));
+        await systemClock.sleep(Math.max(0, before.uptimeMs + RATE_MS_MIN - systemClock.mono()));
         lastRead = collect();
         const workloads = platform.workloads.list().map(({ kind, name, principal }) => ({
           kind,

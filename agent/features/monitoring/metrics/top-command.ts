@@ -1,6 +1,6 @@
 /** `robonet top`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -43,7 +43,7 @@ export async function showTop(
   let failure = '';
   const draw = (): void => {
     const up = nodes.filter(({ stale }) => !stale).length;
-    const title = `${new Date().toTimeString().slice(0, 8)}  ${failure || `${String(up)} of ${String(nodes.length)} nodes answer`}`;
+    const title = `${new Date(systemClock.wall()).toTimeString().slice(0, 8)}  ${failure || `${String(up)} of ${String(nodes.length)} nodes answer`}`;
     const keys = output.palette.dim('sort: n name, c cpu, m memory, d disk, t temperature; q quits');
     const lines = [title, keys, ...table(sorted(nodes, sort), output.palette)].slice(
       0,
@@ -62,7 +62,7 @@ export async function showTop(
     while (!signal.aborted) {
       draw();
       try {
-        await sleep(LIMITS.currentMs, undefined, { signal });
+        await systemClock.sleep(LIMITS.currentMs, { signal });
         ({ nodes } = await client.call('metrics.current', {}, { signal }));
         failure = '';
       } catch (error) {

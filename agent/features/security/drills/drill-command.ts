@@ -1,9 +1,9 @@
 /** `robonet drill kill-leader`, `split` and `slow-disk`. */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { runOperation } from '#agent/lib/approvals/run-operation.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -51,9 +51,9 @@ export async function runDrill(fault: FaultName, invocation: Invocation, context
 }
 
 async function waitForReport(client: AgentClient, id: string, signal: AbortSignal): Promise<Report> {
-  const deadline = performance.now() + LIMITS.leadMs + 2 * LIMITS.faultMs + LIMITS.recoveryMs;
-  while (performance.now() < deadline) {
-    await sleep(SECOND / 2, undefined, { signal });
+  const deadline = systemClock.mono() + LIMITS.leadMs + 2 * LIMITS.faultMs + LIMITS.recoveryMs;
+  while (systemClock.mono() < deadline) {
+    await systemClock.sleep(SECOND / 2, { signal });
     try {
       const { report } = await client.call('drills.report', {}, { signal });
       if (report?.id === id) return report;

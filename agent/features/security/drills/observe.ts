@@ -1,6 +1,6 @@
 /** Measures a drill from another node: the pauses between test writes, and when the target goes down and returns. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Plan, Report } from './contract.ts';
 import { DRILL_LIMITS as LIMITS } from './limits.ts';
@@ -10,19 +10,19 @@ export async function observe(
   { fault, node, targets }: Plan,
 ): Promise<Report['results']> {
   const { incarnation } = members.find(node.aid);
-  const begin = performance.now() + LIMITS.leadMs;
+  const begin = systemClock.mono() + LIMITS.leadMs;
   const end = begin + (fault === 'kill-leader' ? 0 : LIMITS.faultMs);
   const measured: Record<Plan['targets'][number]['name'], number | null> = {
     writes: null,
     detection: null,
     recovery: fault === 'slow-disk' ? 0 : null,
   };
-  const isOverdue = (): boolean => performance.now() > end + LIMITS.recoveryMs;
+  const isOverdue = (): boolean => systemClock.mono() > end + LIMITS.recoveryMs;
 
   const watchTarget = async (): Promise<void> => {
-    while (!isOverdue() && (performance.now() < end || measured.recovery === null)) {
-      await sleep(LIMITS.probeMs, undefined, { signal });
-      const now = performance.now();
+    while (!isOverdue() && (systemClock.mono() < end || measured.recovery === null)) {
+      await systemClock.sleep(LIMITS.probeMs, { signal });
+      const now = systemClock.mono();
       const target = members.find(node.aid);
       if (now > begin && target.liveness === 'down') measured.detection ??= now - begin;
       const isBack =
@@ -35,13 +35,13 @@ export async function observe(
   const write = async (): Promise<void> => {
     let writtenAt = begin;
     let longestMs = 0;
-    await sleep(LIMITS.leadMs - 2 * LIMITS.probeMs, undefined, { signal });
+    await systemClock.sleep(LIMITS.leadMs - 2 * LIMITS.probeMs, { signal });
     while (!isOverdue()) {
-      const isLast = performance.now() > end && measured.recovery !== null;
+      const isLast = systemClock.mono() > end && measured.recovery !== null;
       try {
         await store.put('probe', null);
-        longestMs = Math.max(longestMs, performance.now() - writtenAt);
-        writtenAt = performance.now();
+        longestMs = Math.max(longestMs, systemClock.mono() - writtenAt);
+        writtenAt = systemClock.mono();
         if (isLast) {
           measured.writes = longestMs;
           return;
@@ -49,7 +49,7 @@ export async function observe(
       } catch (error) {
         if (!isFault(error)) throw error;
       }
-      await sleep(LIMITS.probeMs, undefined, { signal });
+      await systemClock.sleep(LIMITS.probeMs, { signal });
     }
   };
   await Promise.all([watchTarget(), write()]);

@@ -1,6 +1,7 @@
 /** The drills feature inside the running agent. Faults live only in this process's memory, so a timer or a restart ends them. */
 import type { Platform, Service } from '#agent/platform/feature.ts';
 import { supervisorPid } from '#agent/service/supervisor-pid.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { type FaultName, type Plan, report } from './contract.ts';
@@ -22,12 +23,12 @@ export function start(platform: Platform): Service<'drills'> {
     if (fault === 'kill-leader') process.kill(process.pid, 'SIGKILL');
     const reconnect = fault === 'split' ? io.isolate() : undefined;
     if (fault === 'slow-disk') io.diskDelayMs = LIMITS.diskDelayMs;
-    timer = setTimeout(() => {
+    timer = systemClock.after(LIMITS.faultMs, () => {
       timer = undefined;
       io.diskDelayMs = 0;
       reconnect?.();
       node.networkChanged();
-    }, LIMITS.faultMs);
+    });
   };
   const measure = async (id: string, plan: Plan): Promise<void> => {
     const results = await observe(platform, plan);
@@ -63,7 +64,7 @@ export function start(platform: Platform): Service<'drills'> {
           severity: 'notice',
           text: `drill ${fault} begins on ${members.self().name}`,
         });
-        timer = setTimeout(inject, LIMITS.leadMs, fault);
+        timer = systemClock.after(LIMITS.leadMs, () => inject(fault));
         return `drill ${fault}`;
       },
     },

@@ -1,6 +1,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -45,7 +46,7 @@ export async function list(invocation: Invocation, { output, signal }: VerbConte
   output.document('secrets', { secrets });
   const rows = secrets.map(({ name, setAt, nodes, dependants }) => [
     name,
-    formatRelative(setAt, Date.now()),
+    formatRelative(setAt, systemClock.wall()),
     nodes.join(', '),
     printable(dependants.join(', ')) || '-',
   ]);

@@ -5,6 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { pack, unpack } from '#agent/platform/payload.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { SignedObject } from '#mesh/hcth/signed-object.ts';
 import type { Restriction } from '#mesh/node/state/traffic.ts';
@@ -40,7 +41,7 @@ export class Runner {
   /** The first save follows the learning time. */
   #saveAt = (LIMITS.learningMinutes + 5) * LIMITS.minute;
   #doubtEventAt = 0;
-  #sampledAt = performance.now();
+  #sampledAt = systemClock.mono();
   #resets = tcpResetsSent();
 
   constructor(platform: Platform) {
@@ -93,7 +94,7 @@ export class Runner {
   sample(): void {
     const { node, clock } = this.#platform;
     const { observer } = this;
-    const now = performance.now();
+    const now = systemClock.mono();
     const resets = tcpResetsSent();
     const length = Math.max(1, (now - this.#sampledAt) / LIMITS.windowMs) * clock.rate;
     const closedPorts = resets - this.#resets;

@@ -3,6 +3,7 @@ import { findNode } from '#agent/cli/find-node.ts';
 import { clientOfOtherMember } from '#agent/cli/other-member.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { requireQuorum } from '#agent/lib/approvals/quorum.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -62,7 +63,7 @@ export async function explain(invocation: Invocation, { output, signal }: VerbCo
     Undo: peer.undo === null ? [] : [peer.undo],
     Revert: revertCommand(peer),
     Evict: peer.stage === 'disconnect' ? [`robonet node bar ${peer.name} --reason TEXT`] : [],
-    History: peer.history.map(({ at, text }) => `${formatRelative(at, Date.now())}: ${text}`),
+    History: peer.history.map(({ at, text }) => `${formatRelative(at, systemClock.wall())}: ${text}`),
   };
   const pairs = Object.entries(sections).flatMap(([label, lines]) =>
     lines.map((line, at) => [at === 0 ? label : '', printable(line)] as const),
@@ -115,14 +116,14 @@ export async function setMode(invocation: Invocation, context: VerbContext): Pro
 }
 
 function describeActivity({ kind, count, operator, from, on }: PeerView['activity'][number]): string {
-  return `${formatRelative(from, Date.now())}: ${ACTIVITIES[kind].unit}: ${count}${operator === null ? '' : `, for operator ${operator}`} (seen by ${on.join(', ')})`;
+  return `${formatRelative(from, systemClock.wall())}: ${ACTIVITIES[kind].unit}: ${count}${operator === null ? '' : `, for operator ${operator}`} (seen by ${on.join(', ')})`;
 }
 
 /** The span reaches back to the latest changes, which may not be the first. */
 function revertCommand({ name, activity }: PeerView): readonly string[] {
   const latest = activity.findLast(({ kind, operator }) => operator === null && !PER_NODE.has(kind));
   if (latest === undefined) return [];
-  const since = `${Math.max(0, Math.ceil((Date.now() - latest.from) / MINUTE)) + 1}m`;
+  const since = `${Math.max(0, Math.ceil((systemClock.wall() - latest.from) / MINUTE)) + 1}m`;
   return [`robonet sentinel undo ${name} --since ${since} --dry-run`];
 }
 

@@ -1,4 +1,5 @@
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Ordered } from '#mesh/node/state/views.ts';
 import { gatherActivity } from './gather-activity.ts';
@@ -17,7 +18,7 @@ export function start(platform: Platform): Service<'sentinel'> {
   const watching = health.loop("watching the peers' behaviour");
   const sample = (): void => void watching.run(() => runner.sample());
   sample();
-  const timer = setInterval(sample, LIMITS.windowMs).unref();
+  const timer = systemClock.every(LIMITS.windowMs, sample).unref();
   // Deferred, because a restriction must not be applied inside the node's own step.
   const unsubscribe = store.onChange('approved/', () => queueMicrotask(() => runner.applyDecisions()));
   const stopCounting = activity.subscribe((from, kind, details) => runner.count(from, kind, details));

@@ -71,7 +71,7 @@ export function agentEnvironment(platform: Platform, disk: LocalDisk, signal: Ab
         const immediate = setImmediate(callback);
         return () => clearImmediate(immediate);
       }
-      const timer = setTimeout(() => signal.aborted || callback(), clock.realDelay(ms)).unref();
+      const timer = clock.after(ms, () => signal.aborted || callback()).unref();
       return () => clearTimeout(timer);
     },
     randomHex: (bytes) => {

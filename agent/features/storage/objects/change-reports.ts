@@ -1,6 +1,7 @@
 /** Tells Sentinel what other nodes delete and overwrite here, and puts purges and restores in the timeline. */
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { Change } from './engine/record-log.ts';
 import type { Unlocked } from './engine/storage-node.ts';
@@ -93,7 +94,7 @@ export class ChangeReports {
     if (batch === undefined) {
       batch = { report, prefix: name, isOneName: true, versions: 0, bytes: 0 };
       this.#batches.set(key, batch);
-      setTimeout(() => this.#record(key), BATCH_MS).unref();
+      systemClock.after(BATCH_MS, () => this.#record(key)).unref();
     }
     batch.isOneName &&= name === batch.prefix;
     while (!name.startsWith(batch.prefix)) batch.prefix = batch.prefix.slice(0, -1);

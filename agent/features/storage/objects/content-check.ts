@@ -7,6 +7,7 @@ import type { Stats } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { AgentClient } from '#agent/api/client.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { bytesOf } from '#core/node/local-path.ts';
@@ -23,7 +24,7 @@ const keyOf = (path: string, { ino, ctimeMs, mtimeMs, size }: Stats, etag: strin
 export class ContentCheck {
   readonly #client: AgentClient;
   readonly #context: VerbContext;
-  readonly #startedAt = Date.now();
+  readonly #startedAt = systemClock.wall();
   readonly #confirmed = new Set<string>();
   #cached = new Set<string>();
   #file: string | undefined;

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { clientFor } from '#agent/cli/connection.ts';
 import { allowAgentWrites } from '#agent/service/writable-path.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -30,10 +31,10 @@ export async function disk(invocation: Invocation, context: VerbContext): Promis
     if (invocation.flag('dryRun')) return sayWould(context, from === to ? `leave the store in ${to}` : what) ?? EXIT.ok;
     if (request.path !== null) await grantAccess(request.path, isWritable, context);
     const { output } = context;
-    const startedAt = performance.now();
+    const startedAt = systemClock.mono();
     for await (const { copiedBytes } of client.stream('objects.move', request, patient(context)))
       if (output.noteInteractive)
-        output.noteRaw(`\r\u001B[K${progressLine(copiedBytes, bytes, performance.now() - startedAt)}`);
+        output.noteRaw(`\r\u001B[K${progressLine(copiedBytes, bytes, systemClock.mono() - startedAt)}`);
     if (output.noteInteractive) output.noteRaw('\r\u001B[K');
     if (from !== null && from !== to && bytes > 0) output.note(`moved ${formatBytes(bytes)}`);
   }

@@ -3,8 +3,8 @@ import { constants, type Stats } from 'node:fs';
 import { chmod, lutimes, mkdir, open, rename, rm, stat, symlink, utimes } from 'node:fs/promises';
 import { dirname, extname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { tryLock } from '#core/node/process-lock.ts';
 import { bytesOf, statIfExists } from '#core/node/local-path.ts';
@@ -65,7 +65,8 @@ export async function makeFolder(path: string, attributes: Attributes | undefine
 }
 
 export async function setFolderAttributes(path: string, { mode, mtimeMs }: Attributes): Promise<void> {
-  if (mtimeMs !== undefined) await utimes(bytesOf(path), new Date(), timeOf(mtimeMs)).catch(ignoreUnsupported);
+  if (mtimeMs !== undefined)
+    await utimes(bytesOf(path), new Date(systemClock.wall()), timeOf(mtimeMs)).catch(ignoreUnsupported);
   if (mode !== undefined) await chmod(bytesOf(path), mode & FOLDER_MODE_BITS).catch(ignoreUnsupported);
 }
 
@@ -92,7 +93,7 @@ export async function compare(
   if (found.isSymbolicLink() === isLink(object) && (await content.matches(path, found, object).catch(ignoreUnreadable)))
     return 'current';
   // A date in the future would make every local edit look older.
-  if (mtimeOf(object) > Date.now() + CLOCK_SKEW_MS) return 'newer';
+  if (mtimeOf(object) > systemClock.wall() + CLOCK_SKEW_MS) return 'newer';
   return found.mtimeMs < mtimeOf(object) && !isSameTime(mtimeOf(object), found.mtimeMs) ? 'older' : 'newer';
 }
 
@@ -117,14 +118,17 @@ export async function updateAttributes(path: string, object: ObjectInfo): Promis
   const { mode } = attributesOf(object);
   if (found === undefined) return;
   if (!isSameTime(mtimeOf(object), found.mtimeMs))
-    await lutimes(bytesOf(path), new Date(), timeOf(mtimeOf(object))).catch(ignoreUnsupported);
+    await lutimes(bytesOf(path), new Date(systemClock.wall()), timeOf(mtimeOf(object))).catch(ignoreUnsupported);
   if (found.isFile() && mode !== undefined && ((found.mode ^ mode) & FILE_MODE_BITS) !== 0)
     await chmod(bytesOf(path), mode & FILE_MODE_BITS).catch(ignoreUnsupported);
 }
 
 /** An unused path beside a file, named after its date. */
 export async function asidePath(path: string): Promise<string> {
-  const stamp = ((await statIfExists(path))?.mtime ?? new Date()).toISOString().slice(0, 19).replaceAll(/[-:]/g, '');
+  const stamp = ((await statIfExists(path))?.mtime ?? new Date(systemClock.wall()))
+    .toISOString()
+    .slice(0, 19)
+    .replaceAll(/[-:]/g, '');
   const extension = extname(path);
   for (let count = 1; ; count += 1) {
     const tag = `.local-${stamp}${count === 1 ? '' : `-${count}`}`;
@@ -149,7 +153,7 @@ export async function download(object: ObjectInfo, path: string, options: Downlo
   const lockName = `download-${dev}-${ino}-${object.version}`;
   let release = await tryLock(lockName);
   while (release === undefined) {
-    await sleep(LOCK_RETRY_MS, undefined, { signal: options.signal });
+    await systemClock.sleep(LOCK_RETRY_MS, { signal: options.signal });
     release = await tryLock(lockName);
   }
   await downloadLocked(object, path, options).finally(release);
@@ -175,7 +179,7 @@ async function downloadLocked(
       ignoreUnsupported(error);
       throw new Fault(errors['RN-OBJECT-006'], `the disk of ${path} cannot hold links`, { cause: error });
     });
-    await lutimes(partial, new Date(), timeOf(mtimeOf(object)));
+    await lutimes(partial, new Date(systemClock.wall()), timeOf(mtimeOf(object)));
     return moveIntoPlace(partial, path, beforeReplacing);
   }
   const { mode } = attributesOf(object);
@@ -209,7 +213,7 @@ async function downloadLocked(
     });
     // A power cut or a pulled disk can leave a partial file with the right length and the wrong bytes.
     if (offset > 0 && !(await hasContentOf(partial, object))) await fill(0, offset, () => undefined);
-    await file.utimes(new Date(), timeOf(mtimeOf(object)));
+    await file.utimes(new Date(systemClock.wall()), timeOf(mtimeOf(object)));
     await file.sync();
     await moveIntoPlace(partial, path, beforeReplacing);
     // Only now, because a read-only partial file could not be resumed.

@@ -3,20 +3,6 @@ import type { Feature } from '#agent/platform/feature.ts';
 import { commands } from './commands.ts';
 import { isStoreInUse, KEY_RECORD } from '#agent/lib/objects/usage.ts';
 
-const FOR_BACKUPS = [
-  'as-of.ts',
-  'change-command.ts',
-  'history.ts',
-  'key-command.ts',
-  'names.ts',
-  'options.ts',
-  'sync-folder.ts',
-  'transfer.ts',
-  'wording.ts',
-  'engine/errors.ts',
-  'engine/store-key.ts',
-];
-
 export const objects: Feature = {
   name: 'objects',
   requires: ['approvals', 'hardware'],

@@ -1,5 +1,6 @@
 /** Frees old versions, purged versions and unfinished uploads, each without touching the others. */
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { requestFreeing } from './approved-records.ts';
@@ -63,7 +64,7 @@ export class Freeing {
   onOwnPurge(id: string): void {
     if (!this.isAutomatic) return;
     this.#ownPurges.add(id);
-    if (this.#timer === undefined) this.#timer = setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
+    if (this.#timer === undefined) this.#timer = systemClock.after(BATCH_MS, () => void this.#freeOwnPurges()).unref();
   }
 
   async #freeOwnPurges(): Promise<void> {
@@ -78,7 +79,7 @@ export class Freeing {
       if (!this.#platform.signal.aborted) this.#platform.log('warning', text);
     }
     this.#timer =
-      this.#ownPurges.size === 0 ? undefined : setTimeout(() => void this.#freeOwnPurges(), BATCH_MS).unref();
+      this.#ownPurges.size === 0 ? undefined : systemClock.after(BATCH_MS, () => void this.#freeOwnPurges()).unref();
   }
 
   async #request(ids: readonly string[], reason: string): ReturnType<typeof requestFreeing> {

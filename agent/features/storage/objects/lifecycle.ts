@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { agentEnvironment } from './agent-environment.ts';
 import { errors } from '#agent/lib/objects/errors.ts';
@@ -93,7 +93,7 @@ export class Lifecycle {
     if (!node.isComplete) {
       // The attempt under way may have begun before a peer was reachable.
       const attempts = node.rebuild().then(() => node.rebuild());
-      await Promise.race([attempts, sleep(LIMITS.rebuildWaitMs, undefined, { ref: false })]);
+      await Promise.race([attempts, systemClock.sleep(LIMITS.rebuildWaitMs, { ref: false })]);
     }
     if (!node.isComplete)
       throw new Fault(

@@ -1,4 +1,5 @@
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { formatRelative } from '#core/terminal/duration.ts';
@@ -74,7 +75,7 @@ function print(
     ...listing.objects.map((object) => [
       printable(label(object)),
       object.deleted ? 'deleted' : formatBytes(object.size),
-      formatRelative(Math.min(object.storedAt, Date.now()), Date.now()),
+      formatRelative(Math.min(object.storedAt, systemClock.wall()), systemClock.wall()),
       printable(object.storedBy),
       redundancy(object),
     ]),

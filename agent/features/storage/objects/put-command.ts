@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -119,7 +120,7 @@ async function putFolder(
   if (missing.length > 0 && !invocation.flag('force'))
     refuseIfEmptied(root.path, tree.files.length, countFiles(stored));
   const objects = new Map(stored.map((object) => [object.name, object]));
-  const sequence = nextSequence(stored, Date.now());
+  const sequence = nextSequence(stored, systemClock.wall());
   const content = new ContentCheck(client, context);
   await content.load(root.path, asFolder(root.name));
   const withSameContent = async ({ path, name, stats }: LocalEntry): Promise<ObjectInfo | undefined> => {

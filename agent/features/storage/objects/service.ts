@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform, Problem, Service } from '#agent/platform/feature.ts';
 import { describePrincipal, type Principal } from '#agent/platform/principal.ts';
 import { revertReport } from '#agent/platform/revert.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatLimit } from '#core/terminal/duration.ts';
@@ -115,11 +115,11 @@ export function start(platform: Platform): Service<'objects'> {
     if (engine !== undefined) await lifecycle.fetchKeys(engine);
   };
   const join = (): void => void maintain().then(() => health.loop("fetching the store's key").run(fetchKeys));
-  health.every("checking the store's disk", MAINTAIN_MS, maintain);
-  health.every("fetching the store's key", KEY_RETRY_MS, fetchKeys);
-  health.every(
+  platform.loop("checking the store's disk", { every: MAINTAIN_MS }, maintain);
+  platform.loop("fetching the store's key", { every: KEY_RETRY_MS }, fetchKeys);
+  platform.loop(
     "replacing the store's key",
-    MAINTAIN_MS,
+    { every: MAINTAIN_MS },
     () => lifecycle.engine && rotation.step(lifecycle.engine.node, lifecycle.engine.keys),
   );
   const onDataKeys = (): void => {
@@ -249,7 +249,7 @@ export function start(platform: Platform): Service<'objects'> {
       async *'objects.watch'({ prefix, since }, { signal }) {
         let objects = await ifCreated();
         const from = objects === undefined ? 0 : since;
-        for (; objects === undefined; objects = await ifCreated()) await sleep(REPORTS_MS, undefined, { signal });
+        for (; objects === undefined; objects = await ifCreated()) await systemClock.sleep(REPORTS_MS, { signal });
         yield* objects.watch(prefix, from, AbortSignal.any([signal, platform.signal]));
       },
       async *'objects.versions'({ name, isPrefix }) {
@@ -281,7 +281,7 @@ export function start(platform: Platform): Service<'objects'> {
         const node = await lifecycle.unlock();
         if (node === undefined) return emptyStatus(Math.min(config.read(settings).copies, members.list().length));
         const refreshed = Promise.all([node.replicator.pullAll(), lifecycle.engine?.node.rebuild()]);
-        await Promise.race([refreshed, sleep(REPORTS_MS, undefined, { ref: false })]);
+        await Promise.race([refreshed, systemClock.sleep(REPORTS_MS, { ref: false })]);
         lifecycle.engine?.node.report();
         return fullStatusOf(node);
       },

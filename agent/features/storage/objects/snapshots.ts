@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 
 const PROGRESS_MS = 500;
 
@@ -6,6 +6,6 @@ const PROGRESS_MS = 500;
 export async function* snapshots<Value>(work: Promise<void>, snapshot: () => Value): AsyncGenerator<Value> {
   const ended = work.then(() => true);
   ended.catch(() => undefined); // awaited below, unless the reader leaves
-  while (!(await Promise.race([ended, sleep(PROGRESS_MS, false)]))) yield snapshot();
+  while (!(await Promise.race([ended, systemClock.sleep(PROGRESS_MS).then(() => false)]))) yield snapshot();
   yield snapshot();
 }

@@ -2,6 +2,7 @@
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { runOperation } from '#agent/lib/approvals/run-operation.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -119,7 +120,7 @@ export async function purged(invocation: Invocation, context: VerbContext): Prom
     printable(object.name),
     object.version,
     formatBytes(object.size),
-    formatRelative(Math.min(purgedAt, Date.now()), Date.now()),
+    formatRelative(Math.min(purgedAt, systemClock.wall()), systemClock.wall()),
     printable(purgedBy),
   ]);
   if (rows.length === 0) {

@@ -1,5 +1,6 @@
 /** `store status`, `where` and `scrub`. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -83,11 +84,11 @@ export async function where(invocation: Invocation, context: VerbContext): Promi
 
 export async function scrub(invocation: Invocation, context: VerbContext): Promise<number> {
   const { output } = context;
-  const startedAt = performance.now();
+  const startedAt = systemClock.mono();
   for await (const report of clientFor(invocation).stream('objects.scrub', {}, patient(context))) {
     const { done, checkedBytes, damaged, unavailable, onlyOldVersions = [], unlisted = 0, skipped } = report;
     if (output.noteInteractive)
-      output.noteRaw(`\r\u001B[K${done ? '' : progressLine(checkedBytes, 0, performance.now() - startedAt)}`);
+      output.noteRaw(`\r\u001B[K${done ? '' : progressLine(checkedBytes, 0, systemClock.mono() - startedAt)}`);
     if (!done) continue;
     output.document('store-scrub', report);
     const findings = [

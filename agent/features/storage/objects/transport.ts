@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { StreamContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
@@ -27,11 +28,13 @@ class Channel {
   #quietTicks = 0;
 
   constructor({ streams }: Platform, node: string, name: 'objects.read' | 'objects.write') {
-    this.#timer = setInterval(() => {
-      this.#quietTicks += 1;
-      if (this.#quietTicks * IDLE_MS > (this.#pending.size === 0 ? IDLE_MS : LIMITS.responseMsMax))
-        this.close(new Error('no response'));
-    }, IDLE_MS).unref();
+    this.#timer = systemClock
+      .every(IDLE_MS, () => {
+        this.#quietTicks += 1;
+        if (this.#quietTicks * IDLE_MS > (this.#pending.size === 0 ? IDLE_MS : LIMITS.responseMsMax))
+          this.close(new Error('no response'));
+      })
+      .unref();
     this.#receive(streams.open(node, name, {}, { upload: this.#frames, signal: this.closed.signal })).catch(
       (error: unknown) => this.close(error),
     );

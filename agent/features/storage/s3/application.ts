@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
 import { corsHeaders } from './cors.ts';
 import type { Key, KeyFinder } from './credentials.ts';
@@ -28,8 +29,8 @@ export function application(open: (key?: Key) => Promise<ObjectStore>, findKey: 
       return {};
     }
     if (method === 'POST' && isBucketName(bucket) && key.join('/') === '' && target.query.size === 0)
-      return (await import('./form-upload.ts')).postObject(request, bucket, findKey, open, Date.now());
-    const signed = await authenticate(request, target, findKey, Date.now());
+      return (await import('./form-upload.ts')).postObject(request, bucket, findKey, open, systemClock.wall());
+    const signed = await authenticate(request, target, findKey, systemClock.wall());
     return dispatch(new S3Request(request, target, signed, await open(signed.key)));
   };
   const handler = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -4,6 +4,7 @@ import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { OBJECT_LIMITS } from '#agent/lib/objects/limits.ts';
 import type { ObjectStore } from '#agent/lib/objects/interface.ts';
 import type { Part, UploadId } from '#agent/lib/objects/store-types.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { type Attributes, attributesOf, type StoredChecksum } from './attributes.ts';
 import {
   askedAlgorithm,
@@ -38,7 +39,7 @@ export async function createUpload(request: S3Request): Promise<Reply> {
   const checksum = algorithm === undefined ? undefined : { algorithm, isComposite, value: '' };
   const attributes = { ...givenAttributes(request), checksum };
   // S3 lists the uploads of a key by age, and pages them by id.
-  const upload = Date.now().toString(16).padStart(12, '0') + randomBytes(10).toString('hex');
+  const upload = systemClock.wall().toString(16).padStart(12, '0') + randomBytes(10).toString('hex');
   await store.beginUpload({ name, upload }, { metadata: metadataOf(headers), attributes: () => attributes });
   const stated = checksum && {
     'x-amz-checksum-algorithm': checksum.algorithm.toUpperCase(),

@@ -1,6 +1,6 @@
 /** Brings this node's copy of the keys up to date before one is accepted. Without a quorum the endpoint keeps serving from that copy. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { S3_LIMITS as LIMITS } from '#agent/lib/s3/limits.ts';
 
@@ -8,7 +8,7 @@ const RETRY_MS = 100;
 
 export class RevocationCheck {
   readonly #platform: Pick<Platform, 'store' | 'members' | 'log' | 'signal'>;
-  readonly #startedAt = performance.now();
+  readonly #startedAt = systemClock.mono();
   #checkedAt = -Infinity;
   #hasFailed = false;
   #hasSucceeded = false;
@@ -19,25 +19,25 @@ export class RevocationCheck {
   }
 
   async catchUp(): Promise<void> {
-    if (performance.now() - this.#checkedAt < LIMITS.keyCheckMs) return;
+    if (systemClock.mono() - this.#checkedAt < LIMITS.keyCheckMs) return;
     this.#running ??= this.#check().finally(() => {
       this.#running = undefined;
     });
     const running = this.#running;
     // A node that is known to be cut off does not make every request wait.
     if (this.#hasFailed && !this.#platform.members.online().some(({ leader }) => leader)) return;
-    await Promise.race([running, sleep(Math.max(LIMITS.keyWaitMs, this.#startWaitMs()), undefined, { ref: false })]);
+    await Promise.race([running, systemClock.sleep(Math.max(LIMITS.keyWaitMs, this.#startWaitMs()), { ref: false })]);
   }
 
   /** A node that has just started needs time to find the others. */
   #startWaitMs(): number {
-    return this.#hasSucceeded ? 0 : this.#startedAt + LIMITS.keyStartWaitMs - performance.now();
+    return this.#hasSucceeded ? 0 : this.#startedAt + LIMITS.keyStartWaitMs - systemClock.mono();
   }
 
   async #check(): Promise<void> {
     const { store, log, signal } = this.#platform;
     for (;;) {
-      const askedAt = performance.now();
+      const askedAt = systemClock.mono();
       try {
         // Any linearizable read brings the whole local copy up to date.
         await store.get('trusted/generation');
@@ -46,12 +46,12 @@ export class RevocationCheck {
         this.#hasSucceeded = true;
         return;
       } catch (error) {
-        if (this.#startWaitMs() > 0 && !signal.aborted) await sleep(RETRY_MS);
+        if (this.#startWaitMs() > 0 && !signal.aborted) await systemClock.sleep(RETRY_MS);
         else {
           if (!this.#hasFailed)
             log('warning', `S3 keys are checked against this node's copy, which may be outdated: ${messageOf(error)}`);
           this.#checkedAt = this.#platform.members.online().some(({ leader }) => leader)
-            ? performance.now()
+            ? systemClock.mono()
             : -Infinity;
           this.#hasFailed = true;
           return;

@@ -69,7 +69,7 @@ export async function start(platform: Platform): Promise<Service<'s3'>> {
   const endpoint = new HttpEndpoint(platform, 's3', async () =>
     (await import('./application.ts')).application(open, findKey),
   );
-  platform.health.every('applying S3 expiry rules', S3_LIMITS.expiryMs, async () => {
+  platform.loop('applying S3 expiry rules', { every: S3_LIMITS.expiryMs }, async () => {
     // The rules act for the holders of the credentials.
     if (endpoint.status().urls.length === 0 || holders.ended !== null) return;
     const { expire, removeUnusedAmendments } = await import('./expiry.ts');

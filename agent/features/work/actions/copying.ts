@@ -6,6 +6,7 @@ import { lstatSync, readdirSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { StagingArea, Transfers } from '#agent/features/work/files/contract.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
@@ -62,7 +63,7 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
     // Resumes from the bytes an interrupted copy left.
     let offset = staging.take({ digest, size, offset: 0, data: new Uint8Array(0) }, self);
     for await (const data of transfers.download(from, { path, offset, version })) {
-      if (performance.now() > deadline)
+      if (systemClock.mono() > deadline)
         throw new Fault('RN-FILE-003', `timed out after ${formatBytes(offset)}; the next copy resumes there`);
       offset = staging.take({ digest, size, offset, data }, self);
     }
@@ -90,11 +91,11 @@ export function copyFolder({ mesh, folders, transfers, staging, placer }: Copyin
     act: async (words) => {
       const [, from = ''] = words;
       const { to, source, all, fresh, short } = await compare(words);
-      const deadline = performance.now() + LIMITS.copyMsMax;
+      const deadline = systemClock.mono() + LIMITS.copyMsMax;
       const copied: string[] = [];
       const failed: string[] = [];
       for (const file of fresh) {
-        if (performance.now() > deadline) break;
+        if (systemClock.mono() > deadline) break;
         try {
           await copyOne(from, `${source}/${file.name}`, `${to}/${file.name}`, file, deadline);
           copied.push(file.name);

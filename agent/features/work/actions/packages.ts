@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { withVariables } from '#agent/platform/sandbox/become.ts';
 import { systemdRun } from '#agent/platform/sandbox/systemd-run.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { hasPackageLists } from '#core/node/package-lists.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -41,7 +42,7 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
   const read = (name: string): string | null =>
     existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8').trim() : null;
   const follow = async (): Promise<string> => {
-    const beganAt = performance.now();
+    const beganAt = systemClock.mono();
     for (;;) {
       const code = read('code');
       const log = read('log') ?? '';
@@ -52,7 +53,7 @@ export function updatePackages({ run, hasSystemd }: Machine, folder: string): Pe
           `apt exited with code ${code}: ${log.split('\n').find((line) => line.startsWith('E:')) ?? lastLine(log)}`,
         );
       const pid = read('pid');
-      const ageMs = performance.now() - beganAt;
+      const ageMs = systemClock.mono() - beganAt;
       // Reads the exit code again: the update may have finished between the two checks.
       if ((pid === null ? ageMs > START_MS_MAX : !existsSync(`/proc/${pid}`)) && read('code') === null)
         throw new Fault('RN-ACT-003', 'the package update was interrupted');

@@ -1,4 +1,4 @@
-import { setTimeout } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 
 /** An action's preview on this node, before approval is requested. */
 export interface Ready {
@@ -17,5 +17,5 @@ export interface Performer {
 
 /** A delay that does not keep the process alive. */
 export async function pause(ms: number): Promise<void> {
-  await setTimeout(ms, undefined, { ref: false });
+  await systemClock.sleep(ms, { ref: false });
 }

@@ -1,5 +1,6 @@
 /** Reboots or shuts down this machine. A voter goes down only if the quorum survives. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { replaceFile } from '#core/node/disk.ts';
@@ -34,11 +35,11 @@ export function quorumFault({ mesh, nodes }: Pick<StatusView, 'mesh' | 'nodes'>)
 
 /** Waits, because the previous voter may still be rebooting. */
 async function quorumStays(mesh: Mesh): Promise<void> {
-  const deadline = performance.now() + LIMITS.quorumMsMax;
+  const deadline = systemClock.mono() + LIMITS.quorumMsMax;
   for (;;) {
     const why = quorumFault(mesh.status());
     if (why === undefined) return;
-    if (performance.now() > deadline) throw new Fault('RN-ACT-002', why);
+    if (systemClock.mono() > deadline) throw new Fault('RN-ACT-002', why);
     await pause(POLL_MS);
   }
 }
@@ -96,9 +97,9 @@ export function shutdown(machine: Machine, mesh: Mesh): Performer {
     act: async () => {
       await quorumStays(mesh);
       return powerOffAfter(machine, mesh, async () => {
-        const deadline = performance.now() + TOLD_MS_MAX;
+        const deadline = systemClock.mono() + TOLD_MS_MAX;
         do await pause(POLL_MS);
-        while (unreportedShutdown(mesh) !== undefined && performance.now() < deadline);
+        while (unreportedShutdown(mesh) !== undefined && systemClock.mono() < deadline);
       });
     },
   };
@@ -109,8 +110,8 @@ export function shutDownWithMesh(machine: Machine, mesh: Mesh & Pick<MeshNode, '
   const id = unreportedShutdown(mesh);
   if (id === undefined) throw new Fault('RN-ACT-003', 'the shutdown is no longer pending');
   return powerOffAfter(machine, mesh, async () => {
-    const deadline = performance.now() + LIMITS.patienceMs;
-    while (mesh.highRiskRequest(id).phase === 'certified' && performance.now() < deadline) await pause(POLL_MS);
+    const deadline = systemClock.mono() + LIMITS.patienceMs;
+    while (mesh.highRiskRequest(id).phase === 'certified' && systemClock.mono() < deadline) await pause(POLL_MS);
     if (mesh.highRiskRequest(id).phase !== 'done')
       throw new Fault('RN-ACT-003', 'the shutdown was cancelled, or another node did not report');
     await pause(SETTLE_MS);

@@ -1,5 +1,6 @@
 /** Restarts a running service and checks that it stays up. */
 import { existsSync } from 'node:fs';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import { ACTION_LIMITS as LIMITS } from '#agent/lib/actions/limits.ts';
@@ -51,7 +52,7 @@ function bySystemd({ run }: Machine): Performer {
       if (code !== 0)
         throw new Fault('RN-ACT-003', text.split('\n')[0] ?? `systemctl exited with code ${String(code)}`);
       const restarts = (await stateOf(unit)).get('NRestarts');
-      const until = performance.now() + LIMITS.steadyMs;
+      const until = systemClock.mono() + LIMITS.steadyMs;
       for (;;) {
         const state = await stateOf(unit);
         const isWell =
@@ -62,7 +63,7 @@ function bySystemd({ run }: Machine): Performer {
             'RN-ACT-003',
             `${unit} started and then stopped: ${state.get('SubState') ?? '-'}, ${state.get('Result') ?? '-'}`,
           );
-        if (performance.now() > until) return `${unit} restarted`;
+        if (systemClock.mono() > until) return `${unit} restarted`;
         await pause(POLL_MS);
       }
     },

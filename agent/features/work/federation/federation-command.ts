@@ -2,6 +2,7 @@
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved, dryRun } from '#agent/lib/approvals/approval.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -201,7 +202,7 @@ export async function runJob(invocation: Invocation, context: VerbContext): Prom
   const client = clientFor(invocation);
   const { id } = await client.call('federation-run', { site, job, command }, { signal });
   let asked = await client.call('federation-result', { request: id });
-  const beganAt = performance.now();
+  const beganAt = systemClock.mono();
   let isTold = false;
   while (asked.state === 'waiting' && !invocation.flag('detach')) {
     if (signal.aborted) {
@@ -209,11 +210,11 @@ export async function runJob(invocation: Invocation, context: VerbContext): Prom
       output.note(left);
       throw new Fault('RN-CLI-003', 'interrupted', { effect: `${left}.` });
     }
-    if (!isTold && performance.now() - beganAt > QUIET_MS) {
+    if (!isTold && systemClock.mono() - beganAt > QUIET_MS) {
       isTold = true;
       output.note(printable(`waiting for ${asked.to.name}; it runs when the link is up (request ${short(asked)})`));
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await systemClock.sleep(POLL_MS);
     asked = await client.call('federation-result', { request: id });
   }
   return say(asked, context);

@@ -7,6 +7,7 @@ import {
   encodeSiteOutcome,
 } from '#agent/lib/tasks/site-codec.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -86,7 +87,7 @@ function offerJobs(node: MeshNode, tasks: TasksInterface): void {
     return typeof outcome === 'string' ? outcome : encodeSiteOutcome(outcome);
   });
   node.federation.offer('drill', async () => {
-    const beganAt = performance.now();
+    const beganAt = systemClock.mono();
     const others = node.status().nodes.filter(({ self, liveness }) => !self && liveness === 'up');
     for (const { aid } of others.toSorted(() => Math.random() - 0.5)) {
       try {
@@ -97,6 +98,6 @@ function offerJobs(node: MeshNode, tasks: TasksInterface): void {
       }
     }
     // If no other machine responded, this one has run the drill itself.
-    return utf8(`a drill, ${(performance.now() - beganAt).toFixed(0)} ms`);
+    return utf8(`a drill, ${(systemClock.mono() - beganAt).toFixed(0)} ms`);
   });
 }

@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { FILE_LIMITS as LIMITS } from '#agent/lib/files/limits.ts';
@@ -99,7 +100,7 @@ export class StagingArea {
     return readdirSync(this.#folder).map((name) => {
       const path = join(this.#folder, name);
       const { size, mtimeMs } = statSync(path);
-      return { path, bytes: size, ageMs: Date.now() - mtimeMs };
+      return { path, bytes: size, ageMs: systemClock.wall() - mtimeMs };
     });
   }
 }

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { fstatSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -138,7 +139,7 @@ export async function batch(invocation: Invocation, { output, signal }: VerbCont
   );
   const body = Readable.from([Buffer.from(prompts.map((prompt) => JSON.stringify(prompt)).join('\n'))]);
   let failures = 0;
-  let shownAt = performance.now();
+  let shownAt = systemClock.mono();
   for await (const item of clientFor(invocation).stream(
     'forge.batch',
     { ...optionsOf(invocation), id },
@@ -150,9 +151,9 @@ export async function batch(invocation: Invocation, { output, signal }: VerbCont
     const problem = item.error ?? (limit === undefined ? null : `stopped at ${limit}`);
     if (problem !== null) output.complain(printable(`prompt ${String(item.index + 1)}: ${problem}`));
     failures += Number(problem !== null);
-    if (performance.now() - shownAt < 5 * SECOND) continue;
+    if (systemClock.mono() - shownAt < 5 * SECOND) continue;
     output.note(`${String(item.index + 1)} of ${String(prompts.length)} done`);
-    shownAt = performance.now();
+    shownAt = systemClock.mono();
   }
   return failures === 0 ? EXIT.ok : EXIT.partlyFailed;
 }

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { FeatureStore } from '#agent/platform/store.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -36,7 +37,7 @@ export class Directory {
   /** Call before `list`. With `isStrict`, waits for new reports from all nodes. */
   async refresh(isStrict: boolean): Promise<void> {
     const waits = this.#nodes().flatMap(({ aid }) => {
-      const age = performance.now() - (this.#reports.get(aid)?.at ?? -Infinity);
+      const age = systemClock.mono() - (this.#reports.get(aid)?.at ?? -Infinity);
       if (isStrict) return [this.#ask(aid)];
       if (age > FRESH_MS && !this.#refreshing.has(aid))
         this.#refreshing.set(
@@ -118,10 +119,10 @@ export class Directory {
         ...report,
         load: Math.max(0, report.load - own(keyOf({ aid, name: report.name }))),
       }));
-      this.#reports.set(aid, { at: performance.now(), reports: ofOthers });
+      this.#reports.set(aid, { at: systemClock.mono(), reports: ofOthers });
     } catch (error) {
       if (!isFault(error)) throw error;
-      this.#reports.set(aid, { at: performance.now(), reports: null });
+      this.#reports.set(aid, { at: systemClock.mono(), reports: null });
     }
   }
 }

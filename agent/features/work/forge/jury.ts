@@ -1,4 +1,5 @@
 /** Asks several strikers the same question. Dissenting and late strikers lose rank, but only if a majority agrees. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Question, Verdict } from './contract.ts';
 import type { Directory } from './directory.ts';
@@ -19,7 +20,7 @@ export async function askJury(router: Router, directory: Directory, { size, ...a
       errors['RN-FORGE-001'],
       `a jury of ${String(size)} needs as many strikers, but ${String(jurors.length)} are suitable`,
     );
-  const beganAt = performance.now();
+  const beganAt = systemClock.mono();
   const late = new AbortController();
   const texts: string[] = [];
   let timer: NodeJS.Timeout | undefined;
@@ -33,7 +34,7 @@ export async function askJury(router: Router, directory: Directory, { size, ...a
         });
         texts.push(text);
         if (majorityOf(texts, size) !== null)
-          timer ??= setTimeout(() => late.abort(), Math.max(LIMITS.juryGraceMs, performance.now() - beganAt));
+          timer ??= systemClock.after(Math.max(LIMITS.juryGraceMs, systemClock.mono() - beganAt), () => late.abort());
         return { striker, text, error: null };
       } catch (error) {
         if (late.signal.aborted) return { striker, text: null, error: 'too late' };

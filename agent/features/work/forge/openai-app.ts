@@ -6,6 +6,7 @@ import type * as z from 'zod';
 import type { EndpointApplication } from '#agent/platform/http/endpoint.ts';
 import { bearerOf } from '#agent/platform/http/guards.ts';
 import type { HttpEnv } from '#agent/platform/http/server.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { check } from '#core/node/validation.ts';
 import type { Answer, ChatEvent } from './contract.ts';
@@ -163,7 +164,7 @@ async function streamed(
     if (first.value.kind === 'start') origin = first.value;
   c.header('x-robonet-node', origin.node);
   return streamSSE(c, async (sse) => {
-    const comments = setInterval(() => void sse.write(': waiting\n\n'), LIMITS.commentMs);
+    const comments = systemClock.every(LIMITS.commentMs, () => void sse.write(': waiting\n\n'));
     try {
       for (let next = first; next.done !== true; next = await events.next()) {
         for (const message of format.messagesOf(next.value, origin.model)) await sse.writeSSE(message);
@@ -194,7 +195,7 @@ function chunkFormat(head: object, options: unknown, chunksFor: (event: ChatEven
   };
 }
 
-const nowInSeconds = (): number => Math.floor(Date.now() / 1_000);
+const nowInSeconds = (): number => Math.floor(systemClock.wall() / 1_000);
 
 /** Ollama's clients read the first field, and those of llama.cpp the second. */
 const reasoningOf = (text: string | undefined): object =>

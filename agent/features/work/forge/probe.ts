@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as z from 'zod';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { ModelReport } from '#agent/lib/forge/model-report.ts';
 import type { StrikerConfig } from './contract.ts';
@@ -108,7 +109,7 @@ export class SpeedMeter {
   #lastAt = 0;
 
   count(): void {
-    this.#lastAt = performance.now();
+    this.#lastAt = systemClock.mono();
     if (this.#tokens++ === 0) this.#firstAt = this.#lastAt;
   }
 

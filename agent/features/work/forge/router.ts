@@ -1,6 +1,7 @@
 /** Sends a request to the best striker, and moves it to another one if that fails. */
 import { hash } from 'node:crypto';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Answer, ChatEvent, RequestOptions, StrikerView, Work, WorkerEvent } from './contract.ts';
 import type { Directory } from './directory.ts';
@@ -74,7 +75,7 @@ export class Router {
       request.max_completion_tokens ?? request.max_tokens ?? Infinity,
       await this.#usage.allowance(routing.user),
     );
-    const deadline = performance.now() + (routing.maxMs ?? Infinity);
+    const deadline = systemClock.mono() + (routing.maxMs ?? Infinity);
     const partial: Progress = { text: '', tokens: 0, reasoning: '', joules: 0 };
     let chosen = await this.#choose(attempts, routing);
     let ending: Ending | undefined;
@@ -212,8 +213,10 @@ export class Router {
     const limit = new AbortController();
     const timers: NodeJS.Timeout[] = [];
     const endIn = (ms: number, reason: string): void =>
-      void (Number.isFinite(ms) && timers.push(setTimeout(() => limit.abort(reason), Math.min(ms, 2 ** 31 - 1))));
-    endIn(deadline - performance.now(), 'time');
+      void (
+        Number.isFinite(ms) && timers.push(systemClock.after(Math.min(ms, 2 ** 31 - 1), () => limit.abort(reason)))
+      );
+    endIn(deadline - systemClock.mono(), 'time');
     let startedAt: number | undefined;
     let shown: number | undefined;
     try {
@@ -229,7 +232,7 @@ export class Router {
           else partial.text += event.text;
           yield event;
         } else if (event.kind === 'progress' && event.ahead === null && startedAt === undefined) {
-          startedAt = performance.now();
+          startedAt = systemClock.mono();
           if (watts !== null) endIn((1_000 * ((routing.maxJoules ?? Infinity) - partial.joules)) / watts, 'energy');
           yield { kind: 'start', node, model: chosen.model.id, canContinue: chosen.striker.isLlamaCpp };
         } else if (event.kind === 'progress' && event.ahead !== null && event.ahead !== shown) {
@@ -247,7 +250,7 @@ export class Router {
       throw error;
     } finally {
       timers.forEach(clearTimeout);
-      if (startedAt !== undefined) partial.joules += ((watts ?? 0) * (performance.now() - startedAt)) / 1_000;
+      if (startedAt !== undefined) partial.joules += ((watts ?? 0) * (systemClock.mono() - startedAt)) / 1_000;
     }
   }
 

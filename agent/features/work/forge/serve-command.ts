@@ -2,12 +2,12 @@
 import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { findNode } from '#agent/cli/find-node.ts';
 import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -129,9 +129,9 @@ function upload(
     let sent = 0;
     let shownAt = -Infinity;
     for await (const chunk of createReadStream(path, { highWaterMark: 256 * 1024 }) as AsyncIterable<Buffer>) {
-      if (performance.now() - shownAt > 5 * SECOND) {
+      if (systemClock.mono() - shownAt > 5 * SECOND) {
         output.note(printable(`Storing ${name}: ${formatBytes(sent)} of ${formatBytes(size)}`));
-        shownAt = performance.now();
+        shownAt = systemClock.mono();
       }
       sent += chunk.length;
       yield chunk;
@@ -145,7 +145,7 @@ async function awaitReady(
   { name, aid, version }: Record<'name' | 'aid' | 'version', string>,
   { output, signal }: VerbContext,
 ): Promise<StrikerView> {
-  for (; ; await sleep(SECOND / 2, undefined, { signal })) {
+  for (; ; await systemClock.sleep(SECOND / 2, { signal })) {
     const [service] = await client.call('services.list', { name: serviceOf(name) }, { signal });
     const replica = service?.replicas.find((each) => each.version === version);
     if (replica?.state === 'failing' || replica?.state === 'unreachable') {

@@ -1,4 +1,5 @@
 /** One model server that is registered on this node: its health, its speed and its queue. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { SECOND } from '#core/time/time.ts';
 import type { ModelReport } from '#agent/lib/forge/model-report.ts';
@@ -86,7 +87,9 @@ export class Striker {
       if (this.#stopped.signal.aborted) return;
       onCheck();
       if (this.#failure === undefined) measuring ??= this.#measure();
-      this.#timer = setTimeout(() => void step(), this.report.state === 'loading' ? SECOND : LIMITS.probeMs).unref();
+      this.#timer = systemClock
+        .after(this.report.state === 'loading' ? SECOND : LIMITS.probeMs, () => void step())
+        .unref();
     };
     await step();
     await measuring;
@@ -240,7 +243,7 @@ export async function within<Value>(promise: Promise<Value>, ms: number): Promis
     return await Promise.race([
       promise,
       new Promise<undefined>((resolve) => {
-        timer = setTimeout(resolve, ms, undefined);
+        timer = systemClock.after(ms, () => resolve(undefined));
       }),
     ]);
   } finally {

@@ -2,6 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import type { Platform } from '#agent/platform/feature.ts';
 import { DATABASE_NAME } from '#agent/platform/state/state.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { DAY } from '#core/time/time.ts';
 import { contract, type UsageReport, type UsageRow } from './contract.ts';
@@ -50,7 +51,7 @@ export class Usage {
   }
 
   #schedule(): void {
-    this.#timer ??= setTimeout(() => void this.flush(), LIMITS.probeMs).unref();
+    this.#timer ??= systemClock.after(LIMITS.probeMs, () => void this.flush()).unref();
   }
 
   async local(days: number): Promise<UsageRow[]> {

@@ -4,6 +4,7 @@ import { QUESTIONS } from '#agent/lib/queries/registry.ts';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { Principal } from '#agent/platform/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatPublicKey, parsePublicKey } from '#mesh/driver/operator-key.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -211,7 +212,7 @@ export class Registry {
     before: Entry<Installation> | undefined,
     targets: readonly NodeView[],
   ): Promise<Pick<Plan, 'needsApproval' | 'release'>> {
-    const release = admit(staged, await this.#records.authors(), Date.now());
+    const release = admit(staged, await this.#records.authors(), systemClock.wall());
     const { name, version, tier } = release.manifest;
     const installed = before?.value.releases[0].manifest;
     if (targets.length === 0)

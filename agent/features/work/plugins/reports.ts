@@ -1,7 +1,7 @@
 /** The state of plugins: on this node, gathered from all nodes, and as problems and metrics. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, OutputOf, ParsedInputOf } from '#agent/platform/contract.ts';
 import type { Platform, Problem, Sample } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { SECOND } from '#core/time/time.ts';
@@ -70,7 +70,7 @@ export class Reports {
       );
       yield* fresh.flat().sort((a, b) => a.at - b.at);
       if (!follow) return;
-      await sleep(SECOND, undefined, { signal }).catch(() => undefined);
+      await systemClock.sleep(SECOND, { signal }).catch(() => undefined);
     }
   }
 

@@ -2,6 +2,7 @@
 import type { Question } from '#agent/lib/queries/question.ts';
 import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errors } from './model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from './model/limits.ts';
@@ -108,7 +109,7 @@ async function check(
   from: string,
 ): Promise<null> {
   try {
-    if (digest !== undefined) admit(await cache.obtain(digest, [from]), await records.authors(), Date.now());
+    if (digest !== undefined) admit(await cache.obtain(digest, [from]), await records.authors(), systemClock.wall());
     launcher.check();
     return null;
   } catch (error) {

@@ -1,6 +1,7 @@
 /** Mesh-wide barriers. One transaction decides for all parties of a round, so they all learn the same outcome. */
 import * as z from 'zod';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { BarrierView } from './contract.ts';
 import { errors } from './errors.ts';
@@ -22,7 +23,7 @@ export async function passBarrier(
   { name, parties, timeoutMs }: Request,
   signal: AbortSignal,
 ): Promise<null> {
-  const deadline = performance.now() + timeoutMs;
+  const deadline = systemClock.mono() + timeoutMs;
   const store = platform.store.at(PREFIX, arrival);
   const list = await WaitList.join(store, name, { parties });
   try {
@@ -47,7 +48,7 @@ export async function passBarrier(
           next: 'Give the same --parties everywhere.',
         });
       const round = undecided.filter(({ value }) => value.parties === parties).slice(0, parties);
-      if (own === round[parties - 1] || performance.now() > deadline)
+      if (own === round[parties - 1] || systemClock.mono() > deadline)
         await store.transact({
           checks: round.map(({ key, revision }) => ({ kind: 'revision', key, equals: revision })),
           writes: round.map(({ key, lease }) => ({

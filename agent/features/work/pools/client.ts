@@ -1,7 +1,8 @@
 /** Submits jobs and waits for their results, from any node. */
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatBytes } from '#core/terminal/size.ts';
 import { batchesOf, Channel } from './channel.ts';
@@ -160,7 +161,7 @@ export class PoolClient {
         )
           throw error;
       }
-      await sleep(ROOM_RETRY_MS);
+      await systemClock.sleep(ROOM_RETRY_MS);
     }
   }
 }

@@ -1,8 +1,8 @@
 /** Finds the coordinator, and repeats requests while it changes. */
 import { setMaxListeners } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { InputOf, OutputOf, Rpc } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { STORE_ERRORS } from '#mesh/store/types.ts';
@@ -60,7 +60,7 @@ export class CoordinatorLink {
 
   /** Repeats a request until a coordinator answers it. */
   async retry<Result>(request: (term: Term) => Promise<Result>): Promise<Result> {
-    const deadline = performance.now() + LIMITS.unavailableMsMax;
+    const deadline = systemClock.mono() + LIMITS.unavailableMsMax;
     for (;;) {
       let term: Term | undefined;
       try {
@@ -69,7 +69,7 @@ export class CoordinatorLink {
       } catch (error) {
         if (this.#platform.signal.aborted) throw new Fault(errors['RN-POOL-003'], 'the agent is stopping');
         if (term?.signal.aborted !== true && !isTransient(error)) throw error;
-        if (performance.now() > deadline)
+        if (systemClock.mono() > deadline)
           throw new Fault(
             errors['RN-POOL-003'],
             `no coordinator has answered for ${formatDuration(LIMITS.unavailableMsMax)}`,
@@ -77,7 +77,7 @@ export class CoordinatorLink {
           );
       }
       if (term === undefined) await this.#wakeCandidates();
-      await sleep(RETRY_MS);
+      await systemClock.sleep(RETRY_MS);
     }
   }
 
@@ -89,7 +89,7 @@ export class CoordinatorLink {
     const candidates = members.online().filter(({ access }) => access?.rights.work === true);
     // They refuse until one is elected, and `retry` reports it if none is.
     await Promise.allSettled(candidates.slice(0, CANDIDATES_MAX).map(({ aid }) => rpc.call(aid, 'pools.list', {})));
-    await sleep(WAKE_MS);
+    await systemClock.sleep(WAKE_MS);
   }
 }
 

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Platform, Problem } from '#agent/platform/feature.ts';
 import type { Leadership } from '#agent/platform/leader.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -24,7 +25,7 @@ const RESTORED_PER_TURN = 2_000;
 /** Workers get no more jobs while this many changes wait for the store. */
 const BACKLOG_MAX = 20_000;
 
-const now = (): number => performance.now();
+const now = (): number => systemClock.mono();
 
 interface Selection {
   readonly pool: string;
@@ -85,7 +86,7 @@ export class Coordinator {
     }
     this.#leadership.signal.throwIfAborted();
     if (jobs.some(({ ticket }) => ticket !== undefined)) this.#dispatchFrom = now() + LIMITS.reconnectMs;
-    const timer = setInterval(() => this.#tick(), TICK_MS).unref();
+    const timer = systemClock.every(TICK_MS, () => this.#tick()).unref();
     const lost = new Fault(errors['RN-POOL-003'], 'the coordinator has changed');
     this.#leadership.signal.addEventListener('abort', () => this.#stopped.abort(lost));
     this.signal.addEventListener('abort', () => {
@@ -245,7 +246,7 @@ export class Coordinator {
       this.#retention.add(job, now());
       this.#journal.save(job);
     };
-    const pool = new Pool(name, { now, wall: Date.now, save });
+    const pool = new Pool(name, { now, wall: systemClock.wall, save });
     this.#pools.set(name, pool);
     return pool;
   }

@@ -49,7 +49,7 @@ export class Deployments {
     this.#connect = connect;
     this.grants = new WorkerGrants(platform);
     const unsubscribe = deploymentsIn(platform.store).onChange('', () => this.#reconcile());
-    platform.health.every('starting the workers of pools', CHECK_MS, () => this.#reconcile());
+    platform.loop('starting the workers of pools', { every: CHECK_MS }, () => this.#reconcile());
     platform.signal.addEventListener('abort', unsubscribe);
     this.#reconcile();
   }

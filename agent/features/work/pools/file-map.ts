@@ -1,6 +1,7 @@
 /** `map` with files. The files are on this computer, so the command hands out the items itself, as tasks. */
 import { EventEmitter, once } from 'node:events';
 import type { AgentClient } from '#agent/api/client.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { collectBuffersEarly } from '#core/node/buffer-collection.ts';
@@ -37,7 +38,7 @@ export async function* mapFiles(
   const take = async (): Promise<Slots> => {
     for (;;) {
       signal.throwIfAborted();
-      const healthy = nodes.filter(({ lostAt }) => performance.now() - lostAt > AVOID_MS);
+      const healthy = nodes.filter(({ lostAt }) => systemClock.mono() - lostAt > AVOID_MS);
       const [best] = (healthy.length > 0 ? healthy : nodes)
         .filter(({ free }) => free > 0)
         .sort((a, b) => b.free - a.free);
@@ -51,7 +52,7 @@ export async function* mapFiles(
       const isNodeAtFault = isFault(error) && error.exit !== EXIT.badInput && error.exit !== EXIT.usage;
       return { kind: isNodeAtFault ? 'crashed' : 'failed', reason: messageOf(error) };
     });
-    if (result.kind === 'crashed') slots.lostAt = performance.now();
+    if (result.kind === 'crashed') slots.lostAt = systemClock.mono();
     slots.free += 1;
     events.emit('free');
     return result;
@@ -61,7 +62,8 @@ export async function* mapFiles(
     const count = (kind: Failure['kind']): number => failures.filter((failure) => failure.kind === kind).length;
     for (let slots = first; ; slots = await take()) {
       const { kind, output, stderr, reason = '' } = await attempt({ ...item, attempt: failures.length + 1 }, slots);
-      if (kind === 'failed' || kind === 'crashed') failures.push({ worker: slots.node, kind, reason, at: Date.now() });
+      if (kind === 'failed' || kind === 'crashed')
+        failures.push({ worker: slots.node, kind, reason, at: systemClock.wall() });
       const state =
         kind === 'succeeded'
           ? kind

@@ -1,6 +1,6 @@
 /** Runs jobs in one long-lived process that reads and writes JSON lines. The next job restarts it if it has exited. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { SANDBOX_LIMITS } from '#agent/platform/sandbox/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { DAY } from '#core/time/time.ts';
 import { parseJson, readLines } from './lines.ts';
@@ -61,7 +61,7 @@ export class LineExecutor implements Executor {
     this.#isUsed = true;
     if (child === undefined) return;
     child.stdin.end();
-    await Promise.race([child.exit, sleep(SANDBOX_LIMITS.graceMs, undefined, { ref: false })]);
+    await Promise.race([child.exit, systemClock.sleep(SANDBOX_LIMITS.graceMs, { ref: false })]);
     child.stop();
     await child.exit;
   }

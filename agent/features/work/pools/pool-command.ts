@@ -1,6 +1,6 @@
 /** `robonet pool status`, `jobs`, `drain`, `retry` and `cancel`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { Output } from '#core/node/command-line/output.ts';
@@ -106,7 +106,7 @@ function detailsOf({ id, state, worker, input, output, stderr, failures = [] }: 
     ...Object.entries({ job: id, state, worker, input, output, stderr }),
     ...failures.map(
       ({ kind, worker: name, reason, at }) =>
-        [kind, `${formatRelative(at, Date.now())} on ${name}: ${reason}`] as const,
+        [kind, `${formatRelative(at, systemClock.wall())} on ${name}: ${reason}`] as const,
     ),
   ];
   return renderPairs(
@@ -134,7 +134,7 @@ export async function drain(invocation: Invocation, context: VerbContext): Promi
         (view) =>
           view.name === pool && view.workers.some(({ name, state }) => state === 'draining' && workers.includes(name)),
       );
-    while (await isBusy()) await sleep(DRAIN_POLL_MS, undefined, { signal });
+    while (await isBusy()) await systemClock.sleep(DRAIN_POLL_MS, { signal });
   }
   output.document('pool-drained', { pool, workers });
   output.line(printable(`${invocation.flag('detach') ? 'draining' : 'drained'} ${names}`));

@@ -1,4 +1,5 @@
 /** A progress bar on standard error. Without a terminal it prints a line now and then. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Output } from '#core/node/command-line/output.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 
@@ -14,13 +15,13 @@ export class Progress {
   skipped = 0;
   isTotalKnown = false;
   readonly #output: Output;
-  readonly #startedAt = performance.now();
+  readonly #startedAt = systemClock.mono();
   readonly #timer: NodeJS.Timeout;
   #isDrawn = false;
 
   constructor(output: Output) {
     this.#output = output;
-    this.#timer = setInterval(() => this.#draw(), output.noteInteractive ? REDRAW_MS : LINE_MS).unref();
+    this.#timer = systemClock.every(output.noteInteractive ? REDRAW_MS : LINE_MS, () => this.#draw()).unref();
   }
 
   /** Call before other output. */
@@ -36,7 +37,7 @@ export class Progress {
 
   #draw(): void {
     const { total, done, failed, skipped, isTotalKnown } = this;
-    const leftMs = ((performance.now() - this.#startedAt) * (total - done)) / (done - skipped);
+    const leftMs = ((systemClock.mono() - this.#startedAt) * (total - done)) / (done - skipped);
     const text = [
       `${String(done)} of ${String(total)}${isTotalKnown ? '' : '+'} done`,
       ...(failed > 0 ? [`${String(failed)} failed`] : []),

@@ -1,6 +1,6 @@
 /** Waits for results. All waiters of a node share one stream, which is opened again at each new coordinator. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Channel } from './channel.ts';
 import { type CoordinatorLink, RETRY_MS } from './coordinator-link.ts';
@@ -41,7 +41,7 @@ export class ResultWatcher {
       );
       this.#requests?.close();
       this.#requests = undefined;
-      await sleep(2 * RETRY_MS);
+      await systemClock.sleep(2 * RETRY_MS);
     }
     this.#isRunning = false;
   }

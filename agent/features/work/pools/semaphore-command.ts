@@ -6,6 +6,7 @@ import { PassThrough } from 'node:stream';
 import { clientFor } from '#agent/cli/connection.ts';
 import { signalGroup } from '#agent/platform/sandbox/become.ts';
 import { withWatchdog } from '#agent/platform/sandbox/watchdog.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -47,7 +48,7 @@ export async function runWithSlot(invocation: Invocation, context: VerbContext):
       if (token === null && !isWaiting) output.note(`waiting for a slot of ${name}`);
       isWaiting = true;
       if (token === null || running !== undefined) continue;
-      silence = setTimeout(() => cutOff.abort(), LIMITS.slotSilenceMsMax);
+      silence = systemClock.after(LIMITS.slotSilenceMsMax, () => cutOff.abort());
       running = start(command, token, context);
       void running.exitCode.then(() => body.end());
     }

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import type { ApiContext } from '#agent/platform/contract.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import type { SemaphoreView } from './contract.ts';
@@ -26,7 +27,7 @@ export async function* acquire(
   { name, limit, timeoutMs = Infinity }: Request,
   { body, signal, principal }: ApiContext,
 ): AsyncGenerator<{ readonly token: number | null }> {
-  const deadline = performance.now() + timeoutMs;
+  const deadline = systemClock.mono() + timeoutMs;
   const released = new AbortController();
   Readable.from(body)
     .on('end', () => released.abort())
@@ -52,7 +53,7 @@ export async function* acquire(
           },
         );
       isHeld = ahead.length < limit;
-      if (!isHeld && performance.now() > deadline)
+      if (!isHeld && systemClock.mono() > deadline)
         throw new Fault(errors['RN-POOL-006'], `no slot of ${name} became free within ${formatDuration(timeoutMs)}`, {
           effect: 'The command did not run.',
         });
@@ -63,7 +64,7 @@ export async function* acquire(
   } finally {
     // A holder that was cut off may run until it notices.
     if (isHeld && !released.signal.aborted)
-      setTimeout(() => void list.lease.release(), LIMITS.slotSilenceMsMax + LIMITS.heartbeatMs).unref();
+      systemClock.after(LIMITS.slotSilenceMsMax + LIMITS.heartbeatMs, () => void list.lease.release()).unref();
     else await list.lease.release();
   }
 }

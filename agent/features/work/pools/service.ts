@@ -5,6 +5,7 @@ import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Sample, Service } from '#agent/platform/feature.ts';
 import { fixedName } from '#agent/platform/principal.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { listBarriers, passBarrier } from './barriers.ts';
@@ -100,7 +101,7 @@ export function start(platform: Platform): Service<'pools'> {
           const hello = { ...greeting, held: [...greeting.held], isDraining: greeting.isDraining || isDraining() };
           yield* connect(hello, workerMessages(body, isDraining), signal);
         } finally {
-          setTimeout(ended.resolve, RECONNECT_GRACE_MS).unref();
+          systemClock.after(RECONNECT_GRACE_MS, ended.resolve).unref();
         }
       },
       'pools.place': async (workers) => ({ nodes: (await deployments.place(workers)).nodes }),

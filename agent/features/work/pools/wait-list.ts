@@ -1,5 +1,6 @@
 /** A leased key in a list that is ordered by arrival. Semaphores and barriers are built on it, and need no coordinator. */
 import type { FeatureStore } from '#agent/platform/store.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Lease } from '#mesh/driver/store/store.ts';
 import type { Entry } from '#mesh/store/types.ts';
@@ -51,7 +52,7 @@ export class WaitList<Value> {
         for (const each of signals) each.removeEventListener('abort', wake);
         resolve();
       };
-      const timer = setTimeout(wake, LIMITS.heartbeatMs);
+      const timer = systemClock.after(LIMITS.heartbeatMs, wake);
       const unsubscribe = this.#store.onChange(`${this.#name}/`, wake);
       for (const each of signals) each.addEventListener('abort', wake);
       if (signals.some(({ aborted }) => aborted)) wake();

@@ -5,6 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import { findAccount } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { type Deployment, type WorkerGrant, workerGrant } from './contract.ts';
 import { digestOf } from './records.ts';
 
@@ -27,7 +28,7 @@ export class WorkerGrants {
   offer(granted: WorkerGrant): string {
     if (granted.grant.user !== undefined) findAccount(granted.grant.user);
     this.#offered.set(granted.digest, granted);
-    setTimeout(() => this.#offered.delete(granted.digest), TASK_LIMITS.runGrantMs).unref();
+    systemClock.after(TASK_LIMITS.runGrantMs, () => this.#offered.delete(granted.digest)).unref();
     return `granted to the workers of pool ${granted.pool}`;
   }
 

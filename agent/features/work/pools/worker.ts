@@ -1,6 +1,6 @@
 /** A worker's side of the protocol. It runs in `robonet worker start` and inside the agent. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -69,11 +69,11 @@ export class Worker {
 
   /** Resolves when the worker has drained. `signal` stops its jobs at once. Rejects if the pool refuses it. */
   async run(signal: AbortSignal): Promise<void> {
-    const heartbeat = setInterval(() => this.#beat(), LIMITS.heartbeatMs);
+    const heartbeat = systemClock.every(LIMITS.heartbeatMs, () => this.#beat());
     try {
       while (!signal.aborted && !this.#isDone()) {
         await this.#connect(signal);
-        if (!this.#isDone()) await sleep(RECONNECT_MS, undefined, { signal }).catch(() => undefined); // stopped
+        if (!this.#isDone()) await systemClock.sleep(RECONNECT_MS, { signal }).catch(() => undefined); // stopped
       }
     } finally {
       clearInterval(heartbeat);
@@ -110,7 +110,7 @@ export class Worker {
       isDraining: this.#isDraining,
     };
     const ended = new AbortController();
-    const silence = setTimeout(() => ended.abort(), LIMITS.workerLeaseMs);
+    const silence = systemClock.after(LIMITS.workerLeaseMs, () => ended.abort());
     try {
       for await (const message of connect(hello, this.#upload(outbox), AbortSignal.any([stopped, ended.signal]))) {
         silence.refresh();
@@ -137,7 +137,7 @@ export class Worker {
   }
 
   #receive({ leases, recorded, revoked, drain }: CoordinatorMessage): void {
-    const receivedAt = performance.now();
+    const receivedAt = systemClock.mono();
     for (const lease of leases) {
       const held = { lease, receivedAt };
       this.#held.set(lease.key, held);
@@ -172,14 +172,14 @@ export class Worker {
 
   #start(held: Held): void {
     const { key, id, timeoutMs } = held.lease;
-    const startedAt = performance.now();
+    const startedAt = systemClock.mono();
     held.execution = this.#options.executor.start(held.lease);
     const execution = held.execution;
     let isLate = false;
-    const timer = setTimeout(() => {
+    const timer = systemClock.after(timeoutMs, () => {
       isLate = true;
       execution.stop('timeout');
-    }, timeoutMs);
+    });
     this.#queued.delete(held);
     this.#running.add(held);
     void execution.result.then((result) => {
@@ -192,7 +192,7 @@ export class Worker {
       );
       if (checked.reason !== undefined && this.#held.has(key))
         this.#options.notify?.({ kind: 'failed', job: id, reason: checked.reason });
-      this.#report(held, { ...checked, key, ms: Math.round((performance.now() - startedAt) * 100) / 100 });
+      this.#report(held, { ...checked, key, ms: Math.round((systemClock.mono() - startedAt) * 100) / 100 });
       this.#advance();
     });
   }
@@ -210,7 +210,7 @@ export class Worker {
   #beat(): void {
     this.#outbox?.push('heartbeat');
     for (const held of this.#queued)
-      if (held.lease.isExclusive !== true && performance.now() - held.receivedAt > LIMITS.prefetchWaitMsMax)
+      if (held.lease.isExclusive !== true && systemClock.mono() - held.receivedAt > LIMITS.prefetchWaitMsMax)
         this.#release(held);
   }
 }

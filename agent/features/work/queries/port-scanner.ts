@@ -7,6 +7,7 @@ import { isIP, isIPv4 } from 'node:net';
 import * as z from 'zod';
 import { Semaphore } from '#agent/platform/control/concurrency.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { MeshNode } from '#mesh/driver/mesh-node.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
@@ -66,11 +67,13 @@ export class PortScanner {
     const question = decodeMessage(wanted, body);
     if (this.#served.has(from)) throw new Fault('RN-TASK-002', 'it has just scanned that node; try again in a moment');
     this.#served.add(from);
-    const beganAt = performance.now();
+    const beganAt = systemClock.mono();
     try {
       return encodeMessage(await this.#probe(from, question.ports));
     } finally {
-      setTimeout(() => this.#served.delete(from), Math.max(LIMITS.freshMsMin, performance.now() - beganAt)).unref();
+      systemClock
+        .after(Math.max(LIMITS.freshMsMin, systemClock.mono() - beganAt), () => this.#served.delete(from))
+        .unref();
     }
   }
 

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
 import { select } from '#agent/platform/peers/selection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { nearest } from '#core/terminal/suggest.ts';
@@ -143,9 +144,9 @@ export class Questions {
     if (!node.self && node.liveness !== 'up') return { kind: 'silent', aid, name, why: 'offline' };
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(() => {
+      timer = systemClock.after(deadlineMs, () => {
         reject(new Fault('RN-MESH-021', 'late'));
-      }, deadlineMs);
+      });
     });
     try {
       return { kind: 'answered', aid, name, ...(await Promise.race([late, answerOf(node)])) };

@@ -3,6 +3,7 @@
  * half of the time.
  */
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 
 export class SingleFlight<Value> {
   /** Running and recently finished computations. */
@@ -11,9 +12,11 @@ export class SingleFlight<Value> {
   get(what: string, look: () => Promise<Value>): Promise<Value> {
     const known = this.#known.get(what);
     if (known !== undefined) return known;
-    const beganAt = performance.now();
+    const beganAt = systemClock.mono();
     const found = look().finally(() => {
-      setTimeout(() => this.#known.delete(what), Math.max(LIMITS.freshMsMin, performance.now() - beganAt)).unref();
+      systemClock
+        .after(Math.max(LIMITS.freshMsMin, systemClock.mono() - beganAt), () => this.#known.delete(what))
+        .unref();
     });
     this.#known.set(what, found);
     return found;

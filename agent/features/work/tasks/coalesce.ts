@@ -1,4 +1,5 @@
 /** A message between nodes costs about as much as 100 KiB of its content, and programs write 4 to 10 KiB at a time. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
 
@@ -22,7 +23,7 @@ export async function* coalesce(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
     for (;;) {
       if (bytes > 0 && timer === undefined) {
         due = Promise.withResolvers();
-        timer = setTimeout(due.resolve, LIMITS.coalesceMs, 'due');
+        timer = systemClock.after(LIMITS.coalesceMs, () => due.resolve('due'));
       }
       next ??= source.next();
       const result = await (bytes > 0 ? Promise.race([next, due.promise]) : next);

@@ -2,6 +2,7 @@
  * Runs this node's queue, carrying out the decisions of the state machine in mesh/queue. A task submitted here starts at once if a node has room. Otherwise it
  * waits, also across a restart. A repeatable task restarts if its node is lost.
  */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { assert } from '#core/errors/assert.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
@@ -72,7 +73,7 @@ export class Dispatcher {
     const kept = this.#file.read();
     this.#queue = new WorkQueue(
       kept.map(({ entry }) => entry),
-      performance.now(),
+      systemClock.mono(),
       parts.runningPerOwnerMax,
     );
     for (const { order, wish, operator } of kept) {
@@ -173,8 +174,8 @@ export class Dispatcher {
     if (answer === null || (answer.task !== null && !isOver(answer.task))) return false;
     // Its last output comes before its end.
     const heard = task.transcript.length;
-    for (const until = performance.now() + LIMITS.cancelMsMax; !task.isOver && performance.now() < until;)
-      await task.beyond(Infinity, until - performance.now());
+    for (const until = systemClock.mono() + LIMITS.cancelMsMax; !task.isOver && systemClock.mono() < until;)
+      await task.beyond(Infinity, until - systemClock.mono());
     return task.isOver || (task.transcript.length > heard && isThere());
   }
 
@@ -187,7 +188,7 @@ export class Dispatcher {
   #step(input: QueueInput): { readonly begin: readonly string[]; readonly events: readonly QueueEvent[] } {
     if (this.#isClosed) return { begin: [], events: [] };
     this.#queue.runningPerOwnerMax = this.#parts.runningPerOwnerMax;
-    const output = this.#queue.step(input, performance.now());
+    const output = this.#queue.step(input, systemClock.mono());
     this.#file.write(
       output.keep.flatMap((entry) => {
         const asked = this.#asked.get(entry.job.id);
@@ -218,16 +219,15 @@ export class Dispatcher {
     clearTimeout(this.#timer);
     const at = this.#queue.wakeAt;
     if (at === Infinity || this.#isClosed) return;
-    this.#timer = setTimeout(
-      () => {
+    this.#timer = systemClock
+      .after(Math.max(0, at - systemClock.mono()), () => {
         const { peers } = this.#parts;
         this.#step({
           kind: 'look',
           online: new Set([this.#parts.peers.self.aid, ...peers.online().map(({ aid }) => aid)]),
         });
-      },
-      Math.max(0, at - performance.now()),
-    ).unref();
+      })
+      .unref();
   }
 
   /** Places the task and starts it. */
@@ -316,21 +316,23 @@ export class Dispatcher {
   #watchRights(task: Task): void {
     const { id } = task.view;
     let hasWaited = false;
-    const timer = setInterval(() => {
-      const isWatched = !this.#isClosed && !task.isOver && this.#asked.has(id);
-      const reason = isWatched ? this.#revocationOf(id) : undefined;
-      if (!isWatched) clearInterval(timer);
-      if (reason === undefined || this.withdraw(id, reason) || this.#parts.stopHere(id, reason)) return;
-      // The node that runs it gets one round to stop it by itself, and so to give the reason.
-      if (!hasWaited) {
-        hasWaited = true;
-        return;
-      }
-      clearInterval(timer);
-      this.recall(task, reason).catch((error: unknown) =>
-        this.#parts.log('error', `task ${id} was not cancelled: ${messageOf(error)}`),
-      );
-    }, RIGHTS_CHECK_MS).unref();
+    const timer = systemClock
+      .every(RIGHTS_CHECK_MS, () => {
+        const isWatched = !this.#isClosed && !task.isOver && this.#asked.has(id);
+        const reason = isWatched ? this.#revocationOf(id) : undefined;
+        if (!isWatched) clearInterval(timer);
+        if (reason === undefined || this.withdraw(id, reason) || this.#parts.stopHere(id, reason)) return;
+        // The node that runs it gets one round to stop it by itself, and so to give the reason.
+        if (!hasWaited) {
+          hasWaited = true;
+          return;
+        }
+        clearInterval(timer);
+        this.recall(task, reason).catch((error: unknown) =>
+          this.#parts.log('error', `task ${id} was not cancelled: ${messageOf(error)}`),
+        );
+      })
+      .unref();
   }
 
   #revocationOf(id: string): string | undefined {

@@ -6,6 +6,7 @@ import { approved, dryRun, shortId } from '#agent/lib/approvals/approval.ts';
 import { holdingLine, holdingsOn, wouldLeave } from '#agent/lib/members/holdings.ts';
 import type { StatusAnswer } from '#agent/lib/status/status-answer.ts';
 import type { Holding } from '#agent/platform/workloads.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -93,9 +94,9 @@ function checkReachable(node: NodeView): void {
 async function begin(client: AgentClient, node: NodeView, context: VerbContext): Promise<void> {
   checkReachable(node);
   await approved(client, await client.call('drain', { node: node.aid, isOver: false }), context);
-  const deadline = performance.now() + BEGIN_MS_MAX;
+  const deadline = systemClock.mono() + BEGIN_MS_MAX;
   while ((await client.call('drain-view', { node: node.aid }, { signal: context.signal })).stage === 'in-service') {
-    if (performance.now() > deadline)
+    if (systemClock.mono() > deadline)
       throw new Fault('RN-MESH-023', `${node.name} received the request but has not started draining`);
     await pause();
   }
@@ -192,5 +193,5 @@ function waitingFor({ approvals }: StatusAnswer, { aid, name, account }: DrainVi
 }
 
 async function pause(): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  await systemClock.sleep(POLL_MS);
 }

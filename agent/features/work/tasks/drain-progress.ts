@@ -5,6 +5,7 @@
  */
 import { encodeMessage } from '#agent/platform/peers/messages.ts';
 import type { Holding } from '#agent/platform/workloads.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -63,7 +64,7 @@ export class Drain {
     } catch (error) {
       this.#parts.log('warning', `cannot determine this node's remaining work: ${messageOf(error)}`);
     }
-    if (!this.#isOver) this.#timer = setTimeout(() => void this.#look(), LIMITS.lookMs).unref();
+    if (!this.#isOver) this.#timer = systemClock.after(LIMITS.lookMs, () => void this.#look()).unref();
   }
 
   async #round(): Promise<void> {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ApiHandlers } from '#agent/platform/contract.ts';
 import type { WireHandler } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
@@ -86,7 +87,7 @@ export class Drains {
     });
     if (!existsSync(this.#mark)) return;
     this.#change('tasks');
-    this.#work(Number(textOf(readWholeFile(this.#mark, MARK_BYTES_MAX) ?? NOTHING)) || Date.now());
+    this.#work(Number(textOf(readWholeFile(this.#mark, MARK_BYTES_MAX) ?? NOTHING)) || systemClock.wall());
   }
 
   async stop(): Promise<void> {
@@ -96,7 +97,7 @@ export class Drains {
 
   #begin(): Uint8Array {
     if (this.#stage !== null) return NOTHING;
-    const since = Date.now();
+    const since = systemClock.wall();
     replaceFile(this.#mark, utf8(String(since)));
     this.#change('tasks');
     const text = 'this node is draining: do not unplug it until it reports that it is safe';

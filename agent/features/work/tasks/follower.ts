@@ -1,4 +1,5 @@
 /** Mirrors a remote task's output until the task ends, so that the result exists on two nodes and can be read here. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
@@ -31,13 +32,13 @@ export async function follow(
 ): Promise<string | null> {
   const { id, node, attempt } = task.view;
   const isSettled = (): boolean => task.isOver || (!isCopy && task.view.attempt !== attempt);
-  const beganAt = performance.now();
+  const beganAt = systemClock.mono();
   let heardAt = beganAt;
   let bytesMax = peers.pieceBytes(source);
   for (let reads = 0; !isSettled(); reads += 1) {
     try {
       const start = task.transcript.length;
-      const askedAt = performance.now();
+      const askedAt = systemClock.mono();
       for await (const { task: view, output } of peers.follow(
         source,
         id,
@@ -46,7 +47,7 @@ export async function follow(
         reads >= CALLS_BEFORE_STREAM,
       )) {
         if (isSettled()) return null;
-        heardAt = performance.now();
+        heardAt = systemClock.mono();
         if (heardAt - beganAt > msMax)
           return `${node.name} did not send the full output within ${formatDuration(msMax)}`;
         if (view === null || (!isCopy && view.attempt !== attempt))
@@ -62,16 +63,16 @@ export async function follow(
           task.end({ state, exitCode, reason, tookMs });
       }
       // A source that returns at once without news must not cause a busy loop.
-      if (!isSettled() && task.transcript.length === start && performance.now() - askedAt < PAUSE_MS)
-        await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      if (!isSettled() && task.transcript.length === start && systemClock.mono() - askedAt < PAUSE_MS)
+        await systemClock.sleep(PAUSE_MS);
     } catch (error) {
       if (!isFault(error)) throw error;
       if (peers.isClosed) return 'this node is stopping';
       // A link opened while the peer was a newcomer accepts only small responses until it reconnects.
       if (error.code === 'RN-MESH-022' && bytesMax > LIMITS.pieceBytesNewcomer) bytesMax = LIMITS.pieceBytesNewcomer;
-      else if (performance.now() - heardAt > LIMITS.silentMsMax)
+      else if (systemClock.mono() - heardAt > LIMITS.silentMsMax)
         return `${node.name} has not responded for ${formatDuration(LIMITS.silentMsMax)}`;
-      else await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      else await systemClock.sleep(PAUSE_MS);
     }
   }
   return null;
@@ -94,7 +95,7 @@ function hasMoved(copy: Task, now: TaskView): boolean {
   copy.move({
     state,
     node: now.node,
-    startedAt: Math.min(now.startedAt, Date.now()),
+    startedAt: Math.min(now.startedAt, systemClock.wall()),
     attempt: now.attempt,
     position: now.position,
   });

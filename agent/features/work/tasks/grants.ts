@@ -5,6 +5,7 @@ import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { findAccount, unwritableFolder } from '#agent/platform/sandbox/accounts.ts';
 import type { SandboxCommand } from '#agent/platform/sandbox/sandbox.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type RunIdentity, identifyRun } from '#agent/lib/tasks/run-identity.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
@@ -58,7 +59,7 @@ export class Grants {
   grantRun(run: Privileges & RunIdentity, from: string): string {
     if (run.grant.user !== undefined) findAccount(run.grant.user);
     this.#runs.set(run.digest, { ...run, from });
-    setTimeout(() => this.#runs.delete(run.digest), LIMITS.runGrantMs).unref();
+    systemClock.after(LIMITS.runGrantMs, () => this.#runs.delete(run.digest)).unref();
     return 'granted for one run';
   }
 

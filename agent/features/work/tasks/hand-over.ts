@@ -1,4 +1,5 @@
 /** For draining: finds the tasks that run or wait here and the results that exist only here, and copies those results to a node that stays. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import { DRAIN_LIMITS, TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
 import { mostTrusted, notAnswered, type Peers } from '#agent/lib/tasks/peers.ts';
@@ -28,7 +29,7 @@ export class HandOver {
     for (const known of [this.#keepers, this.#refusedAt])
       for (const id of known.keys()) if (!tasks.some((task) => task.id === id)) known.delete(id);
     const due = alone.filter(
-      ({ id }) => performance.now() - (this.#refusedAt.get(id) ?? -Infinity) > DRAIN_LIMITS.retryMs,
+      ({ id }) => systemClock.mono() - (this.#refusedAt.get(id) ?? -Infinity) > DRAIN_LIMITS.retryMs,
     );
     for (let at = 0; at < due.length; at += DRAIN_LIMITS.copiesAtOnce)
       await Promise.all(due.slice(at, at + DRAIN_LIMITS.copiesAtOnce).map((task) => this.#place(task, staying)));
@@ -58,7 +59,7 @@ export class HandOver {
       await this.#peers.ask(best.aid, 'task.copy', { id }, LIMITS.waitMsMax).catch(notAnswered);
       if (await this.#has(best.aid, id)) return void this.#keepers.set(id, best.aid);
     }
-    if (likely.length > 0) this.#refusedAt.set(id, performance.now());
+    if (likely.length > 0) this.#refusedAt.set(id, systemClock.mono());
   }
 
   async #has(aid: string, id: string): Promise<boolean> {

@@ -1,5 +1,6 @@
 /** Starts a task on a local or remote node and follows it. It knows nothing about queues. */
 import type { Spans } from '#agent/platform/telemetry.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Choice } from '#mesh/routing/choose.ts';
 import type { NodeFacts } from '#mesh/routing/node-facts.ts';
@@ -67,7 +68,7 @@ export class Launcher {
       }
       void task.over.then(() => this.#copyElsewhere(order.id));
     } else if (!(await this.#startAt(aid, order, task))) return false;
-    task.move({ state: 'running', node, startedAt: Date.now(), position: null });
+    task.move({ state: 'running', node, startedAt: systemClock.wall(), position: null });
     return true;
   }
 
@@ -117,7 +118,7 @@ export class Launcher {
         .read(aid, question, LIMITS.askedMsMax)
         .then(({ task }) => task !== null, notAnswered);
       if (known !== null) return known;
-      await new Promise((resolve) => setTimeout(resolve, LIMITS.askedMsMax));
+      await systemClock.sleep(LIMITS.askedMsMax);
     }
     return null;
   }

@@ -2,6 +2,7 @@
  * Output beyond the stored limit. It is never stored: it goes to one attached reader, and the command waits while that reader is
  * behind. Without a reader the command is stopped, so output is never dropped silently.
  */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { Notifier } from '#mesh/driver/streams/notifier.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
@@ -32,7 +33,7 @@ export class LiveOutput {
   write(stream: Stream, data: Uint8Array): void {
     if (this.#isDiscarded) return;
     this.#hasOutput = true;
-    if (!this.#hasReader) this.#timer ??= setTimeout(() => this.#producer.overflow(), LIMITS.attachMsMax);
+    if (!this.#hasReader) this.#timer ??= systemClock.after(LIMITS.attachMsMax, () => this.#producer.overflow());
     this.#records.push(...recordOf(stream, data));
     this.#bytes += data.length;
     if (this.#bytes >= LIMITS.liveBufferBytes) this.#producer.pause();

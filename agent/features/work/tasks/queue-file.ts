@@ -4,6 +4,7 @@ import * as z from 'zod';
 import type { Loop } from '#agent/platform/health.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { createNodeCrypto } from '#core/node/crypto.ts';
@@ -220,7 +221,7 @@ export class QueueFile {
       this.#journal = null;
       unlessRefused(() => journal?.close());
       this.#saving.failed(error);
-      this.#retry ??= setTimeout(() => this.#rewrite(), RETRY_MS).unref();
+      this.#retry ??= systemClock.after(RETRY_MS, () => this.#rewrite()).unref();
       if (this.#isBroken) return;
       this.#isBroken = true;
       this.#log('warning', `queued tasks are kept in memory only and will be lost on restart: ${error.message}`);

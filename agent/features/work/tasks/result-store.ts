@@ -4,6 +4,7 @@ import { open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Loop } from '#agent/platform/health.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -195,8 +196,8 @@ export class ResultStore {
     if (this.#fresh.get(view.id) !== task) return;
     await this.#write(task);
     if (!this.has(view.id)) return;
-    this.#keptAt.set(view.id, Date.now());
-    if (this.#unsaved().length > 0) this.#retry ??= setTimeout(() => void this.#saveAgain(), RETRY_MS).unref();
+    this.#keptAt.set(view.id, systemClock.wall());
+    if (this.#unsaved().length > 0) this.#retry ??= systemClock.after(RETRY_MS, () => void this.#saveAgain()).unref();
     this.#bytes += view.outputBytes;
     if (this.#kept.size + this.#fresh.size > LIMITS.keptMax || this.#bytes > LIMITS.keptBytesMax) this.sweep();
   }

@@ -1,6 +1,7 @@
 /** `robonet run`, `task` and `tasks`. */
 import { userInfo } from 'node:os';
 import type { AgentClient } from '#agent/api/client.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { RunAnswer, RunRequest } from './tasks.ts';
 import type { PlacementView } from './placement.ts';
 import { isInterrupted, isOver, type TaskView } from '#agent/lib/tasks/task.ts';
@@ -272,7 +273,7 @@ export async function cancelTask(invocation: Invocation, context: VerbContext): 
 export async function listTasks(invocation: Invocation, { output, signal }: VerbContext): Promise<undefined> {
   const tasks = await clientFor(invocation).call('tasks', {}, { signal });
   output.document('tasks', { tasks });
-  const now = Date.now();
+  const now = systemClock.wall();
   const rows = tasks.map(({ id, state, reason, exitCode, position, node, by, startedAt, tookMs, command }) => [
     id,
     isInterrupted({ state, reason })

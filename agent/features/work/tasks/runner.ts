@@ -3,6 +3,7 @@ import { availableParallelism, loadavg } from 'node:os';
 import type { Readable } from 'node:stream';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { Launch } from '#agent/platform/workloads.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -106,11 +107,11 @@ export class Runner {
       finish = resolve;
     });
     const running: Running = { child, live, finished, taken: 0, ending: null };
-    const beganAt = performance.now();
+    const beganAt = systemClock.mono();
     this.#running.set(order.id, running);
-    const timer = setTimeout(() => {
+    const timer = systemClock.after(order.timeoutMs, () => {
       this.stop(order.id, 'timeout', `timed out after ${formatDuration(order.timeoutMs)}`);
-    }, order.timeoutMs);
+    });
     const take = (stream: 1 | 2) => (data: Buffer) => {
       const room = task.storedBytesMax - task.transcript.length;
       if (room > 0) task.write(stream, data.subarray(0, room));
@@ -121,7 +122,7 @@ export class Runner {
     const over = (exitCode: number | null, fault?: Error): void => {
       clearTimeout(timer);
       this.#running.delete(order.id);
-      const tookMs = Math.round(performance.now() - beganAt);
+      const tookMs = Math.round(systemClock.mono() - beganAt);
       const { ending } = running;
       task.end({ state: ending?.state ?? 'done', exitCode, reason: ending?.reason ?? fault?.message ?? null, tookMs });
       finish();
@@ -150,7 +151,7 @@ export class Runner {
     if (data === null) stdin.end();
     else {
       if (stdin.writableLength > LIMITS.inputWaitingBytesMax) {
-        await new Promise((resolve) => setTimeout(resolve, 100));
+        await systemClock.sleep(100);
         return false;
       }
       running.taken += data.length;

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { TASK_LIMITS as LIMITS } from '#agent/lib/tasks/limits.ts';
@@ -41,7 +42,8 @@ export class RunningRecords {
     const check = (): void => {
       if (task.view.state === 'waiting') return;
       unwatch();
-      if (!task.isOver) this.#timers.set(id, setTimeout(() => this.#record(task.view), LIMITS.recordAfterMs).unref());
+      if (!task.isOver)
+        this.#timers.set(id, systemClock.after(LIMITS.recordAfterMs, () => this.#record(task.view)).unref());
     };
     const unwatch = task.watch(check);
     check();

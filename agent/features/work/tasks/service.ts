@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { isStoreInUse } from '#agent/lib/objects/usage.ts';
 import { accountedTo } from '#agent/platform/activity.ts';
 import { type Platform, type Service, wireHandlers } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { Drains } from './drains.ts';
 import { type SkillProvider, usesStore } from './execution.ts';
@@ -96,7 +97,7 @@ export function start(platform: Platform): Service<'tasks'> {
       .loop('recovering earlier tasks', { graceMs: 0, next })
       .run(async () => (await load()).tidyUp());
   };
-  const recovery = setTimeout(recover, hasQueue || hasRunningRecords(folder) ? SECOND : MINUTE).unref();
+  const recovery = systemClock.after(hasQueue || hasRunningRecords(folder) ? SECOND : MINUTE, recover).unref();
   return {
     streams: {
       async *'tasks.follow'({ id, offset }, { from }) {

@@ -1,5 +1,6 @@
 /** Handles other members' requests about tasks. */
 import { decodeMessage, encodeMessage } from '#agent/platform/peers/messages.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { printable } from '#core/terminal/table.ts';
 import { STREAM_LIMITS } from '#mesh/streams/limits.ts';
@@ -138,7 +139,7 @@ export class TaskServer {
     const { peers, results } = this.#parts;
     const { task: view } = await peers.read(from, { id, offset: 0, bytesMax: 0, waitMs: 0 });
     if (view === null) return;
-    const copy = copyOf(view, Date.now());
+    const copy = copyOf(view, systemClock.wall());
     if ((await follow(peers, from, copy, { isCopy: true, msMax: LIMITS.copyMsMax })) !== null || results.has(id))
       return;
     results.add(copy);
@@ -158,7 +159,7 @@ export class TaskServer {
         : undefined;
     await runner.start({ ...order, ...access }, own);
     void own.over.then(this.#parts.watchRights?.(order, by.aid, (reason) => runner.stop(id, 'cancelled', reason)));
-    own.move({ state: 'running', node: peers.self, startedAt: Date.now(), position: null });
+    own.move({ state: 'running', node: peers.self, startedAt: systemClock.wall(), position: null });
     if (task === undefined) {
       results.add(own);
       void own.over.then(() => results.keep(own));

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { factsOf, select } from '#agent/platform/peers/selection.ts';
 import type { StreamClient } from '#agent/platform/streams.ts';
 import type { Spans } from '#agent/platform/telemetry.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
@@ -147,9 +148,11 @@ export class Tasks {
       log,
     });
     for (const view of results.unfinished) if (!results.has(view.id)) this.#recover(view);
-    this.#sweeping = setInterval(() => {
-      this.#results.sweep();
-    }, LIMITS.sweepMs).unref();
+    this.#sweeping = systemClock
+      .every(LIMITS.sweepMs, () => {
+        this.#results.sweep();
+      })
+      .unref();
     this.#results.sweep();
   }
 
@@ -263,7 +266,7 @@ export class Tasks {
     }
     const told = this.#cancelAt(node, id);
     // If that node dies now, the submitter must learn of the cancellation before it restarts the task elsewhere.
-    await Promise.race([told, new Promise((resolve) => setTimeout(resolve, SECOND / 2))]);
+    await Promise.race([told, systemClock.sleep(SECOND / 2)]);
     const [there, asker] = await Promise.all([told, by.aid === node.aid ? told : this.#cancelAt(by, id)]);
     const task = asker?.task ?? there?.task ?? null;
     if (task !== null) return { task, unreached: asker?.unreached ?? [] };
@@ -310,7 +313,7 @@ export class Tasks {
 
   /** A task that ran here was interrupted. One that ran elsewhere is followed again. */
   #recover(view: TaskView): Task {
-    const task = copyOf({ ...view, reason: null }, Date.now());
+    const task = copyOf({ ...view, reason: null }, systemClock.wall());
     const { aid, name } = view.node;
     const settle = async (lost: string | null): Promise<void> => {
       if (lost !== null) giveUp(task, lost);
@@ -388,7 +391,7 @@ export class Tasks {
         `no task ID on this node starts with ${number}; give all 16 digits to search other nodes`,
       );
     const found = await this.#firstWith(number);
-    const copy = copyOf(found.task, Date.now());
+    const copy = copyOf(found.task, systemClock.wall());
     this.#keepUp(found.aid, copy, true);
     return copy;
   }

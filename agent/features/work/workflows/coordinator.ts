@@ -1,11 +1,11 @@
 /** The node that holds the lease runs every unfinished run, fires the triggers and prunes the history. */
 import { setMaxListeners } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isStoreInUse } from '#agent/lib/objects/usage.ts';
 import type { Gathered } from '#agent/lib/plans/findings.ts';
 import { stepOf } from '#agent/lib/plans/graph.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -84,7 +84,7 @@ export class Coordinator {
   async #pruneOften(term: Term, wakeup: Wakeup): Promise<void> {
     const { signal } = term;
     while (!signal.aborted) {
-      await sleep(PRUNE_MS_MIN, undefined, { signal }).catch(() => undefined); // aborted
+      await systemClock.sleep(PRUNE_MS_MIN, { signal }).catch(() => undefined); // aborted
       if (signal.aborted) return;
       await prune(term, this.#platform.clock.now().wall, this.#platform.store.raw.budget()).catch((error: unknown) =>
         this.#log('the history was not pruned', error),
@@ -140,7 +140,7 @@ export class Coordinator {
         return await commitInTerm(term, writes);
       } catch (error) {
         if (!term.signal.aborted) this.#log(`the end of run ${id} was not saved`, error);
-        await sleep(RESTART_MS, undefined, { signal: term.signal }).catch(() => undefined); // aborted
+        await systemClock.sleep(RESTART_MS, { signal: term.signal }).catch(() => undefined); // aborted
       }
   }
 

@@ -1,6 +1,6 @@
 /** The coordinator's side of an attempt that runs on a node: chooses the node, then follows the attempt there. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { NodeView } from '#mesh/node/state/views.ts';
 import type { AttemptRequest } from './contract.ts';
@@ -104,7 +104,7 @@ export class Dispatcher {
       const note = typeof found === 'string' ? found : 'no reachable node may use stored files';
       if (note !== told) await update({ state: 'waiting', note });
       told = note;
-      await sleep(PAUSE_MS, undefined, { signal });
+      await systemClock.sleep(PAUSE_MS, { signal });
     }
   }
 
@@ -159,7 +159,7 @@ export class Dispatcher {
     const handleKey = (activity.action ?? activity.operation) === undefined ? 'task' : 'request';
     let told: string | null = null;
     let knownHandle: string | null = null;
-    let onlineAt = performance.now();
+    let onlineAt = systemClock.mono();
     for (;;) {
       let note: string | null = `${name} is unreachable`;
       if (this.#isOnline(aid))
@@ -171,7 +171,7 @@ export class Dispatcher {
             { ...request, waitMs },
             { timeoutMs: CALL_MS_MAX, signal },
           );
-          onlineAt = performance.now();
+          onlineAt = systemClock.mono();
           if (handle !== null && knownHandle === null) annotate({ [handleKey]: handle });
           knownHandle = handle as string | null;
           if (outcome !== null)
@@ -181,11 +181,11 @@ export class Dispatcher {
           if (!isFault(error) || error.code === 'RN-AGENT-008' || signal.aborted) throw error;
           note = `${name} is unreachable: ${error.message}`;
         }
-      else if (activity.repeatable === true && activity.on === undefined && performance.now() - onlineAt > LOST_MS)
+      else if (activity.repeatable === true && activity.on === undefined && systemClock.mono() - onlineAt > LOST_MS)
         return { error: `${name} became unreachable`, lost: true };
       if (note !== told) await update({ state: note === null ? 'running' : 'waiting', note });
       told = note;
-      if (note !== null) await sleep(PAUSE_MS, undefined, { signal });
+      if (note !== null) await systemClock.sleep(PAUSE_MS, { signal });
     }
   }
 

@@ -1,6 +1,6 @@
 /** The events that triggers react to. Each source replays what it still has after a given time, so a new coordinator misses none. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Trigger } from '#agent/lib/workflows/definition.ts';
 import type { RunRecord } from '#agent/lib/workflows/records.ts';
@@ -43,6 +43,6 @@ export async function* eventsOf(
       for (const { aid, name, joinedAt, capabilities } of members.list())
         if (joinedAt !== null && capabilities !== null)
           yield { id: aid.slice(-16), at: joinedAt, details: { kind: 'node_joined', node: name } };
-      await sleep(MEMBERS_POLL_MS, undefined, { signal });
+      await systemClock.sleep(MEMBERS_POLL_MS, { signal });
     }
 }

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT, type ExitCode } from '#core/errors/exit-codes.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -38,7 +39,7 @@ export async function checkFile(invocation: Invocation, { output, signal }: Verb
   const triggers = (workflow.triggers ?? []).filter(isTimed).map((trigger) => ({
     trigger: describeTrigger(trigger, systemTimeZone()),
     timezone: trigger.timezone ?? systemTimeZone(),
-    next: nextTimes(trigger, Date.now(), systemTimeZone(), TIMES_SHOWN),
+    next: nextTimes(trigger, systemClock.wall(), systemTimeZone(), TIMES_SHOWN),
   }));
   output.document('workflow-check', {
     definition: workflow,

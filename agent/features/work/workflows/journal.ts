@@ -1,5 +1,6 @@
 /** Writes the step records of one run to the store. Saves that come together share a transaction. */
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Check } from '#mesh/store/types.ts';
 import type { StepRecord } from '#agent/lib/workflows/records.ts';
@@ -33,7 +34,7 @@ export async function commitInTerm(
       if (!isFault(error)) throw error;
       onStalled(error.message);
     }
-    await sleep(RETRY_MS, undefined, { signal });
+    await systemClock.sleep(RETRY_MS, { signal });
   }
 }
 
@@ -59,7 +60,7 @@ export class Journal {
   saveLater(key: string, record: StepRecord): void {
     this.#unsaved.set(key, record);
     // A failure shows again at the next save.
-    this.#timer ??= setTimeout(() => void this.#schedule().catch(() => undefined), LATER_MS).unref();
+    this.#timer ??= systemClock.after(LATER_MS, () => void this.#schedule().catch(() => undefined)).unref();
   }
 
   forget(key: string): void {

@@ -4,6 +4,7 @@ import { ResultFiles } from '#agent/lib/tasks/result-files.ts';
 import { isOver } from '#agent/lib/tasks/task.ts';
 import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from '#agent/lib/workflows/check.ts';
 import type { LogView, RunView } from './contract.ts';
@@ -60,13 +61,13 @@ async function* readTask(api: ApiCaller, id: string, waitMs: number, signal: Abo
     const stream = number === 1 ? 'stdout' : 'stderr';
     pieces.push({ stream, text: decoders[stream].write(number === 1 ? files.push(data) : data) });
   });
-  const deadline = performance.now() + waitMs;
+  const deadline = systemClock.mono() + waitMs;
   for (let offset = 0; ;) {
     const { task, output } = await api.call('task-read', { task: id, offset, waitMs }, { signal });
     const bytes = Buffer.from(output, 'base64');
     offset += bytes.length;
     reader.push(bytes);
     yield* pieces.splice(0).filter(({ text }) => text !== '');
-    if (offset >= task.outputBytes && (isOver(task) || performance.now() >= deadline)) return;
+    if (offset >= task.outputBytes && (isOver(task) || systemClock.mono() >= deadline)) return;
   }
 }

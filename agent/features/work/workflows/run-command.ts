@@ -1,5 +1,6 @@
 /** The commands that read or steer runs and saved workflows. */
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { type ExitCode, EXIT } from '#core/errors/exit-codes.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -53,7 +54,7 @@ export async function listWorkflows(invocation: Invocation, { output, signal }: 
         workflow,
         state,
         trigger.kind,
-        formatRelative(startedAt, Date.now()),
+        formatRelative(startedAt, systemClock.wall()),
         endedAt === null ? '' : formatDuration(endedAt - startedAt),
       ]),
     ),

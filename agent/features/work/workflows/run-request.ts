@@ -1,7 +1,7 @@
 /** Runs an `action` or `operation` step: asks the voters, and follows the request to its end. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { failureWords } from '#agent/lib/approvals/command-words.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { APPROVAL_LIMITS } from '#mesh/approvals/limits.ts';
 import { isPending } from '#mesh/approvals/state.ts';
@@ -82,6 +82,6 @@ export async function followRequest(
       // After a restart, the request is unknown until the log has loaded.
       if (!isFault(error) || waitedMs > APPROVAL_LIMITS.validityMs) throw error;
     }
-    await sleep(POLL_MS, undefined, { signal });
+    await systemClock.sleep(POLL_MS, { signal });
   }
 }

@@ -1,9 +1,9 @@
 /** Starts, reads and steers runs from any node. The coordinator picks the changes up from the store. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, ParsedInputOf } from '#agent/platform/contract.ts';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import { fixedName, type Principal } from '#agent/platform/principal.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { suggest } from '#agent/lib/workflows/check.ts';
 import type { ApprovalView, RunView } from './contract.ts';
@@ -217,7 +217,7 @@ export class Runs {
           throw new Fault(errors['RN-WORKFLOW-002'], `run ${run.id} has ended and left the history`);
         if (!endOnly || current.state !== 'running') yield this.view(current);
         if (current.state !== 'running') return;
-        if (!endOnly) await sleep(WATCH_MS_MIN);
+        if (!endOnly) await systemClock.sleep(WATCH_MS_MIN);
         await wakeup.sleep(WATCH_MS_MAX, signal);
         if (signal.aborted || this.#platform.signal.aborted)
           throw new Fault('RN-AGENT-001', `the agent is stopping; run ${run.id} continues`);

@@ -1,5 +1,6 @@
 /** `robonet schedule`: lists, shows, runs and removes schedules. */
 import { localTime, planWords } from '#agent/lib/workflows/schedule-words.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { LastRun, ScheduleView } from './schedule.ts';
 import { concludeFrom } from '#agent/lib/plans/conclusion.ts';
 import { stepWords } from '#agent/lib/plans/graph.ts';
@@ -49,7 +50,7 @@ function table(schedules: readonly ScheduleView[], dim: (text: string) => string
   const rows = schedules.map(({ id, sentence, nextAt, suspended, running, last }) => [
     id.slice(0, 8),
     running ? 'running' : suspended === undefined ? localTime(nextAt) : 'suspended',
-    last === null ? '-' : `${STATES[last.state]}, ${formatRelative(last.at, Date.now())}`,
+    last === null ? '-' : `${STATES[last.state]}, ${formatRelative(last.at, systemClock.wall())}`,
     printable(sentence),
   ]);
   return renderTable(
@@ -126,7 +127,7 @@ export async function runSchedule(invocation: Invocation, context: VerbContext):
   for (;;) {
     const now = await read(invocation, context);
     if (!now.schedule.running) return tell(now, context);
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await systemClock.sleep(POLL_MS);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Fires triggers. A run is created in the transaction that advances its trigger's cursor, so it starts once, whoever coordinates. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Wakeup } from '#agent/platform/control/wakeup.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
@@ -140,7 +140,7 @@ export class Scheduler {
           for await (const event of eventsOf(this.#platform, trigger, cursors.get(key)?.position ?? 0, signal)) {
             const cursor = cursors.get(key);
             if (cursor === undefined || !isNew(cursor, event)) continue;
-            if (subscription.pending.size === 0) setTimeout(this.#wakeup.wake, GATHER_MS).unref();
+            if (subscription.pending.size === 0) systemClock.after(GATHER_MS, this.#wakeup.wake).unref();
             subscription.pending.set(event.id, event);
           }
         } catch (error) {
@@ -150,7 +150,7 @@ export class Scheduler {
               `trigger ${key} lost its events: ${messageOf(error)}`,
             );
         }
-        await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined); // aborted
+        await systemClock.sleep(RETRY_MS, { signal }).catch(() => undefined); // aborted
       }
     };
     this.#subscriptions.set(key, subscription);

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { createClock } from '#agent/platform/time/clock.ts';
 import { features as builtIn } from '#agent/features.ts';
 import { DAY, HOUR, MINUTE } from '#core/time/time.ts';
 import { eventually, startAgents, type TestAgents } from '#test/kit/agents.ts';
@@ -64,11 +65,11 @@ function staged(platform) {
       get: (target, key) =>
         key === 'highRiskRequest' ? highRiskRequest : (target[key]?.bind?.(target) ?? target[key]),
     }),
-    clock: {
+    clock: createClock({
       rate: 1,
       now: () => ({ mono: clock.now().mono * 1_000, wall: Date.now() + offset }),
       realDelay: (span) => Math.min(span, 100),
-    },
+    }),
   };
 }
 

@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream';
 import { dependsOn } from '#agent/platform/dependants.ts';
 import type { Platform, Service } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { Attempts } from './attempts.ts';
@@ -93,7 +94,7 @@ export async function start(platform: Platform): Promise<Service<'workflows'>> {
     ),
     whileBusy(local, () => {
       const ended = new AbortController();
-      const migration = setInterval(() => void localSchedules.migrate().catch(logFailure), MIGRATION_MS);
+      const migration = systemClock.every(MIGRATION_MS, () => void localSchedules.migrate().catch(logFailure));
       const leading = localCoordinator.lead(AbortSignal.any([ended.signal, platform.signal]), []).catch(logFailure);
       return () => {
         clearInterval(migration);
@@ -220,7 +221,7 @@ function whileBusy(repository: Repository, begin: () => () => Promise<void>): ()
   const check = (): void => {
     clearTimeout(idle);
     if (!active.isEmpty() || !cursors.isEmpty()) end ??= begin();
-    else idle = setTimeout(() => void finish(), LINGER_MS).unref();
+    else idle = systemClock.after(LINGER_MS, () => void finish()).unref();
   };
   const subscriptions = [saved.onChange('', check), active.onChange('', check)];
   check();

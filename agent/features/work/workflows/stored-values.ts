@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ObjectInfo } from '#agent/lib/objects/object-info.ts';
 import { isLink } from '#agent/lib/objects/file-attributes.ts';
 import type { ApiCaller } from '#agent/platform/contract.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import type { Millis } from '#core/time/time.ts';
 import type { Outcome } from '#agent/lib/workflows/schemas.ts';
@@ -67,13 +67,13 @@ async function findObject(
   version: string | undefined,
   waitMs = version === undefined ? UNKNOWN_FILE_MS : KNOWN_FILE_MS,
 ): Promise<ObjectInfo> {
-  const deadline = performance.now() + waitMs;
+  const deadline = systemClock.mono() + waitMs;
   for (;;) {
     const object = await api.call('objects.stat', { name, version });
     if (object !== null) return object;
-    if (performance.now() > deadline)
+    if (systemClock.mono() > deadline)
       throw new Error(`there is no stored file ${name}${version === undefined ? '' : ` in version ${version}`}`);
-    await sleep(POLL_MS);
+    await systemClock.sleep(POLL_MS);
   }
 }
 

@@ -1,6 +1,7 @@
 /** The strict sandbox without systemd: bubblewrap in a control group. It starts as root, so it needs no user namespaces. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock } from '../../time/clock.ts';
 import { DYNAMIC_UIDS } from '../accounts.ts';
 import { becomeSandboxUser, signalGroup, withVariables } from '../become.ts';
 import { ControlGroup, memoryLimits, prepareGroups } from '../control-groups.ts';
@@ -89,7 +90,7 @@ export function openBubblewrap(
       limitCpu: (percent) => Promise.resolve(void refusalOf(() => group.limit(cpuLimits(percent)))),
       stop: (monitor) => {
         group.signal('SIGTERM', monitor);
-        killer ??= setTimeout(signalGroup, order.graceMs, monitor, 'SIGKILL');
+        killer ??= systemClock.after(order.graceMs, () => signalGroup(monitor, 'SIGKILL'));
       },
       cleanUp,
     };

@@ -2,7 +2,7 @@
  * HB3: a secret only this TPM can compute. Nothing is stored anywhere: the key is derived inside the TPM from its own seed each
  * time and flushed again. It never writes to the TPM's persistent memory, and never takes ownership.
  */
-import { setTimeout as delay } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex, utf8 } from '#core/bytes/bytes.ts';
 import type { CryptoPort } from '#core/crypto/crypto.ts';
 import type { HardwareBinding } from '#mesh/hcth/hardware-binding.ts';
@@ -60,7 +60,7 @@ async function ask(device: TpmDevice, command: Uint8Array): Promise<{ body: Uint
     if (response.code === 0) return { body: response.body };
     if (!ASK_AGAIN.has(response.code) || attempt >= ATTEMPTS_MAX)
       return { unavailable: `the TPM refused with code 0x${response.code.toString(16)}${meaning(response.code)}` };
-    await delay(ATTEMPT_PAUSE_MS);
+    await systemClock.sleep(ATTEMPT_PAUSE_MS);
   }
 }
 

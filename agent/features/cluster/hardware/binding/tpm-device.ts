@@ -3,6 +3,7 @@ import { open } from 'node:fs/promises';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { limits } from '#agent/lib/facts/limits.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 
 export interface TpmDevice {
   exchange(command: Uint8Array): Promise<Uint8Array>;
@@ -42,9 +43,8 @@ async function openSocket(path: string): Promise<TpmDevice> {
           socket.removeAllListeners('data').removeAllListeners('error').removeAllListeners('close');
           finish();
         };
-        const timer = setTimeout(
-          () => end(() => reject(new Error(`no answer within ${limits.tpmCommandMs / 1_000} s`))),
-          limits.tpmCommandMs,
+        const timer = systemClock.after(limits.tpmCommandMs, () =>
+          end(() => reject(new Error(`no answer within ${limits.tpmCommandMs / 1_000} s`))),
         );
         socket.on('data', (part: Buffer) => {
           answer = Buffer.concat([answer, part]);

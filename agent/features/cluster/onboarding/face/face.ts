@@ -1,5 +1,6 @@
 /** What a board shows locally: the text above the login prompt on each screen and serial line, and its LED. */
 import { join } from 'node:path';
+import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { isFault } from '#core/errors/fault.ts';
 import { ensureDirectory, replaceFile } from '#core/node/disk.ts';
@@ -24,7 +25,7 @@ export class StatusDisplay {
   readonly #options: StatusDisplayOptions;
   #text = '';
   #soughtUntil = 0;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: Timer | undefined;
 
   constructor(options: StatusDisplayOptions) {
     this.#options = options;
@@ -33,7 +34,7 @@ export class StatusDisplay {
   /** Updates the screen and the LED if the state has changed. */
   refresh(): void {
     const { isAppliance, light, facts, runDirectory, log } = this.#options;
-    const isSought = performance.now() < this.#soughtUntil;
+    const isSought = systemClock.mono() < this.#soughtUntil;
     const { mood, ...screen } = facts();
     light?.show(isSought ? 'here' : isAppliance ? mood : 'fine');
     if (!isAppliance) return;
@@ -51,11 +52,13 @@ export class StatusDisplay {
 
   /** Identifies this machine visually. Returns a description of what to look for. */
   showYourself(): string {
-    this.#soughtUntil = performance.now() + SHOWN_MS;
+    this.#soughtUntil = systemClock.mono() + SHOWN_MS;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
-      this.refresh();
-    }, SHOWN_MS + 50).unref();
+    this.#timer = systemClock
+      .after(SHOWN_MS + 50, () => {
+        this.refresh();
+      })
+      .unref();
     this.refresh();
     const { isAppliance, light } = this.#options;
     const canFlash = light?.show('here') === true;

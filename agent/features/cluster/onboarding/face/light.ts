@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Millis } from '#core/time/time.ts';
 import { LIGHTS } from '#provisioner/plan/unit.ts';
 
@@ -24,7 +25,7 @@ export class Light {
   readonly #usual: string;
   readonly #brightest: string;
   #state: LightState = 'fine';
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: Timer | undefined;
 
   private constructor(folder: string, name: string) {
     this.name = name;
@@ -52,7 +53,9 @@ export class Light {
   }
 
   #flash(pattern: readonly Millis[], index: number): boolean {
-    this.#timer = setTimeout(() => this.#flash(pattern, (index + 1) % pattern.length), pattern[index]).unref();
+    this.#timer = systemClock
+      .after(pattern[index] ?? 0, () => this.#flash(pattern, (index + 1) % pattern.length))
+      .unref();
     return this.#write('brightness', index % 2 === 0 ? this.#brightest : '0');
   }
 

@@ -1,6 +1,7 @@
 /** Reports provisioned cards that stay silent: one event per agent run, and a problem in the status until the card appears. */
 import type { PendingBoard } from '#agent/lib/discovery/pending-board.ts';
 import type { Problem } from '#agent/platform/feature.ts';
+import { systemClock, type Timer } from '#agent/platform/time/clock.ts';
 import type { Log } from '#core/log/log.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -25,7 +26,7 @@ export class CardWatch {
   /** For each invitation, the number of consecutive checks without a sign of the card. */
   #silences = new Map<string, number>();
   #overdue: readonly SilentCard[] = [];
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: Timer | undefined;
   #isStopped = false;
 
   constructor(options: CardWatchOptions) {
@@ -53,12 +54,14 @@ export class CardWatch {
   }
 
   #checkSoon(): void {
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
-      this.#check().catch((error: unknown) => {
-        this.#options.log('debug', `cannot list card invitations: ${messageOf(error)}`);
-      });
-    }, LOOK_MS / this.#options.clockRate).unref();
+    this.#timer ??= systemClock
+      .after(LOOK_MS / this.#options.clockRate, () => {
+        this.#timer = undefined;
+        this.#check().catch((error: unknown) => {
+          this.#options.log('debug', `cannot list card invitations: ${messageOf(error)}`);
+        });
+      })
+      .unref();
   }
 
   async #check(): Promise<void> {

@@ -3,6 +3,7 @@
  * sender and affect no decision.
  */
 import type { WireHandler } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { textOf, utf8 } from '#core/bytes/bytes.ts';
 import { printable } from '#core/terminal/table.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
@@ -28,7 +29,7 @@ export function shareReports(node: MeshNode): Reports {
   };
   let recent: readonly { readonly from: string; readonly at: number }[] = [];
   const receive: Reports['receive'] = (about) => (body, from) => {
-    const now = performance.now();
+    const now = systemClock.mono();
     recent = recent.filter(({ at }) => now - at < MINUTE);
     if (recent.filter((each) => each.from === from).length >= REPORTS_PER_MINUTE_MAX) return Uint8Array.of(0);
     recent = [...recent, { from, at: now }];

@@ -2,6 +2,7 @@
  * The agent's part of applying a seed: joins the intended mesh and no other, reports what it is waiting for, and destroys the invitation after use. An expired
  * invitation becomes a join request for a person to approve.
  */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { hex } from '#core/bytes/bytes.ts';
 import { type FaultCode, isFault } from '#core/errors/fault.ts';
 import type { Log } from '#core/log/log.ts';
@@ -108,7 +109,7 @@ export class SeedJoiner {
 
   #pause(ms: Millis): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(done, ms).unref();
+      const timer = systemClock.after(ms, done).unref();
       const { signal } = this.#stopped;
       function done(): void {
         clearTimeout(timer);

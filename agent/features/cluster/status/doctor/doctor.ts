@@ -5,6 +5,7 @@ import type { LastEnd } from '#agent/api/last-end.ts';
 import type { Discovery } from '#agent/lib/discovery/discovery.ts';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { seedReport } from '#agent/platform/seed-report.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { seedFindings, sensorFindings } from './board.ts';
 import { pluginsFinding } from './plugins.ts';
 import { strictMechanism } from '#agent/platform/sandbox/strict/mechanism.ts';
@@ -46,7 +47,7 @@ export interface DoctorInputs {
 
 /** Runs all probes concurrently. */
 export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
-  const began = performance.now();
+  const began = systemClock.mono();
   const [probe = null, attempts, verdict = null] = await Promise.all([
     inputs.discoveryEnabled ? inputs.discovery?.probe(PROBE_MS) : null,
     attemptAll(inputs),
@@ -62,7 +63,7 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
     status: inputs.status?.() ?? null,
     ended: inputs.ended ?? null,
     binding: inputs.binding,
-    wall: Date.now(),
+    wall: systemClock.wall(),
   });
   // Only the agent can test its own permissions.
   const commands =
@@ -71,7 +72,7 @@ export async function runDoctor(inputs: DoctorInputs): Promise<DoctorReport> {
     inputs.board === undefined
       ? []
       : [...sensorFindings(inputs.board.facts), ...seedFindings(seedReport(inputs.board.runDirectory))];
-  return { findings: [...findings, ...commands, ...board], tookMs: Math.round(performance.now() - began) };
+  return { findings: [...findings, ...commands, ...board], tookMs: Math.round(systemClock.mono() - began) };
 }
 
 function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
@@ -103,9 +104,11 @@ function attemptAll(inputs: DoctorInputs): Promise<readonly Attempt[]> {
 async function roundTrip(inputs: DoctorInputs, aid: string): Promise<number | null> {
   // A link may be dead without having noticed, so the ping gets the timeout of a TCP probe.
   const patience = new Promise<null>((resolve) => {
-    setTimeout(() => {
-      resolve(null);
-    }, REACH_MS).unref();
+    systemClock
+      .after(REACH_MS, () => {
+        resolve(null);
+      })
+      .unref();
   });
   try {
     return (await Promise.race([inputs.ping?.(aid), patience]))?.rttMs ?? null;
@@ -127,7 +130,7 @@ function examineDisk(directory: string): DiskFacts {
   try {
     const space = statfsSync(directory);
     freeBytes = space.bavail * space.bsize;
-    const began = performance.now();
+    const began = systemClock.mono();
     const file = openSync(probe, 'w', 0o600);
     try {
       writeSync(file, Buffer.alloc(4_096));
@@ -136,7 +139,7 @@ function examineDisk(directory: string): DiskFacts {
       closeSync(file);
       rmSync(probe, { force: true });
     }
-    return { path: directory, exists: true, fault: null, freeBytes, fsyncMs: performance.now() - began };
+    return { path: directory, exists: true, fault: null, freeBytes, fsyncMs: systemClock.mono() - began };
   } catch (error) {
     const code = error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null;
     return { path: directory, exists: true, fault: { code, text: messageOf(error) }, freeBytes, fsyncMs: null };

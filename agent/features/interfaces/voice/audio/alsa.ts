@@ -1,6 +1,6 @@
 /** The microphone and the speaker, through ALSA's arecord and aplay. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { setTimeout as delay } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../common/errors.ts';
 import { FRAME_SAMPLES } from './endpointer.ts';
@@ -37,7 +37,7 @@ export async function play(device: string, samples: Int16Array, signal: AbortSig
   // With a sound server or Bluetooth, aplay can end before the sound does.
   await Promise.all([
     ended(child, `the speaker "${device}"`, signal),
-    delay(durationMs(samples), undefined, { signal }).catch(() => undefined),
+    systemClock.sleep(durationMs(samples), { signal }).catch(() => undefined),
   ]);
 }
 

@@ -1,10 +1,10 @@
 /** Carries out a confirmed change with the user's own rights and key. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
 import { actionOf } from '#agent/lib/actions/registry.ts';
 import { answerRequest } from '#agent/lib/approvals/answer-command.ts';
 import { failureWords } from '#agent/lib/approvals/command-words.ts';
 import { currentAdmin, sign } from '#agent/lib/approvals/signing.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Invocation } from '#core/node/command-line/invocation.ts';
 import { Output } from '#core/node/command-line/output.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -99,7 +99,7 @@ async function runSentence(
   if (admin !== null) await sign(client, admin, 'confirm', request, (order) => wasReadBack(order, action));
   let view = await client.call('request', { request });
   for (let waited = 0; view.phase === 'open' && waited < APPROVAL_WAIT_MS; waited += POLL_MS) {
-    await delay(POLL_MS);
+    await systemClock.sleep(POLL_MS);
     view = await client.call('request', { request });
   }
   return { parts: progressOf(view, messages), ...(isPending(view) ? { request } : {}) };

@@ -1,5 +1,6 @@
 /** One switch: any key of the terminal, or any key of a Linux input device such as a USB switch or a GPIO button. */
 import { closeSync, constants, openSync, readSync } from 'node:fs';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { errors } from '../common/errors.ts';
@@ -22,8 +23,8 @@ export interface ButtonEvents {
 export function watchButton(device: string | undefined, events: ButtonEvents): () => void {
   let lastAt = -Infinity;
   const press = (): void => {
-    const isNew = performance.now() - lastAt > DEBOUNCE_MS;
-    lastAt = performance.now();
+    const isNew = systemClock.mono() - lastAt > DEBOUNCE_MS;
+    lastAt = systemClock.mono();
     if (isNew) events.onPress();
   };
   const closeDevice = device === undefined ? undefined : watchDevice(device, press, events);
@@ -52,7 +53,7 @@ function watchDevice(path: string, press: () => void, events: ButtonEvents): () 
     throw failure(error);
   }
   const buffer = Buffer.alloc(64 * EVENT.bytes);
-  const timer = setInterval(() => {
+  const timer = systemClock.every(POLL_MS, () => {
     try {
       const length = readSync(file, buffer);
       for (let at = 0; at + EVENT.bytes <= length; at += EVENT.bytes)
@@ -64,7 +65,7 @@ function watchDevice(path: string, press: () => void, events: ButtonEvents): () 
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') events.onError(failure(error));
     }
-  }, POLL_MS);
+  });
   return () => {
     clearInterval(timer);
     closeSync(file);

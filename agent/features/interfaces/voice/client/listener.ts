@@ -1,4 +1,5 @@
 /** The live loop: wake phrase, push-to-talk, interruptions, muting, time limits and alerts. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -39,8 +40,8 @@ export class Listener {
   #wasUnavailable = false;
   /** Time limits count from here. */
   #promptedAt = -Infinity;
-  #polledAt = performance.now();
-  #refreshedAt = performance.now();
+  #polledAt = systemClock.mono();
+  #refreshedAt = systemClock.mono();
 
   constructor(invocation: Invocation, context: VerbContext, surroundings: Surroundings) {
     this.#invocation = invocation;
@@ -76,7 +77,7 @@ export class Listener {
       onPress: () => this.#onPress(),
       onError: this.#ended.reject,
     });
-    const timer = setInterval(() => this.#onTick(), TICK_MS);
+    const timer = systemClock.every(TICK_MS, () => this.#onTick());
     try {
       if (!this.#invocation.flag('pushToTalk')) this.#openMicrophone();
       // The greeting also measures the echo.
@@ -121,7 +122,7 @@ export class Listener {
   #wake(): void {
     this.#misses = 0;
     this.#isAwake = true;
-    this.#promptedAt = performance.now();
+    this.#promptedAt = systemClock.mono();
     this.#speaker.beep('listening');
     this.#show('listening');
   }
@@ -155,7 +156,7 @@ export class Listener {
       this.#isAwake = false;
       await this.#session.hear(utterance);
       if (this.#misses >= MISSES_MAX) await this.#session.dispatch({ type: 'timeout' });
-      this.#promptedAt = performance.now();
+      this.#promptedAt = systemClock.mono();
     });
   }
 
@@ -164,7 +165,7 @@ export class Listener {
     if (utterance.kind === 'too-long') return;
     const { phrasebook, settings } = this.#session.surroundings;
     const { pages, last } = this.#session.state;
-    const isRecent = performance.now() - this.#promptedAt < settings.timeLimitMs;
+    const isRecent = systemClock.mono() - this.#promptedAt < settings.timeLimitMs;
     // Any short sound can pass for one of these words, so they count only if there is something to say.
     const followUps = (['more', 'repeat'] as const).filter(
       (command) => isRecent && (command === 'more' ? pages.length > 0 : last !== null),
@@ -204,7 +205,7 @@ export class Listener {
   }
 
   #onTick(): void {
-    const now = performance.now();
+    const now = systemClock.mono();
     if (this.#speaker.isBusy) this.#promptedAt = now;
     if (this.#speaker.isBusy || this.#backlog > 0) return;
     if (this.#isAddressed) {
@@ -228,7 +229,7 @@ export class Listener {
       .catch(this.#ended.reject)
       .finally(() => {
         this.#isPolling = false;
-        this.#polledAt = performance.now();
+        this.#polledAt = systemClock.mono();
       });
   }
 

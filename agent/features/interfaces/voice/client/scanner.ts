@@ -1,5 +1,5 @@
 /** Single-switch scanning: menu items are offered one after another, and a press selects the current one. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
 import { printable } from '#core/terminal/table.ts';
@@ -108,8 +108,8 @@ export class Scanner {
   async #scan(items: readonly MenuItem[], atLeastMs: number): Promise<MenuItem | undefined> {
     const { output } = this.#context;
     const { scanMs } = this.#session.surroundings.settings;
-    const startedAt = performance.now();
-    for (let round = 0; round < ROUNDS_MAX || performance.now() - startedAt < atLeastMs; round++)
+    const startedAt = systemClock.mono();
+    for (let round = 0; round < ROUNDS_MAX || systemClock.mono() - startedAt < atLeastMs; round++)
       for (const [index, item] of items.entries()) {
         if (this.#signal.aborted) return undefined;
         output.document('voice-state', { state: 'offering', item: item.label });
@@ -134,6 +134,9 @@ export class Scanner {
   }
 
   #wait(ms: number): Promise<false> {
-    return delay(ms, false as const, { signal: this.#signal }).catch(() => false as const);
+    return systemClock
+      .sleep(ms, { signal: this.#signal })
+      .then(() => false as const)
+      .catch(() => false as const);
   }
 }

@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { type Fault, isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -254,7 +255,7 @@ export class Session {
       case 'adjust':
         return this.#adjust(effect.command);
       case 'resolve': {
-        const timer = setTimeout(() => this.#frontEnd.working?.(), WORKING_AFTER_MS);
+        const timer = systemClock.after(WORKING_AFTER_MS, () => this.#frontEnd.working?.());
         const { plan, sentence, ...outcome } = await resolve(
           effect.request,
           this.#client,

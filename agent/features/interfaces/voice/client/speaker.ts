@@ -1,4 +1,5 @@
 /** Plays replies and tones one after another. Playback can be stopped at once, and resumed. */
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { play } from '../audio/alsa.ts';
 import { EchoGuard } from '../audio/echo-guard.ts';
 import { SAMPLES_PER_MS } from '../audio/pcm.ts';
@@ -55,7 +56,7 @@ export class Speaker {
     this.#stop = new AbortController();
     if (current === undefined) return;
     this.#rest = current.samples.subarray(
-      Math.max(0, performance.now() - current.startedAt - REWIND_MS) * SAMPLES_PER_MS,
+      Math.max(0, systemClock.mono() - current.startedAt - REWIND_MS) * SAMPLES_PER_MS,
     );
     this.echo.end('interrupted');
     if (current.isSpeech) this.#events.onSpeech?.('silent');
@@ -83,7 +84,7 @@ export class Speaker {
 
   async #play(samples: Int16Array, isSpeech: boolean, signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
-    this.#current = { samples, isSpeech, startedAt: performance.now() };
+    this.#current = { samples, isSpeech, startedAt: systemClock.mono() };
     this.echo.start(samples, !isSpeech);
     if (isSpeech) this.#events.onSpeech?.('speaking');
     try {

@@ -1,5 +1,6 @@
 /** A client of the Wyoming protocol, which Whisper and Piper servers speak: a JSON line, then optional JSON data and a binary payload. */
 import * as z from 'zod';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { connectOutgoing } from '#core/node/outgoing.ts';
@@ -105,7 +106,7 @@ async function exchange(
   const address = parseHostPort(server);
   if (address.kind === 'problem') throw failure(server, address.problem);
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), CONNECT_MS_MAX);
+  const timer = systemClock.after(CONNECT_MS_MAX, () => late.abort());
   const socket = await connectOutgoing(
     address.value.host,
     address.value.port ?? DEFAULT_PORT,

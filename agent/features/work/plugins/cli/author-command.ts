@@ -1,6 +1,7 @@
 /** `robonet plugin new` and `sign`. Neither needs an agent. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join } from 'node:path';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import { sayWould } from '#core/node/command-line/say-would.ts';
@@ -53,7 +54,7 @@ export async function signPlugin(invocation: Invocation, context: VerbContext): 
   const { name, version } = manifest;
   if (invocation.flag('dryRun')) return sayWould(context, `sign ${name} ${version} with your operator key`);
   const validMs = invocation.number('expires');
-  const expires = validMs === undefined ? null : new Date(Date.now() + validMs);
+  const expires = validMs === undefined ? null : new Date(systemClock.wall() + validMs);
   const publisher = ensureOperatorKey(context.env).name;
   const signer = await operatorSigner(context.env);
   const signature = await signFiles(files, signer, publisher, expires);

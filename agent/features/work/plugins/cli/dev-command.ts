@@ -1,6 +1,6 @@
 /** `robonet plugin dev`: installs a folder whenever it changes, and shows the plugin's log. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientFor } from '#agent/cli/connection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { isFault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
 import type { VerbContext } from '#core/node/command-line/verb.ts';
@@ -38,7 +38,7 @@ export async function develop(invocation: Invocation, context: VerbContext): Pro
       `Watching ${folder}. Ctrl-C ${wasInstalled ? 'leaves the last version installed' : 'removes the plugin'}.`,
     ),
   );
-  for (; !signal.aborted; await sleep(POLL_MS, undefined, { signal }).catch(() => undefined)) {
+  for (; !signal.aborted; await systemClock.sleep(POLL_MS, { signal }).catch(() => undefined)) {
     try {
       const files = readFiles(folder);
       if (digestOf(files) === lastDigest) continue;

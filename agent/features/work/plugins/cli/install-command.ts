@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { AgentClient } from '#agent/api/client.ts';
 import { clientFor } from '#agent/cli/connection.ts';
 import { approved } from '#agent/lib/approvals/approval.ts';
 import { confirm } from '#agent/lib/approvals/run-operation.ts';
 import { membersOf } from '#agent/platform/peers/selection.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { EXIT } from '#core/errors/exit-codes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import type { Invocation } from '#core/node/command-line/invocation.ts';
@@ -141,8 +141,8 @@ async function awaitNodes(
 ): Promise<number> {
   const { output, signal } = context;
   const { name, version } = release.manifest;
-  const startedAt = performance.now();
-  for (let noteAt = QUIET_MS; ; await sleep(POLL_MS, undefined, { signal })) {
+  const startedAt = systemClock.mono();
+  for (let noteAt = QUIET_MS; ; await systemClock.sleep(POLL_MS, { signal })) {
     const view = await viewOf(client, name, signal);
     if (view.digest !== release.digest)
       throw new Fault(errors['RN-PLUGIN-002'], `another command changed ${name}`, {
@@ -169,7 +169,7 @@ async function awaitNodes(
         state !== 'unreachable' && !(isCurrent && state === 'running' && routable.includes(node)),
     );
     const names = printable(waiting.map(({ node }) => node).join(', '));
-    const waitedMs = performance.now() - startedAt;
+    const waitedMs = systemClock.mono() - startedAt;
     if (waiting.length === 0) return report(view, context);
     if (waitedMs > WAIT_MS_MAX)
       throw new Fault(errors['RN-PLUGIN-005'], `${name} is not available on ${names} yet`, {

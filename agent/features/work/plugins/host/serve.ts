@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { listFiles, moduleSource, permissionFor, readText, resolveModule } from './files.ts';
 import { type Bridge, guest } from './guest.ts';
 
@@ -21,7 +22,10 @@ export async function serve([engine, dataBytes, ...readable]: readonly string[])
     ['resolve', ({ specifier }) => resolveModule(String(specifier))],
     ['read', ({ path }) => readText(permitted(path))],
     ['list', ({ path }) => listFiles(permitted(path))],
-    ['timer', ({ id, ms }) => void setTimeout(receive, Number(ms), JSON.stringify({ type: 'timer', id })).unref()],
+    [
+      'timer',
+      ({ id, ms }) => void systemClock.after(Number(ms), () => receive(JSON.stringify({ type: 'timer', id }))).unref(),
+    ],
   ]);
   const invoke = (operation: string, input: string): string => {
     try {

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as z from 'zod';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { printable } from '#core/terminal/table.ts';
 import { type Behaviour, behaviour, type LogLine } from '../model/schemas.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
@@ -42,7 +43,7 @@ export class Activity {
     for (const line of text.trimEnd().split(/\r?\n/, LIMITS.logLinesMax)) {
       this.#sequence += 1;
       this.lines.push({
-        at: Date.now(),
+        at: systemClock.wall(),
         sequence: this.#sequence,
         text: printable(line.slice(0, LIMITS.logCharactersMax).replaceAll('\t', '  ')),
       });

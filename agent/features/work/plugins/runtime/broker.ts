@@ -6,6 +6,7 @@ import { TranscriptReader } from '#agent/lib/tasks/transcript.ts';
 import type { Platform } from '#agent/platform/feature.ts';
 import type { StateFile } from '#agent/platform/state/state-file.ts';
 import { validate } from '#agent/platform/validate.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { MINUTE, SECOND } from '#core/time/time.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
 import type { Manifest } from '../model/manifest.ts';
@@ -30,9 +31,9 @@ export type Broker = (method: string, input: unknown, signal: AbortSignal) => Pr
 /** Returns a function that throws when the rate is exceeded. */
 function tokenBucket(intervalMs: number, burst: number, what: string): () => void {
   let tokens = burst;
-  let at = performance.now();
+  let at = systemClock.mono();
   return () => {
-    const now = performance.now();
+    const now = systemClock.mono();
     tokens = Math.min(burst, tokens + (now - at) / intervalMs);
     at = now;
     if (tokens < 1) throw new Error(`too many ${what}; the limit is ${String(SECOND / intervalMs)} a second`);
@@ -144,8 +145,8 @@ async function runSkill(
   const reader = new TranscriptReader((stream, data) => written[stream].push(data));
   const cancel = (): void => void api.call('task-cancel', { task: id }).catch(() => undefined);
   // It may be queued behind the task that waits for it.
-  const deadline = performance.now() + 2 * MINUTE;
-  for (let offset = 0; !signal.aborted && offset <= LIMITS.payloadBytesMax && performance.now() < deadline;) {
+  const deadline = systemClock.mono() + 2 * MINUTE;
+  for (let offset = 0; !signal.aborted && offset <= LIMITS.payloadBytesMax && systemClock.mono() < deadline;) {
     const { task, output } = await api.call('task-read', { task: id, offset, waitMs: SECOND });
     const bytes = Buffer.from(output, 'base64');
     reader.push(bytes);

@@ -1,6 +1,7 @@
 /** A running JavaScript plugin, seen from the agent. Nothing that its process sends is trusted. */
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
 import { formatBytes } from '#core/terminal/size.ts';
@@ -65,7 +66,7 @@ export class HostProcess implements Runtime {
       line.startsWith('{"type"') ? this.#receive(line) : parts.activity.log(line),
     );
     this.#readLines(this.#child.stderr, (line) => parts.activity.log(line));
-    const watchdog = setInterval(() => this.#ping(), LIMITS.watchdogMs / PINGS).unref();
+    const watchdog = systemClock.every(LIMITS.watchdogMs / PINGS, () => this.#ping()).unref();
     this.#exited = this.#child.exited
       .then((code) => describeExit(code, parts.prepared.tier), messageOf)
       .then((exit) => {
@@ -185,7 +186,7 @@ export class HostProcess implements Runtime {
 
   /** Each call that the agent makes allows one more message, for its result. */
   #admitMessage(): boolean {
-    const now = performance.now();
+    const now = systemClock.mono();
     if (now - this.#window.startedAt > SECOND) this.#window = { startedAt: now, messages: this.#lastId };
     this.#window.messages += 1;
     if (this.#window.messages - this.#lastId > LIMITS.messagesPerSecondMax)

@@ -5,6 +5,7 @@ import type { Row } from '#agent/lib/queries/question.ts';
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { TaskOrder } from '#agent/lib/tasks/task.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
@@ -30,7 +31,7 @@ export class LocalPlugins {
     this.#parts = parts;
     this.#dataFolder = join(parts.platform.directory, 'data');
     this.scripts = new Scripts(parts.platform, parts.launcher);
-    this.#timer = setInterval(this.sync, LIMITS.checkMs).unref();
+    this.#timer = systemClock.every(LIMITS.checkMs, this.sync).unref();
   }
 
   get suspension(): string | undefined {
@@ -150,8 +151,8 @@ export class LocalPlugins {
 
   /** Deletes only after a linearizable read, because a stale copy of the store could lack a plugin. */
   async #clean(self: string): Promise<void> {
-    if (performance.now() < this.#cleanAt) return;
-    this.#cleanAt = performance.now() + LIMITS.unusedPackageMs;
+    if (systemClock.mono() < this.#cleanAt) return;
+    this.#cleanAt = systemClock.mono() + LIMITS.unusedPackageMs;
     const { records, cache, platform } = this.#parts;
     const installations = (await records.installations.list('')).entries.map(({ value }) => value);
     if (installations.length !== platform.store.local.list('trusted/').entries.length) return; // a newer agent wrote one

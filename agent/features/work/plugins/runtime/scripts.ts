@@ -1,6 +1,7 @@
 /** Tier 4: raw scripts, each allowed for one run. */
 import type { Execution } from '#agent/platform/sandbox/execution.ts';
 import type { Platform } from '#agent/platform/feature.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { utf8 } from '#core/bytes/bytes.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { formatDuration } from '#core/terminal/duration.ts';
@@ -35,8 +36,8 @@ export class Scripts {
         next: 'Set `plugins.scripts` for it.',
       });
     this.#launcher.check();
-    for (const [each, deadline] of this.#allowed) if (deadline < performance.now()) this.#allowed.delete(each);
-    this.#allowed.set(digest, performance.now() + LIMITS.scriptApprovalMs);
+    for (const [each, deadline] of this.#allowed) if (deadline < systemClock.mono()) this.#allowed.delete(each);
+    this.#allowed.set(digest, systemClock.mono() + LIMITS.scriptApprovalMs);
     const text = printable(
       `${members.find(from).name} runs script ${digest.slice(0, 12)} on ${nodes}: ${JSON.stringify(start)}`,
     );
@@ -47,7 +48,7 @@ export class Scripts {
     const digest = sha256(text);
     const deadline = this.#allowed.get(digest) ?? 0;
     this.#allowed.delete(digest);
-    if (!this.isEnabled || deadline < performance.now())
+    if (!this.isEnabled || deadline < systemClock.mono())
       throw new Fault(errors['RN-PLUGIN-003'], 'this script is not allowed to run here', {
         next: 'Use `robonet plugin script`.',
       });
@@ -62,9 +63,8 @@ export class Scripts {
       permissions: { read: [], devices: [] },
     });
     const limit = new AbortController();
-    const timer = setTimeout(
-      () => limit.abort(`it ran for more than ${formatDuration(LIMITS.scriptMsMax)}`),
-      LIMITS.scriptMsMax,
+    const timer = systemClock.after(LIMITS.scriptMsMax, () =>
+      limit.abort(`it ran for more than ${formatDuration(LIMITS.scriptMsMax)}`),
     );
     const limited = outputLimit(LIMITS.scriptOutputBytesMax, () =>
       limit.abort(`it wrote more than ${formatBytes(LIMITS.scriptOutputBytesMax)}`),

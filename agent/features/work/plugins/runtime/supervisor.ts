@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { isSystemStopping } from '#agent/platform/workloads/shutdown.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { messageOf } from '#core/node/command-line/report.ts';
 import { diskRefusalOf } from '#core/node/disk.ts';
@@ -93,7 +94,7 @@ export class Supervisor {
       this.#refuse(error);
     }
     this.#collect();
-    if (this.#starting !== undefined || performance.now() < this.#startAt) return;
+    if (this.#starting !== undefined || systemClock.mono() < this.#startAt) return;
     if (this.active?.release.digest === this.entry.value.releases[0].digest) return this.#set('running', null);
     const abort = new AbortController();
     const done = this.#start(authors, abort.signal).finally(() => {
@@ -119,7 +120,7 @@ export class Supervisor {
     const { platform, records, cache } = this.#parts;
     const { key: name, value } = this.entry;
     const [wanted] = value.releases;
-    const startedAt = performance.now();
+    const startedAt = systemClock.mono();
     try {
       if (cache.load(wanted.digest) === 'altered') return this.#onAltered(wanted, 'a file');
       const loaded = await cache.obtain(wanted.digest, value.nodes);
@@ -143,7 +144,7 @@ export class Supervisor {
       this.#record(
         'PLUGIN_STARTED',
         'info',
-        `${name} ${version} started at ${describeTier(tier)} in ${(performance.now() - startedAt).toFixed(0)} ms`,
+        `${name} ${version} started at ${describeTier(tier)} in ${(systemClock.mono() - startedAt).toFixed(0)} ms`,
       );
     } catch (error) {
       if (signal.aborted) return;
@@ -180,9 +181,9 @@ export class Supervisor {
   }
 
   #collect(): void {
-    if (this.active === undefined || performance.now() < this.#collectAt) return;
+    if (this.active === undefined || systemClock.mono() < this.#collectAt) return;
     const isFirst = this.#collectAt === 0;
-    this.#collectAt = performance.now() + LIMITS.metricsMs;
+    this.#collectAt = systemClock.mono() + LIMITS.metricsMs;
     this.active.collectMetrics();
     // After a start, the plugin has one interval in which to delete files.
     if (isFirst || this.active.release.manifest.tier !== 1 || !isOverQuota(join(this.#folder, 'state'))) return;
@@ -192,7 +193,7 @@ export class Supervisor {
 
   #onCrash(text: string): void {
     const { platform } = this.#parts;
-    this.#startAt = performance.now() + LIMITS.refusedRetryMs;
+    this.#startAt = systemClock.mono() + LIMITS.refusedRetryMs;
     void platform.health.loop(`recording the crashes of plugin ${this.entry.key}`).run(async () => {
       // systemd signals the plugins' processes together with the agent.
       if ((await isSystemStopping()) || platform.signal.aborted) this.#set('restarting', 'the node is shutting down');
@@ -201,7 +202,7 @@ export class Supervisor {
   }
 
   #countCrash(text: string): void {
-    const now = performance.now();
+    const now = systemClock.mono();
     const reason = printable(text);
     // Crashes disable a plugin on every node, so they do not count while this node's disk fails.
     const fault = diskFaultOf(this.#parts.platform);
@@ -223,7 +224,7 @@ export class Supervisor {
         'info',
         `${this.entry.key} crashed: ${reason}; restarting in ${formatDuration(delayMs)}`,
       );
-      setTimeout(this.#onChange, delayMs + 1).unref();
+      systemClock.after(delayMs + 1, this.#onChange).unref();
     }
     this.#onChange();
   }
@@ -255,7 +256,7 @@ export class Supervisor {
 
   #refuse(error: unknown): void {
     const text = messageOf(error);
-    this.#startAt = performance.now() + LIMITS.refusedRetryMs;
+    this.#startAt = systemClock.mono() + LIMITS.refusedRetryMs;
     if (text !== this.detail) this.#record('PLUGIN_REFUSED', 'warning', `${this.entry.key} is not started: ${text}`);
     this.#set('refused', text);
   }

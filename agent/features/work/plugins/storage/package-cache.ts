@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, s
 import { join } from 'node:path';
 import type { Platform } from '#agent/platform/feature.ts';
 import { refusalOf } from '#agent/platform/sandbox/group-places.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault, isFault } from '#core/errors/fault.ts';
 import { errors } from '../model/errors.ts';
 import { PLUGIN_LIMITS as LIMITS } from '../model/limits.ts';
@@ -84,7 +85,7 @@ export class PackageCache {
 
   removeUnused(used: ReadonlySet<string>): void {
     for (const name of existsSync(this.#folder) ? readdirSync(this.#folder) : [])
-      if (!used.has(name) && Date.now() - statSync(join(this.#folder, name)).mtimeMs > LIMITS.unusedPackageMs)
+      if (!used.has(name) && systemClock.wall() - statSync(join(this.#folder, name)).mtimeMs > LIMITS.unusedPackageMs)
         this.discard(name);
   }
 }

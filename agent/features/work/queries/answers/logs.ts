@@ -2,6 +2,7 @@
 import { closeSync, constants, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { Fault } from '#core/errors/fault.ts';
 import { type Millis, SECOND } from '#core/time/time.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
@@ -18,7 +19,7 @@ const FILES = [
 ];
 
 export const logs: Answerer = async () => {
-  const now = Date.now();
+  const now = systemClock.wall();
   const found = (await journalMessages()) ?? fileMessages(now) ?? kernelMessages(now);
   if (found === null)
     throw new Fault(

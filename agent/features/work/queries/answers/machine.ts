@@ -1,9 +1,9 @@
 /** Answers that use facts the agent already collects. */
 import { availableParallelism } from 'node:os';
-import { setTimeout } from 'node:timers/promises';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
 import { Sensors } from '#agent/lib/facts/sensors.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import type { Answerer } from './answer.ts';
 
 export const inventory: Answerer = ({ mesh }) => {
@@ -35,7 +35,7 @@ export const load: Answerer = async ({ facts }) => {
 async function cpuUse(facts: FactsRoot): Promise<number | null> {
   const before = facts.text('/proc/stat');
   if (before === null) return null;
-  await setTimeout(LIMITS.cpuSampleMs);
+  await systemClock.sleep(LIMITS.cpuSampleMs);
   return cpuUseBetween(before, facts.text('/proc/stat') ?? '');
 }
 

@@ -4,6 +4,7 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { FactsRoot } from '#agent/lib/facts/facts-root.ts';
+import { systemClock } from '#agent/platform/time/clock.ts';
 import { hasPackageLists } from '#core/node/package-lists.ts';
 import { DAY, SECOND } from '#core/time/time.ts';
 import { QUESTION_LIMITS as LIMITS } from '#agent/lib/queries/limits.ts';
@@ -20,7 +21,7 @@ const RANDOM_PORT_FIRST = 32_768;
 export const security: Answerer = async ({ facts, subject }) => {
   if (subject === OUTDATED) return outdatedPackages();
   const searches = await Promise.all([riskyFiles(), outdatedPackages()]);
-  return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(Date.now()), ...searches.flat()];
+  return [...openPorts(facts), ...sshSettings(facts), ...failedLogins(systemClock.wall()), ...searches.flat()];
 };
 
 /** Ports that may be reachable, named from `/etc/services`. This and the other checks are exported for tests. */

@@ -1,0 +1,75 @@
+/** `platform.loop`: a feature's repeated work, with wake-ups, retries and a problem while it keeps failing. */
+import { type Millis, SECOND } from '#core/time/time.ts';
+import type { Health, LoopOptions } from '../health.ts';
+import type { Clock } from '../time/clock.ts';
+import { ControlLoop } from './control-loop.ts';
+
+/** A failed round is repeated after this delay, which doubles up to the loop's interval. */
+const RETRY_MS_MIN = 10 * SECOND;
+
+/** Calls `wake` on each change, until the returned function is called. */
+type Subscribe = (wake: () => void) => () => void;
+
+export interface LoopSpec extends LoopOptions {
+  /** From the end of one round to the start of the next. */
+  readonly every: Millis;
+  readonly wakeOn?: readonly Subscribe[];
+  /** Skips rounds unless this node leads the replicated log. Work that needs fencing uses `platform.leader`. */
+  readonly leaderOnly?: boolean;
+  /** Starts with a round instead of a wait. */
+  readonly startNow?: boolean;
+}
+
+export interface RunningLoop {
+  /** Starts a round now, or after the one that is running. */
+  readonly wake: () => void;
+  /** Also clears the loop's problem. */
+  readonly stop: () => void;
+  /** Resolves after the last round has ended. */
+  readonly ended: Promise<void>;
+}
+
+/** `activity` completes "… keeps failing". Rounds never overlap, and end when the feature stops. */
+export type StartLoop = (activity: string, spec: LoopSpec, round: () => unknown) => RunningLoop;
+
+interface LoopHost {
+  readonly clock: Clock;
+  readonly health: Health;
+  readonly signal: AbortSignal;
+  readonly isLeader: () => boolean;
+}
+
+export function createLoops(host: LoopHost): StartLoop {
+  return (activity, spec, round) => {
+    const outcome = host.health.loop(activity, spec);
+    const stopping = new AbortController();
+    let isDue = spec.startNow === true;
+    let failures = 0;
+
+    const runRound = async (): Promise<Millis> => {
+      try {
+        if (spec.leaderOnly !== true || host.isLeader()) await round();
+        outcome.succeeded();
+        failures = 0;
+        return spec.every;
+      } catch (error) {
+        outcome.failed(error);
+        failures += 1;
+        return Math.min(spec.every, RETRY_MS_MIN * 2 ** (failures - 1));
+      }
+    };
+    const step = async (): Promise<Millis> => {
+      const delayMs = isDue ? await runRound() : spec.every;
+      isDue = true;
+      return host.clock.realDelay(delayMs);
+    };
+
+    const loop = new ControlLoop(step, AbortSignal.any([host.signal, stopping.signal]));
+    const subscriptions = (spec.wakeOn ?? []).map((subscribe) => subscribe(loop.wake));
+    const ended = loop.ended.then(() => {
+      for (const unsubscribe of subscriptions) unsubscribe();
+      outcome.succeeded();
+    });
+    return { wake: loop.wake, stop: () => stopping.abort(), ended };
+  };
+}
